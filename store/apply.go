@@ -20,11 +20,11 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 		s.correctRuns()
 	}
 
-	s.queueTable.meters.sweep()
+	s.queueTable.usage.sweep()
 	clear(s.events)
 	s.events = s.events[:0]
 	s.admission.changes = s.admission.changes[:0]
-	s.finisher.batched = 0
+	s.finalizer.batched = 0
 	if s.meta.Legacy != nil && b.Level >= Level2 {
 		legacyCommandHandler{s}.finishMigration()
 	}
@@ -32,14 +32,14 @@ func (s *State) Apply(index, term uint64, b *Batch) ([]Result, []Event) {
 	results := make([]Result, len(b.Commands))
 	for i := range b.Commands {
 		results[i] = s.applyOnce(&b.Commands[i])
-		s.finisher.followUp()
-		s.attempts.resume()
+		s.finalizer.propagate()
+		s.attempts.resumeHandlers()
 	}
 
 	// Canceling the steps of a large workflow takes several entries.
 	if len(s.stepIndex.canceling) > 0 {
-		s.finisher.continueCanceling()
-		s.attempts.resume()
+		s.finalizer.continueCanceling()
+		s.attempts.resumeHandlers()
 	}
 
 	if len(s.events) > 0 {
@@ -60,9 +60,9 @@ func (s *State) applyOnce(c *Command) Result {
 	if c.Session == 0 || c.Seq == 0 {
 		return s.apply(c)
 	}
-	ses, before := s.sessionTable.deduplicate(c)
+	ses, cached := s.sessionTable.deduplicate(c)
 	if ses == nil {
-		return before
+		return cached
 	}
 	res := s.apply(c)
 	ses.results[c.Seq] = res
@@ -97,23 +97,23 @@ func (s *State) execute(c *Command) Result {
 	case KindCheckpoint:
 		return s.attempts.checkpoint(c.Checkpoint)
 	case KindCancel:
-		return s.finisher.cancelRun(c.Run, c.By)
+		return s.finalizer.cancelRun(c.Run, c.By)
 	case KindRetryNow:
 		return s.enqueuer.retryNow(c.Run)
 	case KindReschedule:
 		return s.enqueuer.reschedule(c.Reschedule)
 	case KindExpire:
-		return s.finisher.expire(c.Expire)
+		return s.finalizer.expire(c.Expire)
 	case KindPutSchedule:
-		return s.scheduleRules.put(c.Schedule)
+		return s.scheduleHandler.put(c.Schedule)
 	case KindPauseSchedule:
-		return s.scheduleRules.pause(c.Pause)
+		return s.scheduleHandler.pause(c.Pause)
 	case KindDeleteSchedule:
-		return s.starts.deleteSchedule(c.Delete)
+		return s.runCreator.deleteSchedule(c.Delete)
 	case KindTick:
-		return s.starts.tick(c.Tick)
+		return s.runCreator.tick(c.Tick)
 	case KindRearm:
-		return s.scheduleRules.rearm(c.Rearm)
+		return s.scheduleHandler.rearm(c.Rearm)
 	case KindPutQueue:
 		res := s.queueTable.put(c.Queue, c.QueuePart)
 		s.admission.rebuildIfStale(s.ScanRuns())
@@ -129,15 +129,15 @@ func (s *State) execute(c *Command) Result {
 	case KindSetCluster:
 		return s.setCluster(c.Cluster)
 	case KindStart:
-		return s.starts.start(c.Start)
+		return s.runCreator.startQueued(c.Start)
 	case KindRunNow:
-		return s.starts.runNow(c.RunNow)
+		return s.runCreator.runNow(c.RunNow)
 	case KindBackfill:
-		return s.starts.backfill(c.Backfill)
+		return s.runCreator.backfill(c.Backfill)
 	case KindPutCalendar:
 		return s.calendarTable.put(c.Calendar, s.scheduleTable.SchedulesWithout(c.Calendar.Calendar.Name))
 	case KindCanary:
-		return s.scheduleRules.endCanary(c.Canary)
+		return s.scheduleHandler.endCanary(c.Canary)
 	case KindYield:
 		return s.attempts.yield(c.Yield)
 	case KindAddSteps:
@@ -145,9 +145,9 @@ func (s *State) execute(c *Command) Result {
 	case KindSignal:
 		return s.steps.signal(c.Signal, c.By)
 	case KindPauseRun:
-		return s.finisher.pauseRun(c.Run, true)
+		return s.finalizer.pauseRun(c.Run, true)
 	case KindResumeRun:
-		return s.finisher.pauseRun(c.Run, false)
+		return s.finalizer.pauseRun(c.Run, false)
 	case KindPutRecord:
 		return s.documentTable.put(c.Record)
 	case KindRefused:
@@ -160,20 +160,20 @@ func (s *State) execute(c *Command) Result {
 func (s *State) prune(p *Prune) Result {
 	for _, key := range p.Segments {
 		if seg := s.historySegmentTable.segments[key]; seg != nil && !s.Pinned(key) {
-			parents, steps := s.stepIndex.workflows(key.Time)
+			parents, steps := s.stepIndex.stepsToRetain(key.Time)
 			s.historySegmentTable.drop(seg, parents, steps)
 		}
 	}
 
 	for _, id := range p.Schedules {
 		if old := s.scheduleTable.deleted[id]; old != nil {
-			s.scheduleRules.deleteVersions(old)
+			s.scheduleHandler.deleteVersions(old)
 			delete(s.scheduleTable.deleted, id)
 			s.dirty.Schedules[id] = nil
 		}
 	}
 
-	s.uniqueKeyTable.free()
+	s.uniqueKeyTable.deleteExpired()
 	if len(p.Segments) > 0 {
 		s.emit(Event{Kind: EventPruned})
 	}

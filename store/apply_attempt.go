@@ -13,18 +13,18 @@ type attemptCommandHandler struct {
 	sessions  *sessionTable
 	runs      *runTable
 	schedules *scheduleTable
-	finisher  *runFinalizer
+	finalizer *runFinalizer
 	steps     *stepCommandHandler
 }
 
-// maxAhead is how long before its due time a run may be leased, in ns. It covers
+// maxLeaseLead is how long before its due time a run may be leased, in ns. It covers
 // the leader's early dispatch plus the commit latency.
-const maxAhead = int64(200e6)
+const maxLeaseLead = int64(200e6)
 
-// maxUnread is the number of input decoding failures that fails a run. It is
+// maxDecodeFailures is the number of input decoding failures that fails a run. It is
 // independent of the retry policy, because the handler never started, and leaves
 // hours to finish a rolling deploy or revert a type change.
-const maxUnread = 25
+const maxDecodeFailures = 25
 
 // crashAdvice is appended to the error of a run that exhausts its crash budget.
 const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if that is safe"
@@ -32,74 +32,74 @@ const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if 
 // outcomeUnknown is the error of an interrupted at-most-once run.
 const outcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"
 
-func (s *attemptCommandHandler) lease(l *Lease) Result {
-	ses := s.sessions.byID[l.Session]
+func (h *attemptCommandHandler) lease(l *Lease) Result {
+	ses := h.sessions.byID[l.Session]
 	if ses == nil || ses.Ended || ses.Stops {
 		return Result{Code: CodeSessionGone}
 	}
 	var res Result
 	for i, id := range l.Runs {
-		res.setItem(i, len(l.Runs), s.grant(l.Session, id))
+		res.setItem(i, len(l.Runs), h.leaseRun(l.Session, id))
 	}
 	return res
 }
 
-// grant leases a run to a worker's session with a new fencing token, if it may start.
-func (s *attemptCommandHandler) grant(session uint64, id RunID) Code {
-	r := s.runs.LiveRun(id)
+// leaseRun leases a run to a worker's session with a new fencing token, if it may start.
+func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
+	r := h.runs.LiveRun(id)
 	switch {
 	case r == nil:
 		return CodeNotFound
 	case r.State != Scheduled:
 		return CodeConflict
-	case s.until(r) > maxAhead, s.until(r) > 0 && r.Debouncing():
+	case h.timeUntilDue(r) > maxLeaseLead, h.timeUntilDue(r) > 0 && r.Debouncing():
 		return CodeNotDue
-	case r.More != nil && r.More.expiredBy(s.meta.Elapsed):
+	case r.More != nil && r.More.expiredBy(h.meta.Elapsed):
 		return CodeConflict
-	case s.runs.PausedBy(r) != nil:
+	case h.runs.PausedBy(r) != nil:
 		return CodePaused
-	case s.queues.admissionQueues > 0 && !s.runs.admission.admits(r):
+	case h.queues.admissionQueues > 0 && !h.runs.admission.admits(r):
 		return CodeFull
-	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !s.queues.resources.fits(&s.sessions.byID[session].Session, r):
+	case len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && !h.queues.resources.fits(&h.sessions.byID[session].Session, r):
 		return CodeFull
 	}
 
-	// Resuming handlers have already taken the permits they could; see resume.
-	if code := s.queues.mayStart(r); code != OK {
+	// Resuming handlers have already taken the permits they could; see resumeHandlers.
+	if code := h.queues.checkStart(r); code != OK {
 		return code
 	}
-	s.queues.chargeStart(r)
+	h.queues.chargeStart(r)
 
-	s.meta.Fence++
+	h.meta.Fence++
 	n := *r
 	n.State = Running
-	n.Fence, n.Session = s.meta.Fence, session
+	n.Fence, n.Session = h.meta.Fence, session
 	n.Attempt++
-	if s.AtLevel(Level2) {
-		n.Worker = s.sessions.byID[session].Node // the run outlives the session
+	if h.AtLevel(Level2) {
+		n.Worker = h.sessions.byID[session].Node // the run outlives the session
 	}
-	s.runs.replace(r, &n)
-	s.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
+	h.runs.replace(r, &n)
+	h.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
 	return OK
 }
 
 // complete applies each attempt outcome that a worker reported, independently.
-func (s *attemptCommandHandler) complete(c *Complete) Result {
+func (h *attemptCommandHandler) complete(c *Complete) Result {
 	var res Result
 	for i := range c.Reports {
-		res.setItem(i, len(c.Reports), s.report(c.Session, &c.Reports[i]))
+		res.setItem(i, len(c.Reports), h.applyReport(c.Session, &c.Reports[i]))
 	}
 	return res
 }
 
-// report ends an attempt, then finishes or reschedules its run.
-func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
-	r := s.runs.LiveRun(rep.Run)
+// applyReport ends an attempt, then finishes or reschedules its run.
+func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
+	r := h.runs.LiveRun(rep.Run)
 	if r == nil || r.State != Running || r.Fence != rep.Fence || r.Session != session {
-		s.finisher.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
+		h.finalizer.handlerStopped(RevokedLease{rep.Run, rep.Fence, session})
 		return CodeStale
 	}
-	if rep.Outcome == OutcomeSucceeded && !rep.Follow.IsZero() && !s.steps.mayFollow(r, rep.Follow) {
+	if rep.Outcome == OutcomeSucceeded && !rep.Follow.IsZero() && !h.steps.canDelegateResult(r, rep.Follow) {
 		// Rejecting the report would leave the run leased forever.
 		rep = &Report{
 			Run: rep.Run, Fence: rep.Fence, Outcome: OutcomePermanent, Started: rep.Started, Finished: rep.Finished,
@@ -113,48 +113,48 @@ func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
 	switch rep.Outcome {
 	case OutcomeWaits:
 		n.Attempt--
-		s.steps.suspend(r, &n, rep)
+		h.steps.suspend(r, &n, rep)
 	case OutcomeSucceeded:
-		if !rep.Follow.IsZero() && !s.steps.followStep(&n, rep) { // replay the handler so that it reads the result
+		if !rep.Follow.IsZero() && !h.steps.delegateResult(&n, rep) { // replay the handler so that it reads the result
 			n.Attempt--
-			s.reschedule(r, &n, OutcomeWaits, 0)
+			h.reschedule(r, &n, OutcomeWaits, 0)
 			break
 		}
 		n.State = Succeeded
 		if len(rep.Result) > 0 || n.More != nil {
-			n.More = n.more()
+			n.More = n.cloneMore()
 			n.More.Result = nilIfEmpty(rep.Result)
 			n.More.Checkpoint, n.More.Error, n.More.Panicked = nil, "", false
 		}
-		s.finisher.finish(r, &n, rep.Outcome)
-		s.finisher.cancelIfOrphaned(n.ID) // still live if it has pending steps
+		h.finalizer.finish(r, &n, rep.Outcome)
+		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
 		n.Snoozes++
-		s.reschedule(r, &n, rep.Outcome, max(rep.Delay, 0))
+		h.reschedule(r, &n, rep.Outcome, max(rep.Delay, 0))
 	case OutcomeReleased:
 		n.Attempt--
 		n.Started = r.Started
 		if rep.Delay > 0 {
-			s.reschedule(r, &n, rep.Outcome, rep.Delay)
+			h.reschedule(r, &n, rep.Outcome, rep.Delay)
 		} else {
-			s.requeue(r, &n, rep.Outcome)
+			h.requeue(r, &n, rep.Outcome)
 		}
 	case OutcomeInterrupted:
 		n.Interrupts++
-		s.fail(r, &n, rep, false)
+		h.fail(r, &n, rep, false)
 	case OutcomePermanent:
 		n.Failures++
-		s.fail(r, &n, rep, true)
+		h.fail(r, &n, rep, true)
 	case OutcomeUnreadable:
-		n.More = r.more()
+		n.More = r.cloneMore()
 		n.More.Unread++
-		s.fail(r, &n, rep, n.More.Unread >= maxUnread)
+		h.fail(r, &n, rep, n.More.Unread >= maxDecodeFailures)
 	case OutcomeMisfit:
 		n.Attempt--
-		s.fail(r, &n, rep, false)
+		h.fail(r, &n, rep, false)
 	case OutcomeFailed, OutcomeRetryAfter:
 		n.Failures++
-		s.fail(r, &n, rep, n.Failures >= r.Spec.Retry.Attempts || s.finisher.blocksCleanup(r))
+		h.fail(r, &n, rep, n.Failures >= r.Spec.Retry.Attempts || h.finalizer.blocksCleanup(r))
 	default:
 		return CodeInvalid
 	}
@@ -163,8 +163,8 @@ func (s *attemptCommandHandler) report(session uint64, rep *Report) Code {
 
 // fail records an unsuccessful attempt on n, the copy of run r. It then fails the
 // run if final is true or the run is at-most-once, and otherwise schedules a retry.
-func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
-	n.More = n.more()
+func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
+	n.More = n.cloneMore()
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	}
@@ -173,18 +173,18 @@ func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 			n.More.Error = outcomeUnknown
 		}
 	}
-	if s.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
+	if h.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {
 		n.More.FailedAttempts++
 	}
 
 	n.More.Attempts = appendLatest(n.More.Attempts, Attempt{
 		Number: r.Attempt, Fence: r.Fence, Session: r.Session, Worker: r.Worker, Started: rep.Started,
-		Finished: s.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
-	}, maxAttemptsKept)
+		Finished: h.meta.Wall, Outcome: rep.Outcome, Error: rep.Error, Panicked: rep.Panicked,
+	}, maxRetainedAttempts)
 
 	if final {
 		n.State = Failed
-		s.finisher.finish(r, n, rep.Outcome)
+		h.finalizer.finish(r, n, rep.Outcome)
 		return
 	}
 
@@ -205,33 +205,33 @@ func (s *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	}
 
 	// A fixed-delay schedule has no next tick to shorten the backoff.
-	if sc := s.schedules.of(n); sc != nil && sc.fixedDelay() && rep.Outcome != OutcomeRetryAfter && rep.Outcome != OutcomeUnreadable {
+	if sc := h.schedules.scheduleOf(n); sc != nil && sc.fixedDelay() && rep.Outcome != OutcomeRetryAfter && rep.Outcome != OutcomeUnreadable {
 		delay = min(delay, sc.Trigger.Every)
 	}
-	s.reschedule(r, n, rep.Outcome, delay)
+	h.reschedule(r, n, rep.Outcome, delay)
 }
 
-func (s *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
+func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int64) {
 	n.Clock = Elapsed
-	n.Due = s.after(delay)
+	n.Due = h.after(delay)
 	if outcome == OutcomeInterrupted { // keep its queue position, even if the wall clock was set back
-		n.Due = min(s.elapsedAt(r.Clock, r.Due), n.Due)
+		n.Due = min(h.elapsedAt(r.Clock, r.Due), n.Due)
 	}
 	n.Asked = outcome == OutcomeSnoozed || outcome == OutcomeRetryAfter || outcome == OutcomeReleased
 	if n.More != nil && n.More.ExpireAt != 0 { // it met its start deadline
-		n.More = n.more()
+		n.More = n.cloneMore()
 		n.More.ExpireAt = 0
 	}
-	s.requeue(r, n, outcome)
+	h.requeue(r, n, outcome)
 }
 
 // requeue makes a run pending again. It then cancels the run if its parent workflow
 // has failed or was canceled, or if a newer debounced run replaces it.
-func (s *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
-	s.runs.requeue(r, n, outcome)
-	s.finisher.cancelIfOrphaned(n.ID)
+func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
+	h.runs.requeue(r, n, outcome)
+	h.finalizer.cancelIfOrphaned(n.ID)
 	if n.DebounceState() != nil {
-		s.finisher.cancelIfSuperseded(n.ID)
+		h.finalizer.cancelIfSuperseded(n.ID)
 	}
 }
 
@@ -240,10 +240,10 @@ func (s *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
-func (s *attemptCommandHandler) endLease(e *EndLease) Result {
-	r := s.runs.leasedRun(e.Run, e.Fence)
+func (h *attemptCommandHandler) endLease(e *EndLease) Result {
+	r := h.runs.leasedRun(e.Run, e.Fence)
 	if r == nil {
-		s.finisher.handlerStopped(RevokedLease{e.Run, e.Fence, s.finisher.stepIndex.revoked[e.Fence].Session})
+		h.finalizer.handlerStopped(RevokedLease{e.Run, e.Fence, h.finalizer.stepIndex.revoked[e.Fence].Session})
 		return Result{Code: CodeStale, Run: e.Run}
 	}
 	n := *r
@@ -253,12 +253,12 @@ func (s *attemptCommandHandler) endLease(e *EndLease) Result {
 	// waiting. The latter has two limits: another goroutine of the handler may
 	// crash the process every time, and a single-attempt run restarts only if it
 	// has steps, which are not repeated.
-	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !s.AtLevel(Level2))
-	waits := r.Place != PlaceHeld && r.Interrupts < maxFreeInterrupts && (r.Spec.CrashBudget() > 1 || hasSteps)
-	if ses := s.sessions.byID[r.Session]; waits || ses != nil && ses.Stops {
+	hasSteps := r.Steps() != nil && (r.Steps().Added > 0 || !h.AtLevel(Level2))
+	wasWaiting := r.Place != PlaceHeld && r.Interrupts < maxFreeInterrupts && (r.Spec.CrashBudget() > 1 || hasSteps)
+	if ses := h.sessions.byID[r.Session]; wasWaiting || ses != nil && ses.Stops {
 		rep.Outcome = OutcomeInterrupted
 		n.Interrupts++
-		s.fail(r, &n, &rep, false)
+		h.fail(r, &n, &rep, false)
 		return Result{}
 	}
 
@@ -267,65 +267,65 @@ func (s *attemptCommandHandler) endLease(e *EndLease) Result {
 	if final {
 		rep.Error += crashAdvice
 	}
-	s.fail(r, &n, &rep, final)
+	h.fail(r, &n, &rep, final)
 	return Result{}
 }
 
-func (s *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
-	r := s.runs.leasedRun(c.Run, c.Fence)
+func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
+	r := h.runs.leasedRun(c.Run, c.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: c.Run}
 	}
 	n := r.mutableCopy()
 	n.More.Checkpoint = nilIfEmpty(c.Data)
 	n.Crashes, n.Interrupts = 0, 0 // progress resets both budgets
-	s.runs.publish(r, &n, EventCheckpointed)
+	h.runs.publish(r, &n, EventCheckpointed)
 	return Result{}
 }
 
 // yield releases or reacquires the concurrency permit of a waiting handler.
-func (s *attemptCommandHandler) yield(y *Yield) Result {
-	r := s.runs.leasedRun(y.Run, y.Fence)
+func (h *attemptCommandHandler) yield(y *Yield) Result {
+	r := h.runs.leasedRun(y.Run, y.Fence)
 	if r == nil {
 		return Result{Code: CodeStale, Run: y.Run}
 	}
 
 	switch {
 	case !y.Back && r.Place != PlaceYielded:
-		s.setPermit(r, PlaceYielded, EventYielded)
-		if s.finisher.stepIndex.waitsForUnrelated(s.runs.LiveRun(r.ID)) {
-			s.finisher.releaseKeys(r.ID)
+		h.setPermit(r, PlaceYielded, EventYielded)
+		if h.finalizer.stepIndex.waitsForUnrelated(h.runs.LiveRun(r.ID)) {
+			h.finalizer.releaseKeys(r.ID)
 		}
-	case y.Back && r.Place == PlaceYielded && s.queues.fits(s.queues.of(r.Spec), r):
+	case y.Back && r.Place == PlaceYielded && h.queues.withinConcurrency(h.queues.queuesFor(r.Spec), r):
 		// This overtakes no other handler: those that fit have already resumed.
-		s.setPermit(r, PlaceHeld, EventResumed)
+		h.setPermit(r, PlaceHeld, EventResumed)
 	case y.Back && r.Place == PlaceYielded:
-		s.setPermit(r, PlaceResuming, EventResuming)
+		h.setPermit(r, PlaceResuming, EventResuming)
 	}
 	return Result{}
 }
 
-func (s *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
+func (h *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
 	n := *r
 	n.Place = p
-	s.runs.replace(r, &n)
-	s.emit(Event{Kind: kind, Run: &n, Session: r.Session, Fence: r.Fence})
+	h.runs.replace(r, &n)
+	h.emit(Event{Kind: kind, Run: &n, Session: r.Session, Fence: r.Fence})
 }
 
-// resume lets waiting handlers continue when their queue has capacity again. A
+// resumeHandlers lets waiting handlers continue when their queue has capacity again. A
 // handler gives up its concurrency permit while it waits, and must get it back first.
 //
 // Permits go to the oldest lease first, even in a paused queue. resume is called
 // after each command, so these handlers take precedence over new runs.
-func (s *attemptCommandHandler) resume() {
-	for _, q := range s.queues.freed {
-		for i := 0; i < len(q.resuming) && s.queues.hasCapacity(q, Low); {
-			if r := s.runs.LiveRun(q.resuming[i].run); s.queues.fits(s.queues.of(r.Spec), r) {
-				s.setPermit(r, PlaceHeld, EventResumed) // removes it from q.resuming
+func (h *attemptCommandHandler) resumeHandlers() {
+	for _, q := range h.queues.freed {
+		for i := 0; i < len(q.resuming) && h.queues.hasCapacity(q, Low); {
+			if r := h.runs.LiveRun(q.resuming[i].run); h.queues.withinConcurrency(h.queues.queuesFor(r.Spec), r) {
+				h.setPermit(r, PlaceHeld, EventResumed) // removes it from q.resuming
 			} else {
 				i++ // blocked by another limit
 			}
 		}
 	}
-	s.queues.freed = s.queues.freed[:0]
+	h.queues.freed = h.queues.freed[:0]
 }

@@ -6,9 +6,9 @@ import "fmt"
 // was rolled back.
 const Reverted = "reverted"
 
-// same reports whether two canaries have the same configuration, ignoring their
+// sameConfig reports whether two canaries have the same configuration, ignoring their
 // version, authorship and progress.
-func (c *Canary) same(other *Canary) bool {
+func (c *Canary) sameConfig(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {
 		x.Version, x.Author, x.Note, x.At, x.Ended, x.Failures = 0, "", "", 0, 0, 0
@@ -26,7 +26,7 @@ func (sc *Schedule) usesCanary(nominal int64) bool {
 
 // startCanary starts trying the schedule definition n on a share of the ticks of
 // the existing schedule, old. The two may differ only in run options, input and metadata.
-func (s *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
+func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
 	same.Spec, same.Input, same.Meta = old.Spec, old.Input, old.Meta
@@ -36,29 +36,29 @@ func (s *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) R
 
 	c.Version, c.Spec, c.Input, c.Meta = old.Last+1, n.Spec, n.Input, n.Meta
 	c.Ended, c.Failures = 0, 0
-	if on := old.Canary; on != nil && on.same(&c) {
-		s.redeclare(old, n)
-		return Result{N: on.Version}
+	if active := old.Canary; active != nil && active.sameConfig(&c) {
+		h.redeclare(old, n)
+		return Result{N: active.Version}
 	}
-	if res := s.checkQuota(old, n); res.Code != OK { // the tenant may differ
+	if res := h.checkQuota(old, n); res.Code != OK { // the tenant may differ
 		return res
 	}
-	s.chargeCall(n)
+	h.chargeRequest(n)
 
 	next := *old
-	next.declaredBy(n.App, n.Gen, n.Declared)
-	next.Last, next.Canary, next.ChangedAt = c.Version, &c, s.meta.Wall
-	c.Author, c.Note, c.At = p.Author, p.Note, s.meta.Wall
-	s.saveVersion(&ScheduleVersion{
+	next.setDeclaration(n.App, n.Gen, n.Declared)
+	next.Last, next.Canary, next.ChangedAt = c.Version, &c, h.meta.Wall
+	c.Author, c.Note, c.At = p.Author, p.Note, h.meta.Wall
+	h.saveVersion(&ScheduleVersion{
 		Number: old.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Schedule: n.definition(),
 	})
 
-	s.schedules.publish(&next)
+	h.schedules.publish(&next)
 	return Result{N: c.Version}
 }
 
-func (s *scheduleCommandHandler) endCanary(c *EndCanary) Result {
-	old := s.schedules.Schedule(c.Schedule)
+func (h *scheduleCommandHandler) endCanary(c *EndCanary) Result {
+	old := h.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
 		return Result{Code: CodeNotFound, Text: c.Schedule}
@@ -67,35 +67,35 @@ func (s *scheduleCommandHandler) endCanary(c *EndCanary) Result {
 	}
 
 	n := *old
-	how := Reverted
+	reason := Reverted
 	if c.Promote {
-		how = "promoted"
+		reason = "promoted"
 	}
 	if c.Author != "" {
-		how += " by " + c.Author
+		reason += " by " + c.Author
 	}
 
-	s.resolveCanary(&n, c.Promote, how)
-	s.schedules.publish(&n)
+	h.resolveCanary(&n, c.Promote, reason)
+	h.schedules.publish(&n)
 	return Result{N: n.Version}
 }
 
 // resolveCanary promotes or discards the schedule's canary, and records the reason
 // in the version history.
-func (s *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, how string) {
+func (h *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, reason string) {
 	c := n.Canary
-	s.saveVersion(&ScheduleVersion{
-		Number: n.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Trial: how, Schedule: n.canaryDefinition(),
+	h.saveVersion(&ScheduleVersion{
+		Number: n.Number, Version: c.Version, At: c.At, Author: c.Author, Note: c.Note, Trial: reason, Schedule: n.canaryDefinition(),
 	})
 	if promote {
 		n.Version, n.Spec, n.Input, n.Meta = c.Version, c.Spec, c.Input, c.Meta
 	}
-	n.Canary, n.ChangedAt = nil, s.meta.Wall
+	n.Canary, n.ChangedAt = nil, h.meta.Wall
 }
 
 // scoreCanary counts the finished run r toward the canary thresholds of schedule n,
 // and promotes or reverts the canary once a threshold is reached.
-func (s *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
+func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 	c := n.Canary
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {
 		return
@@ -110,25 +110,25 @@ func (s *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 
 	switch {
 	case next.Failures > next.Allowed:
-		s.resolveCanary(n, false, fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", next.Failures, next.Ended))
+		h.resolveCanary(n, false, fmt.Sprintf(Reverted+": %d of %d runs failed or took too long", next.Failures, next.Ended))
 	case next.Need > 0 && next.Ended >= next.Need:
-		s.resolveCanary(n, true, fmt.Sprintf("promoted after %d runs", next.Ended))
+		h.resolveCanary(n, true, fmt.Sprintf("promoted after %d runs", next.Ended))
 	default:
 		return
 	}
-	s.emit(Event{Kind: EventScheduleSet, Schedule: n})
+	h.emit(Event{Kind: EventScheduleSet, Schedule: n})
 }
 
 // saveVersion stores a schedule version, retaining only the last MaxVersions.
-func (s *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
-	s.dirty.Versions[VersionKey{v.Number, v.Version}] = v
+func (h *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
+	h.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if v.Version > MaxVersions {
-		s.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
+		h.dirty.Versions[VersionKey{v.Number, v.Version - MaxVersions}] = nil
 	}
 }
 
-func (s *scheduleCommandHandler) deleteVersions(sc *Schedule) {
+func (h *scheduleCommandHandler) deleteVersions(sc *Schedule) {
 	for v := sc.Last; v > 0 && v+MaxVersions > sc.Last; v-- {
-		s.dirty.Versions[VersionKey{sc.Number, v}] = nil
+		h.dirty.Versions[VersionKey{sc.Number, v}] = nil
 	}
 }

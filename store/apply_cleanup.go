@@ -2,7 +2,7 @@ package store
 
 import "slices"
 
-// Cleanup steps are those with [StepUndo] or [StepFinally]. [runFinalizer.conclude]
+// Cleanup steps are those with [StepUndo] or [StepFinally]. [runFinalizer.advanceCleanup]
 // releases them. This file covers their adoption by an ancestor, their failures
 // and retries, and the key that a run holds while they execute.
 
@@ -35,7 +35,7 @@ func (r *Run) cleanupFailed() bool {
 // by its own ID. Steps that were skipped, or canceled before starting, cannot:
 // their preconditions may never have been met.
 func (r *Run) retryableCleanup() bool {
-	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.begun()
+	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.hasStarted()
 }
 
 // hasCleanup reports whether a run or any descendant has unfinished cleanup steps,
@@ -65,34 +65,34 @@ func (c *FailedCleanup) Unresolved(step *Run) bool {
 // insertCleanup adds r to its workflow's list of cleanup steps in declaration
 // order, the same order that a state loaded from disk has.
 func (s *stepIndex) insertCleanup(r *Run) {
-	f := s.ensure(r.Step.Owner())
-	f.join(r)
-	for i := len(f.cleanup) - 1; i > 0; i-- {
-		if prev := s.liveStep(f.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+	group := s.ensure(r.Step.Owner())
+	group.add(r)
+	for i := len(group.cleanup) - 1; i > 0; i-- {
+		if prev := s.liveStep(group.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
 			break
 		}
-		f.cleanup[i-1], f.cleanup[i] = f.cleanup[i], f.cleanup[i-1]
+		group.cleanup[i-1], group.cleanup[i] = group.cleanup[i], group.cleanup[i-1]
 	}
 }
 
 // updateSteps applies change to a copy of a run's workflow state and stores the copy.
-func (s *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
+func (f *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
 	n := r.mutableCopy()
-	change(n.steps())
-	s.runs.publish(r, &n, EventSteps)
+	change(n.editSteps())
+	f.runs.publish(r, &n, EventSteps)
 }
 
 // neededByCleanup reports whether a cleanup step depends on the result of step. If
 // so, and step has started, it may finish even after its workflow fails or is canceled.
-func (s *runFinalizer) neededByCleanup(step *Run) bool {
-	return s.stepIndex.neededBy(step, StepUndo) || s.AtLevel(Level2) && s.stepIndex.neededBy(step, StepFinally)
+func (f *runFinalizer) neededByCleanup(step *Run) bool {
+	return f.stepIndex.neededBy(step, StepUndo) || f.AtLevel(Level2) && f.stepIndex.neededBy(step, StepFinally)
 }
 
-// handOverUndo moves the compensation steps of a successful child workflow to its
+// transferCompensation moves the compensation steps of a successful child workflow to its
 // parent. They are ordered as if the parent had declared them in place of the child.
-func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
-	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool {
-		r := s.stepIndex.liveStep(id)
+func (f *runFinalizer) transferCompensation(child *Run, group *workflowStepSet) {
+	group.cleanup = slices.DeleteFunc(group.cleanup, func(id RunID) bool {
+		r := f.stepIndex.liveStep(id)
 		if r == nil || r.Step.When != StepUndo {
 			return r == nil
 		}
@@ -100,29 +100,29 @@ func (s *runFinalizer) handOverUndo(child *Run, f *workflowStepSet) {
 		n, step := *r, *r.Step
 		step.Adoption = &Adoption{Owner: child.Step.Parent, Path: slices.Concat(child.Step.path(), r.Step.path())}
 		n.Step = &step
-		s.runs.publish(r, &n, EventSteps)
-		f.liveCleanup--
-		s.stepIndex.insertCleanup(&n)
+		f.runs.publish(r, &n, EventSteps)
+		group.liveCleanup--
+		f.stepIndex.insertCleanup(&n)
 		return true
 	})
 }
 
-// inherit updates a workflow after one of its steps has finished. The workflow
+// propagateToOwner updates a workflow after one of its steps has finished. The workflow
 // takes over the step's list of failed cleanups, and waits for any of the step's
 // canceled handlers that are still executing. A finished regular step also counts
 // as progress, which resets the workflow's failure count.
-func (s *runFinalizer) inherit(step *Run) {
-	leases := s.stepIndex.stillRevoked(s.stepIndex.leasesForOwner[step.ID])
-	delete(s.stepIndex.leasesForOwner, step.ID)
-	owner := s.runs.LiveRun(step.Step.Owner())
+func (f *runFinalizer) propagateToOwner(step *Run) {
+	leases := f.stepIndex.stillRevoked(f.stepIndex.leasesForOwner[step.ID])
+	delete(f.stepIndex.leasesForOwner, step.ID)
+	owner := f.runs.LiveRun(step.Step.Owner())
 	if owner == nil {
-		s.stepIndex.forgetRevoked(leases...)
-		s.continueRetries(step.Step.Owner())
+		f.stepIndex.forgetRevoked(leases...)
+		f.startNextCleanupRetry(step.Step.Owner())
 		return
 	}
 
 	var failed []FailedCleanup
-	atMostOnce := step.Spec.AtMostOnce && step.begun()
+	atMostOnce := step.Spec.AtMostOnce && step.hasStarted()
 	if st := step.Steps(); st != nil {
 		failed, atMostOnce = slices.Clip(st.FailedCleanup), atMostOnce || st.AtMostOnce
 	}
@@ -135,30 +135,30 @@ func (s *runFinalizer) inherit(step *Run) {
 	}
 
 	n := owner.mutableCopy()
-	st := n.steps()
+	st := n.editSteps()
 	st.AtMostOnce = st.AtMostOnce || atMostOnce
 	if progress {
 		n.Failures = 0
 	}
 	if len(leases) > 0 {
-		s.awaitStop(n.ID, st, leases)
+		f.awaitStop(n.ID, st, leases)
 	}
 	for _, c := range failed {
 		if len(st.FailedCleanup) < maxFailedCleanup && !slices.Contains(st.FailedCleanup, c) {
 			st.FailedCleanup = append(slices.Clip(st.FailedCleanup), c)
 		}
 	}
-	s.runs.publish(owner, &n, EventSteps)
+	f.runs.publish(owner, &n, EventSteps)
 }
 
-// mayRetryCleanup rejects a retry that would execute the work of a run and its
+// checkCleanupRetry rejects a retry that would execute the work of a run and its
 // cleanup concurrently.
-func (s *runFinalizer) mayRetryCleanup(row *Run) Result {
-	if s.stepIndex.LateSteps(row.ID) > 0 {
+func (f *runFinalizer) checkCleanupRetry(row *Run) Result {
+	if f.stepIndex.LateSteps(row.ID) > 0 {
 		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
 	}
 	if row.Step != nil {
-		if owner := s.runs.LiveRun(row.Step.Owner()); owner != nil && !owner.Becomes().Final() {
+		if owner := f.runs.LiveRun(row.Step.Owner()); owner != nil && !owner.Becomes().Final() {
 			return Result{Code: CodeConflict, Run: row.ID, Text: "its run was retried and will clean up again"}
 		}
 	}
@@ -169,45 +169,45 @@ func (s *runFinalizer) mayRetryCleanup(row *Run) Result {
 //
 // If its workflow has finished, it stays finished. Reopening it would report its
 // outcome twice, and would fail if a newer run has taken its unique key or schedule.
-func (s *runFinalizer) retryCleanup(n *Run) {
+func (f *runFinalizer) retryCleanup(n *Run) {
 	step := *n.Step
 	step.node = &stepGraphNode{run: n.ID}
-	if own := s.stepIndex.byParent[n.ID]; own != nil {
+	if own := f.stepIndex.byParent[n.ID]; own != nil {
 		step.node = own.parent
 	}
 	n.Step, n.Due, n.More.ExpireAt, n.More.EndBy = &step, Never, 0, 0
-	s.runs.publish(nil, n, EventRescheduled)
+	f.runs.publish(nil, n, EventRescheduled)
 
-	f := s.stepIndex.ensure(step.Owner())
-	f.cleanup = slices.DeleteFunc(f.cleanup, func(id RunID) bool { return id == n.ID })
-	s.stepIndex.insertCleanup(n)
-	if s.runs.LiveRun(step.Owner()) == nil {
-		s.continueRetries(step.Owner())
+	group := f.stepIndex.ensure(step.Owner())
+	group.cleanup = slices.DeleteFunc(group.cleanup, func(id RunID) bool { return id == n.ID })
+	f.stepIndex.insertCleanup(n)
+	if f.runs.LiveRun(step.Owner()) == nil {
+		f.startNextCleanupRetry(step.Owner())
 	}
 }
 
-// continueRetries starts the next pending cleanup step of a finished workflow,
+// startNextCleanupRetry starts the next pending cleanup step of a finished workflow,
 // unless one is already in progress.
-func (s *runFinalizer) continueRetries(owner RunID) {
-	f := s.stepIndex.byParent[owner]
-	if f == nil {
+func (f *runFinalizer) startNextCleanupRetry(owner RunID) {
+	group := f.stepIndex.byParent[owner]
+	if group == nil {
 		return
 	}
 
 	var next *Run
-	for _, id := range f.cleanup {
-		if r := s.stepIndex.liveStep(id); r != nil {
-			if r.released() {
+	for _, id := range group.cleanup {
+		if r := f.stepIndex.liveStep(id); r != nil {
+			if r.unblocked() {
 				return
 			}
 			next = r
 		}
 	}
 	if next == nil {
-		delete(s.stepIndex.byParent, owner)
+		delete(f.stepIndex.byParent, owner)
 		return
 	}
-	s.release(next)
+	f.unblock(next)
 }
 
 // HoldsKey reports whether the run still counts against its queue's per-key
@@ -218,12 +218,12 @@ func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Step
 // concurrency limit while its cleanup steps execute. It is false if that could
 // deadlock: when a step has a concurrency key of its own, or waits for a run
 // outside the workflow.
-func (s *runFinalizer) mayHoldKey(r *Run) bool {
-	if r.Key == "" || s.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !s.stepIndex.hasCleanup(r.ID) {
+func (f *runFinalizer) mayHoldKey(r *Run) bool {
+	if r.Key == "" || f.runs.queues.peek(r.Spec.Queue).KeyLimit == 0 || !f.stepIndex.hasCleanup(r.ID) {
 		return false
 	}
-	for step := range s.stepIndex.Tree(r.ID) {
-		if step.ID != r.ID && (step.Key != "" || s.stepIndex.waitsForUnrelated(step)) {
+	for step := range f.stepIndex.Tree(r.ID) {
+		if step.ID != r.ID && (step.Key != "" || f.stepIndex.waitsForUnrelated(step)) {
 			return false
 		}
 	}
@@ -233,16 +233,16 @@ func (s *runFinalizer) mayHoldKey(r *Run) bool {
 // waitsForUnrelated reports whether r's handler is waiting for a run outside its
 // workflow: it has yielded its permit but has no live steps.
 func (s *stepIndex) waitsForUnrelated(r *Run) bool {
-	f := s.byParent[r.ID]
-	return r.Place == PlaceYielded && (f == nil || f.live == 0)
+	group := s.byParent[r.ID]
+	return r.Place == PlaceYielded && (group == nil || group.live == 0)
 }
 
 // releaseKeys releases the concurrency keys that a run and its ancestors hold
 // during cleanup, to avoid a deadlock; see [runFinalizer.mayHoldKey].
-func (s *runFinalizer) releaseKeys(id RunID) {
-	for r := s.runs.LiveRun(id); r != nil; r = s.runs.LiveRun(r.Step.Owner()) {
+func (f *runFinalizer) releaseKeys(id RunID) {
+	for r := f.runs.LiveRun(id); r != nil; r = f.runs.LiveRun(r.Step.Owner()) {
 		if r.HoldsKey() {
-			s.updateSteps(r, func(st *Steps) { st.HoldsKey = false })
+			f.updateSteps(r, func(st *Steps) { st.HoldsKey = false })
 		}
 		if r.Step == nil {
 			return
@@ -254,7 +254,7 @@ func (s *runFinalizer) releaseKeys(id RunID) {
 // nil if there is none.
 func (s *stepIndex) BlockingStep(id RunID) (step *Run) {
 	for r := s.runs.LiveRun(id); r != nil; {
-		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.released() {
+		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.unblocked() {
 			break
 		}
 		step = r

@@ -11,7 +11,7 @@ package store
 
 // Debouncing reports whether r is a debounced run whose input can still be replaced.
 func (r *Run) Debouncing() bool {
-	return r.DebounceState() != nil && r.State == Scheduled && !r.begun() && r.Waits().Origin.IsZero()
+	return r.DebounceState() != nil && r.State == Scheduled && !r.hasStarted() && r.Waits().Origin.IsZero()
 }
 
 // DebounceState returns the run's debounce state, or nil if it is not debounced.
@@ -53,46 +53,46 @@ func (s *stateMachineContext) debounceDue(c *Debounce, since int64) int64 {
 
 // addDebounced stores the new debounced run r. If a run with the same key has
 // already started, r waits for it to finish.
-func (s *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
-	now := s.meta.Elapsed
-	behind := s.uniques.debounced.add(r.Spec, c.Key, r.ID)
-	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: s.debounceDue(c, now), Behind: behind})
-	s.runs.publish(nil, r, EventEnqueued)
+func (h *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
+	now := h.meta.Elapsed
+	behind := h.uniques.debounced.add(r.Spec, c.Key, r.ID)
+	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: h.debounceDue(c, now), Behind: behind})
+	h.runs.publish(nil, r, EventEnqueued)
 	if !behind.IsZero() {
-		s.finisher.cancelIfSuperseded(behind)
+		h.finalizer.cancelIfSuperseded(behind)
 	}
 }
 
-// merge gives the unstarted, debounced run r the input and options of a later enqueue.
-func (s *enqueueCommandHandler) merge(r *Run, call *NewRun, spec *Spec) {
+// mergeDebounced gives the unstarted, debounced run r the input and options of a later enqueue.
+func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec) {
 	n := *r
-	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.more()
-	n.More.Meta, n.More.Trace, n.More.Rescheduled = call.Meta, call.Trace, s.meta.Wall
-	n.More.expireAfter(spec, s.meta.Elapsed)
+	n.Spec, n.Input, n.More = spec, nilIfEmpty(call.Input), r.cloneMore()
+	n.More.Meta, n.More.Trace, n.More.Rescheduled = call.Meta, call.Trace, h.meta.Wall
+	n.More.setStartDeadline(spec, h.meta.Elapsed)
 
 	// A run that stays due keeps its queue position, or steady calls would starve it.
 	d := *r.More.Debounce
-	if due := s.debounceDue(call.Debounce, d.Since); max(due, d.Due) > s.meta.Elapsed {
+	if due := h.debounceDue(call.Debounce, d.Since); max(due, d.Due) > h.meta.Elapsed {
 		d.Due = due
 	}
 	d.Calls++
 	n.setDebounce(d)
 
-	s.runs.recent.add(call.ID) // a delayed copy of the call must not overwrite newer input
-	s.runs.publishMoved(r, &n)
+	h.runs.recent.add(call.ID) // a delayed copy of the call must not overwrite newer input
+	h.runs.publishMoved(r, &n)
 }
 
 // cancelIfSuperseded cancels a debounced run that is waiting to retry, if a newer
 // run with the same key is queued behind it. Otherwise a bad input would block the
 // corrected one until its retries ran out. A workflow with steps is not canceled,
 // because that would trigger its compensation.
-func (s *runFinalizer) cancelIfSuperseded(id RunID) {
-	r := s.runs.LiveRun(id)
+func (f *runFinalizer) cancelIfSuperseded(id RunID) {
+	r := f.runs.LiveRun(id)
 	if r == nil || r.State != Scheduled || r.Failures+r.More.Unread == 0 || r.hasSteps() {
 		return
 	}
-	if next := s.uniques.debounced.get(r.Spec, r.More.Debounce.Key).followUp; !next.IsZero() {
-		s.cancel(r, "canceled: superseded by run "+next.String())
+	if next := f.uniques.debounced.get(r.Spec, r.More.Debounce.Key).followUp; !next.IsZero() {
+		f.cancel(r, "canceled: superseded by run "+next.String())
 	}
 }
 
@@ -100,20 +100,20 @@ func (s *runFinalizer) cancelIfSuperseded(id RunID) {
 // next run with the same key. If r used continue-as-new, continuation is its
 // successor, not yet stored. The successor then takes over the key, and the next
 // run keeps waiting.
-func (s *runFinalizer) releaseDebounceKey(r, continuation *Run) {
-	var heir RunID
+func (f *runFinalizer) releaseDebounceKey(r, continuation *Run) {
+	var successor RunID
 	if continuation != nil {
-		heir, continuation.More.Debounce = continuation.ID, r.More.Debounce
+		successor, continuation.More.Debounce = continuation.ID, r.More.Debounce
 	}
-	id := s.uniques.debounced.remove(r, heir)
+	id := f.uniques.debounced.remove(r, successor)
 	if id.IsZero() {
 		return
 	}
 
-	followUp := s.runs.LiveRun(id)
+	followUp := f.runs.LiveRun(id)
 	n, d := *followUp, *followUp.More.Debounce
-	n.More = followUp.more()
-	d.Behind, d.Due = heir, max(d.Due, s.meta.Elapsed)
+	n.More = followUp.cloneMore()
+	d.Behind, d.Due = successor, max(d.Due, f.meta.Elapsed)
 	n.setDebounce(d)
-	s.runs.publish(followUp, &n, EventRescheduled)
+	f.runs.publish(followUp, &n, EventRescheduled)
 }

@@ -21,13 +21,13 @@ func (e *Enqueue) debounces() bool {
 // Generated IDs never collide with each other. The search for a recently used ID is
 // therefore skipped unless a caller chose IDs, in e or in any command after log
 // index e.AsOf.
-func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
-	named := e.Named || e.AsOf < s.meta.Named
-	if named && e.AsOf < s.meta.Forgotten {
+func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
+	named := e.Named || e.AsOf < h.meta.Named
+	if named && e.AsOf < h.meta.Forgotten {
 		return Result{Code: CodeOutdated}
 	}
 
-	seen := duplicateChecker{ids: e.Runs}
+	seen := duplicateChecker{runs: e.Runs}
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		switch {
@@ -40,13 +40,13 @@ func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 		case n.Debounce != nil && (n.Unique != "" || e.Signal != nil), e.SkipDuplicates && e.Signal != nil:
 			return Result{Code: CodeInvalid, Run: n.ID, Text: "contradictory enqueue options"}
 
-		case seen.id(i) || e.SkipDuplicates && n.Exists || s.runs.LiveRun(n.ID) != nil || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf):
+		case seen.repeatsID(i) || e.SkipDuplicates && n.Exists || h.runs.LiveRun(n.ID) != nil || named && h.runs.recent.addedAfter(n.ID, e.AsOf):
 			if !e.SkipDuplicates {
 				return Result{Code: CodeConflict, Run: n.ID}
 			}
 			res.setExisting(i, len(e.Runs), n.ID, CodeConflict)
 		case n.Debounce != nil:
-			id, code := s.debounceTarget(n, specs[n.Spec], &seen)
+			id, code := h.debounceTarget(n, specs[n.Spec], &seen)
 			if code == CodeConflict && !e.SkipDuplicates {
 				return Result{Code: CodeConflict, Run: n.ID}
 			}
@@ -54,7 +54,7 @@ func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 				res.setExisting(i, len(e.Runs), id, code)
 			}
 		case n.Unique != "":
-			holder, held := s.uniqueHolder(n, specs[n.Spec], &seen)
+			holder, held := h.uniqueHolder(n, specs[n.Spec], &seen)
 			if held && !e.SkipDuplicates {
 				return Result{Code: CodeUnique, Run: holder, Text: n.Unique}
 			}
@@ -67,12 +67,12 @@ func (s *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 }
 
 // uniqueHolder returns the run, stored or earlier in the command, with n's unique key.
-func (s *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
+func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
 	key := spec.ScopeUnique(n.Unique)
-	if holder, held := s.uniques.UniqueHolder(spec.Task, key, s.meta.Elapsed); held {
+	if holder, held := h.uniques.UniqueHolder(spec.Task, key, h.meta.Elapsed); held {
 		return holder, true
 	}
-	return seen.holder(uniqueKey(spec.Task, key), n.ID)
+	return seen.claimKey(uniqueKey(spec.Task, key), n.ID)
 }
 
 // debounceBatchState tracks the earlier items of an [Enqueue] that share a debounce key.
@@ -87,18 +87,18 @@ type debounceBatchState struct {
 //
 //   - [CodeStale]: applying n could overwrite newer input.
 //   - [CodeConflict]: n was already applied, and all runs with its key have finished.
-func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
-	h := s.uniques.debounced.hash(spec, n.Debounce.Key)
-	earlier := seen.debounced[h]
+func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
+	hash := h.uniques.debounced.hash(spec, n.Debounce.Key)
+	earlier := seen.debounced[hash]
 	target := earlier.run
-	runs := s.uniques.debounced.byKey[h]
+	runs := h.uniques.debounced.byKey[hash]
 	last := cmp.Or(runs.followUp, runs.current)
-	if target.IsZero() && !last.IsZero() && s.runs.LiveRun(last).Debouncing() {
+	if target.IsZero() && !last.IsZero() && h.runs.LiveRun(last).Debouncing() {
 		target = last
 	}
 
 	// Applying a merged call again would overwrite newer input.
-	if n.Debounce.Redelivered && s.runs.recent.arrivedAfter(n.ID, 0) {
+	if n.Debounce.Redelivered && h.runs.recent.addedAfter(n.ID, 0) {
 		if last.IsZero() {
 			return n.ID, CodeConflict
 		}
@@ -108,7 +108,7 @@ func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 	// An outranked call must not replace newer input. It still needs a run that starts
 	// after it, unless it certainly committed before the newer call was written.
 	if d := n.Debounce; d.Relayed {
-		rank, watermark := relayRank(d.Written, n.ID), s.uniques.watermark(spec, d.Key)
+		rank, watermark := relayRank(d.Written, n.ID), h.uniques.watermark(spec, d.Key)
 		outranked := rank.Compare(earlier.relayed) < 0 || rank.Compare(watermark) < 0
 		superseded := d.Committed != 0 && relayRank(d.Committed, n.ID).Compare(watermark) < 0
 		if outranked && (superseded || !target.IsZero()) {
@@ -117,11 +117,11 @@ func (s *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 		earlier.relayed = rank
 	}
 
-	if len(seen.ids) > 1 {
+	if len(seen.runs) > 1 {
 		if seen.debounced == nil {
-			seen.debounced = make(map[debounceKeyHash]debounceBatchState, len(seen.ids))
+			seen.debounced = make(map[debounceKeyHash]debounceBatchState, len(seen.runs))
 		}
-		seen.debounced[h] = debounceBatchState{cmp.Or(target, n.ID), earlier.relayed}
+		seen.debounced[hash] = debounceBatchState{cmp.Or(target, n.ID), earlier.relayed}
 	}
 	return target, OK
 }

@@ -29,7 +29,7 @@ type machine struct {
 func newMachine(tb testing.TB) *machine {
 	tb.Helper()
 	m := &machine{tb: tb, s: store.NewState(), wall: epoch, elapsed: epoch}
-	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"mail.send"}}})
+	m.mustApply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Tasks: []string{"mail.send"}}})
 	return m
 }
 
@@ -41,7 +41,7 @@ func (m *machine) do(c store.Command) store.Result {
 	return results[0]
 }
 
-func (m *machine) ok(c store.Command) store.Result {
+func (m *machine) mustApply(c store.Command) store.Result {
 	m.tb.Helper()
 	res := m.do(c)
 	if res.Code != store.OK || res.Each != nil {
@@ -116,10 +116,10 @@ func TestEnqueue_RejectionChangesNothing(t *testing.T) {
 		for _, x := range []*machine{m, still} {
 			short := mail
 			short.UniqueFor = second
-			x.ok(enqueue(short, expired))
-			x.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: expired.ID}})
+			x.mustApply(enqueue(short, expired))
+			x.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: expired.ID}})
 			x.sleep(2 * second)
-			x.ok(enqueue(mail, held))
+			x.mustApply(enqueue(mail, held))
 		}
 		got := m.do(enqueue(mail, c.runs...))
 		still.index++
@@ -169,20 +169,20 @@ func TestState_ResultsAreIndependentOfFlushes(t *testing.T) {
 	}
 }
 
-// The run finishes, is revived and finishes again within one flush window.
+// The run finishes, is retried and finishes again within one flush window.
 func TestFlush_DeletesLiveRowOfRunThatFinishesTwice(t *testing.T) {
 	for _, again := range []string{"retried", "enqueued"} {
 		m := newMachine(t)
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 		m.s.Flushed(m.s.TakeFlush()) // the live row
 		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}}
-		m.ok(cancel)
+		m.mustApply(cancel)
 		if again == "retried" {
-			m.ok(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1), Row: m.s.Run(id(1)), AsOf: m.index}})
+			m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1), Row: m.s.Run(id(1)), AsOf: m.index}})
 		} else {
-			m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+			m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 		}
-		m.ok(cancel)
+		m.mustApply(cancel)
 		f := m.s.TakeFlush()
 		gone := slices.ContainsFunc(f.Runs, func(c store.ChangedRun) bool { return c.Gone })
 		if last := f.Runs[len(f.Runs)-1]; !last.Final || !gone {
@@ -194,13 +194,13 @@ func TestFlush_DeletesLiveRowOfRunThatFinishesTwice(t *testing.T) {
 func TestFlush_DropsPrunedSegmentBeforeRefillingIt(t *testing.T) {
 	m := newMachine(t)
 	cancel := func(n uint64) {
-		m.ok(enqueue(mail, store.NewRun{ID: id(n)}))
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(n)}))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
 	}
 	cancel(1)
 	m.s.Flushed(m.s.TakeFlush())
 	key := slices.Collect(m.s.Segments())[0].Key()
-	m.ok(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{key}}})
+	m.mustApply(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{key}}})
 	cancel(2)
 	f := m.s.TakeFlush()
 	if diff := cmp.Diff([]store.SegmentKey{key}, f.Dropped); diff != "" {
@@ -216,7 +216,7 @@ func TestEnqueue_SaturatesHugeDurations(t *testing.T) {
 	m := newMachine(t)
 	spec := mail
 	spec.ExpireAfter, spec.UniqueFor = math.MaxInt64, math.MaxInt64
-	m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
+	m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(1), Due: math.MaxInt64, Unique: "k"}},
 	}})
 	r := m.s.LiveRun(id(1))
@@ -227,13 +227,13 @@ func TestEnqueue_SaturatesHugeDurations(t *testing.T) {
 
 func TestPutQueue_KeepsConfigAndPauseIndependent(t *testing.T) {
 	m := newMachine(t)
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 3}, QueuePart: store.QueueConfig})
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Paused: true}, QueuePart: store.QueuePause})
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 4}, QueuePart: store.QueueConfig})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 3}, QueuePart: store.QueueConfig})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Paused: true}, QueuePart: store.QueuePause})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 4}, QueuePart: store.QueueConfig})
 	if q := m.s.Queue("q").Queue; q != (store.Queue{Name: "q", Limit: 4, Paused: true, Known: true}) {
 		t.Errorf("queue = %+v, want paused with limit 4", q)
 	}
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q"}, QueuePart: store.QueuePause})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q"}, QueuePart: store.QueuePause})
 	if q := m.s.Queue("q").Queue; q != (store.Queue{Name: "q", Limit: 4, Known: true}) {
 		t.Errorf("queue = %+v, want resumed with limit 4", q)
 	}
@@ -245,11 +245,11 @@ func TestPutQueue_RejectsPauseOfUnknownQueue(t *testing.T) {
 	pause := func(name string) store.Code {
 		return m.do(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: name, Paused: true}, QueuePart: store.QueuePause}).Code
 	}
-	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"mail"}, Uses: []string{"task-queue"}}})
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "configured"}, QueuePart: store.QueueConfig})
+	m.mustApply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"mail"}, Uses: []string{"task-queue"}}})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "configured"}, QueuePart: store.QueueConfig})
 	spec := mail
 	spec.Queue = "run-queue"
-	m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(1), Due: 5}}}})
+	m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(1), Due: 5}}}})
 	for _, name := range []string{"task-queue", "configured", "run-queue"} {
 		if got := pause(name); got != store.OK {
 			t.Errorf("queue %q: %v", name, got)
@@ -267,16 +267,16 @@ func TestOpenSession_DelayedRequestKeepsNewerSession(t *testing.T) {
 		return store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "a", Below: below}}
 	}
 	late := open(2)
-	res := m.ok(open(2))
+	res := m.mustApply(open(2))
 	if got := m.do(late); got.Code != store.CodeConflict || len(m.events) != 0 {
 		t.Errorf("delayed request: got %+v and %d events, want a conflict", got, len(m.events))
 	}
 	if ses, ok := m.s.Session(res.N); !ok || ses.Ended {
 		t.Errorf("session %d = %+v, want open", res.N, ses)
 	}
-	next := m.ok(open(res.N + 1))
+	next := m.mustApply(open(res.N + 1))
 	if ses, ok := m.s.Session(res.N); !ok || !ses.Ended || next.N == res.N {
 		t.Errorf("session %d after opening %d = %+v, want Ended", res.N, next.N, ses)
 	}
-	m.ok(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "b", Below: 1}})
+	m.mustApply(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "b", Below: 1}})
 }

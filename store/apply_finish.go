@@ -12,33 +12,33 @@ import (
 // stored in Steps.Ending. The run becomes final after its steps have finished and
 // its cleanup steps have run one at a time.
 //
-// Finishing a run may release or finish others. [runFinalizer.followUp] processes them
+// Finishing a run may release or finish others. [runFinalizer.propagate] processes them
 // from work lists after each command, which avoids deep recursion.
 type runFinalizer struct {
 	*stateMachineContext
-	history       *historySegmentTable
-	runs          *runTable
-	uniques       *uniqueKeyTable
-	stepIndex     *stepIndex
-	scheduleRules *scheduleCommandHandler
+	history         *historySegmentTable
+	runs            *runTable
+	uniques         *uniqueKeyTable
+	stepIndex       *stepIndex
+	scheduleHandler *scheduleCommandHandler
 
-	finished   []*Run  // finished steps whose dependents are not yet notified; empty between commands
-	concluding []RunID // runs to pass to conclude; empty between commands
-	stopped    []RunID // runs whose [Steps].Revoked is out of date; empty between commands
-	batched    int     // steps canceled or expedited in bulk by this entry
+	finished     []*Run  // finished steps whose dependents are not yet notified; empty between commands
+	cleanupReady []RunID // runs to pass to advanceCleanup; empty between commands
+	stopped      []RunID // runs whose [Steps].Revoked is out of date; empty between commands
+	batched      int     // steps canceled or expedited in bulk by this entry
 }
 
 // cancelRun cancels a run on request and records who did so. A run that represents
 // a held lock is left as is, since the lock cannot be reassigned until its holder stops.
-func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
-	r := s.runs.LiveRun(c.ID)
+func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
+	r := f.runs.LiveRun(c.ID)
 	if r == nil {
-		return c.notLive()
+		return c.notLiveResult()
 	}
 	if r.State == Running && r.Spec.Task == Locks { // the leader notifies the holder
 		return Result{N: r.Session}
 	}
-	if s.cleaningUp(r) && !r.continues() {
+	if f.cleaningUp(r) && !r.continuesAsNew() {
 		return Result{Code: CodeConflict, Text: "it has ended already, and its steps clean up"}
 	}
 	if c.Dropped && r.Step != nil { // its parent may succeed without it
@@ -48,17 +48,17 @@ func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
 		r = &n
 	}
 	reason := "canceled"
-	if by != nil && by.Name != "" {
-		reason += " by " + by.Name
-		if by.Note != "" {
-			reason += ": " + by.Note
+	if author != nil && author.Name != "" {
+		reason += " by " + author.Name
+		if author.Note != "" {
+			reason += ": " + author.Note
 		}
 	}
-	if s.cleaningUp(r) {
-		s.cancelSuccessor(r, reason)
+	if f.cleaningUp(r) {
+		f.cancelSuccessor(r, reason)
 		return Result{}
 	}
-	s.cancel(r, reason)
+	f.cancel(r, reason)
 
 	// N is the lease holder, whose handler may have started.
 	if r.State == Running {
@@ -69,21 +69,21 @@ func (s *runFinalizer) cancelRun(c *RunCommand, by *Author) Result {
 
 // expire handles each listed run whose start deadline, total timeout or
 // [StopTimeout] has passed. Expiry is also how a sleep step succeeds.
-func (s *runFinalizer) expire(e *Expire) Result {
+func (f *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
-		r := s.runs.LiveRun(id)
+		r := f.runs.LiveRun(id)
 		if r == nil || r.More == nil {
 			continue
 		}
-		if at := r.stopDeadline(); at != 0 && s.passed(at) {
-			s.stopWaiting(r)
+		if at := r.stopDeadline(); at != 0 && f.passed(at) {
+			f.stopWaiting(r)
 			continue
 		}
-		if r.More.EndBy != 0 && s.passed(r.More.EndBy) {
-			s.timeOut(r)
+		if r.More.EndBy != 0 && f.passed(r.More.EndBy) {
+			f.timeOut(r)
 			continue
 		}
-		if r.State != Scheduled || !s.expired(r.More) {
+		if r.State != Scheduled || !f.expired(r.More) {
 			continue
 		}
 
@@ -96,179 +96,179 @@ func (s *runFinalizer) expire(e *Expire) Result {
 		case r.Step != nil && r.Step.Kind == StepSignal:
 			n.More.Error = "signal " + strconv.Quote(r.Spec.Task) + " did not come in time"
 		}
-		s.finish(r, &n, 0)
+		f.finish(r, &n, 0)
 	}
 	return Result{}
 }
 
-// notLive returns the command result for a run that is finished or unknown.
-func (c *RunCommand) notLive() Result {
+// notLiveResult returns the command result for a run that is finished or unknown.
+func (c *RunCommand) notLiveResult() Result {
 	if c.Row != nil && c.Row.ID == c.ID && c.Row.State.Final() {
 		return Result{Code: CodeFinal, Run: c.ID, N: uint64(c.Row.State)}
 	}
 	return Result{Code: CodeNotFound, Run: c.ID}
 }
 
-func (s *runFinalizer) pauseRun(c *RunCommand, pause bool) Result {
-	r := s.runs.LiveRun(c.ID)
+func (f *runFinalizer) pauseRun(c *RunCommand, paused bool) Result {
+	r := f.runs.LiveRun(c.ID)
 	if r == nil {
-		return c.notLive()
+		return c.notLiveResult()
 	}
-	s.pause(r, pause)
+	f.setPaused(r, paused)
 	return Result{}
 }
 
 // cancel cancels an unfinished run, unpausing it first so that cleanup can start. A
 // run that is already cleaning up continues, so a second call cannot abort compensation.
-func (s *runFinalizer) cancel(r *Run, reason string) {
-	r = s.pause(r, false)
-	if s.cleaningUp(r) {
+func (f *runFinalizer) cancel(r *Run, reason string) {
+	r = f.setPaused(r, false)
+	if f.cleaningUp(r) {
 		return
 	}
 	n := r.mutableCopy()
 	n.State = Canceled
 	n.More.Error = reason
-	s.finish(r, &n, OutcomeCanceled)
+	f.finish(r, &n, OutcomeCanceled)
 }
 
 // timeOut fails a run at its total timeout, regardless of remaining attempts. Its
 // handler and steps are canceled and its compensation runs.
-func (s *runFinalizer) timeOut(r *Run) {
-	if st := r.Steps(); st != nil && st.Ending != 0 && s.stepIndex.byParent[r.ID].live == 0 {
-		if s.AtLevel(Level2) { // a deadline that has passed would mask [Steps].StopBy
+func (f *runFinalizer) timeOut(r *Run) {
+	if st := r.Steps(); st != nil && st.Ending != 0 && f.stepIndex.byParent[r.ID].live == 0 {
+		if f.AtLevel(Level2) { // a deadline that has passed would mask [Steps].StopBy
 			n := r.mutableCopy()
 			n.More.EndBy = 0
-			s.runs.publish(r, &n, EventSteps)
+			f.runs.publish(r, &n, EventSteps)
 		}
 		return // only cleanup remains
 	}
-	r = s.pause(r, false)
+	r = f.setPaused(r, false)
 	n := r.mutableCopy()
 	n.State = Failed
-	over := "the time for all its attempts and steps is over"
+	message := "the time for all its attempts and steps is over"
 	if last, _, _ := strings.Cut(n.More.Error, "\n"); last != "" { // keep the last error for diagnosis
-		over += ": " + last
+		message += ": " + last
 	}
-	n.More.Error, n.More.Panicked, n.More.TimedOut = over, false, true
-	s.finish(r, &n, OutcomeTimedOut)
+	n.More.Error, n.More.Panicked, n.More.TimedOut = message, false, true
+	f.finish(r, &n, OutcomeTimedOut)
 }
 
-// pause pauses or resumes a run and returns its current record.
-func (s *runFinalizer) pause(r *Run, pause bool) *Run {
-	if st := r.Steps(); pause == (st != nil && st.Paused) {
+// setPaused pauses or resumes a run and returns its current record.
+func (f *runFinalizer) setPaused(r *Run, paused bool) *Run {
+	if st := r.Steps(); paused == (st != nil && st.Paused) {
 		return r
 	}
 	n := r.mutableCopy()
-	n.steps().Paused = pause
-	s.stepIndex.ensure(r.ID)
+	n.editSteps().Paused = paused
+	f.stepIndex.ensure(r.ID)
 
 	kind := EventRunResumed
-	if pause {
+	if paused {
 		kind = EventRunPaused
 	}
-	s.runs.publish(r, &n, kind)
+	f.runs.publish(r, &n, kind)
 	return &n
 }
 
 // finish ends a run. r is its current record, and n is a copy with the final state
 // set. A workflow with unfinished steps ends only after those steps do.
-func (s *runFinalizer) finish(r, n *Run, outcome Outcome) {
-	if !s.deferFinish(r, n, outcome) {
-		s.finalize(r, n, outcome)
+func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
+	if !f.deferFinish(r, n, outcome) {
+		f.finalize(r, n, outcome)
 	}
 }
 
 // finalize replaces the unfinished run r with n, its finished copy, in the history.
 // It releases r's keys, updates its schedule and starts any continue-as-new run.
-func (s *runFinalizer) finalize(r, n *Run, outcome Outcome) {
-	n.Finished, n.Index, n.Place = s.meta.Wall, s.meta.Index, PlaceHeld
-	s.passOnRevoked(r, n, outcome)
+func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
+	n.Finished, n.Index, n.Place = f.meta.Wall, f.meta.Index, PlaceHeld
+	f.transferRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {
-		s.scheduleRules.setFailureStreak(n)
+		f.scheduleHandler.setFailureStreak(n)
 	}
-	next := s.successor(n)
-	seg := s.history.addRun(n)
-	s.runs.archive(r, n, seg)
-	s.uniques.release(r)
+	next := f.buildSuccessor(n)
+	seg := f.history.addRun(n)
+	f.runs.archive(r, n, seg)
+	f.uniques.release(r)
 
 	if r.Step != nil {
-		s.finished = append(s.finished, n)
-		r.Step.node.group.leave(r.Step)
+		f.finished = append(f.finished, n)
+		r.Step.node.group.remove(r.Step)
 	}
 	if r.Steps() != nil {
-		delete(s.stepIndex.byParent, r.ID)
+		delete(f.stepIndex.byParent, r.ID)
 	}
 
 	if m := n.More; m != nil && m.Schedule != "" {
-		s.scheduleRules.removeFinishedRun(n)
+		f.scheduleHandler.removeFinishedRun(n)
 	}
-	s.emitOutcome(EventFinished, r, n, outcome)
+	f.emitOutcome(EventFinished, r, n, outcome)
 	if r.DebounceState() != nil {
-		s.releaseDebounceKey(r, next)
+		f.releaseDebounceKey(r, next)
 	}
 	if next != nil {
-		s.startSuccessor(next)
+		f.startSuccessor(next)
 	}
 }
 
 // deferFinish postpones the end of run r if its steps or its canceled handler are
 // still active, and reports whether it did. n is a copy of r with the final state
 // set. That state is saved and takes effect when the wait is over.
-func (s *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
-	awaitsHandler := s.keyAwaitsHandlers(r, outcome)
+func (f *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
+	awaitsHandler := f.keyAwaitsHandlers(r, outcome)
 	if awaitsHandler {
-		s.stepIndex.ensure(r.ID)
+		f.stepIndex.ensure(r.ID)
 	} else if r.Steps() == nil {
 		return false
 	}
 
-	f := s.stepIndex.byParent[r.ID]
-	awaitsHandler = awaitsHandler || r.Waits().Inline && len(s.revokedBy(r, outcome)) > 0
-	if f == nil || f.live+f.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
+	group := f.stepIndex.byParent[r.ID]
+	awaitsHandler = awaitsHandler || r.Waits().Inline && len(f.revokedBy(r, outcome)) > 0
+	if group == nil || group.live+group.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
 		return false
 	}
 
 	// Persist the outcome, since the steps may take days.
-	f.parent.open = 0
-	n.More = n.more()
-	st := n.steps()
+	group.parent.unmet = 0
+	n.More = n.cloneMore()
+	st := n.editSteps()
 	st.Ending, st.Awaits = n.State, nil
 	n.More.ExpireAt = 0
 	n.Clock, n.Due = Elapsed, Never
-	bad := st.Ending != Succeeded
-	st.Cut = bad && f.live > max(maxCancelBatch-s.batched, 0) // the budget is shared by the whole entry
-	if bad {
+	unsuccessful := st.Ending != Succeeded
+	st.Cut = unsuccessful && group.live > max(maxCancelBatch-f.batched, 0) // the budget is shared by the whole entry
+	if unsuccessful {
 		n.More.EndBy = 0 // compensation has no deadline
 	}
-	if s.AtLevel(Level2) {
-		st.HoldsKey = (bad || f.live == 0) && s.mayHoldKey(r)
-		if leases := s.revokedBy(r, outcome); len(leases) > 0 || bad && f.live > 0 || st.HoldsKey {
-			s.awaitStop(n.ID, st, leases)
+	if f.AtLevel(Level2) {
+		st.HoldsKey = (unsuccessful || group.live == 0) && f.mayHoldKey(r)
+		if leases := f.revokedBy(r, outcome); len(leases) > 0 || unsuccessful && group.live > 0 || st.HoldsKey {
+			f.awaitStop(n.ID, st, leases)
 		}
 	}
-	s.runs.requeue(r, n, outcome)
+	f.runs.requeue(r, n, outcome)
 
 	switch {
 	case st.Cut:
-		at, _ := slices.BinarySearchFunc(s.stepIndex.canceling, n.ID, RunID.Compare)
-		s.stepIndex.canceling = slices.Insert(s.stepIndex.canceling, at, n.ID)
-	case bad:
-		s.cancelSteps(f, maxCancelBatch)
-	case st.returned() && f.signals > 0:
-		s.cancelUnusedWaits(f.steps)
+		at, _ := slices.BinarySearchFunc(f.stepIndex.canceling, n.ID, RunID.Compare)
+		f.stepIndex.canceling = slices.Insert(f.stepIndex.canceling, at, n.ID)
+	case unsuccessful:
+		f.cancelSteps(group, maxCancelBatch)
+	case st.hasOwnResult() && group.signals > 0:
+		f.cancelUnusedWaits(group.steps)
 	}
-	s.concluding = append(s.concluding, n.ID)
-	s.acceptHeld(n)
-	s.wakeForVerdict(n.ID)
+	f.cleanupReady = append(f.cleanupReady, n.ID)
+	f.acceptUnvalidatedSignals(n)
+	f.wakeForVerdict(n.ID)
 	return true
 }
 
 // cancelUnusedWaits cancels those steps that wait for a signal and have no
 // dependents. Once the handler has returned, they could block the run forever.
-func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
+func (f *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
-		if r := s.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !s.stepIndex.needed(r) {
-			s.cancel(r, "canceled: its run's handler has returned without it")
+		if r := f.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !f.stepIndex.hasDependents(r) {
+			f.cancel(r, "canceled: its run's handler has returned without it")
 		}
 	}
 }
@@ -279,15 +279,15 @@ func (s *runFinalizer) cancelUnusedWaits(steps []RunID) {
 // A step that has started may finish if a cleanup step needs its result, even if it
 // is suspended or retrying. A compensation step that lists no dependencies could
 // need any result, so in that case no executing step is canceled, at any depth.
-func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
-	blanketUndo := s.stepIndex.hasBlanketUndo(f)
-	for _, id := range f.steps {
-		r := s.stepIndex.liveStep(id)
+func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining int) {
+	blanketUndo := f.stepIndex.hasBlanketUndo(group)
+	for _, id := range group.steps {
+		r := f.stepIndex.liveStep(id)
 		switch {
-		case r == nil, s.cleaningUp(r):
+		case r == nil, f.cleaningUp(r):
 			continue
-		case r.begun() && s.neededByCleanup(r):
-			s.expedite(r, false) // compensation is waiting for these last attempts
+		case r.hasStarted() && f.neededByCleanup(r):
+			f.expedite(r, false) // compensation is waiting for these last attempts
 			continue
 		case blanketUndo && r.State == Running:
 			continue
@@ -295,27 +295,27 @@ func (s *runFinalizer) cancelSteps(f *workflowStepSet, limit int) (left int) {
 		if limit == 0 {
 			return 0
 		}
-		s.batched++
-		s.cancel(r, canceledWithParent)
+		f.batched++
+		f.cancel(r, canceledWithParent)
 		limit--
 	}
 	return limit
 }
 
 // orphaned reports whether r is a non-cleanup step whose parent failed or was canceled.
-func (s *runFinalizer) orphaned(r *Run) bool {
+func (f *runFinalizer) orphaned(r *Run) bool {
 	if r.Step == nil || r.Step.When != StepNow {
 		return false
 	}
-	parent := s.runs.LiveRun(r.Step.Parent)
+	parent := f.runs.LiveRun(r.Step.Parent)
 	return parent == nil || parent.Steps().Ending > Succeeded
 }
 
 // blocksCleanup reports whether r is a non-cleanup step, at any depth, of a failed
 // or canceled run. Cleanup waits for such a step, so it is not retried.
-func (s *runFinalizer) blocksCleanup(r *Run) bool {
-	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = s.runs.LiveRun(r.Step.Parent) {
-		if s.orphaned(r) {
+func (f *runFinalizer) blocksCleanup(r *Run) bool {
+	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = f.runs.LiveRun(r.Step.Parent) {
+		if f.orphaned(r) {
 			return true
 		}
 	}
@@ -325,18 +325,18 @@ func (s *runFinalizer) blocksCleanup(r *Run) bool {
 // expedite makes the pending retries of a run and its descendants due now. Delays
 // requested by handlers are kept unless all is true. It returns how many runs
 // changed, and whether it stopped early at the limit for one log entry.
-func (s *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
-	for r := range s.stepIndex.Tree(run.ID) {
-		if r.State != Scheduled || !r.begun() || r.Due == Never || r.Asked && !all || s.until(r) <= 0 {
+func (f *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
+	for r := range f.stepIndex.Tree(run.ID) {
+		if r.State != Scheduled || !r.hasStarted() || r.Due == Never || r.Asked && !all || f.timeUntilDue(r) <= 0 {
 			continue
 		}
-		if s.batched >= maxCancelBatch {
+		if f.batched >= maxCancelBatch {
 			return n, true
 		}
-		s.batched++
+		f.batched++
 		next := *r
-		next.Clock, next.Due, next.Asked = Elapsed, s.meta.Elapsed, false
-		s.runs.publish(r, &next, EventRescheduled)
+		next.Clock, next.Due, next.Asked = Elapsed, f.meta.Elapsed, false
+		f.runs.publish(r, &next, EventRescheduled)
 		n++
 	}
 	return n, false
@@ -344,35 +344,35 @@ func (s *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 
 // cancelIfOrphaned cancels a pending step of a failed or canceled run, unless a
 // cleanup step needs its result.
-func (s *runFinalizer) cancelIfOrphaned(id RunID) {
-	if r := s.runs.LiveRun(id); r != nil && r.State != Running && s.orphaned(r) && !s.neededByCleanup(r) {
-		s.cancel(r, canceledWithParent)
+func (f *runFinalizer) cancelIfOrphaned(id RunID) {
+	if r := f.runs.LiveRun(id); r != nil && r.State != Running && f.orphaned(r) && !f.neededByCleanup(r) {
+		f.cancel(r, canceledWithParent)
 	}
 }
 
 // cleaningUp reports whether r's outcome is decided and only its cleanup remains.
-func (s *runFinalizer) cleaningUp(r *Run) bool {
+func (f *runFinalizer) cleaningUp(r *Run) bool {
 	st := r.Steps()
-	return st != nil && (st.Ending > Succeeded || st.Ending == Succeeded && s.stepIndex.byParent[r.ID].live == 0)
+	return st != nil && (st.Ending > Succeeded || st.Ending == Succeeded && f.stepIndex.byParent[r.ID].live == 0)
 }
 
 // continueCanceling cancels the next batch of steps of workflows that were too
 // large to cancel in one log entry.
-func (s *runFinalizer) continueCanceling() {
-	for left := maxCancelBatch; left > 0 && len(s.stepIndex.canceling) > 0; {
-		id := s.stepIndex.canceling[0]
-		r := s.runs.LiveRun(id)
+func (f *runFinalizer) continueCanceling() {
+	for remaining := maxCancelBatch; remaining > 0 && len(f.stepIndex.canceling) > 0; {
+		id := f.stepIndex.canceling[0]
+		r := f.runs.LiveRun(id)
 		if r != nil && r.Steps().Cut {
-			if left = s.cancelSteps(s.stepIndex.byParent[r.ID], left); left == 0 {
+			if remaining = f.cancelSteps(f.stepIndex.byParent[r.ID], remaining); remaining == 0 {
 				break
 			}
 
-			s.updateSteps(r, func(st *Steps) { st.Cut = false })
+			f.updateSteps(r, func(st *Steps) { st.Cut = false })
 		}
 
 		// Canceling may have inserted a child before id.
-		at, _ := slices.BinarySearchFunc(s.stepIndex.canceling, id, RunID.Compare)
-		s.stepIndex.canceling = slices.Delete(s.stepIndex.canceling, at, at+1)
+		at, _ := slices.BinarySearchFunc(f.stepIndex.canceling, id, RunID.Compare)
+		f.stepIndex.canceling = slices.Delete(f.stepIndex.canceling, at, at+1)
 	}
-	s.followUp()
+	f.propagate()
 }

@@ -2,93 +2,93 @@ package store
 
 import "slices"
 
-// followUp propagates the effects of finished steps to their dependents and
+// propagate propagates the effects of finished steps to their dependents and
 // parents, repeating until no more runs finish.
-func (s *runFinalizer) followUp() {
-	if len(s.stopped) > 0 {
-		s.settleStopped()
+func (f *runFinalizer) propagate() {
+	if len(f.stopped) > 0 {
+		f.processStoppedHandlers()
 	}
-	for len(s.finished)+len(s.concluding) > 0 {
-		for i := 0; i < len(s.finished); i++ { // grows as steps are skipped
-			s.stepFinished(s.finished[i])
+	for len(f.finished)+len(f.cleanupReady) > 0 {
+		for i := 0; i < len(f.finished); i++ { // grows as steps are skipped
+			f.stepFinished(f.finished[i])
 		}
-		clear(s.finished)
-		s.finished = s.finished[:0]
+		clear(f.finished)
+		f.finished = f.finished[:0]
 
-		ready := s.concluding
-		s.concluding = nil
+		ready := f.cleanupReady
+		f.cleanupReady = nil
 		for _, id := range ready {
-			s.conclude(id)
+			f.advanceCleanup(id)
 		}
 	}
 }
 
 // stepFinished unblocks a step's dependents, or skips them if it did not succeed.
-func (s *runFinalizer) stepFinished(n *Run) {
-	t := n.Step.node
-	t.open = 0
-	for _, other := range t.dependents {
-		if other.open == 0 {
+func (f *runFinalizer) stepFinished(n *Run) {
+	node := n.Step.node
+	node.unmet = 0
+	for _, other := range node.dependents {
+		if other.unmet == 0 {
 			continue // no longer waiting
 		}
-		fails := other.run != n.Step.Parent && n.State != Succeeded
-		if !fails {
-			if other.open--; other.open > 0 {
+		mustSkip := other.run != n.Step.Parent && n.State != Succeeded
+		if !mustSkip {
+			if other.unmet--; other.unmet > 0 {
 				continue
 			}
 		}
 
-		switch r := s.runs.LiveRun(other.run); {
+		switch r := f.runs.LiveRun(other.run); {
 		case r == nil: // already finished
-		case fails:
-			s.skip(r, n.Fault())
+		case mustSkip:
+			f.skip(r, n.Fault())
 		case other.run == n.Step.Parent || r.Step.When == StepNow:
-			s.release(r)
+			f.unblock(r)
 		}
 	}
 
-	t.group.unsettled--
-	if s.AtLevel(Level2) {
-		s.inherit(n)
+	node.group.unpropagated--
+	if f.AtLevel(Level2) {
+		f.propagateToOwner(n)
 	}
-	s.notifyParent(n)
+	f.notifyParent(n)
 	n.Step.node = nil
 }
 
-func (s *runFinalizer) skip(r *Run, reason string) {
+func (f *runFinalizer) skip(r *Run, reason string) {
 	n := r.mutableCopy()
 	n.State = Skipped
 	n.More.Error = "skipped: " + reason
-	s.finish(r, &n, 0)
+	f.finish(r, &n, 0)
 }
 
-// release unblocks a run that was waiting for steps.
-func (s *runFinalizer) release(r *Run) {
+// unblock unblocks a run that was waiting for steps.
+func (f *runFinalizer) unblock(r *Run) {
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
-		n.More = r.more()
-		n.steps().Awaits = nil
+		n.More = r.cloneMore()
+		n.editSteps().Awaits = nil
 		if st.AwaitsAny {
 			n.More.Steps.AwaitsAny = false
-			s.stepIndex.stopAwaiting(r)
+			f.stepIndex.stopAwaiting(r)
 		}
-		n.Due = s.meta.Elapsed
+		n.Due = f.meta.Elapsed
 	} else {
-		s.makeDue(&n)
+		f.makeDue(&n)
 	}
-	s.runs.publish(r, &n, EventRescheduled)
+	f.runs.publish(r, &n, EventRescheduled)
 	if n.IsSignalWait() {
-		s.receiveBuffered(&n)
+		f.receiveBuffered(&n)
 	}
 }
 
 // makeDue sets the due time and deadlines of a step whose dependencies have
 // succeeded, modifying r in place. Timers and signal waits get no due time.
-func (s *runFinalizer) makeDue(r *Run) {
-	due := s.after(r.Step.Delay)
-	timed := r.Step.At != 0 && r.Step.At > s.meta.Wall
+func (f *runFinalizer) makeDue(r *Run) {
+	due := f.after(r.Step.Delay)
+	timed := r.Step.At != 0 && r.Step.At > f.meta.Wall
 	if timed {
-		due = s.after(r.Step.At - s.meta.Wall)
+		due = f.after(r.Step.At - f.meta.Wall)
 	}
 
 	if r.Step.Kind == StepTask {
@@ -97,120 +97,120 @@ func (s *runFinalizer) makeDue(r *Run) {
 		}
 	}
 	if r.Spec.ExpireAfter > 0 {
-		r.More = r.more()
-		r.More.expireAfter(r.Spec, due)
+		r.More = r.cloneMore()
+		r.More.setStartDeadline(r.Spec, due)
 	}
 	if m := r.Step.More; m != nil && m.ExpireAt != 0 {
-		r.More = r.more()
+		r.More = r.cloneMore()
 		r.More.ExpireAt = m.ExpireAt
 	}
 	r.setDeadline(due)
 }
 
 // notifyParent records a finished step's result or failure on its workflow.
-func (s *runFinalizer) notifyParent(n *Run) {
-	f, parent := n.Step.node.group, s.runs.LiveRun(n.Step.Owner())
+func (f *runFinalizer) notifyParent(n *Run) {
+	group, parent := n.Step.node.group, f.runs.LiveRun(n.Step.Owner())
 	if parent == nil {
 		return
 	}
 	if n.Step.When == StepNow {
-		f.steps = s.stepIndex.compact(f.steps, f.live)
+		group.steps = f.stepIndex.compact(group.steps, group.live)
 	} else {
-		f.cleanup = s.stepIndex.compact(f.cleanup, f.liveCleanup)
+		group.cleanup = f.stepIndex.compact(group.cleanup, group.liveCleanup)
 	}
 
 	st := parent.Steps()
-	followed := st.Follow == n.ID && n.State == Succeeded
-	failed := n.State != Succeeded && st.Failed == "" && !st.returned() &&
+	suppliesResult := st.Follow == n.ID && n.State == Succeeded
+	requiredFailed := n.State != Succeeded && st.Failed == "" && !st.hasOwnResult() &&
 		(st.Follow == n.ID || n.State != Skipped && !n.Step.Optional && n.Step.When == StepNow && st.Ending <= Succeeded)
-	broken := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && len(parent.More.Error) < maxFaults
-	if followed || failed || broken {
+	cleanupFailed := n.State != Succeeded && n.State != Skipped && n.Step.When != StepNow && len(parent.More.Error) < maxCleanupErrorBytes
+	if suppliesResult || requiredFailed || cleanupFailed {
 		next := parent.mutableCopy()
 		switch {
-		case followed:
+		case suppliesResult:
 			if n.More != nil {
 				next.More.Result = n.More.Result
 			}
-		case failed:
-			next.steps().Failed = n.fault()
-		default: // cleanup continues, and errors accumulate up to maxFaults
+		case requiredFailed:
+			next.editSteps().Failed = n.describeFailure()
+		default: // cleanup continues, and errors accumulate up to maxCleanupErrorBytes
 			if next.More.Error != "" {
 				next.More.Error += "; "
 			}
-			if next.More.Error += n.fault(); len(next.More.Error) >= maxFaults {
+			if next.More.Error += n.describeFailure(); len(next.More.Error) >= maxCleanupErrorBytes {
 				next.More.Error += "; there may be more"
 			}
 		}
-		s.runs.publish(parent, &next, EventSteps)
+		f.runs.publish(parent, &next, EventSteps)
 	}
 
-	if n.State != Succeeded && f.signals > 0 && st.returned() {
-		s.cancelUnusedWaits(n.Step.Needs)
+	if n.State != Succeeded && group.signals > 0 && st.hasOwnResult() {
+		f.cancelUnusedWaits(n.Step.Needs)
 	}
-	if st.Ending != 0 && f.live == 0 {
-		s.concluding = append(s.concluding, parent.ID)
+	if st.Ending != 0 && group.live == 0 {
+		f.cleanupReady = append(f.cleanupReady, parent.ID)
 	}
 }
 
-// conclude starts the next cleanup step, in reverse declaration order, of a run
+// advanceCleanup starts the next cleanup step, in reverse declaration order, of a run
 // whose handler and other steps are done. When none is left, it finalizes the run.
-func (s *runFinalizer) conclude(id RunID) {
-	r, f := s.runs.LiveRun(id), s.stepIndex.byParent[id]
-	if r == nil || r.Steps().Ending == 0 || f.live > 0 {
+func (f *runFinalizer) advanceCleanup(id RunID) {
+	r, group := f.runs.LiveRun(id), f.stepIndex.byParent[id]
+	if r == nil || r.Steps().Ending == 0 || group.live > 0 {
 		return
 	}
-	if f.unsettled > 0 && s.AtLevel(Level2) {
+	if group.unpropagated > 0 && f.AtLevel(Level2) {
 		return // notifyParent queues it again after these steps are processed
 	}
 
 	// A run that delegated its result succeeds only if its steps do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
 		n := r.mutableCopy()
-		n.steps().Ending = Failed
+		n.editSteps().Ending = Failed
 		n.More.Error = st.Failed
-		s.runs.publish(r, &n, EventSteps)
+		f.runs.publish(r, &n, EventSteps)
 		r = &n
 	}
 
-	bad := r.Steps().Ending != Succeeded
-	if !bad && r.Step != nil && r.Step.UndoWithParent && r.Step.When == StepNow {
-		s.handOverUndo(r, f)
+	unsuccessful := r.Steps().Ending != Succeeded
+	if !unsuccessful && r.Step != nil && r.Step.UndoWithParent && r.Step.When == StepNow {
+		f.transferCompensation(r, group)
 	}
-	for _, last := range slices.Backward(f.cleanup) {
-		step := s.stepIndex.liveStep(last)
+	for _, last := range slices.Backward(group.cleanup) {
+		step := f.stepIndex.liveStep(last)
 		switch {
 		case step == nil:
-		case step.released():
+		case step.unblocked():
 			return // executing or retrying
-		case step.Step.When == StepUndo && !bad:
-			s.skip(step, "there is nothing to undo")
+		case step.Step.When == StepUndo && !unsuccessful:
+			f.skip(step, "there is nothing to undo")
 		case len(r.Steps().Revoked) > 0:
 			return // a canceled handler is still executing
 		default:
-			if bad {
-				s.recordCleanup(r, step.Step)
+			if unsuccessful {
+				f.recordCleanup(r, step.Step)
 			}
-			s.release(step)
+			f.unblock(step)
 			return
 		}
 	}
-	if s.stepIndex.mayDeclareCleanup(r) || len(r.Steps().Revoked) > 0 && s.runs.BlocksKey(r) {
+	if f.stepIndex.mayDeclareCleanup(r) || len(r.Steps().Revoked) > 0 && f.runs.BlocksKey(r) {
 		return
 	}
 
 	n := r.mutableCopy()
-	st := n.steps()
+	st := n.editSteps()
 	n.State, st.Ending = st.Ending, 0
-	s.finalize(r, &n, 0)
+	f.finalize(r, &n, 0)
 }
 
 // recordCleanup notes on workflow r that the given cleanup step is about to undo
 // some of its work. A later retry of r must not assume that this work is still in place.
-func (s *runFinalizer) recordCleanup(r *Run, step *Step) {
+func (f *runFinalizer) recordCleanup(r *Run, step *Step) {
 	switch undoes := step.When == StepUndo; {
 	case undoes && !r.Steps().Undone:
-		s.updateSteps(r, func(st *Steps) { st.Undone = true })
+		f.updateSteps(r, func(st *Steps) { st.Undone = true })
 	case !undoes && len(step.Needs) > 0:
-		s.updateSteps(r, func(st *Steps) { st.Tidied = slices.Concat(st.Tidied, step.Needs) })
+		f.updateSteps(r, func(st *Steps) { st.Tidied = slices.Concat(st.Tidied, step.Needs) })
 	}
 }

@@ -26,11 +26,11 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 	return fence != 0 && r.Fence == fence && (r.Becomes() == Canceled || r.Becomes() == Failed && r.More != nil && r.More.TimedOut)
 }
 
-// recipient returns the workflow run to which the command adds steps. If the
+// targetRun returns the workflow run to which the command adds steps. If the
 // sending attempt may no longer add them, it returns nil and the rejection code.
-func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
-	r, late := s.runs.LiveRun(a.Run), a.Late
-	if r != nil && r.Fence == a.Fence && (r.State == Running || s.acceptsRevoked(r, a)) {
+func (h *stepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
+	r, late := h.runs.LiveRun(a.Run), a.Late
+	if r != nil && r.Fence == a.Fence && (r.State == Running || h.acceptsRevoked(r, a)) {
 		return r, OK
 	}
 	if late == nil || a.Publish != nil || !SurvivesCancel(a.Steps) {
@@ -38,10 +38,10 @@ func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	}
 
 	if r == nil {
-		if r = late.Row; r == nil || late.AsOf < s.meta.Forgotten || s.runs.recent.arrivedAfter(a.Run, late.AsOf) {
+		if r = late.Row; r == nil || late.AsOf < h.meta.Forgotten || h.runs.recent.addedAfter(a.Run, late.AsOf) {
 			return nil, CodeOutdated
 		}
-		if r.ID != a.Run || r.Spec == nil || !r.State.Final() || s.finisher.history.segments[late.Segment] == nil {
+		if r.ID != a.Run || r.Spec == nil || !r.State.Final() || h.finalizer.history.segments[late.Segment] == nil {
 			return nil, CodeStale
 		}
 	}
@@ -51,9 +51,9 @@ func (s *stepCommandHandler) recipient(a *AddSteps) (*Run, Code) {
 	return r, OK
 }
 
-// amend replaces a finished run's stored record with n after its canceled handler
+// amendFinished replaces a finished run's stored record with n after its canceled handler
 // added steps. It emits no event, because the outcome was already reported.
-func (s *stepCommandHandler) amend(n *Run, a *AddSteps) {
+func (h *stepCommandHandler) amendFinished(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {
 		step := &a.Steps[i]
@@ -69,8 +69,8 @@ func (s *stepCommandHandler) amend(n *Run, a *AddSteps) {
 		}
 	}
 
-	history, old := s.finisher.history, a.Late
-	history.dropRow(old.Segment, old.Row)
-	n.Spec, n.More.Home = s.specs.share(n.Spec), old.Segment.Part+1
-	s.runs.rearchive(n, history.addRun(n))
+	history, old := h.finalizer.history, a.Late
+	history.removeRun(old.Segment, old.Row)
+	n.Spec, n.More.Home = h.specs.internSpec(n.Spec), old.Segment.Part+1
+	h.runs.rearchive(n, history.addRun(n))
 }

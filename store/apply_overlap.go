@@ -9,32 +9,32 @@ import (
 type overlapPolicyDecision uint8
 
 const (
-	startsNow     overlapPolicyDecision = iota
-	startsNever                         // skipped
-	startsLater                         // queued
-	startsInstead                       // replaces the live runs
+	decisionStart   overlapPolicyDecision = iota
+	decisionSkip                          // skipped
+	decisionQueue                         // queued
+	decisionReplace                       // replaces the live runs
 )
 
-// mayStart applies the schedule's overlap policy to a new tick, manual start or
+// checkOverlap applies the schedule's overlap policy to a new tick, manual start or
 // retry. blocker is an unfinished run that it overlaps, if any. For starts that are
 // already queued, use [Schedule.Room].
-func (sc *Schedule) mayStart(kind WaitKind) (by RunID, verdict overlapPolicyDecision) {
+func (sc *Schedule) checkOverlap(kind WaitKind) (blocker RunID, decision overlapPolicyDecision) {
 	if !sc.Contended() {
-		return RunID{}, startsNow
+		return RunID{}, decisionStart
 	}
 
 	if len(sc.Live) > 0 {
-		by = sc.Live[0]
+		blocker = sc.Live[0]
 	}
 	switch {
 	case kind == WaitRetried: // an older run never replaces a newer one
-		return by, startsLater
+		return blocker, decisionQueue
 	case sc.Overlap == OverlapReplace:
-		return by, startsInstead
-	case sc.Overlap == OverlapQueue && sc.queued() < int(sc.QueueMax):
-		return by, startsLater
+		return blocker, decisionReplace
+	case sc.Overlap == OverlapQueue && sc.queuedStarts() < int(sc.QueueMax):
+		return blocker, decisionQueue
 	}
-	return by, startsNever
+	return blocker, decisionSkip
 }
 
 func (sc *Schedule) skipReason() string {
@@ -46,8 +46,8 @@ func (sc *Schedule) skipReason() string {
 
 const maxWaiting = 4096
 
-// wait queues the blocked run or ticks w on the schedule, ordered by kind, then arrival.
-func (sc *Schedule) wait(w Wait) {
+// queueStart queues the blocked run or ticks w on the schedule, ordered by kind, then arrival.
+func (sc *Schedule) queueStart(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])
 }

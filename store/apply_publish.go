@@ -10,11 +10,11 @@ func (r *Run) Published() *Published {
 
 // publishState replaces the value that a running handler exposes to queries. A
 // duplicate that arrives after a newer value is ignored.
-func (s *stepCommandHandler) publishState(r *Run, p Published) Result {
+func (h *stepCommandHandler) publishState(r *Run, p Published) Result {
 	p.Fence = r.Fence
 	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {
-		s.stepIndex.ensure(r.ID)
-		s.finisher.updateSteps(r, func(st *Steps) { st.Published = &p })
+		h.stepIndex.ensure(r.ID)
+		h.finalizer.updateSteps(r, func(st *Steps) { st.Published = &p })
 	}
 	return Result{}
 }

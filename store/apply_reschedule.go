@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-func (s *enqueueCommandHandler) reschedule(c *Reschedule) Result {
-	r := s.runs.LiveRun(c.ID)
+func (h *enqueueCommandHandler) reschedule(c *Reschedule) Result {
+	r := h.runs.LiveRun(c.ID)
 	switch {
 	case c.Clock > Wall || c.Priority > Critical || c.Queue == Locks:
 		return Result{Code: CodeInvalid, Run: c.ID, Text: "invalid clock, priority or queue"}
 	case r == nil:
 		return Result{Code: CodeNotFound, Run: c.ID}
 	}
-	if reason := c.obstacle(r); reason != "" {
+	if reason := c.conflictReason(r); reason != "" {
 		return Result{Code: CodeConflict, Run: c.ID, Text: reason}
 	}
 
@@ -22,25 +22,25 @@ func (s *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	if spec.Queue = cmp.Or(c.Queue, spec.Queue); c.SetPriority {
 		spec.Priority = c.Priority
 	}
-	n.Spec = s.specs.share(spec)
+	n.Spec = h.specs.internSpec(spec)
 	if spec.Queue != r.Spec.Queue {
-		to := quotaRequest{q: s.runs.queues.peek(spec.Queue), runs: 1, low: spec.Priority == Low}
-		if reason := cmp.Or(s.runs.queues.fullReason(to.q, 1), to.lowFullReason()); reason != "" {
+		to := quotaRequest{q: h.runs.queues.peek(spec.Queue), runs: 1, hasLowPriority: spec.Priority == Low}
+		if reason := cmp.Or(h.runs.queues.fullReason(to.q, 1), to.lowFullReason()); reason != "" {
 			return Result{Code: CodeQuota, Of: spec.Queue, Text: reason, N: uint64(time.Second)}
 		}
 	}
 
 	if c.SetDue {
-		if due := s.setDue(&n, c.Clock, c.Due); n.Deadline() != 0 && n.Deadline() <= due {
+		if due := h.setDue(&n, c.Clock, c.Due); n.Deadline() != 0 && n.Deadline() <= due {
 			return Result{Code: CodeConflict, Run: c.ID, Text: "the run would expire or time out before the new due time"}
 		}
 	}
-	s.runs.publishMoved(r, &n)
+	h.runs.publishMoved(r, &n)
 	return Result{}
 }
 
-// obstacle returns why the unfinished run r cannot be rescheduled as c asks, or "".
-func (c *Reschedule) obstacle(r *Run) string {
+// conflictReason returns why the unfinished run r cannot be rescheduled as c asks, or "".
+func (c *Reschedule) conflictReason(r *Run) string {
 	moves := c.Queue != "" && c.Queue != r.Spec.Queue
 	switch {
 	case r.Spec.Task == Locks || r.Step != nil && r.Step.Kind != StepTask:
@@ -57,15 +57,15 @@ func (c *Reschedule) obstacle(r *Run) string {
 
 // setDue sets the due time of run n in place, and returns it on the monotonic
 // clock. due is a timestamp if clock is Wall, and otherwise a delay, in ns.
-func (s *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
+func (h *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
 	delay := due
 	if clock == Wall {
-		delay = max(due, 0) - s.meta.Wall
+		delay = max(due, 0) - h.meta.Wall
 	}
-	elapsed = min(s.after(delay), Never-1) // Never would mark the run as blocked
+	elapsed = min(h.after(delay), Never-1) // Never would mark the run as blocked
 
-	n.More = n.more()
-	n.More.Rescheduled = s.meta.Wall
+	n.More = n.cloneMore()
+	n.More.Rescheduled = h.meta.Wall
 	if n.Debouncing() {
 		d := *n.More.Debounce
 		d.Due = elapsed
@@ -76,16 +76,16 @@ func (s *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed 
 	if n.Clock, n.Due, n.Asked = clock, elapsed, true; clock == Wall {
 		n.Due = min(max(due, 1), Never-1)
 	}
-	if !n.begun() {
+	if !n.hasStarted() {
 		n.setDeadline(elapsed)
 	}
 	return elapsed
 }
 
 // publishMoved replaces the pending run r with n, whose due time or options may differ.
-func (s *runTable) publishMoved(r, n *Run) {
-	s.replace(r, n)
-	s.emit(Event{Kind: EventRescheduled, Run: n, Previous: r})
+func (t *runTable) publishMoved(r, n *Run) {
+	t.replace(r, n)
+	t.emit(Event{Kind: EventRescheduled, Run: n, Previous: r})
 }
 
 func (c *Reschedule) describe() string {

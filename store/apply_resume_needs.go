@@ -2,15 +2,15 @@ package store
 
 import "slices"
 
-// mayBlockResumed validates u.ResumeAfter, which lists the steps that each retried
+// validateResumeAfter validates u.ResumeAfter, which lists the steps that each retried
 // child workflow must wait for. Each dependency must be a non-cleanup step of the
 // parent run. It may be an unfinished step or one that the same command adds or
 // retries; the latter are passed in added.
-func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
+func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
 			when, ok := added[need]
-			if other := s.runs.LiveRun(need); other.isStepOf(run) {
+			if other := h.runs.LiveRun(need); other.isStepOf(run) {
 				when, ok = other.Step.When, true
 			}
 			if !ok {
@@ -26,34 +26,34 @@ func (s *stepCommandHandler) mayBlockResumed(run RunID, u *WaitUpdate, added map
 
 // blockResumed makes a retried child workflow wait for its new dependencies, or
 // skips it if one of them has failed.
-func (s *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
-	r := s.runs.LiveRun(after.Run.ID)
+func (h *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
+	r := h.runs.LiveRun(after.Run.ID)
 	if !r.isStepOf(run) || r.State != Scheduled || r.Due == Never {
 		return // the command is a duplicate
 	}
 	if after.Skipped != "" {
-		s.finisher.skip(r, after.Skipped)
+		h.finalizer.skip(r, after.Skipped)
 		return
 	}
 
 	n := r.mutableCopy()
 	n.Step = new(*r.Step)
 	n.Step.Needs = slices.Concat(after.Step.Needs)
-	if s.stepIndex.waitFor(n.Step.node, n.Step.Needs) > 0 {
+	if h.stepIndex.addDependencies(n.Step.node, n.Step.Needs) > 0 {
 		n.Clock, n.Due, n.More.ExpireAt, n.More.EndBy = Elapsed, Never, 0, 0
 		n.Step.node.group.blocked++
 	}
-	s.runs.publish(r, &n, EventRescheduled)
+	h.runs.publish(r, &n, EventRescheduled)
 
 	// Dependents stay ordered by number, as in a state loaded from disk.
-	number := func(t *stepGraphNode) int {
-		if step := s.stepIndex.liveStep(t.run); step != nil {
+	number := func(node *stepGraphNode) int {
+		if step := h.stepIndex.liveStep(node.run); step != nil {
 			return int(step.Step.Number)
 		}
 		return 0
 	}
 	for _, id := range n.Step.Needs {
-		if need := s.stepIndex.liveStep(id); need != nil {
+		if need := h.stepIndex.liveStep(id); need != nil {
 			slices.SortStableFunc(need.Step.node.dependents, func(a, b *stepGraphNode) int { return number(a) - number(b) })
 		}
 	}

@@ -10,7 +10,7 @@ import (
 // Canceling a run revokes its lease at once, but its handler keeps executing
 // until it notices. Cleanup must not overtake that handler, so the lease is
 // recorded in [Steps].Revoked of the nearest live run: the run itself while it
-// has live steps, then its parent, and so on. [runFinalizer.conclude] releases no
+// has live steps, then its parent, and so on. [runFinalizer.advanceCleanup] releases no
 // cleanup step while that list has entries. An entry is removed when the worker
 // reports the attempt, when the worker is lost, or after [StopTimeout].
 //
@@ -79,19 +79,19 @@ func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 }
 
 // stillRevoked filters leases to those whose handlers have not stopped yet.
-func (s *stepIndex) stillRevoked(leases []RevokedLease) (left []RevokedLease) {
+func (s *stepIndex) stillRevoked(leases []RevokedLease) (remaining []RevokedLease) {
 	for _, l := range leases {
 		if s.Revoked(l) {
-			left = append(left, l)
+			remaining = append(remaining, l)
 		}
 	}
-	return left
+	return remaining
 }
 
 // revokedBy returns the lease that is revoked when the running run r is canceled or
 // times out. It returns nil for other outcomes and before [Level2].
-func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
-	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !s.AtLevel(Level2) {
+func (f *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
+	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !f.AtLevel(Level2) {
 		return nil
 	}
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
@@ -101,85 +101,85 @@ func (s *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 // unfinished run r. That is the case if r is debounced or has a key in an ordered
 // queue. To prevent overlap, such a run does not finish on cancellation until its
 // handler and those of its steps have stopped.
-func (s *runTable) BlocksKey(r *Run) bool {
+func (t *runTable) BlocksKey(r *Run) bool {
 	if r.DebounceState() != nil {
 		return true
 	}
-	return s.queues.admissionQueues > 0 && r.Key != "" && !r.exemptStep() && s.queues.peek(r.Spec.Queue).Ordered
+	return t.queues.admissionQueues > 0 && r.Key != "" && !r.admissionExempt() && t.queues.peek(r.Spec.Queue).Ordered
 }
 
 // keyAwaitsHandlers reports whether finishing r must be delayed so that the next
 // run with the same ordering or debounce key does not overlap it. This happens when
 // a canceled handler of r or of its steps may still be executing. outcome is how
 // r's attempt ended.
-func (s *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
-	stopping := len(s.revokedBy(r, outcome)) > 0
+func (f *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
+	stopping := len(f.revokedBy(r, outcome)) > 0
 	if st := r.Steps(); st != nil {
-		f := s.stepIndex.byParent[r.ID] // unsettled steps have yet to pass on their leases
-		stopping = stopping || len(st.Revoked) > 0 || f != nil && f.unsettled > 0
+		group := f.stepIndex.byParent[r.ID] // unpropagated steps have yet to pass on their leases
+		stopping = stopping || len(st.Revoked) > 0 || group != nil && group.unpropagated > 0
 	}
-	return stopping && s.runs.BlocksKey(r)
+	return stopping && f.runs.BlocksKey(r)
 }
 
 // awaitStop delays a run's cleanup until the canceled handlers with the given
 // leases return, or [StopTimeout] passes. It modifies st in place.
-func (s *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
-	if s.passed(st.StopBy) {
-		s.stepIndex.forgetRevoked(st.Revoked...)
+func (f *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
+	if f.passed(st.StopBy) {
+		f.stepIndex.forgetRevoked(st.Revoked...)
 		st.Revoked = nil
 	}
 
 	// Appending in place is safe, since older records only see a prefix. A copy
 	// per lease would make canceling a wide workflow quadratic.
 	st.Revoked = append(st.Revoked, leases...)
-	st.StopBy = s.after(int64(StopTimeout))
-	s.stepIndex.indexRevoked(id, leases...)
+	st.StopBy = f.after(int64(StopTimeout))
+	f.stepIndex.indexRevoked(id, leases...)
 }
 
-// passOnRevoked handles canceled handlers that are still executing when run r
+// transferRevoked handles canceled handlers that are still executing when run r
 // finishes. If r is a workflow step, its parent takes over waiting for them.
 // Otherwise they are no longer tracked. In both cases they are removed from n, the
 // final record of r.
-func (s *runFinalizer) passOnRevoked(r, n *Run, outcome Outcome) {
+func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
-		leases = s.stepIndex.stillRevoked(st.Revoked)
-		n.More = n.more()
-		st = n.steps()
+		leases = f.stepIndex.stillRevoked(st.Revoked)
+		n.More = n.cloneMore()
+		st = n.editSteps()
 		st.Revoked, st.StopBy, st.HoldsKey = nil, 0, false
 	}
 	if r.Step == nil {
-		s.stepIndex.forgetRevoked(leases...)
+		f.stepIndex.forgetRevoked(leases...)
 		return
 	}
 
-	if leases = append(leases, s.revokedBy(r, outcome)...); len(leases) > 0 {
-		s.stepIndex.indexRevoked(r.ID, leases...)
-		s.stepIndex.leasesForOwner[r.ID] = leases
+	if leases = append(leases, f.revokedBy(r, outcome)...); len(leases) > 0 {
+		f.stepIndex.indexRevoked(r.ID, leases...)
+		f.stepIndex.leasesForOwner[r.ID] = leases
 	}
 }
 
 // handlerStopped records that the handler of a revoked lease has returned or
 // was lost. Other leases are ignored.
-func (s *runFinalizer) handlerStopped(l RevokedLease) {
-	if !s.stepIndex.Revoked(l) {
+func (f *runFinalizer) handlerStopped(l RevokedLease) {
+	if !f.stepIndex.Revoked(l) {
 		return
 	}
-	s.stopped = append(s.stopped, s.stepIndex.revoked[l.Fence].holder)
-	s.stepIndex.forgetRevoked(l)
+	f.stopped = append(f.stopped, f.stepIndex.revoked[l.Fence].holder)
+	f.stepIndex.forgetRevoked(l)
 }
 
-// settleStopped lets workflows proceed with cleanup once their canceled handlers
+// processStoppedHandlers lets workflows proceed with cleanup once their canceled handlers
 // have stopped. It updates each workflow once, however many handlers stopped.
-func (s *runFinalizer) settleStopped() {
-	slices.SortFunc(s.stopped, RunID.Compare)
-	for _, id := range slices.Compact(s.stopped) {
-		if r := s.runs.LiveRun(id); r != nil {
-			s.updateSteps(r, func(st *Steps) { st.Revoked = s.stepIndex.stillRevoked(st.Revoked) })
-			s.concluding = append(s.concluding, id)
+func (f *runFinalizer) processStoppedHandlers() {
+	slices.SortFunc(f.stopped, RunID.Compare)
+	for _, id := range slices.Compact(f.stopped) {
+		if r := f.runs.LiveRun(id); r != nil {
+			f.updateSteps(r, func(st *Steps) { st.Revoked = f.stepIndex.stillRevoked(st.Revoked) })
+			f.cleanupReady = append(f.cleanupReady, id)
 		}
 	}
-	s.stopped = s.stopped[:0]
+	f.stopped = f.stopped[:0]
 }
 
 // stopDeadline returns the elapsed time, in ns, at which cleanup stops waiting for
@@ -197,22 +197,22 @@ func (r *Run) stopDeadline() int64 {
 //
 // If r was waiting for no handler or step, its cleanup may be deadlocked on r's own
 // concurrency key, so the key is released; see [runFinalizer.mayHoldKey].
-func (s *runFinalizer) stopWaiting(r *Run) {
-	s.stepIndex.forgetRevoked(r.Steps().Revoked...)
-	s.updateSteps(r, func(st *Steps) {
-		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || s.stepIndex.hasWork(r.ID))
+func (f *runFinalizer) stopWaiting(r *Run) {
+	f.stepIndex.forgetRevoked(r.Steps().Revoked...)
+	f.updateSteps(r, func(st *Steps) {
+		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || f.stepIndex.hasWork(r.ID))
 		if st.Revoked, st.StopBy = nil, 0; st.HoldsKey {
-			st.StopBy = s.after(int64(StopTimeout))
+			st.StopBy = f.after(int64(StopTimeout))
 		}
 	})
-	s.concluding = append(s.concluding, r.ID)
+	f.cleanupReady = append(f.cleanupReady, r.ID)
 	if r.Steps().Ending == Succeeded {
 		return
 	}
 
-	for step := range s.stepIndex.LiveSteps(r.ID) {
-		if step.begun() && !s.stepIndex.neededBy(step, StepUndo) {
-			s.cancel(step, canceledWithParent)
+	for step := range f.stepIndex.LiveSteps(r.ID) {
+		if step.hasStarted() && !f.stepIndex.neededBy(step, StepUndo) {
+			f.cancel(step, canceledWithParent)
 		}
 	}
 }
@@ -229,7 +229,7 @@ func (s *stepIndex) hasWork(id RunID) bool {
 
 // acceptsRevoked reports whether a canceled handler that is still executing may add
 // these steps. It may record cleanup steps and completed inline steps, but no new work.
-func (s *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
-	entry := s.stepIndex.revoked[a.Fence]
+func (h *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
+	entry := h.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)
 }

@@ -13,24 +13,24 @@ import (
 // then stores.
 type scheduleCommandHandler struct {
 	*stateMachineContext
-	queues    *queueTable
-	sessions  *sessionTable
-	calendars *calendarTable
-	runs      *runTable
-	schedules *scheduleTable
-	ledger    *tickOutcomeRecorder
+	queues       *queueTable
+	sessions     *sessionTable
+	calendars    *calendarTable
+	runs         *runTable
+	schedules    *scheduleTable
+	tickRecorder *tickOutcomeRecorder
 }
 
-func (s *scheduleCommandHandler) put(p *PutSchedule) Result {
+func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	n := *p.Schedule.definition()
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
-	if res := s.check(&n); res.Code != OK {
+	if res := h.validate(&n); res.Code != OK {
 		return res
 	}
-	n.Spec = s.specs.share(n.Spec)
-	s.queues.register(n.Spec.Queue)
+	n.Spec = h.specs.internSpec(n.Spec)
+	h.queues.register(n.Spec.Queue)
 
-	old := s.schedules.Schedule(n.ID)
+	old := h.schedules.Schedule(n.ID)
 	switch {
 	case old == nil && p.Canary != nil:
 		return Result{Code: CodeNotFound, Text: n.ID}
@@ -42,63 +42,63 @@ func (s *scheduleCommandHandler) put(p *PutSchedule) Result {
 	case old.App == n.App && n.Gen < old.Gen: // ignore older generations
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, &n):
-		s.redeclare(old, &n)
+		h.redeclare(old, &n)
 		return Result{N: old.Version}
 	case p.Canary != nil:
-		return s.startCanary(old, &n, p)
+		return h.startCanary(old, &n, p)
 	case p.Keep && !KeepsTick(old, &n):
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	}
 
-	if res := s.checkQuota(old, &n); res.Code != OK {
+	if res := h.checkQuota(old, &n); res.Code != OK {
 		return res
 	}
-	if res := s.setDependencies(&n); res.Code != OK {
+	if res := h.setDependencies(&n); res.Code != OK {
 		return res
 	}
-	s.chargeCall(&n)
+	h.chargeRequest(&n)
 	if old == nil {
-		s.create(&n, p.Next, p.Before)
+		h.create(&n, p.Next, p.Before)
 	} else {
-		s.change(&n, old, p.Next)
+		h.redefine(&n, old, p.Next)
 	}
 
-	n.ChangedAt = s.meta.Wall
-	s.saveVersion(&ScheduleVersion{
-		Number: n.Number, Version: n.Version, At: s.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
+	n.ChangedAt = h.meta.Wall
+	h.saveVersion(&ScheduleVersion{
+		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
 	})
-	s.schedules.publish(&n)
+	h.schedules.publish(&n)
 	return Result{N: n.Version}
 }
 
 // checkQuota checks the tenant's schedule count and request rate. old may be nil.
-func (s *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
+func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
-	q, more := s.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
-	if limit := s.queues.limits(q).MaxSchedules; more && limit > 0 && s.schedules.owned[tenant] >= int(limit) {
-		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.title(), limit)}
+	q, adds := h.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
+	if limit := h.queues.limits(q).MaxSchedules; adds && limit > 0 && h.schedules.countByTenant[tenant] >= int(limit) {
+		return Result{Code: CodeQuota, Of: q.Name, Text: fmt.Sprintf("%s has %d schedules, as many as it may", q.displayName(), limit)}
 	}
 	if n.Declared != 0 { // declarations are exempt: a deploy may change thousands
 		return Result{}
 	}
-	return s.queues.mayCall(q, s.meta.Elapsed)
+	return h.queues.checkRequestRate(q, h.meta.Elapsed)
 }
 
-func (s *scheduleCommandHandler) chargeCall(n *Schedule) {
+func (h *scheduleCommandHandler) chargeRequest(n *Schedule) {
 	if n.Declared == 0 {
-		s.queues.chargeCalls(s.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
+		h.queues.chargeRequests(h.queues.ensure(TenantQueue(n.Spec.Tenant)), 1)
 	}
 }
 
-func (s *scheduleCommandHandler) check(n *Schedule) Result {
+func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 	if n.ID == "" {
 		return Result{Code: CodeInvalid, Text: "schedule ID is empty"}
 	}
-	if !s.sessions.KnownTask(n.Spec.Task) {
+	if !h.sessions.KnownTask(n.Spec.Task) {
 		return Result{Code: CodeUnknownTask, Text: n.Spec.Task}
 	}
 	for i := range n.Trigger.Except {
-		if name := n.Trigger.Except[i].Calendar; name != "" && s.calendars.byName[name] == nil {
+		if name := n.Trigger.Except[i].Calendar; name != "" && h.calendars.byName[name] == nil {
 			return Result{Code: CodeNotFound, Text: "calendar " + name}
 		}
 	}
@@ -107,14 +107,14 @@ func (s *scheduleCommandHandler) check(n *Schedule) Result {
 
 // create initializes the new schedule n. If a deleted schedule had the same ID, n
 // inherits its internal number, versions and processed ticks, so that no tick runs twice.
-func (s *scheduleCommandHandler) create(n *Schedule, next, before int64) {
-	n.CreatedAt, n.Next = s.meta.Wall, next
+func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
+	n.CreatedAt, n.Next = h.meta.Wall, next
 	if n.Paused {
-		n.PausedAt, n.Pause.From = s.meta.Wall, s.now(n.Trigger.TickClock())
+		n.PausedAt, n.Pause.From = h.meta.Wall, h.now(n.Trigger.TickClock())
 	}
 
-	if old := s.schedules.deleted[n.ID]; old != nil {
-		delete(s.schedules.deleted, n.ID)
+	if old := h.schedules.deleted[n.ID]; old != nil {
+		delete(h.schedules.deleted, n.ID)
 		n.Number, n.Version = old.Number, old.Last+1
 		n.Last, n.Since = n.Version, n.Version
 		n.Decided, n.Loose, n.Ledger, n.Other, n.Done = old.Decided, old.Loose, old.Ledger, old.Other, old.Done
@@ -122,39 +122,39 @@ func (s *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 			n.Declared = old.Declared
 		}
 
-		s.switchTrigger(n, old)
-		if n.Live = s.runs.filterLive(old.Live); len(n.Live) > 0 && n.fixedDelay() {
+		h.switchTrigger(n, old)
+		if n.Live = h.runs.filterLive(old.Live); len(n.Live) > 0 && n.fixedDelay() {
 			n.Next = 0
 		}
 		return
 	}
 
-	s.meta.Schedule++
-	n.Number, n.Version, n.Last, n.Since = s.meta.Schedule, 1, 1, 1
-	now := s.now(n.Trigger.TickClock())
+	h.meta.Schedule++
+	n.Number, n.Version, n.Last, n.Since = h.meta.Schedule, 1, 1, 1
+	now := h.now(n.Trigger.TickClock())
 	n.Decided, n.Loose = []Span{{now, now}}, nil
 	n.Done = cmp.Or(before, now)
 }
 
-// change turns the new definition n into the next version of old, keeping the tick
+// redefine turns the new definition n into the next version of old, keeping the tick
 // history and dropping any canary. next is the first tick of n's trigger.
-func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
+func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
 	n.Trigger, n.Spec, n.Input, n.Meta = def.Trigger, def.Spec, def.Input, def.Meta
 	n.Overlap, n.QueueMax, n.CatchUp = def.Overlap, def.QueueMax, def.CatchUp
 	n.MaxAge, n.MaxCount, n.Pace, n.MaxRuns = def.MaxAge, def.MaxCount, def.Pace, def.MaxRuns
-	n.declaredBy(app, gen, sum)
+	n.setDeclaration(app, gen, sum)
 	n.Version, n.Last, n.Canary = old.Last+1, old.Last+1, nil
 	if sum != 0 {
-		s.refreshUnstarted(n)
+		h.refreshUnstarted(n)
 	}
 
 	// An unchanged trigger keeps its armed tick, subject to MaxRuns.
 	if SameTrigger(&old.Trigger, &n.Trigger) {
 		switch {
-		case n.exhausted(): // MaxRuns may have been lowered
-			s.retire(n)
+		case n.reachedMaxRuns(): // MaxRuns may have been lowered
+			h.stopAtMaxRuns(n)
 		case n.Next == 0 && (!n.fixedDelay() || len(n.Live) == 0):
 			n.Next = next // MaxRuns may have been raised
 		}
@@ -164,38 +164,38 @@ func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
 	// A new trigger counts from now. Decided ticks stay decided, since the clock
 	// may be set back. Manual starts and backfills stay queued under the old
 	// trigger. A declaration also keeps queued ticks, since it often follows an outage.
-	was, clock := *old, n.Trigger.TickClock()
+	outgoing, clock := *old, n.Trigger.TickClock()
 	declared := sum != 0 && clock == old.Trigger.TickClock()
 	if !declared {
-		s.dropQueuedTicks(&was, triggerChanged)
+		h.dropQueuedTicks(&outgoing, triggerChanged)
 	}
 
 	// A declaration keeps an overdue, undecided tick armed too, unless a calendar
 	// would make it look excluded. Under CatchUpAll the overdue ticks are queued
 	// instead, because the new trigger could repeat them.
-	now := s.now(clock)
+	now := h.now(clock)
 	if n.fixedDelay() && len(n.Live) > 0 { // armed when they finish
 		next = 0
 	}
 	switch due := declared && !old.Paused && old.Next != 0 && old.Next <= now; {
-	case due && n.CatchUp != CatchUpAll && s.calendars.CalendarsOf(n) == 0:
+	case due && n.CatchUp != CatchUpAll && h.calendars.CalendarsOf(n) == 0:
 		next = old.Next
-	case due && n.CatchUp == CatchUpAll && s.calendars.CalendarsOf(old) == 0 && n.catchesUpAll(old, now):
-		s.ledger.reserve(&was, old.Next, now)
-		was.wait(Wait{Kind: WaitMissed, From: old.Next, To: now, At: s.meta.Elapsed, Pace: n.Pace})
+	case due && n.CatchUp == CatchUpAll && h.calendars.CalendarsOf(old) == 0 && n.catchesUpAll(old, now):
+		h.tickRecorder.reserve(&outgoing, old.Next, now)
+		outgoing.queueStart(Wait{Kind: WaitMissed, From: old.Next, To: now, At: h.meta.Elapsed, Pace: n.Pace})
 	default:
-		s.dropOverdueTicks(&was, triggerChanged)
+		h.dropOverdueTicks(&outgoing, triggerChanged)
 	}
 
-	was.keepTrigger()
-	n.Decided, n.Loose, n.Waiting, n.Earlier = was.Decided, was.Loose, was.Waiting, was.Earlier
+	outgoing.retainTrigger()
+	n.Decided, n.Loose, n.Waiting, n.Earlier = outgoing.Decided, outgoing.Loose, outgoing.Waiting, outgoing.Earlier
 	n.Next, n.Since, n.Succeeded = next, n.Version, nil
-	s.switchTrigger(n, old)
+	h.switchTrigger(n, old)
 	if n.Next == 0 && n.Trigger.Kind == TriggerAfterAll {
-		s.inheritSuccesses(n, old)
+		h.inheritSuccesses(n, old)
 	}
-	if n.exhausted() {
-		s.retire(n)
+	if n.reachedMaxRuns() {
+		h.stopAtMaxRuns(n)
 	}
 }
 
@@ -204,23 +204,23 @@ func (s *scheduleCommandHandler) change(n, old *Schedule, next int64) {
 // The state machine cannot compute tick times, so the result is false whenever they
 // would be needed.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
-	left := old.undecided(old.Next, now)
+	overdue := old.undecidedSpans(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
-		sc.MaxCount == 0 && (sc.MaxAge == 0 || now-old.Next <= sc.MaxAge) && len(left) == 1 && left[0] == Span{old.Next, now}
+		sc.MaxCount == 0 && (sc.MaxAge == 0 || now-old.Next <= sc.MaxAge) && len(overdue) == 1 && overdue[0] == Span{old.Next, now}
 }
 
 // refreshUnstarted copies the schedule's new input and options to its unstarted
 // runs. This matters after an outage: catch-up runs are created before the
 // restarted program updates its schedules, and would otherwise keep outdated input.
-func (s *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
+func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 	for _, id := range n.Live {
-		r := s.runs.LiveRun(id)
-		if r == nil || r.begun() {
+		r := h.runs.LiveRun(id)
+		if r == nil || r.hasStarted() {
 			continue
 		}
 
 		next := *r
-		next.Spec, next.Input, next.Key, next.More = n.Spec, n.Input, n.Spec.Key, r.more()
+		next.Spec, next.Input, next.Key, next.More = n.Spec, n.Input, n.Spec.Key, r.cloneMore()
 		next.More.Meta, next.More.Version = n.Meta, n.Version
 		next.More.Limit = cmp.Or(r.More.Limit, r.Spec.Timeout) // for a spec without a timeout
 		next.setDeadline(r.Due)
@@ -228,16 +228,16 @@ func (s *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 		if r.More.ExpireAt != 0 { // keep counting from the tick
 			from = r.More.ExpireAt - r.Spec.ExpireAfter
 		}
-		next.More.expireAfter(next.Spec, from)
+		next.More.setStartDeadline(next.Spec, from)
 
 		// Changing Due by 1 ns invalidates the leader's timer but keeps the queue
 		// position. If the requirements changed, delay the run enough to reject an
 		// in-flight lease, which was based on the old ones.
 		next.Due++
 		if !sameRequirements(next.Spec, r.Spec) {
-			next.Due = max(next.Due, s.after(maxAhead)+1)
+			next.Due = max(next.Due, h.after(maxLeaseLead)+1)
 		}
-		s.runs.publish(r, &next, EventRescheduled)
+		h.runs.publish(r, &next, EventRescheduled)
 	}
 }
 
@@ -250,47 +250,47 @@ func sameRequirements(a, b *Spec) bool {
 // switchTrigger restarts n's tick tracking at the current time after a trigger
 // change. Wall-clock and interval triggers keep separate tick histories, so
 // changing from one kind to the other also swaps the history.
-func (s *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
-	was, is := old.Trigger.TickClock(), n.Trigger.TickClock()
-	if was != is {
+func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
+	oldClock, newClock := old.Trigger.TickClock(), n.Trigger.TickClock()
+	if oldClock != newClock {
 		if n.Pause = (Span{}); n.Paused {
-			n.Pause.From = s.now(is)
+			n.Pause.From = h.now(newClock)
 		}
 		if n.Done != 0 {
-			n.Done += s.now(is) - s.now(was)
+			n.Done += h.now(newClock) - h.now(oldClock)
 		}
 
 		own, _ := n.Ledgers()
-		left := &Decided{Ledger: own, Spans: n.Decided, Loose: n.Loose}
-		if back := n.Other; back != nil {
-			n.Ledger, n.Decided, n.Loose = back.Ledger, back.Spans, back.Loose
+		outgoing := &Decided{Ledger: own, Spans: n.Decided, Loose: n.Loose}
+		if saved := n.Other; saved != nil {
+			n.Ledger, n.Decided, n.Loose = saved.Ledger, saved.Spans, saved.Loose
 		} else {
-			s.meta.Schedule++
-			n.Ledger, n.Decided, n.Loose = s.meta.Schedule, nil, nil
+			h.meta.Schedule++
+			n.Ledger, n.Decided, n.Loose = h.meta.Schedule, nil, nil
 		}
-		n.Other = left
+		n.Other = outgoing
 	}
 
-	n.decideFrom(s.now(is))
+	n.startDecidedSpan(h.now(newClock))
 }
 
 // redeclare handles an application declaring a schedule that needs no update. It
 // records only the application's name, generation and definition hash. If the
 // application has gone back to the active definition, any canary is reverted.
-func (s *scheduleCommandHandler) redeclare(sc, as *Schedule) {
+func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule) {
 	n := *sc
-	n.declaredBy(as.App, as.Gen, as.Declared)
-	if n.Declared != sc.Declared && n.Canary != nil && SameDefinition(sc, as) {
-		s.resolveCanary(&n, false, Reverted+": what is in force was declared")
+	n.setDeclaration(declared.App, declared.Gen, declared.Declared)
+	if n.Declared != sc.Declared && n.Canary != nil && SameDefinition(sc, declared) {
+		h.resolveCanary(&n, false, Reverted+": what is in force was declared")
 	}
 	if n.App == sc.App && n.Gen == sc.Gen && n.Declared == sc.Declared {
 		return
 	}
-	s.schedules.publish(&n)
+	h.schedules.publish(&n)
 }
 
-func (s *scheduleCommandHandler) pause(p *PauseSchedule) Result {
-	old := s.schedules.Schedule(p.ID)
+func (h *scheduleCommandHandler) pause(p *PauseSchedule) Result {
+	old := h.schedules.Schedule(p.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: p.ID}
 	}
@@ -300,34 +300,34 @@ func (s *scheduleCommandHandler) pause(p *PauseSchedule) Result {
 
 	n := *old
 	n.Paused, n.PausedAt = p.Paused, 0
-	now := s.now(n.Trigger.TickClock())
+	now := h.now(n.Trigger.TickClock())
 	switch {
 	case !p.Paused:
 		n.Pause = Span{min(n.Pause.From, now), now}
 	case n.Next != 0 && n.Next <= old.Pause.To: // extend the last pause, whose ticks are undecided
-		n.PausedAt, n.Pause.To = s.meta.Wall, 0
+		n.PausedAt, n.Pause.To = h.meta.Wall, 0
 	default:
-		n.PausedAt, n.Pause = s.meta.Wall, Span{From: now}
+		n.PausedAt, n.Pause = h.meta.Wall, Span{From: now}
 	}
 
-	s.schedules.publish(&n)
+	h.schedules.publish(&n)
 	if !p.Paused {
 		return Result{}
 	}
-	return Result{N: s.startingSoon(old)}
+	return Result{N: h.lastImminentStart(old)}
 }
 
-// startingSoon returns for how many ns a run of sc may still start after the
+// lastImminentStart returns for how many ns a run of sc may still start after the
 // schedule is paused or deleted. That can happen because runs are created slightly
 // before they are due. It returns 0 if there is no such run.
-func (s *scheduleCommandHandler) startingSoon(sc *Schedule) (ns uint64) {
+func (h *scheduleCommandHandler) lastImminentStart(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
-		r := s.runs.LiveRun(id)
+		r := h.runs.LiveRun(id)
 		if r == nil {
 			continue
 		}
-		if left := s.until(r); left > 0 && left <= maxAhead {
-			ns = max(ns, uint64(left))
+		if delay := h.timeUntilDue(r); delay > 0 && delay <= maxLeaseLead {
+			ns = max(ns, uint64(delay))
 		}
 	}
 	return ns
@@ -337,11 +337,11 @@ const triggerChanged = "the trigger was changed"
 
 // dropQueuedTicks records the queued ticks of schedule n as missed. Manual starts,
 // retries and backfills stay queued.
-func (s *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
+func (h *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {
 		if w.Kind.OfTrigger() {
-			s.ledger.write(n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Version: w.Since}) // the version of their trigger
+			h.tickRecorder.write(n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Version: w.Since}) // the version of their trigger
 		} else {
 			requested = append(requested, w)
 		}
@@ -351,8 +351,8 @@ func (s *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 
 // dropOverdueTicks records an outcome for the overdue ticks of schedule n before
 // its trigger is removed.
-func (s *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
-	now := s.now(n.Trigger.TickClock())
+func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
+	now := h.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
 		return
 	}
@@ -361,56 +361,56 @@ func (s *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	if n.Paused || n.Pause.From <= n.Next && n.Next <= n.Pause.To {
 		t = Tick{Outcome: TickPaused, Reason: WasPaused}
 	}
-	for _, d := range n.undecided(n.Next, now) {
+	for _, d := range n.undecidedSpans(n.Next, now) {
 		t.From, t.To = d.From, d.To
-		s.ledger.record(n, t)
+		h.tickRecorder.record(n, t)
 	}
 }
 
-// armDelay sets the next tick of a fixed-delay schedule, or clears it while the
+// setFixedDelayTick sets the next tick of a fixed-delay schedule, or clears it while the
 // schedule has unfinished runs.
-func (s *scheduleCommandHandler) armDelay(n *Schedule) {
+func (h *scheduleCommandHandler) setFixedDelayTick(n *Schedule) {
 	n.Next = 0
-	if len(n.Live) > 0 || n.exhausted() {
+	if len(n.Live) > 0 || n.reachedMaxRuns() {
 		return
 	}
-	next, ahead := s.after(n.Trigger.Every), s.meta.Wall-s.meta.Elapsed // From and Until are wall times
+	next, wallOffset := h.after(n.Trigger.Every), h.meta.Wall-h.meta.Elapsed // From and Until are wall times
 	if from := n.Trigger.From; from != 0 {
-		next = max(next, from-ahead+n.Trigger.Every) // a manual run may finish before From
+		next = max(next, from-wallOffset+n.Trigger.Every) // a manual run may finish before From
 	}
-	if until := n.Trigger.Until; until == 0 || next+ahead < until {
+	if until := n.Trigger.Until; until == 0 || next+wallOffset < until {
 		n.Next = next
 	}
 }
 
-// retire clears the next and queued ticks of a schedule that reached MaxRuns.
-func (s *scheduleCommandHandler) retire(n *Schedule) {
+// stopAtMaxRuns clears the next and queued ticks of a schedule that reached MaxRuns.
+func (h *scheduleCommandHandler) stopAtMaxRuns(n *Schedule) {
 	n.Next = 0
-	s.dropQueuedTicks(n, "the schedule had made its last run")
+	h.dropQueuedTicks(n, "the schedule had made its last run")
 }
 
 // setFailureStreak records on the finishing run r how many runs of its schedule
 // have failed in a row, including r if it failed. It modifies r in place.
-func (s *scheduleCommandHandler) setFailureStreak(r *Run) {
+func (h *scheduleCommandHandler) setFailureStreak(r *Run) {
 	failing := uint32(0)
-	if sc := s.schedules.of(r); sc != nil && (r.State == Failed || r.State == Succeeded) {
+	if sc := h.schedules.scheduleOf(r); sc != nil && (r.State == Failed || r.State == Succeeded) {
 		failing = sc.Failing
 	}
 	if r.State == Failed {
 		failing++
 	}
 	if failing != r.More.Failing {
-		r.More = r.more()
+		r.More = r.cloneMore()
 		r.More.Failing = failing
 	}
 }
 
 // removeFinishedRun removes r from its schedule's active runs. This may set the
 // next tick of the schedule or its dependents, and promote or revert a canary.
-func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
-	old := s.schedules.of(r)
+func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
+	old := h.schedules.scheduleOf(r)
 	if old == nil {
-		s.recordSuccessInTombstone(r)
+		h.recordSuccessInTombstone(r)
 		return
 	}
 
@@ -423,22 +423,22 @@ func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 		switch r.State {
 		case Succeeded:
 			n.Failing = 0
-			s.advanceDone(&n, s.nominal(&n, r))
+			h.advanceLastSuccess(&n, h.nominalTime(&n, r))
 		case Failed:
 			n.Failing = r.More.Failing
 		default: // neither success nor failure
 		}
 
-		s.scoreCanary(&n, r)
+		h.scoreCanary(&n, r)
 		if n.fixedDelay() { // a manual run moves an already armed tick
-			if s.armDelay(&n); n.Next != old.Next {
-				s.emit(Event{Kind: EventScheduleSet, Schedule: &n})
+			if h.setFixedDelayTick(&n); n.Next != old.Next {
+				h.emit(Event{Kind: EventScheduleSet, Schedule: &n})
 			}
 		}
 
-		s.schedules.set(&n)
+		h.schedules.set(&n)
 		if r.State == Succeeded {
-			s.notifyDependents(n.ID)
+			h.notifyDependents(n.ID)
 		}
 		return
 	}
@@ -446,82 +446,82 @@ func (s *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	// The run was canceled while queued.
 	if at := slices.IndexFunc(old.Waiting, func(w Wait) bool { return w.Run == r.ID }); at >= 0 {
 		n.Waiting = slices.Concat(old.Waiting[:at], old.Waiting[at+1:])
-		s.schedules.publish(&n)
+		h.schedules.publish(&n)
 	}
 }
 
 // recordSuccessInTombstone records a successful run of a deleted schedule, so that
 // a recreated schedule does not give a new run the same time range to process.
-func (s *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
-	if r.State != Succeeded || r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
+func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
+	if r.State != Succeeded || r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
-	n := *s.schedules.deleted[r.More.Schedule]
-	s.advanceDone(&n, s.nominal(&n, r))
-	s.schedules.setDeleted(&n)
+	n := *h.schedules.deleted[r.More.Schedule]
+	h.advanceLastSuccess(&n, h.nominalTime(&n, r))
+	h.schedules.setDeleted(&n)
 }
 
 // addRetriedRun adds r back to its schedule's active runs, queued if the overlap
 // policy requires. It may modify r, which the caller then stores.
-func (s *scheduleCommandHandler) addRetriedRun(r *Run) {
-	old := s.schedules.of(r)
+func (h *scheduleCommandHandler) addRetriedRun(r *Run) {
+	old := h.schedules.scheduleOf(r)
 	if old == nil {
-		s.addRetriedRunToTombstone(r)
+		h.addRetriedRunToTombstone(r)
 		return
 	}
 
 	n := *old
-	if _, verdict := n.mayStart(WaitRetried); verdict == startsNow {
+	if _, decision := n.checkOverlap(WaitRetried); decision == decisionStart {
 		n.Live = append(slices.Clip(old.Live), r.ID)
 	} else {
 		r.Due, r.More.ExpireAt, r.More.EndBy = Never, 0, 0
-		n.wait(Wait{Kind: WaitRetried, Run: r.ID})
+		n.queueStart(Wait{Kind: WaitRetried, Run: r.ID})
 	}
-	s.schedules.publish(&n)
+	h.schedules.publish(&n)
 }
 
 // addRetriedRunToTombstone records a retried run of a deleted schedule, so that a
 // recreated schedule counts it as live.
-func (s *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
-	if r.More == nil || s.schedules.deleted[r.More.Schedule] == nil {
+func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
+	if r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
 	}
-	n := *s.schedules.deleted[r.More.Schedule]
-	n.Live = append(s.runs.filterLive(n.Live), r.ID)
-	s.schedules.setDeleted(&n)
+	n := *h.schedules.deleted[r.More.Schedule]
+	n.Live = append(h.runs.filterLive(n.Live), r.ID)
+	h.schedules.setDeleted(&n)
 }
 
-// advanceDone updates n.Done, the scheduled time of the latest successful run. It
+// advanceLastSuccess updates n.Done, the scheduled time of the latest successful run. It
 // never decreases, unless it lies in the future because the clock was wrong.
-func (s *scheduleCommandHandler) advanceDone(n *Schedule, nominal int64) {
-	if nominal > n.Done || n.Done > s.now(n.Trigger.TickClock())+maxAhead {
+func (h *scheduleCommandHandler) advanceLastSuccess(n *Schedule, nominal int64) {
+	if nominal > n.Done || n.Done > h.now(n.Trigger.TickClock())+maxLeaseLead {
 		n.Done = nominal
 	}
 }
 
-// nominal returns a run's scheduled time, or its creation time if it was started
+// nominalTime returns a run's scheduled time, or its creation time if it was started
 // manually, on the clock that the schedule's trigger uses.
-func (s *scheduleCommandHandler) nominal(sc *Schedule, r *Run) int64 {
+func (h *scheduleCommandHandler) nominalTime(sc *Schedule, r *Run) int64 {
 	if r.More.Nominal != 0 {
 		return r.More.Nominal
 	}
-	return r.Created + s.now(sc.Trigger.TickClock()) - s.meta.Wall
+	return r.Created + h.now(sc.Trigger.TickClock()) - h.meta.Wall
 }
 
 // rearm reschedules the next tick of each listed schedule, skipping schedules that
 // have changed since the leader read them.
-func (s *scheduleCommandHandler) rearm(m *Rearm) Result {
+func (h *scheduleCommandHandler) rearm(m *Rearm) Result {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
-		old := s.schedules.Schedule(t.Schedule)
-		if old == nil || old.Version != t.Version || old.Next != t.Armed || t.Calendars != s.calendars.CalendarsOf(old) || old.exhausted() {
+		old := h.schedules.Schedule(t.Schedule)
+		if old == nil || old.Version != t.Version || old.Next != t.Armed || t.Calendars != h.calendars.CalendarsOf(old) || old.reachedMaxRuns() {
 			continue
 		}
 
 		n := *old
 		n.Next = t.Next
-		n.growFrom(s.now(n.Trigger.TickClock()))
-		s.schedules.publish(&n)
+		n.resumeDecidedSpan(h.now(n.Trigger.TickClock()))
+		h.schedules.publish(&n)
 	}
 	return Result{}
 }

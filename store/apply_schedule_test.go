@@ -18,13 +18,13 @@ func declare(app string, generation uint64, input string) store.Command {
 
 func TestSchedule_GenerationSurvivesManualEdit(t *testing.T) {
 	m := newMachine(t)
-	m.ok(declare("app", 2, "two"))
-	m.ok(declare("", 0, "manual edit"))
-	m.ok(declare("app", 1, "one"))
+	m.mustApply(declare("app", 2, "two"))
+	m.mustApply(declare("", 0, "manual edit"))
+	m.mustApply(declare("app", 1, "one"))
 	if got, want := string(m.s.Schedule("s").Input), "manual edit"; got != want {
 		t.Errorf("after an older generation has started: got %q, want %q", got, want)
 	}
-	m.ok(declare("app", 3, "three"))
+	m.mustApply(declare("app", 3, "three"))
 	if got, want := string(m.s.Schedule("s").Input), "three"; got != want {
 		t.Errorf("after a newer generation has started: got %q, want %q", got, want)
 	}
@@ -49,16 +49,16 @@ func TestSchedule_DeclarationUpdatesUnstartedRuns(t *testing.T) {
 		c.Schedule.Schedule.Spec, c.Schedule.Declared = &spec, sum
 		return c
 	}
-	m.ok(redeclare(1, "one", "default"))
+	m.mustApply(redeclare(1, "one", "default"))
 	began := fire()
-	m.ok(lease(began.ID))
+	m.mustApply(lease(began.ID))
 	waits := fire()
-	m.ok(redeclare(0, "manual edit", "default"))
+	m.mustApply(redeclare(0, "manual edit", "default"))
 	if got := m.s.LiveRun(waits.ID); got != waits {
 		t.Errorf("manual edit changed the run: %+v", got)
 	}
 
-	m.ok(redeclare(2, "two", "money"))
+	m.mustApply(redeclare(2, "two", "money"))
 	if got := m.s.LiveRun(began.ID); string(got.Input) != "one" || got.Spec.Queue != "default" {
 		t.Errorf("started run has input %q, queue %q, want the old ones", got.Input, got.Spec.Queue)
 	}
@@ -92,12 +92,12 @@ func TestSchedule_OverdueTickSurvivesRedeclaration(t *testing.T) {
 			m := newMachine(t)
 			first := put(minute, epoch+minute)
 			first.Schedule.Declared = 1
-			m.ok(first)
-			m.ok(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: c.paused}})
+			m.mustApply(first)
+			m.mustApply(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: c.paused}})
 			m.sleep(5 * minute)
 			other := put(10*minute, epoch+10*minute)
 			other.Schedule.Schedule.CatchUp, other.Schedule.Declared = c.policy, c.sum
-			m.ok(other)
+			m.mustApply(other)
 			if got := m.s.Schedule("s").Next; got != c.want {
 				t.Errorf("the next tick is %v after the first one, want %v", time.Duration(got-epoch-minute), time.Duration(c.want-epoch-minute))
 			}
@@ -114,7 +114,7 @@ func TestSchedule_ChangedFixedDelayWaitsForLiveRun(t *testing.T) {
 		t.Helper()
 		c := put(pause, m.elapsed+pause)
 		c.Schedule.Schedule.Trigger.Kind = store.TriggerDelay
-		m.ok(c)
+		m.mustApply(c)
 	}
 	set(minute)
 	m.sleep(minute)
@@ -127,7 +127,7 @@ func TestSchedule_ChangedFixedDelayWaitsForLiveRun(t *testing.T) {
 	if next := m.s.Schedule("s").Next; next != 0 {
 		t.Errorf("next tick in %v, want none while the run is live", time.Duration(next-m.elapsed))
 	}
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run}})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run}})
 	if next := m.s.Schedule("s").Next; next != m.elapsed+2*minute {
 		t.Errorf("next tick %v after the run finished, want 2m", time.Duration(next-m.elapsed))
 	}
@@ -139,11 +139,11 @@ func TestSchedule_OverdueTickSurvivesSwitchToFixedDelay(t *testing.T) {
 		t.Helper()
 		c := put(minute, m.elapsed+minute)
 		c.Schedule.Schedule.Trigger.Kind, c.Schedule.Schedule.Overlap, c.Schedule.Declared = kind, store.OverlapSkip, sum
-		m.ok(c)
+		m.mustApply(c)
 	}
 	set(1, store.TriggerEvery)
-	m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300)}})
-	m.ok(lease(id(300)))
+	m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300)}})
+	m.mustApply(lease(id(300)))
 	m.sleep(2 * minute)
 	set(2, store.TriggerDelay)
 
@@ -178,19 +178,19 @@ func TestDeleteSchedule_ByApplicationCancelsOnlyCatchUpRuns(t *testing.T) {
 		}, false},
 		"backfilled": {func(m *machine) {
 			at := epoch - 60*minute
-			m.ok(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{Schedule: "s", Version: 1, Spans: []store.Span{{From: at, To: at}}}})
-			m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+			m.mustApply(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{Schedule: "s", Version: 1, Spans: []store.Span{{From: at, To: at}}}})
+			m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 				Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Nominal: at, Run: id(300)}},
 			}})
 		}, false},
 		"behind an earlier run": {func(m *machine) {
-			m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(200)}})
-			m.ok(lease(id(200)))
+			m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(200)}})
+			m.mustApply(lease(id(200)))
 			m.sleep(minute)
 			m.fire(epoch+minute, epoch+100*minute)
 			m.sleep(60 * minute)
-			m.ok(cancel(id(200)))
-			m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+			m.mustApply(cancel(id(200)))
+			m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 				Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + minute, Run: id(300)}},
 			}})
 		}, false},
@@ -199,13 +199,13 @@ func TestDeleteSchedule_ByApplicationCancelsOnlyCatchUpRuns(t *testing.T) {
 			m := newMachine(t)
 			first := declare("app", 1, "")
 			first.Schedule.Schedule.Overlap, first.Schedule.Schedule.QueueMax = store.OverlapQueue, 1
-			m.ok(first)
+			m.mustApply(first)
 			c.make(m)
 			live := m.s.Schedule("s").Live
 			if len(live) != 1 {
 				t.Fatalf("live runs: %v, want one", live)
 			}
-			m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s", App: "app", Gen: 2}})
+			m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s", App: "app", Gen: 2}})
 			if ended := m.s.LiveRun(live[0]) == nil; ended != c.ends {
 				t.Errorf("run finished = %v, want %v", ended, c.ends)
 			}
@@ -215,16 +215,16 @@ func TestDeleteSchedule_ByApplicationCancelsOnlyCatchUpRuns(t *testing.T) {
 
 func TestQueues_EvictsIdleUnconfiguredQueues(t *testing.T) {
 	m := newMachine(t)
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "kept", Limit: 1}})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "kept", Limit: 1}})
 	before := m.s.Digest()
 	for n := range uint64(2000) {
 		spec := mail
 		spec.Queue = fmt.Sprintf("user-%d", n)
-		m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
+		m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 			Specs: [][]byte{spec.Encode()}, Runs: []store.NewRun{{ID: id(n)}},
 		}})
 		if n > 0 {
-			m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
+			m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
 		}
 	}
 	m.s.Flushed(m.s.TakeFlush())
@@ -245,7 +245,7 @@ func TestTenant_RedeclaredAfterTemplateChanges(t *testing.T) {
 	m := newMachine(t)
 	set := func(part store.QueuePart, gen uint64, name, like string) {
 		t.Helper()
-		m.ok(store.Command{Kind: store.KindPutQueue, QueuePart: part, Queue: &store.Queue{
+		m.mustApply(store.Command{Kind: store.KindPutQueue, QueuePart: part, Queue: &store.Queue{
 			Name: store.TenantQueue(name), Like: like, App: "shop", Gen: gen,
 		}})
 	}
@@ -276,13 +276,13 @@ func TestPutSchedule_KeepConflictsIfNextTickIsNeeded(t *testing.T) {
 	want("a new schedule", store.CodeConflict)
 	first := put(minute, epoch+minute)
 	first.Schedule.Declared = 1
-	m.ok(first)
+	m.mustApply(first)
 	want("same declaration", store.OK)
 	c.Schedule.Schedule.Input, c.Schedule.Declared = []byte("2"), 2
 	want("changed input", store.OK)
-	m.ok(put(2*minute, epoch+2*minute)) // a manual edit
+	m.mustApply(put(2*minute, epoch+2*minute)) // a manual edit
 	want("repeated declaration", store.OK)
-	m.ok(func() store.Command { // declare the active definition
+	m.mustApply(func() store.Command { // declare the active definition
 		c := put(2*minute, 0)
 		c.Schedule.Declared = 3
 		return c

@@ -17,31 +17,31 @@ const (
 )
 
 // signal delivers a signal unless its idempotency key was seen before.
-func (s *stepCommandHandler) signal(c *SendSignal, by *Author) Result {
-	r := s.runs.LiveRun(c.Run)
+func (h *stepCommandHandler) signal(c *SendSignal, author *Author) Result {
+	r := h.runs.LiveRun(c.Run)
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
 	}
 	message := c.Signal
-	if message.At = s.meta.Wall; by != nil {
-		message.By = by.Name
+	if message.At = h.meta.Wall; author != nil {
+		message.By = author.Name
 	}
-	message.Key, message.Direct = "", r.IsSignalWait() && s.AtLevel(Level2)
+	message.Key, message.Direct = "", r.IsSignalWait() && h.AtLevel(Level2)
 	if c.Signal.Key == "" {
-		return s.deliver(r, message)
+		return h.deliver(r, message)
 	}
 
 	owner := r.ID
 	if r.IsSignalWait() {
 		owner = r.Step.Parent
 	}
-	if s.runs.LiveRun(owner).HasReceived(&c.Signal) {
+	if h.runs.LiveRun(owner).HasReceived(&c.Signal) {
 		return Result{}
 	}
-	res := s.deliver(r, message)
+	res := h.deliver(r, message)
 	if res.Code == OK {
-		s.finisher.updateSteps(s.runs.LiveRun(owner), func(st *Steps) {
-			w := st.waits()
+		h.finalizer.updateSteps(h.runs.LiveRun(owner), func(st *Steps) {
+			w := st.editWaits()
 			w.SignalKeys = appendLatest(w.SignalKeys, c.Signal.keyHash(), maxSignalKeys)
 		})
 	}
@@ -49,50 +49,50 @@ func (s *stepCommandHandler) signal(c *SendSignal, by *Author) Result {
 }
 
 // enqueueWithSignal enqueues runs and sends a signal to the first, atomically.
-func (s *stepCommandHandler) enqueueWithSignal(e *Enqueue, by *Author) Result {
-	res := s.enqueuer.enqueue(e)
+func (h *stepCommandHandler) enqueueWithSignal(e *Enqueue, author *Author) Result {
+	res := h.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {
 		return res
 	}
-	return s.signal(&SendSignal{Run: e.Runs[0].ID, Signal: *e.Signal}, by)
+	return h.signal(&SendSignal{Run: e.Runs[0].ID, Signal: *e.Signal}, author)
 }
 
 // deliver completes the step that waits for a signal, or buffers the signal.
-func (s *stepCommandHandler) deliver(r *Run, message Signal) Result {
+func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	if r.IsSignalWait() {
 		switch {
 		case r.Spec.Task != message.Name:
 			return Result{Code: CodeInvalid, Run: r.ID, Text: fmt.Sprintf("it waits for signal %q", r.Spec.Task)}
 		case r.Answer() != nil:
 			return Result{Code: CodeConflict, Run: r.ID, Text: "it was answered before"}
-		case !r.Step.accepts(message.Value):
-			return wrongShape(r)
-		case r.Step.node.open == 0:
-			s.finisher.receive(r, message)
+		case !r.Step.acceptsSignal(message.Value):
+			return typeMismatch(r)
+		case r.Step.node.unmet == 0:
+			h.finalizer.receiveSignal(r, message)
 			return Result{}
 		}
-		return s.buffer(r, message)
+		return h.buffer(r, message)
 	}
 
-	step, st := s.findWait(r.ID, message.Name), r.Steps()
+	step, st := h.findWait(r.ID, message.Name), r.Steps()
 	switch {
-	case step == nil && st != nil && st.Ending != 0 && (!r.continues() || r.Waits().Next.Canceled != ""): // nothing will read it
+	case step == nil && st != nil && st.Ending != 0 && (!r.continuesAsNew() || r.Waits().Next.Canceled != ""): // nothing will read it
 		return Result{Code: CodeFinal, Run: r.ID, N: uint64(st.Ending)}
-	case step != nil && s.bypassesHandler(r, step) && !step.Step.accepts(message.Value):
-		return wrongShape(step)
-	case step != nil && step.Step.node.open == 0:
-		s.finisher.receive(step, message)
+	case step != nil && h.bypassesHandler(r, step) && !step.Step.acceptsSignal(message.Value):
+		return typeMismatch(step)
+	case step != nil && step.Step.node.unmet == 0:
+		h.finalizer.receiveSignal(step, message)
 		return Result{}
 	}
-	return s.buffer(r, message)
+	return h.buffer(r, message)
 }
 
 // bypassesHandler reports whether a signal must be validated on arrival, because it
 // could take effect before the workflow's handler reads it. wait is the step that
 // would receive the signal. In other cases validation is left to the handler, since
 // a deploy may have changed the expected type.
-func (s *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
-	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || s.stepIndex.needed(wait)
+func (h *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
+	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }
 
 // CheckSignal checks that a signal's value has the type that run id is waiting for,
@@ -108,21 +108,21 @@ func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
 	}
 	switch {
 	case wait == nil || wait.Spec.Task != name:
-	case !wait.Step.accepts(value):
-		return wrongShape(wait)
-	case wait.Step.Guard() != GuardNone && shapeDecides(value):
+	case !wait.Step.acceptsSignal(value):
+		return typeMismatch(wait)
+	case wait.Step.Guard() != GuardNone && shapeCheckSuffices(value):
 		return Result{Run: wait.ID}
 	}
 	return Result{}
 }
 
-func wrongShape(wait *Run) Result {
+func typeMismatch(wait *Run) Result {
 	return Result{Code: CodeInvalid, Run: wait.ID, Text: "the value does not match the signal's type, which has the form " + wait.Step.More.Shape}
 }
 
-func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
+func (h *stepCommandHandler) buffer(r *Run, message Signal) Result {
 	n := r.mutableCopy()
-	st := n.steps()
+	st := n.editSteps()
 	size := len(message.Value)
 	for i := range st.Signals {
 		size += len(st.Signals[i].Value)
@@ -134,24 +134,24 @@ func (s *stepCommandHandler) buffer(r *Run, message Signal) Result {
 		return Result{Code: CodeFull, Run: r.ID, Text: "the signals that wait to be read would take more than 8 MiB"}
 	}
 	st.Signals = append(slices.Clip(st.Signals), message)
-	s.stepIndex.ensure(r.ID)
-	s.runs.publish(r, &n, EventSteps)
+	h.stepIndex.ensure(r.ID)
+	h.runs.publish(r, &n, EventSteps)
 	return Result{}
 }
 
 // findWait returns the run's first step that waits for the named signal, or nil. It
 // returns a step with unmet dependencies only if there is no other.
-func (s *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
-	f := s.stepIndex.byParent[run]
-	if f == nil || f.signals == 0 {
+func (h *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
+	group := h.stepIndex.byParent[run]
+	if group == nil || group.signals == 0 {
 		return nil
 	}
-	for _, id := range f.steps {
-		step := s.stepIndex.liveStep(id)
+	for _, id := range group.steps {
+		step := h.stepIndex.liveStep(id)
 		if step == nil || step.Step.Kind != StepSignal || step.Spec.Task != name || step.Answer() != nil {
 			continue
 		}
-		if step.Step.node.open == 0 {
+		if step.Step.node.unmet == 0 {
 			return step
 		}
 		blocked = step
@@ -161,39 +161,39 @@ func (s *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 
 // receiveBuffered delivers a signal that arrived early, if any, to the step r,
 // which is now ready for it. Buffered signals of the wrong type are set aside.
-func (s *runFinalizer) receiveBuffered(r *Run) {
+func (f *runFinalizer) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
-		s.receive(r, *own)
+		f.receiveSignal(r, *own)
 		return
 	}
 	for {
-		parent := s.runs.LiveRun(r.Step.Parent)
+		parent := f.runs.LiveRun(r.Step.Parent)
 		at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return o.Name == r.Spec.Task })
 		if at < 0 {
 			return
 		}
 		message := parent.Steps().Signals[at]
-		accepted := r.Step.accepts(message.Value)
-		s.updateSteps(parent, func(st *Steps) {
+		accepted := r.Step.acceptsSignal(message.Value)
+		f.updateSteps(parent, func(st *Steps) {
 			if st.Signals = slices.Concat(st.Signals[:at], st.Signals[at+1:]); !accepted {
-				st.waits().reject(message)
+				st.editWaits().reject(message)
 			}
 		})
 		if accepted {
-			s.receive(r, message)
+			f.receiveSignal(r, message)
 			return
 		}
 	}
 }
 
 // completeWait finishes the step r with the signal as its result and records the sender.
-func (s *runFinalizer) completeWait(r *Run, message Signal) {
+func (f *runFinalizer) completeWait(r *Run, message Signal) {
 	n := r.mutableCopy()
 	n.State = Succeeded
 	n.More.Result = nilIfEmpty(message.Value)
 	message.Value = nil
-	n.steps().Signals = []Signal{message}
-	s.finish(r, &n, 0)
+	n.editSteps().Signals = []Signal{message}
+	f.finish(r, &n, 0)
 }
 
 // IsSignalWait reports whether the run is a step that waits for a signal.
@@ -214,7 +214,7 @@ func (r *Run) HasReceived(message *Signal) bool {
 	return message.Key != "" && slices.Contains(r.Waits().SignalKeys, message.keyHash())
 }
 
-func (m *Signal) keyHash() uint64 { return xxhash.Sum64String(m.Name + "\x00" + m.Key) }
+func (s *Signal) keyHash() uint64 { return xxhash.Sum64String(s.Name + "\x00" + s.Key) }
 
 func (w *Waits) reject(message Signal) {
 	w.Rejected = appendLatest(w.Rejected, message, maxRejectedSignals)

@@ -17,12 +17,12 @@ func send(to uint64, value, by string) store.Command {
 // The handler has returned, so only signals that a step waits for are accepted.
 func TestSignal_ReachesDelegatedGraph(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	approval := step(2, "question")
 	approval.Step.Kind = store.StepSignal
-	m.ok(m.addSteps(1, approval))
-	m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+	m.mustApply(m.addSteps(1, approval))
+	m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 		{Run: id(1), Fence: m.s.LiveRun(id(1)).Fence, Outcome: store.OutcomeSucceeded, Follow: id(2)},
 	}}})
 
@@ -31,7 +31,7 @@ func TestSignal_ReachesDelegatedGraph(t *testing.T) {
 	if res := m.do(other); res.Code != store.CodeFinal {
 		t.Errorf("unexpected signal: got %+v, want CodeFinal", res)
 	}
-	m.ok(send(1, `"yes"`, "ann"))
+	m.mustApply(send(1, `"yes"`, "ann"))
 	if r := m.s.Run(id(1)); r.State != store.Succeeded || string(r.More.Result) != `"yes"` {
 		t.Errorf("run is %v with %+v, want the signal's value as result", r.State, r.More)
 	}
@@ -42,14 +42,14 @@ func TestSignal_IsBufferedUntilNeedsSucceed(t *testing.T) {
 	for _, to := range []uint64{1, 3} { // the run, or its signal wait
 		for _, passes := range []bool{true, false} {
 			m := newMachine(t)
-			m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-			m.ok(lease(id(1)))
+			m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+			m.mustApply(lease(id(1)))
 			approval, deploy := step(3, "question"), step(4, "deploy")
 			approval.Step.Kind, approval.Step.Needs = store.StepSignal, []store.RunID{id(2)}
 			deploy.Step.Needs = []store.RunID{id(3)}
-			m.ok(m.addSteps(1, step(2, "tests"), approval, deploy))
+			m.mustApply(m.addSteps(1, step(2, "tests"), approval, deploy))
 
-			m.ok(send(to, `"yes"`, "ann"))
+			m.mustApply(send(to, `"yes"`, "ann"))
 			if r := m.s.LiveRun(id(4)); r == nil || r.Due != store.Never {
 				t.Fatalf("deploy released before the tests finished: %+v", r)
 			}
@@ -59,9 +59,9 @@ func TestSignal_IsBufferedUntilNeedsSucceed(t *testing.T) {
 				}
 			}
 
-			m.ok(lease(id(2)))
+			m.mustApply(lease(id(2)))
 			if !passes {
-				m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+				m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 					{Run: id(2), Fence: m.s.LiveRun(id(2)).Fence, Outcome: store.OutcomePermanent},
 				}}})
 				if q, d := m.s.Run(id(3)).State, m.s.Run(id(4)).State; q != store.Skipped || d != store.Skipped {
@@ -84,7 +84,7 @@ func TestSignal_IsBufferedUntilNeedsSucceed(t *testing.T) {
 // Unread signals are part of the run's record, whose size snapshots limit.
 func TestSignal_LimitsInboxSize(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 	large, sent := send(1, strings.Repeat("x", 1<<20), "ann"), 0
 	res := m.do(large)
 	for ; res.Code == store.OK && sent < 100; res = m.do(large) {

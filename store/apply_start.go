@@ -10,12 +10,12 @@ import (
 // scheduledRunCreator creates a schedule's runs, for its ticks and for manual starts.
 type scheduledRunCreator struct {
 	*stateMachineContext
-	runs          *runTable
-	calendars     *calendarTable
-	schedules     *scheduleTable
-	ledger        *tickOutcomeRecorder
-	scheduleRules *scheduleCommandHandler
-	finisher      *runFinalizer
+	runs            *runTable
+	calendars       *calendarTable
+	schedules       *scheduleTable
+	tickRecorder    *tickOutcomeRecorder
+	scheduleHandler *scheduleCommandHandler
+	finalizer       *runFinalizer
 }
 
 func (s *scheduledRunCreator) runNow(c *RunNow) Result {
@@ -25,35 +25,35 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case !c.Run.Valid():
 		return Result{Code: CodeInvalid, Run: c.Run, Text: "run ID is not a UUIDv7"}
-	case s.runs.LiveRun(c.Run) != nil || s.runs.recent.arrivedAfter(c.Run, 0): // a duplicate call
+	case s.runs.LiveRun(c.Run) != nil || s.runs.recent.addedAfter(c.Run, 0): // a duplicate call
 		return Result{Code: CodeConflict, Run: c.Run}
 	}
 
 	n := *old
 	r := s.newRun(&n, *c)
-	by, verdict := n.mayStart(WaitManual)
-	if full := s.checkQuota(r.Spec, &n, verdict); full != nil {
+	blocker, decision := n.checkOverlap(WaitManual)
+	if full := s.checkQuota(r.Spec, &n, decision); full != nil {
 		return *full
 	}
 	tenant := s.runs.queues.ensure(TenantQueue(r.Spec.Tenant))
-	if res := s.runs.queues.mayCall(tenant, s.meta.Elapsed); res.Code != OK {
+	if res := s.runs.queues.checkRequestRate(tenant, s.meta.Elapsed); res.Code != OK {
 		return res
 	}
 
-	if verdict == startsInstead && !s.replaceLive(&n) {
-		verdict = startsLater
+	if decision == decisionReplace && !s.replaceLive(&n) {
+		decision = decisionQueue
 	}
-	switch verdict {
-	case startsNever:
-		return Result{Code: CodeOverlap, Run: by, Text: n.skipReason()}
-	case startsLater:
+	switch decision {
+	case decisionSkip:
+		return Result{Code: CodeOverlap, Run: blocker, Text: n.skipReason()}
+	case decisionQueue:
 		s.queueRun(&n, r, 0)
-	case startsInstead, startsNow:
-		r.More.expireAfter(r.Spec, r.Due)
-		s.spawn(&n, r)
+	case decisionReplace, decisionStart:
+		r.More.setStartDeadline(r.Spec, r.Due)
+		s.addRun(&n, r)
 	}
 
-	s.runs.queues.chargeCalls(tenant, 1)
+	s.runs.queues.chargeRequests(tenant, 1)
 	s.schedules.publish(&n)
 	return Result{Run: c.Run}
 }
@@ -61,21 +61,21 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 // quotaRetryDelay is the ns until a tick blocked by a quota is reconsidered.
 const quotaRetryDelay = int64(10 * time.Second)
 
-// start starts as many of a schedule's queued runs or ticks as its overlap policy allows.
-func (s *scheduledRunCreator) start(c *StartCommand) Result {
+// startQueued starts as many of a schedule's queued runs or ticks as its overlap policy allows.
+func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 	old := s.schedules.Schedule(c.Schedule)
 	switch {
 	case old == nil:
 		return Result{Code: CodeNotFound, Text: c.Schedule}
 	case len(old.Waiting) == 0 || old.Waiting[0] != c.Wait:
 		return Result{Code: CodeConflict, Text: c.Schedule}
-	case !c.ordered():
+	case !c.valid():
 		return Result{Code: CodeInvalid, Text: c.Schedule}
 	}
 
 	n := *old
 	overQuota := func(tick int64) bool { // an expired tick proceeds, so that it is recorded as missed
-		return !c.Wait.Kind.OfRun() && !s.lapsed(old, &c.Wait, tick) && s.checkQuota(old.Spec, old, startsNow) != nil
+		return !c.Wait.Kind.OfRun() && !s.queuedTickExpired(old, &c.Wait, tick) && s.checkQuota(old.Spec, old, decisionStart) != nil
 	}
 	if overQuota(c.Wait.From) {
 		n.Waiting = slices.Clone(n.Waiting)
@@ -83,10 +83,10 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 		s.schedules.publish(&n)
 		return Result{}
 	}
-	left, started := c.Left, 0
+	nextTick, started := c.Left, 0
 	for i := range c.Ticks {
-		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.exhausted() || overQuota(c.Ticks[i].Nominal) {
-			left = c.Ticks[i].Nominal
+		if n.Room() == 0 || c.Wait.Kind.OfTrigger() && n.reachedMaxRuns() || overQuota(c.Ticks[i].Nominal) {
+			nextTick = c.Ticks[i].Nominal
 			break
 		}
 		if c.Wait.Kind.OfRun() {
@@ -101,9 +101,9 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 	switch {
 	case started == 0:
 		return Result{Code: CodeConflict, Text: c.Schedule}
-	case left != 0:
+	case nextTick != 0:
 		n.Waiting = slices.Clone(n.Waiting)
-		n.Waiting[0].From = left
+		n.Waiting[0].From = nextTick
 		n.Waiting[0].At = s.after(c.Wait.Pace)
 	default:
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
@@ -112,8 +112,8 @@ func (s *scheduledRunCreator) start(c *StartCommand) Result {
 		}
 	}
 
-	if n.exhausted() {
-		s.scheduleRules.retire(&n)
+	if n.reachedMaxRuns() {
+		s.scheduleHandler.stopAtMaxRuns(&n)
 	}
 	n.dropUnusedTriggers()
 	s.schedules.publish(&n)
@@ -127,11 +127,11 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	next := r.mutableCopy()
 	next.Due = s.meta.Elapsed
 	if w.Kind == WaitManual && r.More.Nominal == 0 { // not a replacement created by a tick
-		now := s.newRun(n, start)
-		now.More.Steps = r.Steps() // keep its pause and signals
-		next.Spec, next.Input, next.Key, next.More = now.Spec, now.Input, now.Key, now.More
+		fresh := s.newRun(n, start)
+		fresh.More.Steps = r.Steps() // keep its pause and signals
+		next.Spec, next.Input, next.Key, next.More = fresh.Spec, fresh.Input, fresh.Key, fresh.More
 	}
-	next.More.expireAfter(next.Spec, next.Due)
+	next.More.setStartDeadline(next.Spec, next.Due)
 	next.setDeadline(next.Due)
 	s.runs.publish(r, &next, EventRescheduled)
 	n.Live = append(slices.Clip(n.Live), r.ID)
@@ -140,7 +140,7 @@ func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 	clock := n.TriggerOf(w).TickClock()
 	t := Tick{
-		Schedule: n.ledgerOn(clock), From: start.Nominal, To: start.Nominal, Outcome: TickRan, Run: start.Run,
+		Schedule: n.ledgerID(clock), From: start.Nominal, To: start.Nominal, Outcome: TickRan, Run: start.Run,
 		Backfill: w.Kind == WaitBackfill, Reason: waitReasons[w.Kind], Late: max(s.now(clock)-start.Nominal, 0),
 	}
 
@@ -152,7 +152,7 @@ func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 		from = s.elapsedAt(clock, start.Nominal)
 		s.clampPeriod(n, r)
 	}
-	r.More.expireAfter(r.Spec, from)
+	r.More.setStartDeadline(r.Spec, from)
 
 	switch {
 	case s.runs.LiveRun(start.Run) != nil:
@@ -162,23 +162,23 @@ func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 	case n.tooOld(w, t.Late):
 		t.Outcome, t.Run, t.Reason, t.Late = TickMissed, RunID{}, TooOld, 0
 	default:
-		s.spawn(n, r)
+		s.addRun(n, r)
 		t.Version = r.More.Version
 	}
 
-	s.ledger.write(n, t)
+	s.tickRecorder.write(n, t)
 	if t.Outcome == TickRan && w.Kind.OfTrigger() {
 		n.Fired++
 	}
 }
 
-// lapsed reports whether a queued tick has waited too long to run.
-func (s *scheduledRunCreator) lapsed(sc *Schedule, w *Wait, tick int64) bool {
-	return sc.lapsed(w, s.now(sc.TriggerOf(w).TickClock())-tick)
+// queuedTickExpired reports whether a queued tick has waited too long to run.
+func (s *scheduledRunCreator) queuedTickExpired(sc *Schedule, w *Wait, tick int64) bool {
+	return sc.queuedTickExpired(w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
-// lapsed reports whether a queued tick that is overdue by late ns is too old to run.
-func (sc *Schedule) lapsed(w *Wait, late int64) bool {
+// queuedTickExpired reports whether a queued tick that is overdue by late ns is too old to run.
+func (sc *Schedule) queuedTickExpired(w *Wait, late int64) bool {
 	limit := sc.Spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
@@ -188,14 +188,14 @@ func (sc *Schedule) lapsed(w *Wait, late int64) bool {
 // the queue, or the tenant's [TenantQueue]. A tick that is too late to run does not
 // count as blocked.
 func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked bool) {
-	if !s.queueTable.quotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
+	if !s.queueTable.hasQuotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
 		return "", false
 	}
 	w, at := &sc.Waiting[0], now.Elapsed
 	if sc.TriggerOf(w).TickClock() == Wall {
 		at = now.Wall
 	}
-	if sc.lapsed(w, at-w.From) {
+	if sc.queuedTickExpired(w, at-w.From) {
 		return "", false
 	}
 
@@ -233,8 +233,8 @@ func (s *scheduledRunCreator) backfill(c *Backfill) Result {
 			return Result{Code: CodeInvalid, Text: c.Schedule}
 		}
 		last = span.To
-		n.cover(span.From, span.To)
-		n.wait(Wait{Kind: WaitBackfill, From: span.From, To: span.To, At: s.meta.Elapsed, Pace: c.Pace})
+		n.markPastDecided(span.From, span.To)
+		n.queueStart(Wait{Kind: WaitBackfill, From: span.From, To: span.To, At: s.meta.Elapsed, Pace: c.Pace})
 	}
 
 	s.schedules.publish(&n)
@@ -252,16 +252,16 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	}
 
 	n := *old
-	s.scheduleRules.dropQueuedTicks(&n, reason)
-	s.scheduleRules.dropOverdueTicks(&n, reason)
+	s.scheduleHandler.dropQueuedTicks(&n, reason)
+	s.scheduleHandler.dropOverdueTicks(&n, reason)
 	requested := n.Waiting
 
-	left := n // tick events refer to n and need its spec
-	left.Spec, left.Input, left.Meta, left.Canary, left.Succeeded = nil, nil, nil, nil, nil
-	left.Waiting, left.Earlier = nil, nil
-	left.Next, left.Deleted = 0, max(s.meta.Elapsed, 1)
+	tombstone := n // tick events refer to n and need its spec
+	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Canary, tombstone.Succeeded = nil, nil, nil, nil, nil
+	tombstone.Waiting, tombstone.Earlier = nil, nil
+	tombstone.Next, tombstone.Deleted = 0, max(s.meta.Elapsed, 1)
 
-	s.schedules.remove(&left)
+	s.schedules.remove(&tombstone)
 	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	if d.App != "" {
 		s.cancelCatchUp(old, reason)
@@ -271,55 +271,55 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	// keep the original outcome.
 	for _, w := range requested {
 		if w.Kind.OfRun() {
-			s.finisher.cancel(s.runs.LiveRun(w.Run), "canceled: "+reason+" before its turn came")
+			s.finalizer.cancel(s.runs.LiveRun(w.Run), "canceled: "+reason+" before its turn came")
 			continue
 		}
-		t := Tick{Schedule: old.ledgerOn(old.TriggerOf(&w).TickClock()), From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Backfill: true}
-		s.ledger.announce(old, &t)
+		t := Tick{Schedule: old.ledgerID(old.TriggerOf(&w).TickClock()), From: w.From, To: w.To, Outcome: TickMissed, Reason: reason, Backfill: true}
+		s.tickRecorder.emitTick(old, &t)
 	}
-	return Result{N: s.scheduleRules.startingSoon(old)}
+	return Result{N: s.scheduleHandler.lastImminentStart(old)}
 }
 
-// lateAfter is the delay, in ns, beyond which a tick counts as catch-up. It exceeds
+// catchUpThreshold is the delay, in ns, beyond which a tick counts as catch-up. It exceeds
 // the duration of an election.
-const lateAfter = int64(10e9)
+const catchUpThreshold = int64(10e9)
 
 // cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
 // outage, they are created before the restarted program can delete the schedule.
 func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
-		if r == nil || r.begun() || !r.More.Late {
+		if r == nil || r.hasStarted() || !r.More.Late {
 			continue
 		}
-		s.finisher.cancel(r, "canceled: "+reason+" before it began")
-		s.ledger.write(sc, Tick{From: r.More.Nominal, To: r.More.Nominal, Outcome: TickMissed, Reason: reason, Run: id})
+		s.finalizer.cancel(r, "canceled: "+reason+" before it began")
+		s.tickRecorder.write(sc, Tick{From: r.More.Nominal, To: r.More.Nominal, Outcome: TickMissed, Reason: reason, Run: id})
 	}
 }
 
 // newRun returns a run of sc that is due now, without adding it to the state. A zero
 // nominal time means a manual start.
-func (s *scheduledRunCreator) newRun(sc *Schedule, of RunNow) *Run {
+func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 	r := &Run{
-		ID: of.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
-		More: &RunMore{Meta: sc.Meta, Schedule: sc.ID, Version: sc.Version, Nominal: of.Nominal},
+		ID: req.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
+		More: &RunMore{Meta: sc.Meta, Schedule: sc.ID, Version: sc.Version, Nominal: req.Nominal},
 	}
 
-	if c := sc.Canary; of.Nominal != 0 && sc.usesCanary(of.Nominal) {
+	if c := sc.Canary; req.Nominal != 0 && sc.usesCanary(req.Nominal) {
 		r.Spec, r.Input, r.More.Meta, r.More.Version = c.Spec, c.Input, c.Meta, c.Version
 	}
 
 	r.Key = r.Spec.Key
 	if r.Spec.Timeout == 0 {
-		r.More.Limit = max(of.Limit, 0)
+		r.More.Limit = max(req.Limit, 0)
 	}
 
 	switch now := s.now(sc.Trigger.TickClock()); {
-	case of.Before != 0:
-		r.More.Since = of.Before
-	case of.Nominal == 0: // the period is empty if the first one starts in the future
+	case req.Before != 0:
+		r.More.Since = req.Before
+	case req.Nominal == 0: // the period is empty if the first one starts in the future
 		r.More.Since = min(sc.Done, now)
-	case sc.Done < of.Nominal:
+	case sc.Done < req.Nominal:
 		r.More.Since = sc.Done
 	}
 	return r
@@ -330,13 +330,13 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, of RunNow) *Run {
 // run has already succeeded after r's tick, r's period is made empty. Successes
 // dated in the future by a wrong clock are ignored.
 func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
-	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxAhead {
+	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxLeaseLead {
 		m.Since = m.Nominal
 	}
 }
 
-// spawn stores the new run r and lists it as active in schedule n, which the caller stores.
-func (s *scheduledRunCreator) spawn(n *Schedule, r *Run) {
+// addRun stores the new run r and lists it as active in schedule n, which the caller stores.
+func (s *scheduledRunCreator) addRun(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
 	s.runs.publish(nil, r, EventEnqueued)
 	n.Live = append(slices.Clip(n.Live), r.ID)
@@ -347,7 +347,7 @@ func (s *scheduledRunCreator) spawn(n *Schedule, r *Run) {
 func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 	r.Due, r.More.ExpireAt = Never, 0
 	s.runs.publish(nil, r, EventEnqueued)
-	n.wait(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
+	n.queueStart(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
 }
 
 // replaceLive implements [OverlapReplace]: it cancels the schedule's unfinished
@@ -358,23 +358,23 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	var cleaning []RunID
 	for _, id := range n.Live {
 		if r := s.runs.LiveRun(id); r != nil {
-			s.finisher.cancel(r, reason)
+			s.finalizer.cancel(r, reason)
 		}
-		if s.AtLevel(Level2) && s.finisher.stepIndex.hasCleanup(id) {
+		if s.AtLevel(Level2) && s.finalizer.stepIndex.hasCleanup(id) {
 			cleaning = append(cleaning, id)
 		}
 	}
 
 	for s.AtLevel(Level2) && len(n.Waiting) > 0 && n.Waiting[0].Kind == WaitManual {
-		s.finisher.cancel(s.runs.LiveRun(n.Waiting[0].Run), reason)
+		s.finalizer.cancel(s.runs.LiveRun(n.Waiting[0].Run), reason)
 		n.Waiting = append([]Wait(nil), n.Waiting[1:]...) // nil if it is empty
 	}
 	n.Live = cleaning
 	return len(cleaning) == 0
 }
 
-// ordered reports whether the ticks to start ascend and lie within c.Wait's time range.
-func (c *StartCommand) ordered() bool {
+// valid reports whether the ticks to start ascend and lie within c.Wait's time range.
+func (c *StartCommand) valid() bool {
 	if c.Wait.Kind.OfRun() {
 		return len(c.Ticks) == 1 && c.Ticks[0].Run == c.Wait.Run && c.Ticks[0].Nominal == 0 && c.Left == 0
 	}

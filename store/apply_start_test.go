@@ -16,20 +16,20 @@ func withCatchUp(t *testing.T, overlap store.Overlap) *machine {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = overlap, 1
-	m.ok(c)
+	m.mustApply(c)
 	m.sleep(minute)
 	m.fire(epoch+minute, epoch+2*minute)
 	m.sleep(3 * minute)
 	sc := m.s.Schedule("s")
-	m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
+	m.mustApply(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
 		Schedule: "s", Version: sc.Version, Armed: sc.Next, Next: epoch + 5*minute,
 		Waits: []store.Span{{From: epoch + 2*minute, To: epoch + 4*minute}},
 	}})
 	return m
 }
 
-// begin starts queued ticks, given in minutes.
-func (m *machine) begin(left int64, ticks ...int64) store.Result {
+// startQueued starts queued ticks, given in minutes.
+func (m *machine) startQueued(left int64, ticks ...int64) store.Result {
 	c := &store.StartCommand{Schedule: "s", Wait: m.s.Schedule("s").Waiting[0]}
 	for _, at := range ticks {
 		c.Ticks = append(c.Ticks, store.RunNow{Nominal: epoch + at*minute, Run: id(100 + uint64(at))})
@@ -42,20 +42,20 @@ func (m *machine) begin(left int64, ticks ...int64) store.Result {
 
 func TestStart_RevalidatesLeaderDecision(t *testing.T) {
 	m := withCatchUp(t, store.OverlapSkip)
-	if res := m.begin(3, 2); res.Code != store.CodeConflict {
+	if res := m.startQueued(3, 2); res.Code != store.CodeConflict {
 		t.Errorf("with a live run: %+v, want CodeConflict", res)
 	}
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
 	for what, res := range map[string]store.Result{
-		"a tick before the span": m.begin(2, 1), "ticks out of order": m.begin(0, 3, 2), "next tick beyond the span": m.begin(5, 2),
-		"none": m.begin(2),
+		"a tick before the span": m.startQueued(2, 1), "ticks out of order": m.startQueued(0, 3, 2), "next tick beyond the span": m.startQueued(5, 2),
+		"none": m.startQueued(2),
 	} {
 		if res.Code != store.CodeInvalid {
 			t.Errorf("%s: %+v, want CodeInvalid", what, res)
 		}
 	}
 	stale := *m.s.Schedule("s")
-	if res := m.begin(0, 2, 3, 4); res.Code != store.OK { // only one starts
+	if res := m.startQueued(0, 2, 3, 4); res.Code != store.OK { // only one starts
 		t.Fatal(res)
 	}
 	sc := m.s.Schedule("s")
@@ -72,7 +72,7 @@ func TestStart_RevalidatesLeaderDecision(t *testing.T) {
 
 func TestSchedule_OrdersWaitingByKind(t *testing.T) {
 	m := withCatchUp(t, store.OverlapQueue)
-	m.ok(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{
+	m.mustApply(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{
 		Schedule: "s", Version: 1, Spans: []store.Span{{From: epoch - 2*minute, To: epoch - minute}},
 	}})
 	m.sleep(minute)
@@ -99,15 +99,15 @@ func TestSchedule_OrdersWaitingByKind(t *testing.T) {
 
 func TestBackfill_RetainsReplacedTriggerAndCalendar(t *testing.T) {
 	m := withCatchUp(t, store.OverlapSkip)
-	m.ok(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{Calendar: store.Calendar{Name: "c"}}})
+	m.mustApply(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{Calendar: store.Calendar{Name: "c"}}})
 	with := put(minute, epoch+6*minute)
 	with.Schedule.Schedule.Trigger.Except = []store.Exclusion{{Calendar: "c"}}
-	m.ok(with)
-	m.ok(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{
+	m.mustApply(with)
+	m.mustApply(store.Command{Kind: store.KindBackfill, Backfill: &store.Backfill{
 		Schedule: "s", Version: 2, Spans: []store.Span{{From: epoch - 2*minute, To: epoch - minute}},
 	}})
-	m.ok(put(2*minute, epoch+6*minute))
-	m.ok(put(3*minute, epoch+6*minute))
+	m.mustApply(put(2*minute, epoch+6*minute))
+	m.mustApply(put(3*minute, epoch+6*minute))
 	sc := m.s.Schedule("s")
 	if len(sc.Waiting) != 1 || len(sc.Earlier) != 1 || sc.TriggerOf(&sc.Waiting[0]).Every != minute {
 		t.Fatalf("after two edits: Waiting = %+v, Earlier = %+v", sc.Waiting, sc.Earlier)
@@ -117,27 +117,27 @@ func TestBackfill_RetainsReplacedTriggerAndCalendar(t *testing.T) {
 		t.Errorf("deleting a calendar in use: %+v, want CodeConflict", res)
 	}
 	for at := int64(-2); at < 0; at++ {
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: m.s.Schedule("s").Live[0]}})
 		c := &store.StartCommand{Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + at*minute, Run: id(uint64(200 + at))}}}
 		if at < -1 {
 			c.Left = epoch - minute
 		}
-		m.ok(store.Command{Kind: store.KindStart, Start: c})
+		m.mustApply(store.Command{Kind: store.KindStart, Start: c})
 	}
 	if sc := m.s.Schedule("s"); len(sc.Waiting)+len(sc.Earlier) != 0 {
 		t.Errorf("Waiting = %+v, Earlier = %+v, want both empty", sc.Waiting, sc.Earlier)
 	}
-	m.ok(drop)
+	m.mustApply(drop)
 }
 
 func TestQuota_DiscountsReplacedRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap = store.OverlapReplace
-	m.ok(c)
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
+	m.mustApply(c)
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
 	for i := range uint64(2) {
-		m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300 + i)}})
+		m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300 + i)}})
 	}
 	if live := m.s.Schedule("s").Live; len(live) != 1 || live[0] != id(301) {
 		t.Errorf("live runs = %v, want only the second", live)
@@ -151,8 +151,8 @@ func TestQuota_DiscountsReplacedRun(t *testing.T) {
 func TestQuota_QueuesLateTick(t *testing.T) {
 	for late, waits := range map[int64]int{second: 0, 60 * minute: 1} {
 		m := minutely(t)
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
-		m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{mail.Encode()}, Runs: []store.NewRun{{ID: id(400)}}}})
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
+		m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: [][]byte{mail.Encode()}, Runs: []store.NewRun{{ID: id(400)}}}})
 		m.sleep(minute + late)
 		if res := m.fire(epoch+minute, epoch+1000*minute); res.Code != store.OK {
 			t.Fatal(res)
@@ -165,8 +165,8 @@ func TestQuota_QueuesLateTick(t *testing.T) {
 			continue
 		}
 
-		m.ok(cancel(id(400)))
-		m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+		m.mustApply(cancel(id(400)))
+		m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 			Schedule: "s", Wait: sc.Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + minute, Run: id(401)}},
 		}})
 		if r := m.s.LiveRun(id(401)); r == nil || r.More.Nominal != epoch+minute {
@@ -187,9 +187,9 @@ func TestQuota_QueuedTickStillExpires(t *testing.T) {
 		m := newMachine(t)
 		c := put(minute, epoch+minute)
 		set(&c.Schedule.Schedule)
-		m.ok(c)
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
-		m.ok(enqueue(mail, store.NewRun{ID: id(400)}))
+		m.mustApply(c)
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: mail.Queue, MaxWaiting: 1}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(400)}))
 		m.sleep(10 * minute)
 		if res := m.fire(epoch+minute, epoch+1000*minute); res.Code != store.OK {
 			t.Fatal(res)
@@ -198,7 +198,7 @@ func TestQuota_QueuedTickStillExpires(t *testing.T) {
 		var last store.Tick
 		for range 2 {
 			m.sleep(5 * minute)
-			m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+			m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 				Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Nominal: epoch + minute, Run: id(401)}},
 			}})
 			for tick := range m.s.UnflushedTicks() {
@@ -219,20 +219,20 @@ func TestStart_KeepsPauseAndSignalsOfQueuedRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = store.OverlapQueue, 1
-	m.ok(c)
+	m.mustApply(c)
 	for i := range uint64(2) {
-		m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300 + i)}})
+		m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(300 + i)}})
 	}
-	m.ok(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id(301)}})
-	m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(301), Signal: store.Signal{Name: "go", Value: []byte("1")}}})
+	m.mustApply(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id(301)}})
+	m.mustApply(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(301), Signal: store.Signal{Name: "go", Value: []byte("1")}}})
 
 	keyed := mail
 	keyed.Key = "ann"
 	c = put(minute, epoch+minute)
 	c.Schedule.Schedule.Spec, c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = &keyed, store.OverlapQueue, 1
-	m.ok(c)
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(300)}})
-	m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+	m.mustApply(c)
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(300)}})
+	m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 		Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Run: id(301)}},
 	}})
 
@@ -247,9 +247,9 @@ func TestStart_KeepsPauseAndSignalsOfQueuedRun(t *testing.T) {
 
 func TestRunNow_IsIdempotent(t *testing.T) {
 	m := newMachine(t)
-	m.ok(put(minute, epoch+minute))
+	m.mustApply(put(minute, epoch+minute))
 	again := store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(1)}}
-	m.ok(again)
+	m.mustApply(again)
 	for _, now := range []string{"live", "ended"} {
 		if res := m.do(again); res.Code != store.CodeConflict {
 			t.Errorf("while the run is %s: got %+v, want a conflict", now, res)
@@ -260,25 +260,25 @@ func TestRunNow_IsIdempotent(t *testing.T) {
 
 func TestStart_AppliesLimitOfUpdatedKey(t *testing.T) {
 	m := newMachine(t)
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: 1}})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyLimit: 1}})
 	define := func(key string) {
 		t.Helper()
 		spec := mail
 		spec.Key = key
 		c := put(minute, epoch+10_000*minute)
 		c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax, c.Schedule.Schedule.Spec = store.OverlapQueue, 1, &spec
-		m.ok(c)
+		m.mustApply(c)
 	}
 	define("old")
 	for n := range uint64(2) { // the second waits for the first
-		m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(1 + n)}})
+		m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(1 + n)}})
 	}
 	define("new")
-	m.ok(enqueue(mail, store.NewRun{ID: id(3), Key: "new"}))
-	m.ok(lease(id(3)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(3), Key: "new"}))
+	m.mustApply(lease(id(3)))
 
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
-	m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{
 		Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Run: id(2)}},
 	}})
 	r := m.s.LiveRun(id(2))
@@ -291,7 +291,7 @@ func TestStart_AppliesLimitOfUpdatedKey(t *testing.T) {
 	}
 
 	m.complete(id(3))
-	m.ok(lease(id(2)))
+	m.mustApply(lease(id(2)))
 	m.complete(id(2))
 	if n := m.s.KeyAtWork(r.KeyID()); n != 0 {
 		t.Errorf("KeyAtWork = %d, want 0", n)
@@ -303,14 +303,14 @@ func TestSilenced_RequiresLiveRun(t *testing.T) {
 	m := newMachine(t)
 	c := put(minute, epoch+minute)
 	c.Schedule.Schedule.Overlap, c.Schedule.Schedule.QueueMax = store.OverlapQueue, 1
-	m.ok(c)
+	m.mustApply(c)
 	for n := range int64(6) {
 		m.sleep(minute)
 		if res := m.fire(epoch+(n+1)*minute, epoch+(n+2)*minute); res.Code != store.OK {
 			t.Fatalf("tick %d: %+v", n, res)
 		}
 		if n == 1 { // the first run finishes and the next tick stays queued
-			m.ok(cancel(m.s.Schedule("s").Live[0]))
+			m.mustApply(cancel(m.s.Schedule("s").Live[0]))
 		}
 	}
 	if sc := m.s.Schedule("s"); len(sc.Live) != 0 || len(sc.Waiting) != 1 {

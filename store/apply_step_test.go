@@ -21,107 +21,107 @@ type workflowChecker struct {
 	timedOut int
 }
 
-func (f *workflowChecker) event(e store.Event) {
+func (wc *workflowChecker) checkEvent(e store.Event) {
 	r := e.Run
 	if r == nil {
 		return
 	}
-	if before := f.runs[r.ID]; before != nil && before.State.Final() {
-		f.t.Errorf("run %v: event %v after its end", r.ID, e.Kind)
+	if before := wc.runs[r.ID]; before != nil && before.State.Final() {
+		wc.t.Errorf("run %v: event %v after its end", r.ID, e.Kind)
 	}
-	f.runs[r.ID] = r
+	wc.runs[r.ID] = r
 	switch e.Kind {
 	case store.EventRunPaused, store.EventRunResumed:
-		f.paused[r.ID] = e.Kind == store.EventRunPaused
+		wc.paused[r.ID] = e.Kind == store.EventRunPaused
 	case store.EventLeased:
-		f.notPaused(r)
+		wc.checkNotPaused(r)
 	}
 	if r.Step != nil && e.Kind == store.EventLeased {
-		f.started(r)
+		wc.started(r)
 	}
 	if e.Kind != store.EventFinished {
 		return
 	}
-	f.ends[r.State]++
-	if r.Answer() != nil && r.State == store.Succeeded && f.needFailed(r, true) {
-		f.t.Errorf("signal wait %q completed before its needs succeeded", r.Step.Name)
+	wc.ends[r.State]++
+	if r.Answer() != nil && r.State == store.Succeeded && wc.needFailed(r, true) {
+		wc.t.Errorf("signal wait %q completed before its needs succeeded", r.Step.Name)
 	}
-	if delete(f.paused, r.ID); r.More != nil && r.More.TimedOut {
-		f.timedOut++
+	if delete(wc.paused, r.ID); r.More != nil && r.More.TimedOut {
+		wc.timedOut++
 	}
-	if r.Step != nil && r.State == store.Skipped && r.Step.When != store.StepUndo && !f.needFailed(r, false) {
-		f.t.Errorf("step %q was skipped although no need failed", r.Step.Name)
+	if r.Step != nil && r.State == store.Skipped && r.Step.When != store.StepUndo && !wc.needFailed(r, false) {
+		wc.t.Errorf("step %q was skipped although no need failed", r.Step.Name)
 	}
 	if r.Steps() != nil {
-		f.parentFinished(r)
+		wc.parentFinished(r)
 	}
 }
 
-// notPaused checks that neither a starting run nor an ancestor is paused.
-func (f *workflowChecker) notPaused(r *store.Run) {
+// checkNotPaused checks that neither a starting run nor an ancestor is paused.
+func (wc *workflowChecker) checkNotPaused(r *store.Run) {
 	for at := r; at != nil; {
-		if f.paused[at.ID] {
-			f.t.Errorf("run %v started while run %v was paused", r.ID, at.ID)
+		if wc.paused[at.ID] {
+			wc.t.Errorf("run %v started while run %v was paused", r.ID, at.ID)
 		}
 		if at.Step == nil {
 			return
 		}
-		at = f.runs[at.Step.Parent]
+		at = wc.runs[at.Step.Parent]
 	}
 }
 
 // needFailed reports whether a need finished unsuccessfully or, with orLive, is unfinished.
-func (f *workflowChecker) needFailed(r *store.Run, orLive bool) bool {
+func (wc *workflowChecker) needFailed(r *store.Run, orLive bool) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(id store.RunID) bool {
-		return (orLive || f.runs[id].State.Final()) && f.runs[id].State != store.Succeeded
+		return (orLive || wc.runs[id].State.Final()) && wc.runs[id].State != store.Succeeded
 	})
 }
 
 // started checks that a step starts only after its needs.
-func (f *workflowChecker) started(r *store.Run) {
+func (wc *workflowChecker) started(r *store.Run) {
 	for _, need := range r.Step.Needs {
-		if f.runs[need].State != store.Succeeded {
-			f.t.Errorf("step %q started while step %q was %v", r.Step.Name, f.runs[need].Step.Name, f.runs[need].State)
+		if wc.runs[need].State != store.Succeeded {
+			wc.t.Errorf("step %q started while step %q was %v", r.Step.Name, wc.runs[need].Step.Name, wc.runs[need].State)
 		}
 	}
 	if r.Step.When == store.StepNow {
 		return
 	}
 	if r.Attempt == 1 {
-		f.order = append(f.order, r.ID)
+		wc.order = append(wc.order, r.ID)
 	}
-	for _, o := range f.runs {
+	for _, o := range wc.runs {
 		if o.Step != nil && o.Step.Parent == r.Step.Parent && o.ID != r.ID && o.Step.When == store.StepNow && !o.State.Final() {
-			f.t.Errorf("cleanup step %q started while step %q was %v", r.Step.Name, o.Step.Name, o.State)
+			wc.t.Errorf("cleanup step %q started while step %q was %v", r.Step.Name, o.Step.Name, o.State)
 		}
 	}
 }
 
 // parentFinished checks that a run finishes after its steps, and that compensation
 // ran in reverse order.
-func (f *workflowChecker) parentFinished(parent *store.Run) {
-	for _, r := range f.runs {
+func (wc *workflowChecker) parentFinished(parent *store.Run) {
+	for _, r := range wc.runs {
 		if r.Step == nil || r.Step.Parent != parent.ID {
 			continue
 		}
 		if !r.State.Final() {
-			f.t.Errorf("a run is %v, and its step %q is %v", parent.State, r.Step.Name, r.State)
+			wc.t.Errorf("a run is %v, and its step %q is %v", parent.State, r.Step.Name, r.State)
 		}
 	}
-	for _, r := range f.runs {
+	for _, r := range wc.runs {
 		if r.Step == nil || r.Step.Parent != parent.ID || r.Step.When != store.StepUndo || r.State == store.Canceled {
 			continue // it may have been canceled directly
 		}
 		ran := r.Attempt > 0
-		if due := parent.State != store.Succeeded && !f.needFailed(r, false); ran != due {
-			f.t.Errorf("run is %v: undo step %q ran = %v, want %v", parent.State, r.Step.Name, ran, due)
+		if due := parent.State != store.Succeeded && !wc.needFailed(r, false); ran != due {
+			wc.t.Errorf("run is %v: undo step %q ran = %v, want %v", parent.State, r.Step.Name, ran, due)
 		}
 	}
 	last := uint32(1 << 31)
-	for _, id := range f.order {
-		if r := f.runs[id]; r.Step.Parent == parent.ID {
+	for _, id := range wc.order {
+		if r := wc.runs[id]; r.Step.Parent == parent.ID {
 			if r.Step.Number > last {
-				f.t.Errorf("cleanup step %q ran out of order", r.Step.Name)
+				wc.t.Errorf("cleanup step %q ran out of order", r.Step.Name)
 			}
 			last = r.Step.Number
 		}
@@ -138,64 +138,64 @@ type workflowDriver struct {
 	specs    [][]byte
 }
 
-func (p *workflowDriver) oneIn(n int) bool { return p.rng.IntN(n) == 0 }
+func (d *workflowDriver) oneIn(n int) bool { return d.rng.IntN(n) == 0 }
 
-func (p *workflowDriver) newID() store.RunID { p.next++; return id(p.next) }
+func (d *workflowDriver) newID() store.RunID { d.next++; return id(d.next) }
 
 // command returns a random command for a live run.
-func (p *workflowDriver) command() store.Command {
-	p.live = slices.DeleteFunc(p.live, func(id store.RunID) bool { return p.s.LiveRun(id) == nil })
-	if len(p.live) < 3 && !p.draining {
-		n := store.NewRun{ID: p.newID(), Spec: uint32(p.rng.IntN(2)) * 2}
-		p.live = append(p.live, n.ID)
-		return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: p.specs, Runs: []store.NewRun{n}}}
+func (d *workflowDriver) command() store.Command {
+	d.live = slices.DeleteFunc(d.live, func(id store.RunID) bool { return d.s.LiveRun(id) == nil })
+	if len(d.live) < 3 && !d.draining {
+		n := store.NewRun{ID: d.newID(), Spec: uint32(d.rng.IntN(2)) * 2}
+		d.live = append(d.live, n.ID)
+		return store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{Specs: d.specs, Runs: []store.NewRun{n}}}
 	}
-	if len(p.live) == 0 {
+	if len(d.live) == 0 {
 		return store.Command{Kind: store.KindExpire, Expire: new(store.Expire)}
 	}
-	r := p.s.LiveRun(p.live[p.rng.IntN(len(p.live))])
+	r := d.s.LiveRun(d.live[d.rng.IntN(len(d.live))])
 	switch {
-	case !p.draining && p.oneIn(60):
+	case !d.draining && d.oneIn(60):
 		return store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: r.ID}}
-	case !p.draining && p.oneIn(30):
+	case !d.draining && d.oneIn(30):
 		return store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: r.ID}}
-	case p.draining && r.Steps() != nil && r.Steps().Paused, p.oneIn(30):
+	case d.draining && r.Steps() != nil && r.Steps().Paused, d.oneIn(30):
 		return store.Command{Kind: store.KindResumeRun, Run: &store.RunCommand{ID: r.ID}}
-	case r.More != nil && r.More.EndBy != 0 && r.More.EndBy <= p.s.Meta().Elapsed:
+	case r.More != nil && r.More.EndBy != 0 && r.More.EndBy <= d.s.Meta().Elapsed:
 		return store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: []store.RunID{r.ID}}}
-	case !p.draining && p.oneIn(60) || p.draining && r.Step != nil && r.Step.Kind == store.StepSignal:
+	case !d.draining && d.oneIn(60) || d.draining && r.Step != nil && r.Step.Kind == store.StepSignal:
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: r.ID, Signal: store.Signal{Name: "job", Value: []byte("1")}}}
 	case r.State != store.Running && r.Due == store.Never:
 		return store.Command{Kind: store.KindExpire, Expire: &store.Expire{Runs: []store.RunID{r.ID}}}
 	case r.State != store.Running:
 		return store.Command{Kind: store.KindLease, Lease: &store.Lease{Session: 1, Runs: []store.RunID{r.ID}}}
-	case !p.draining && (r.Step == nil && p.oneIn(2) || p.oneIn(20)): // a step may have steps too
-		return p.addSteps(r)
+	case !d.draining && (r.Step == nil && d.oneIn(2) || d.oneIn(20)): // a step may have steps too
+		return d.addSteps(r)
 	}
-	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{p.report(r)}}}
+	return store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{d.report(r)}}}
 }
 
-func (p *workflowDriver) stepsOf(r *store.Run) (ids []store.RunID) {
-	for _, id := range p.live {
-		if s := p.s.LiveRun(id); s != nil && s.Step != nil && s.Step.Parent == r.ID {
+func (d *workflowDriver) stepsOf(r *store.Run) (ids []store.RunID) {
+	for _, id := range d.live {
+		if s := d.s.LiveRun(id); s != nil && s.Step != nil && s.Step.Parent == r.ID {
 			ids = append(ids, id)
 		}
 	}
 	return ids
 }
 
-func (p *workflowDriver) addSteps(r *store.Run) store.Command {
-	add := &store.AddSteps{Run: r.ID, Fence: r.Fence, Specs: p.specs}
+func (d *workflowDriver) addSteps(r *store.Run) store.Command {
+	add := &store.AddSteps{Run: r.ID, Fence: r.Fence, Specs: d.specs}
 	if st := r.Steps(); st != nil {
 		add.Before = st.Added
 	}
-	needs := slices.DeleteFunc(p.stepsOf(r), func(id store.RunID) bool { return p.s.LiveRun(id).Step.When != store.StepNow })
-	for range 1 + p.rng.IntN(4) {
-		n := store.NewStep{Run: store.NewRun{ID: p.newID()}, Step: store.Step{Name: fmt.Sprint("step ", p.next), Optional: p.oneIn(4)}}
-		for len(needs) > 0 && len(n.Step.Needs) < 3 && p.oneIn(2) {
-			n.Step.Needs = append(n.Step.Needs, needs[p.rng.IntN(len(needs))])
+	needs := slices.DeleteFunc(d.stepsOf(r), func(id store.RunID) bool { return d.s.LiveRun(id).Step.When != store.StepNow })
+	for range 1 + d.rng.IntN(4) {
+		n := store.NewStep{Run: store.NewRun{ID: d.newID()}, Step: store.Step{Name: fmt.Sprint("step ", d.next), Optional: d.oneIn(4)}}
+		for len(needs) > 0 && len(n.Step.Needs) < 3 && d.oneIn(2) {
+			n.Step.Needs = append(n.Step.Needs, needs[d.rng.IntN(len(needs))])
 		}
-		switch p.rng.IntN(8) {
+		switch d.rng.IntN(8) {
 		case 0:
 			n.Step.When = store.StepUndo
 		case 1:
@@ -209,7 +209,7 @@ func (p *workflowDriver) addSteps(r *store.Run) store.Command {
 		case 5:
 			n.Run.Spec = 2
 		}
-		if p.live = append(p.live, n.Run.ID); n.Step.Kind != store.StepValue && n.Step.When == store.StepNow {
+		if d.live = append(d.live, n.Run.ID); n.Step.Kind != store.StepValue && n.Step.When == store.StepNow {
 			needs = append(needs, n.Run.ID)
 		}
 		add.Steps = append(add.Steps, n)
@@ -217,25 +217,25 @@ func (p *workflowDriver) addSteps(r *store.Run) store.Command {
 	return store.Command{Kind: store.KindAddSteps, Steps: add}
 }
 
-func (p *workflowDriver) report(r *store.Run) store.Report {
+func (d *workflowDriver) report(r *store.Run) store.Report {
 	rep := store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeSucceeded, Result: []byte("1")}
-	steps := p.stepsOf(r)
-	switch p.rng.IntN(10) {
+	steps := d.stepsOf(r)
+	switch d.rng.IntN(10) {
 	case 0:
-		if !p.draining {
+		if !d.draining {
 			rep.Outcome = store.OutcomePermanent
 		}
 	case 1:
 		rep.Outcome, rep.Backoff = store.OutcomeFailed, 1
 	case 2, 3:
-		if p.oneIn(3) { // the step has already finished
-			rep.Outcome, rep.Awaits = store.OutcomeWaits, []store.RunID{p.newID()}
+		if d.oneIn(3) { // the step has already finished
+			rep.Outcome, rep.Awaits = store.OutcomeWaits, []store.RunID{d.newID()}
 		} else if len(steps) > 0 {
-			rep.Outcome, rep.Awaits = store.OutcomeWaits, steps[:1+p.rng.IntN(len(steps))]
+			rep.Outcome, rep.Awaits = store.OutcomeWaits, steps[:1+d.rng.IntN(len(steps))]
 		}
 	case 4:
 		if len(steps) > 0 {
-			if id := steps[p.rng.IntN(len(steps))]; p.s.LiveRun(id).Step.When == store.StepNow {
+			if id := steps[d.rng.IntN(len(steps))]; d.s.LiveRun(id).Step.When == store.StepNow {
 				rep.Follow = id
 			}
 		}
@@ -246,22 +246,22 @@ func (p *workflowDriver) report(r *store.Run) store.Report {
 // Canceling a large workflow must not stall the log.
 func TestSteps_AreCanceledInBatches(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(0)}))
-	m.ok(lease(id(0)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(0)}))
+	m.mustApply(lease(id(0)))
 	add := &store.AddSteps{Run: id(0), Fence: m.s.LiveRun(id(0)).Fence, Specs: [][]byte{mail.Encode()}}
 	for n := range uint64(10_000) {
 		add.Steps = append(add.Steps, store.NewStep{Run: store.NewRun{ID: id(n + 1)}, Step: store.Step{Name: fmt.Sprint(n)}})
 	}
-	m.ok(store.Command{Kind: store.KindAddSteps, Steps: add})
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(0)}})
+	m.mustApply(store.Command{Kind: store.KindAddSteps, Steps: add})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(0)}})
 	for entries := 1; m.s.Cutting(); entries++ {
 		if ended := len(m.events); ended > 5000 || entries > 10 {
 			t.Fatalf("entry %d finished %d steps", entries, ended)
 		}
-		m.ok(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
+		m.mustApply(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 	if m.s.Live() != 0 {
-		t.Errorf("%d runs are left", m.s.Live())
+		t.Errorf("%d runs are unfinished, want 0", m.s.Live())
 	}
 }
 
@@ -275,23 +275,23 @@ func TestSteps_NestedAreCanceledInBatches(t *testing.T) {
 		}
 		return steps
 	}
-	m.ok(enqueue(mail, store.NewRun{ID: id(run)}))
-	m.ok(lease(id(run)))
-	m.ok(m.addSteps(run, append(many(10_000, 5000), many(1, inner)...)...))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(run)}))
+	m.mustApply(lease(id(run)))
+	m.mustApply(m.addSteps(run, append(many(10_000, 5000), many(1, inner)...)...))
 	for n := uint64(1); n <= inner; n++ {
-		m.ok(lease(id(n)))
-		m.ok(m.addSteps(n, many(10_000+10_000*n, 3000)...))
+		m.mustApply(lease(id(n)))
+		m.mustApply(m.addSteps(n, many(10_000+10_000*n, 3000)...))
 	}
 
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(run)}})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(run)}})
 	for entries := 1; m.s.Cutting(); entries++ {
 		if ended := len(m.events); ended > 9000 || entries > 10 {
 			t.Fatalf("entry %d finished %d steps", entries, ended)
 		}
-		m.ok(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
+		m.mustApply(store.Command{Kind: store.KindExpire, Expire: new(store.Expire)})
 	}
 	if m.s.Live() != 0 {
-		t.Errorf("%d runs are left", m.s.Live())
+		t.Errorf("%d runs are unfinished, want 0", m.s.Live())
 	}
 }
 
@@ -317,7 +317,7 @@ func TestSteps_Invariants(t *testing.T) {
 			log = append(log, data)
 			_, events := kept.s.Apply(index, 1, decode(t, data))
 			for _, e := range events {
-				f.event(e)
+				f.checkEvent(e)
 			}
 			restarted.apply(t, index, data)
 			if index%50 != 0 {
@@ -376,9 +376,9 @@ func (m *machine) addSteps(run uint64, steps ...store.NewStep) store.Command {
 // False claims about steps must not crash the state or make replicas diverge.
 func TestSteps_ValidatesWorkerClaims(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}))
-	m.ok(lease(id(1), id(2)))
-	m.ok(m.addSteps(1, step(3, "theirs")))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}))
+	m.mustApply(lease(id(1), id(2)))
+	m.mustApply(m.addSteps(1, step(3, "theirs")))
 
 	undo := step(4, "undo")
 	undo.Step.When, undo.Step.Needs, undo.Met = store.StepUndo, []store.RunID{id(3)}, 1
@@ -386,13 +386,13 @@ func TestSteps_ValidatesWorkerClaims(t *testing.T) {
 		t.Errorf("live need marked as met: got %+v, want CodeInvalid", res)
 	}
 
-	m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+	m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 		{Run: id(2), Fence: m.s.LiveRun(id(2)).Fence, Outcome: store.OutcomeWaits, Awaits: []store.RunID{id(3)}},
 	}}})
 	if r := m.s.LiveRun(id(2)); r.Due == store.Never {
 		t.Error("run waits for another run's step")
 	}
-	m.ok(lease(id(3)))
+	m.mustApply(lease(id(3)))
 	m.complete(id(3))
 	if r := m.s.LiveRun(id(2)); r == nil || r.State != store.Scheduled {
 		t.Errorf("finishing the step changed an unrelated run: %+v", r)
@@ -403,25 +403,25 @@ func TestSteps_ValidatesWorkerClaims(t *testing.T) {
 // finishes.
 func TestSteps_FinallyWorkflowRunsOnce(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	first, last := step(2, "first"), step(3, "last")
 	first.Step.When, last.Step.When = store.StepFinally, store.StepFinally
-	m.ok(m.addSteps(1, first, last))
+	m.mustApply(m.addSteps(1, first, last))
 	m.complete(id(1))
 
-	m.ok(lease(id(3))) // declared last, so it runs first
-	m.ok(m.addSteps(3, step(4, "inner")))
+	m.mustApply(lease(id(3))) // declared last, so it runs first
+	m.mustApply(m.addSteps(3, step(4, "inner")))
 	m.complete(id(3))
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
 	if r := m.s.LiveRun(id(3)); r == nil || r.Due != store.Never {
 		t.Fatalf("step was released again: %+v", r)
 	}
 
-	m.ok(lease(id(4)))
+	m.mustApply(lease(id(4)))
 	m.complete(id(4))
 	if n := m.s.Live(); n != 0 {
-		t.Errorf("%d runs are left", n)
+		t.Errorf("%d runs are unfinished, want 0", n)
 	}
 }
 
@@ -429,24 +429,24 @@ func TestSteps_ChildCleanupSurvivesParentFailure(t *testing.T) {
 	m := newMachine(t)
 	fail := func(run uint64) {
 		t.Helper()
-		m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
+		m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 			Session: 1, Reports: []store.Report{{Run: id(run), Fence: m.s.LiveRun(id(run)).Fence, Outcome: store.OutcomePermanent}},
 		}})
 	}
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
-	m.ok(m.addSteps(1, step(2, "inner")))
-	m.ok(lease(id(2)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
+	m.mustApply(m.addSteps(1, step(2, "inner")))
+	m.mustApply(lease(id(2)))
 	undo := step(3, "undo")
 	undo.Step.When = store.StepUndo
-	m.ok(m.addSteps(2, undo))
+	m.mustApply(m.addSteps(2, undo))
 
 	fail(2)
 	fail(1)
 	if m.s.LiveRun(id(3)) == nil {
 		t.Fatal("undo step was canceled")
 	}
-	m.ok(lease(id(3)))
+	m.mustApply(lease(id(3)))
 	m.complete(id(3))
 	if r := m.s.LiveRun(id(1)); r != nil {
 		t.Errorf("the run is still %v", r.State)
@@ -456,18 +456,18 @@ func TestSteps_ChildCleanupSurvivesParentFailure(t *testing.T) {
 // After the handler returns, an unneeded signal wait would block the run forever.
 func TestSteps_CancelsUnusedSignalWaits(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	approval := func(n uint64, needs ...store.RunID) store.NewStep {
 		s := step(n, fmt.Sprint("approval ", n))
 		s.Step.Kind, s.Step.Needs = store.StepSignal, needs
 		return s
 	}
-	acts := step(4, "deploy")
-	acts.Step.Needs = []store.RunID{id(3)}
+	deployStep := step(4, "deploy")
+	deployStep.Step.Needs = []store.RunID{id(3)}
 	undo := step(6, "revoke")
 	undo.Step.When, undo.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-	m.ok(m.addSteps(1, approval(2), approval(3), acts, approval(5, id(4)), undo))
+	m.mustApply(m.addSteps(1, approval(2), approval(3), deployStep, approval(5, id(4)), undo))
 
 	m.complete(id(1))
 	for n, want := range map[uint64]store.RunState{
@@ -477,7 +477,7 @@ func TestSteps_CancelsUnusedSignalWaits(t *testing.T) {
 			t.Errorf("step %q is %v, want %v", r.Step.Name, r.State, want)
 		}
 	}
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(4)}}) // the last dependent of wait 3
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(4)}}) // the last dependent of wait 3
 	if r := m.s.Run(id(1)); r.State != store.Succeeded {
 		t.Errorf("the run is %v: %+v", r.State, r.Steps())
 	}
@@ -486,8 +486,8 @@ func TestSteps_CancelsUnusedSignalWaits(t *testing.T) {
 // The error lists failed cleanup steps, but snapshots limit the record size.
 func TestSteps_BoundsCleanupErrors(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	const first, last = 2, 31
 	var late []store.NewStep
 	for n := uint64(first); n <= last; n++ {
@@ -495,11 +495,11 @@ func TestSteps_BoundsCleanupErrors(t *testing.T) {
 		undo.Step.When = store.StepUndo
 		late = append(late, undo)
 	}
-	m.ok(m.addSteps(1, late...))
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(m.addSteps(1, late...))
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 	for n := uint64(last); n >= first; n-- {
-		m.ok(lease(id(n)))
-		m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+		m.mustApply(lease(id(n)))
+		m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 			{Run: id(n), Fence: m.s.LiveRun(id(n)).Fence, Outcome: store.OutcomePermanent, Error: strings.Repeat("no", 4<<10)},
 		}}})
 	}
@@ -511,13 +511,13 @@ func TestSteps_BoundsCleanupErrors(t *testing.T) {
 
 func TestUndoWithoutNeeds_WaitsForExecutingSteps(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	undo := step(2, "restore")
 	undo.Step.When = store.StepUndo
-	m.ok(m.addSteps(1, undo, step(3, "deploy"), step(4, "deploy more")))
-	m.ok(lease(id(3)))
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(m.addSteps(1, undo, step(3, "deploy"), step(4, "deploy more")))
+	m.mustApply(lease(id(3)))
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
 	if r := m.s.LiveRun(id(3)); r == nil || m.s.LiveRun(id(2)).Due != store.Never {
 		t.Fatalf("undo did not wait for the executing step: %+v", r)
@@ -526,7 +526,7 @@ func TestUndoWithoutNeeds_WaitsForExecutingSteps(t *testing.T) {
 		t.Error("unstarted step was not canceled")
 	}
 	m.complete(id(3))
-	m.ok(lease(id(2)))
+	m.mustApply(lease(id(2)))
 	m.complete(id(2))
 	if r := m.s.Run(id(1)); r.State != store.Canceled {
 		t.Errorf("the run is %v", r.State)
@@ -537,15 +537,15 @@ func TestUndoWithoutNeeds_WaitsForExecutingSteps(t *testing.T) {
 func TestUndoWithoutNeeds_DoesNotRestartSteps(t *testing.T) {
 	for _, outcome := range []store.Outcome{store.OutcomeSnoozed, store.OutcomeReleased, store.OutcomeInterrupted} {
 		m := newMachine(t)
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(lease(id(1)))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(lease(id(1)))
 		undo := step(2, "restore")
 		undo.Step.When = store.StepUndo
-		m.ok(m.addSteps(1, undo, step(3, "deploy")))
-		m.ok(lease(id(3)))
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+		m.mustApply(m.addSteps(1, undo, step(3, "deploy")))
+		m.mustApply(lease(id(3)))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
-		m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+		m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 			{Run: id(3), Fence: m.s.LiveRun(id(3)).Fence, Outcome: outcome},
 		}}})
 		if r := m.s.Run(id(3)); r.State != store.Canceled {
@@ -561,14 +561,14 @@ func TestUndoWithoutNeeds_DoesNotRestartSteps(t *testing.T) {
 func TestUndoWithoutNeeds_DoesNotWaitForSignals(t *testing.T) {
 	for _, leaves := range []string{"before", "after"} { // when the child suspends, relative to the cancellation
 		m := newMachine(t)
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(lease(id(1)))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(lease(id(1)))
 		undo, approval := step(2, "restore"), step(4, "question")
 		undo.Step.When, approval.Step.Kind = store.StepUndo, store.StepSignal
-		m.ok(m.addSteps(1, undo, step(3, "deploy")))
-		m.ok(lease(id(3)))
-		m.ok(m.addSteps(3, approval, step(5, "copy"), step(6, "copy more")))
-		m.ok(lease(id(5)))
+		m.mustApply(m.addSteps(1, undo, step(3, "deploy")))
+		m.mustApply(lease(id(3)))
+		m.mustApply(m.addSteps(3, approval, step(5, "copy"), step(6, "copy more")))
+		m.mustApply(lease(id(5)))
 
 		cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}}
 		leave := store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
@@ -577,8 +577,8 @@ func TestUndoWithoutNeeds_DoesNotWaitForSignals(t *testing.T) {
 		if leaves == "after" {
 			leave, cancel = cancel, leave
 		}
-		m.ok(leave)
-		m.ok(cancel)
+		m.mustApply(leave)
+		m.mustApply(cancel)
 		if m.s.LiveRun(id(4)) != nil || m.s.LiveRun(id(6)) != nil {
 			t.Errorf("%s: signal wait or unstarted step was not canceled", leaves)
 		}
@@ -586,7 +586,7 @@ func TestUndoWithoutNeeds_DoesNotWaitForSignals(t *testing.T) {
 			t.Fatalf("%s: undo did not wait for the nested step", leaves)
 		}
 		m.complete(id(5))
-		m.ok(lease(id(2)))
+		m.mustApply(lease(id(2)))
 		m.complete(id(2))
 		if n := m.s.Live(); n != 0 {
 			t.Errorf("%s: %d runs are left", leaves, n)
@@ -599,19 +599,19 @@ func TestUndoWithoutNeeds_DoesNotWaitForSignals(t *testing.T) {
 func TestUndo_WaitsForSuspendedChild(t *testing.T) {
 	for _, charged := range []bool{false, true} { // when the run is canceled
 		m := newMachine(t)
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(lease(id(1)))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(lease(id(1)))
 		refund := step(3, "refund")
 		refund.Step.When, refund.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-		m.ok(m.addSteps(1, step(2, "pay"), refund))
-		m.ok(lease(id(2)))
-		m.ok(m.addSteps(2, step(4, "charge")))
-		m.ok(lease(id(4)))
-		m.ok(m.suspend(2, 4))
+		m.mustApply(m.addSteps(1, step(2, "pay"), refund))
+		m.mustApply(lease(id(2)))
+		m.mustApply(m.addSteps(2, step(4, "charge")))
+		m.mustApply(lease(id(4)))
+		m.mustApply(m.suspend(2, 4))
 		if charged {
 			m.complete(id(4))
 		}
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 
 		if m.s.LiveRun(id(2)) == nil || !charged && m.s.LiveRun(id(4)) == nil {
 			t.Fatalf("charged %v: payment was canceled without a refund", charged)
@@ -620,7 +620,7 @@ func TestUndo_WaitsForSuspendedChild(t *testing.T) {
 			m.complete(id(4))
 		}
 		for _, n := range []uint64{2, 3} {
-			m.ok(lease(id(n)))
+			m.mustApply(lease(id(n)))
 			m.complete(id(n))
 		}
 		if r := m.s.Run(id(1)); r.State != store.Canceled || m.s.Live() != 0 {
@@ -639,16 +639,16 @@ func (m *machine) suspend(run, awaits uint64) store.Command {
 func TestRetryNow_KeepsWorkflowDeadline(t *testing.T) {
 	m, hour := newMachine(t), mail
 	hour.EndAfter = 3600 * second
-	m.ok(enqueue(hour, store.NewRun{ID: id(1)}))
+	m.mustApply(enqueue(hour, store.NewRun{ID: id(1)}))
 	end := m.s.LiveRun(id(1)).More.EndBy
-	m.ok(lease(id(1)))
-	m.ok(m.addSteps(1, step(2, "charge")))
-	m.ok(m.suspend(1, 2))
-	m.ok(lease(id(2)))
+	m.mustApply(lease(id(1)))
+	m.mustApply(m.addSteps(1, step(2, "charge")))
+	m.mustApply(m.suspend(1, 2))
+	m.mustApply(lease(id(2)))
 	m.complete(id(2))
 
 	m.sleep(60 * second)
-	m.ok(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}})
 	if got := m.s.LiveRun(id(1)).More.EndBy; got != end {
 		t.Errorf("EndBy = %d, want %d", got, end)
 	}
@@ -657,18 +657,18 @@ func TestRetryNow_KeepsWorkflowDeadline(t *testing.T) {
 // Misfit attempts are not counted, so these runs have Attempt 0.
 func TestRetryNow_ExpeditesMisfitWorkflows(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
-	m.ok(m.addSteps(1, step(2, "pay")))
-	m.ok(lease(id(2)))
-	m.ok(m.addSteps(2, step(3, "charge")))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
+	m.mustApply(m.addSteps(1, step(2, "pay")))
+	m.mustApply(lease(id(2)))
+	m.mustApply(m.addSteps(2, step(3, "charge")))
 	for _, n := range []uint64{1, 2} {
-		m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+		m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 			{Run: id(n), Fence: m.s.LiveRun(id(n)).Fence, Outcome: store.OutcomeMisfit},
 		}}})
 	}
 
-	m.ok(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}})
 	for _, n := range []uint64{1, 2} {
 		if wait := m.s.LiveRun(id(n)).Due - m.elapsed; wait > 0 {
 			t.Errorf("run %d still waits for %d ns", n, wait)
@@ -679,9 +679,9 @@ func TestRetryNow_ExpeditesMisfitWorkflows(t *testing.T) {
 // One entry processes all dependents of a step, so their number is limited.
 func TestSteps_LimitsBlockedSteps(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(0)}))
-	m.ok(lease(id(0)))
-	m.ok(m.addSteps(0, step(1, "first")))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(0)}))
+	m.mustApply(lease(id(0)))
+	m.mustApply(m.addSteps(0, step(1, "first")))
 	const limit = 40_000
 	add := func(from, to uint64) store.Command {
 		var steps []store.NewStep
@@ -692,27 +692,27 @@ func TestSteps_LimitsBlockedSteps(t *testing.T) {
 		}
 		return m.addSteps(0, steps...)
 	}
-	m.ok(add(0, limit-1))
+	m.mustApply(add(0, limit-1))
 	if res := m.do(add(limit-1, limit+1)); res.Code != store.CodeFull || m.s.Live() != limit+1 {
 		t.Errorf("one step over the limit: got %+v and %d runs, want CodeFull", res, m.s.Live())
 	}
-	m.ok(add(limit-1, limit))
+	m.mustApply(add(limit-1, limit))
 
-	m.ok(lease(id(1)))
+	m.mustApply(lease(id(1)))
 	m.complete(id(1))
-	m.ok(m.addSteps(0, step(limit+2, "next")))
+	m.mustApply(m.addSteps(0, step(limit+2, "next")))
 	after := step(limit+3, "after it")
 	after.Step.Needs = []store.RunID{id(limit + 2)}
-	m.ok(m.addSteps(0, after)) // the others are no longer blocked
+	m.mustApply(m.addSteps(0, after)) // the others are no longer blocked
 }
 
 func TestSteps_InheritMeta(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1), Meta: []store.Pair{{Key: "customer", Value: "ann"}, {Key: "order", Value: "7"}}}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1), Meta: []store.Pair{{Key: "customer", Value: "ann"}, {Key: "order", Value: "7"}}}))
+	m.mustApply(lease(id(1)))
 	own := step(3, "own")
 	own.Run.Meta = []store.Pair{{Key: "city", Value: "Berlin"}, {Key: "order", Value: "8"}}
-	m.ok(m.addSteps(1, step(2, "plain"), own))
+	m.mustApply(m.addSteps(1, step(2, "plain"), own))
 	for n, want := range map[uint64]string{2: "[{customer ann} {order 7}]", 3: "[{city Berlin} {customer ann} {order 8}]"} {
 		if got := fmt.Sprint(m.s.LiveRun(id(n)).More.Meta); got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -722,25 +722,25 @@ func TestSteps_InheritMeta(t *testing.T) {
 
 func TestSteps_CompensateAfterCrashBudget(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	undo := step(3, "refund")
 	undo.Step.When, undo.Step.Needs = store.StepUndo, []store.RunID{id(2)}
-	m.ok(m.addSteps(1, step(2, "charge"), undo))
-	m.ok(lease(id(2)))
+	m.mustApply(m.addSteps(1, step(2, "charge"), undo))
+	m.mustApply(lease(id(2)))
 	m.complete(id(2))
 
 	for lost := 1; ; lost++ {
-		m.ok(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: id(1), Fence: m.s.LiveRun(id(1)).Fence, Reason: "worker lost"}})
+		m.mustApply(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: id(1), Fence: m.s.LiveRun(id(1)).Fence, Reason: "worker lost"}})
 		if m.s.LiveRun(id(3)).Due != store.Never {
 			break
 		}
 		if lost == 100 {
 			t.Fatal("run never failed")
 		}
-		m.ok(lease(id(1)))
+		m.mustApply(lease(id(1)))
 	}
-	m.ok(lease(id(3)))
+	m.mustApply(lease(id(3)))
 	m.complete(id(3))
 	if r := m.s.Run(id(1)); r.State != store.Failed || m.s.Live() != 0 {
 		t.Errorf("the run is %v, and %d are left", r.State, m.s.Live())
@@ -749,18 +749,18 @@ func TestSteps_CompensateAfterCrashBudget(t *testing.T) {
 
 func TestSteps_IgnoreRunThatReusesStepID(t *testing.T) {
 	m := newMachine(t)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(lease(id(1)))
 	wait, undo := step(4, "wait"), step(3, "undo")
 	wait.Step.Kind, undo.Step.When = store.StepSignal, store.StepUndo
-	m.ok(m.addSteps(1, step(2, "work"), undo, wait))
+	m.mustApply(m.addSteps(1, step(2, "work"), undo, wait))
 	for _, reused := range []store.RunID{id(2), id(3)} {
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: reused}})
-		m.ok(enqueue(mail, store.NewRun{ID: reused}))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: reused}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: reused}))
 	}
 
-	m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: "other"}}})
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+	m.mustApply(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: "other"}}})
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 	for n, want := range map[uint64]bool{1: false, 2: true, 3: true, 4: false} {
 		if got := m.s.LiveRun(id(n)) != nil; got != want {
 			t.Errorf("run %d: live = %v, want %v", n, got, want)

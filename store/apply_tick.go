@@ -29,7 +29,7 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 		return Result{Code: CodePaused, Text: t.Schedule}
 	case t.Version != old.Version || t.Armed != old.Next || old.Next == 0 || t.Calendars != s.calendars.CalendarsOf(old):
 		return Result{Code: CodeConflict, Text: t.Schedule}
-	case !t.ordered(old):
+	case !t.valid(old):
 		return Result{Code: CodeInvalid, Text: t.Schedule}
 	case t.stale(old):
 		return Result{Code: CodeConflict, Text: t.Schedule}
@@ -37,15 +37,15 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 
 	n := *old
 	for _, d := range t.Spans {
-		s.ledger.record(&n, Tick{From: d.From, To: d.To, Outcome: d.Outcome, Reason: d.Reason})
+		s.tickRecorder.record(&n, Tick{From: d.From, To: d.To, Outcome: d.Outcome, Reason: d.Reason})
 	}
 	for _, w := range t.Waits {
 		if len(n.Waiting) >= maxWaiting {
-			s.ledger.record(&n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: "too many ticks wait to be made up"})
+			s.tickRecorder.record(&n, Tick{From: w.From, To: w.To, Outcome: TickMissed, Reason: "too many ticks wait to be made up"})
 			continue
 		}
-		s.ledger.reserve(&n, w.From, w.To)
-		n.wait(Wait{Kind: WaitMissed, From: w.From, To: w.To, At: s.meta.Elapsed, Pace: n.Pace})
+		s.tickRecorder.reserve(&n, w.From, w.To)
+		n.queueStart(Wait{Kind: WaitMissed, From: w.From, To: w.To, At: s.meta.Elapsed, Pace: n.Pace})
 	}
 
 	if t.Nominal != 0 {
@@ -54,10 +54,10 @@ func (s *scheduledRunCreator) tick(t *TickCommand) Result {
 
 	n.Next = t.Next
 	switch {
-	case n.exhausted():
-		s.scheduleRules.retire(&n)
+	case n.reachedMaxRuns():
+		s.scheduleHandler.stopAtMaxRuns(&n)
 	case n.fixedDelay():
-		s.scheduleRules.armDelay(&n)
+		s.scheduleHandler.setFixedDelayTick(&n)
 	}
 
 	s.schedules.publish(&n)
@@ -70,53 +70,53 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	tick := Tick{From: t.Nominal, To: t.Nominal, Reason: t.Reason}
 	clock := n.Trigger.TickClock()
 	r := s.newRun(n, RunNow{Nominal: t.Nominal, Run: t.Run, Limit: t.Limit, Before: t.Before})
-	late := s.now(clock)-t.Nominal > lateAfter
+	late := s.now(clock)-t.Nominal > catchUpThreshold
 	r.More.Late = late && t.Reason != WasPaused
-	r.More.expireAfter(r.Spec, s.elapsedAt(clock, t.Nominal)+t.Delay)
+	r.More.setStartDeadline(r.Spec, s.elapsedAt(clock, t.Nominal)+t.Delay)
 	s.clampPeriod(n, r)
 
-	by, verdict := n.mayStart(WaitQueued)
+	blocker, decision := n.checkOverlap(WaitQueued)
 	status := ""
-	if verdict == startsNever || verdict == startsLater || verdict == startsInstead && s.runs.singleUnstarted(n.Live) {
-		by, status = s.expedite(n.Live, t.Delay)
+	if decision == decisionSkip || decision == decisionQueue || decision == decisionReplace && s.runs.singleUnstarted(n.Live) {
+		blocker, status = s.expedite(n.Live, t.Delay)
 	}
 
 	switch {
 	case status != "" && n.Overlap != OverlapQueue:
 		n.Skips = 0
-		tick.Outcome, tick.Run, tick.Reason = TickMerged, by, status
-		s.ledger.record(n, tick)
+		tick.Outcome, tick.Run, tick.Reason = TickMerged, blocker, status
+		s.tickRecorder.record(n, tick)
 		return
-	case verdict == startsNever:
+	case decision == decisionSkip:
 		if len(n.Live) > 0 { // otherwise a quota, not a run, is blocking the queue
 			n.Skips++
 		}
-		tick.Outcome, tick.Run, tick.Reason = TickSkipped, by, n.skipReason()
-		s.ledger.record(n, tick)
+		tick.Outcome, tick.Run, tick.Reason = TickSkipped, blocker, n.skipReason()
+		s.tickRecorder.record(n, tick)
 		return
-	case verdict == startsLater:
-		s.ledger.reserve(n, t.Nominal, t.Nominal)
-		n.wait(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
+	case decision == decisionQueue:
+		s.tickRecorder.reserve(n, t.Nominal, t.Nominal)
+		n.queueStart(Wait{Kind: WaitQueued, From: t.Nominal, To: t.Nominal})
 		return
 	case s.runs.LiveRun(t.Run) != nil:
 		tick.Outcome, tick.Reason = TickBlocked, idInUse
-		s.ledger.record(n, tick)
+		s.tickRecorder.record(n, tick)
 		return
-	case late && len(n.Waiting) < maxWaiting && s.checkQuota(r.Spec, n, verdict) != nil: // queue it as a catch-up tick
-		s.ledger.reserve(n, t.Nominal, t.Nominal)
-		n.wait(Wait{Kind: WaitMissed, From: t.Nominal, To: t.Nominal, At: s.after(quotaRetryDelay), Pace: n.Pace})
+	case late && len(n.Waiting) < maxWaiting && s.checkQuota(r.Spec, n, decision) != nil: // queue it as a catch-up tick
+		s.tickRecorder.reserve(n, t.Nominal, t.Nominal)
+		n.queueStart(Wait{Kind: WaitMissed, From: t.Nominal, To: t.Nominal, At: s.after(quotaRetryDelay), Pace: n.Pace})
 		return
-	case s.checkQuota(r.Spec, n, verdict) != nil:
-		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, verdict).Text
-		s.ledger.record(n, tick)
+	case s.checkQuota(r.Spec, n, decision) != nil:
+		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, decision).Text
+		s.tickRecorder.record(n, tick)
 		return
 	case s.expired(r.More):
 		tick.Outcome, tick.Reason = TickMissed, HadExpired
-		s.ledger.record(n, tick)
+		s.tickRecorder.record(n, tick)
 		return
-	case verdict == startsInstead:
+	case decision == decisionReplace:
 		if !s.replaceLive(n) {
-			verdict = startsLater
+			decision = decisionQueue
 		}
 		tick.Reason = cmp.Or(tick.Reason, "it took the place of an earlier run")
 	}
@@ -124,35 +124,35 @@ func (s *scheduledRunCreator) fire(n *Schedule, t *TickCommand) {
 	// Use the elapsed clock, so that setting the wall clock back cannot delay a
 	// decided tick. A late run is due now, so its lateness is not counted as queueing.
 	r.Due = s.after(t.Delay)
-	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxAhead {
+	if ahead := t.Nominal - s.now(clock); ahead > 0 && ahead <= maxLeaseLead {
 		r.Due += ahead
 	}
-	if verdict == startsLater {
+	if decision == decisionQueue {
 		n.Skips++ // so that State.Silenced reports cleanup that hangs
 		s.queueRun(n, r, r.Due)
 	} else {
 		n.Skips = 0 // an earlier run may still be live
-		s.spawn(n, r)
+		s.addRun(n, r)
 	}
 	tick.Outcome, tick.Run, tick.Version = TickRan, t.Run, r.More.Version
 	tick.Late = max(s.now(clock)-t.Nominal, 0)
-	s.ledger.record(n, tick)
+	s.tickRecorder.record(n, tick)
 	n.Fired++
 }
 
 // checkQuota returns a rejection if the queue or tenant is too full for another run
 // of schedule n, or else nil. Pending runs that the new one replaces do not count.
-func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overlapPolicyDecision) *Result {
-	for _, q := range s.runs.queues.of(spec) {
-		more := 1
-		if verdict == startsInstead {
+func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, decision overlapPolicyDecision) *Result {
+	for _, q := range s.runs.queues.queuesFor(spec) {
+		added := 1
+		if decision == decisionReplace {
 			for _, id := range n.Live {
 				if r := s.runs.LiveRun(id); r != nil && r.State != Running && (r.Spec.Queue == q.Name || TenantQueue(r.Spec.Tenant) == q.Name) {
-					more--
+					added--
 				}
 			}
 		}
-		if reason := s.runs.queues.fullReason(q, more); reason != "" {
+		if reason := s.runs.queues.fullReason(q, added); reason != "" {
 			return &Result{Code: CodeQuota, Of: q.Name, Text: reason, N: uint64(time.Second)}
 		}
 	}
@@ -166,7 +166,7 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, verdict overla
 //
 // A run keeps its due time if its handler chose that time, or if its input is
 // undecodable, which takes a deploy to fix.
-func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (by RunID, status string) {
+func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (blocker RunID, status string) {
 	var r *Run
 	for _, id := range live {
 		switch other := s.runs.LiveRun(id); {
@@ -198,14 +198,14 @@ func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (by RunID, sta
 // stale reports whether any of the command's ticks has been processed since the
 // command was built, for example by a backfill.
 func (t *TickCommand) stale(sc *Schedule) bool {
-	return slices.ContainsFunc(t.Spans, func(d DecidedSpan) bool { return sc.decided(d.From, d.To) }) ||
-		slices.ContainsFunc(t.Waits, func(w Span) bool { return sc.decided(w.From, w.To) }) ||
-		t.Nominal != 0 && sc.decided(t.Nominal, t.Nominal)
+	return slices.ContainsFunc(t.Spans, func(d DecidedSpan) bool { return sc.anyDecided(d.From, d.To) }) ||
+		slices.ContainsFunc(t.Waits, func(w Span) bool { return sc.anyDecided(w.From, w.To) }) ||
+		t.Nominal != 0 && sc.anyDecided(t.Nominal, t.Nominal)
 }
 
-// ordered reports whether the command is well formed: its ticks ascend from the
+// valid reports whether the command is well formed: its ticks ascend from the
 // schedule's next tick, and its run ID and jitter are valid.
-func (t *TickCommand) ordered(sc *Schedule) bool {
+func (t *TickCommand) valid(sc *Schedule) bool {
 	last := t.Armed - 1
 	for _, d := range t.Spans {
 		if d.From <= last || d.To < d.From {

@@ -32,12 +32,12 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// mayUpdateWaits validates a.Waits, the changes to what workflow r is waiting for.
+// validateWaitUpdate validates a.Waits, the changes to what workflow r is waiting for.
 // If the attempt has lost its lease, only a.Waits.Handled will be applied.
 //
 // needable is the set of steps that the command's new steps may depend on. Child
 // workflows that a.Waits retries are added to it.
-func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
+func (h *stepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
 		return Result{}
@@ -52,12 +52,12 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 	if r.State != Running {
 		return Result{}
 	}
-	if next := u.Next; next != nil && (!next.Run.Valid() || s.runs.LiveRun(next.Run) != nil || !r.CanContinue()) {
+	if next := u.Next; next != nil && (!next.Run.Valid() || h.runs.LiveRun(next.Run) != nil || !r.CanContinue()) {
 		return invalid
 	}
 
 	for _, w := range u.Withdraw {
-		switch step := s.runs.LiveRun(w.Step); {
+		switch step := h.runs.LiveRun(w.Step); {
 		case r.Waits().Withdrawn.Has(w.Number):
 		case w.Number > a.Before, step != nil && (w.Signal != nil || !step.IsSignalWait() || step.Step.Parent != r.ID):
 			return invalid
@@ -67,7 +67,7 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 	}
 
 	for _, c := range u.Resume {
-		if s.runs.LiveRun(c.ID) != nil {
+		if h.runs.LiveRun(c.ID) != nil {
 			continue
 		}
 		if !c.Row.isStepOf(r.ID) || c.Row.Step.When != StepNow || c.Row.Steps() == nil {
@@ -75,7 +75,7 @@ func (s *stepCommandHandler) mayUpdateWaits(r *Run, a *AddSteps, needable map[Ru
 		}
 		c.Row = new(*c.Row)
 		c.Row.Step = nil // the conditions are those for a top-level run
-		if res := s.enqueuer.mayRevive(&c); res.Code != OK {
+		if res := h.enqueuer.checkRetry(&c); res.Code != OK {
 			return res
 		}
 		needable[c.ID] = StepNow
@@ -89,7 +89,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 		st.Waits = &noWaits
 		return
 	}
-	w := st.waits()
+	w := st.editWaits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
 	w.Inline = w.Inline || u.Inline
 	if u.Next != nil {
@@ -114,64 +114,64 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 
 // updateWaitSteps applies u to a workflow's steps: it cancels abandoned signal
 // waits, redelivers their signals, updates signal validation and retries child workflows.
-func (s *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
+func (h *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
-		if r := s.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
+		if r := h.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
 			n := *r
 			n.Step = new(*r.Step)
 			n.Step.Optional = true
-			s.finisher.cancel(&n, "canceled: the handler no longer waits for it")
+			h.finalizer.cancel(&n, "canceled: the handler no longer waits for it")
 		}
 	}
 	for _, w := range u.Withdraw {
 		if w.Signal != nil {
-			if step := s.findWait(run, w.Signal.Name); step != nil && step.Step.node.open == 0 {
-				s.finisher.receiveBuffered(step)
+			if step := h.findWait(run, w.Signal.Name); step != nil && step.Step.node.unmet == 0 {
+				h.finalizer.receiveBuffered(step)
 			}
 		}
 	}
 	if u.Guard != nil {
-		s.finisher.guardWait(run, u.Guard)
+		h.finalizer.setSignalGuard(run, u.Guard)
 	}
 	if u.Verdict != nil {
-		s.finisher.applyVerdict(s.runs.LiveRun(run), u.Verdict)
+		h.finalizer.applyVerdict(h.runs.LiveRun(run), u.Verdict)
 	}
 	for i := range u.Resume {
-		if c := &u.Resume[i]; c.Row != nil && s.runs.LiveRun(c.ID) == nil {
-			s.enqueuer.revive(c)
+		if c := &u.Resume[i]; c.Row != nil && h.runs.LiveRun(c.ID) == nil {
+			h.enqueuer.retryFinished(c)
 		}
 	}
 }
 
 // resumeChild requeues a retried child workflow, and marks its outcome as not yet
 // handled by the parent.
-func (s *runFinalizer) resumeChild(n *Run) {
-	parent, step := s.runs.LiveRun(n.Step.Parent), *n.Step
-	step.More, step.node = step.More.Clone(), s.stepIndex.ensure(n.ID).parent
+func (f *runFinalizer) resumeChild(n *Run) {
+	parent, step := f.runs.LiveRun(n.Step.Parent), *n.Step
+	step.More, step.node = step.More.Clone(), f.stepIndex.ensure(n.ID).parent
 	step.More.Resumed, n.Step = parent.More.Revived, &step
-	s.runs.publish(nil, n, EventRescheduled)
-	s.updateSteps(parent, func(st *Steps) {
-		w := st.waits()
+	f.runs.publish(nil, n, EventRescheduled)
+	f.updateSteps(parent, func(st *Steps) {
+		w := st.editWaits()
 		w.Handled = w.Handled.without(step.Number)
 		w.Repeat = slices.Concat(slices.DeleteFunc(slices.Clone(w.Repeat), func(id RunID) bool { return id == n.ID }))
 	})
 
 	// Live steps stay ordered by number, as in a state loaded from disk.
-	f := s.stepIndex.ensure(parent.ID)
-	f.join(n)
-	for i := len(f.steps) - 1; i > 0; i-- {
-		if prev := s.stepIndex.liveStep(f.steps[i-1]); prev != nil && prev.Step.Number < step.Number {
+	group := f.stepIndex.ensure(parent.ID)
+	group.add(n)
+	for i := len(group.steps) - 1; i > 0; i-- {
+		if prev := f.stepIndex.liveStep(group.steps[i-1]); prev != nil && prev.Step.Number < step.Number {
 			break
 		}
-		f.steps[i-1], f.steps[i] = f.steps[i], f.steps[i-1]
+		group.steps[i-1], group.steps[i] = group.steps[i], group.steps[i-1]
 	}
 }
 
 // awaitSteps registers a suspended handler with the steps that it waits for.
 func (s *stepIndex) awaitSteps(r *Run) {
-	t := s.ensure(r.ID).parent
-	if s.waitFor(t, r.Steps().Awaits) > 0 && r.Steps().AwaitsAny {
-		t.open = 1
+	node := s.ensure(r.ID).parent
+	if s.addDependencies(node, r.Steps().Awaits) > 0 && r.Steps().AwaitsAny {
+		node.unmet = 1
 	}
 }
 
@@ -180,8 +180,8 @@ func (s *stepIndex) awaitSteps(r *Run) {
 func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
 		if step := s.liveStep(id); step != nil {
-			t := step.Step.node
-			t.dependents = slices.DeleteFunc(t.dependents, func(other *stepGraphNode) bool { return other.run == r.ID })
+			node := step.Step.node
+			node.dependents = slices.DeleteFunc(node.dependents, func(other *stepGraphNode) bool { return other.run == r.ID })
 		}
 	}
 }
@@ -190,23 +190,23 @@ func (s *stepIndex) stopAwaiting(r *Run) {
 // runs may not, because their parent or schedule would consider the work complete.
 func (r *Run) CanContinue() bool { return r.Step == nil && (r.More == nil || r.More.Schedule == "") }
 
-// continues reports whether the run succeeded with a continue-as-new request.
-func (r *Run) continues() bool {
+// continuesAsNew reports whether the run succeeded with a continue-as-new request.
+func (r *Run) continuesAsNew() bool {
 	next := r.Waits().Next
 	return next != nil && next.Fence == r.Fence && r.Becomes() == Succeeded
 }
 
-// successor builds the continue-as-new run that follows run n, or returns nil. It
+// buildSuccessor builds the continue-as-new run that follows run n, or returns nil. It
 // modifies n, moving the unread signals to the new run, and stores neither.
-func (s *runFinalizer) successor(n *Run) *Run {
-	if !n.continues() || s.runs.LiveRun(n.Waits().Next.Run) != nil {
+func (f *runFinalizer) buildSuccessor(n *Run) *Run {
+	if !n.continuesAsNew() || f.runs.LiveRun(n.Waits().Next.Run) != nil {
 		return nil
 	}
-	n.More = n.more()
-	st := n.steps()
-	w := st.waits()
+	n.More = n.cloneMore()
+	st := n.editSteps()
+	w := st.editWaits()
 	next := &Run{
-		ID: w.Next.Run, Spec: n.Spec, Input: w.Next.Input, Key: n.Key, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
+		ID: w.Next.Run, Spec: n.Spec, Input: w.Next.Input, Key: n.Key, Clock: Elapsed, Due: f.meta.Elapsed, Created: f.meta.Wall,
 		More: &RunMore{Unique: n.More.Unique, Meta: n.More.Meta, Error: w.Next.Canceled, Steps: &Steps{
 			Signals: st.Signals, Paused: st.Paused,
 			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys},
@@ -219,39 +219,39 @@ func (s *runFinalizer) successor(n *Run) *Run {
 
 // startSuccessor stores a continue-as-new run. Its predecessor was already
 // admitted, so no quota applies.
-func (s *runFinalizer) startSuccessor(next *Run) {
+func (f *runFinalizer) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
-		s.uniques.hold(next)
+		f.uniques.acquire(next)
 	}
-	s.stepIndex.ensure(next.ID)
-	s.runs.publish(nil, next, EventEnqueued)
+	f.stepIndex.ensure(next.ID)
+	f.runs.publish(nil, next, EventEnqueued)
 	if reason := next.More.Error; reason != "" {
-		s.cancel(next, reason)
+		f.cancel(next, reason)
 	}
 }
 
 // cancelSuccessor handles canceling r after it requested continue-as-new but before
 // its cleanup is done: the next run will be canceled as soon as it is created.
-func (s *runFinalizer) cancelSuccessor(r *Run, reason string) {
-	s.updateSteps(s.pause(r, false), func(st *Steps) {
-		w := st.waits()
+func (f *runFinalizer) cancelSuccessor(r *Run, reason string) {
+	f.updateSteps(f.setPaused(r, false), func(st *Steps) {
+		w := st.editWaits()
 		w.Next = new(*w.Next)
 		w.Next.Canceled = reason
 	})
 }
 
 // countSuccessor maintains the map from the first run of each continue-as-new chain
-// to its current run. It adds r if by is positive, and otherwise removes it.
-func (s *runTable) countSuccessor(r *Run, by int) {
+// to its current run. It adds r if delta is positive, and otherwise removes it.
+func (t *runTable) countSuccessor(r *Run, delta int) {
 	switch origin := r.Waits().Origin; {
 	case origin.IsZero():
-	case by > 0:
-		s.successors[origin] = r.ID
+	case delta > 0:
+		t.successors[origin] = r.ID
 	default:
-		delete(s.successors, origin)
+		delete(t.successors, origin)
 	}
 }
 
 // LiveSuccessor returns the current run of the continue-as-new chain that began
 // with origin, or nil.
-func (s *runTable) LiveSuccessor(origin RunID) *Run { return s.LiveRun(s.successors[origin]) }
+func (t *runTable) LiveSuccessor(origin RunID) *Run { return t.LiveRun(t.successors[origin]) }

@@ -24,7 +24,7 @@ func TestYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
 			log = append(log, data)
 			_, events := kept.s.Apply(index, 1, decode(t, data))
 			for _, e := range events {
-				m.event(e)
+				m.checkEvent(e)
 			}
 			restarted.apply(t, index, data)
 			if index%50 == 0 {
@@ -55,7 +55,7 @@ func TestYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
 			default:
 				apply(store.Command{Kind: store.KindYield, Yield: &store.Yield{Run: r.ID, Fence: r.Fence, Back: rng.IntN(2) == 0}})
 			}
-			m.state(kept.s)
+			m.checkState(kept.s)
 		}
 		if kept.s.Digest() != restarted.s.Digest() {
 			t.Errorf("seed %d: restarted replica diverged", seed)

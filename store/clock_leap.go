@@ -26,10 +26,10 @@ type Leap struct {
 
 // Passed reports whether the monotonic time t falls within the unverified downtime,
 // and so may not really have been reached. It is false for a nil Leap.
-func (l *Leap) Passed(t int64) bool { return l != nil && l.span(t) >= 0 }
+func (l *Leap) Passed(t int64) bool { return l != nil && l.outageIndex(t) >= 0 }
 
-// span returns the index of the estimated outage that contains time t, or -1.
-func (l *Leap) span(t int64) int {
+// outageIndex returns the index of the estimated outage that contains time t, or -1.
+func (l *Leap) outageIndex(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
 
@@ -62,21 +62,21 @@ func (m *Meta) FalseLeap(now Moment) int64 {
 // monotonic clock cannot go back, so stored times are moved forward instead.
 type clockJumpAdjuster struct {
 	*Leap
-	by []int64 // shift in ns for each span of the leap
+	shifts []int64 // shift in ns for each span of the leap
 }
 
-// correction returns an adjuster that corrects stored times after the cluster's
+// newAdjuster returns an adjuster that corrects stored times after the cluster's
 // downtime was overestimated by excess ns. If l covers several outages, the error
 // is assigned to the latest first, up to each outage's length. A time within an
 // outage moves by that outage's share plus the shares of all later outages.
-func (l *Leap) correction(excess int64) *clockJumpAdjuster {
+func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
 	for i, s := range slices.Backward(l.Over) {
 		part := min(excess, s.To-s.From)
 		excess -= part
 		sum += part
-		c.by[i] = sum
+		c.shifts[i] = sum
 	}
 	return c
 }
@@ -86,10 +86,10 @@ func (l *Leap) correction(excess int64) *clockJumpAdjuster {
 // later deadline moves only if old is true, meaning that it was set before the jump.
 func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
-	if i := c.span(t); i >= 0 {
-		by = c.by[i]
+	if i := c.outageIndex(t); i >= 0 {
+		by = c.shifts[i]
 	} else if old && t > c.To() {
-		by = c.by[0]
+		by = c.shifts[0]
 	}
 	return t + min(by, math.MaxInt64-t)
 }
@@ -98,13 +98,13 @@ func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	for i, s := range c.Over {
 		if t <= s.From {
-			return t + c.by[i]
+			return t + c.shifts[i]
 		}
 	}
 	return t
 }
 
-func (c *clockJumpAdjuster) old(wall int64) bool { return wall <= c.Wall }
+func (c *clockJumpAdjuster) precedesJump(wall int64) bool { return wall <= c.Wall }
 
 // A LeapCorrection tracks the adjustment of unfinished runs for overestimated
 // downtime (see [Leap]). From [Level2] on, each log entry adjusts one batch of runs
@@ -116,7 +116,7 @@ type LeapCorrection struct {
 	Last   RunID `msg:"i"` // runs with higher IDs are not yet adjusted
 }
 
-// correctionBatchBytes limits the runs that one entry adjusts, by [Run.weight].
+// correctionBatchBytes limits the runs that one entry adjusts, by [Run.storedSize].
 const correctionBatchBytes = 8 << 20
 
 // CorrectingLeap reports whether run times are being adjusted for overestimated
@@ -128,8 +128,8 @@ func (s *stateMachineContext) CorrectingLeap() bool { return s.meta.Correction !
 // full restart with a wrong wall clock. It leaves unfinished runs to correctRuns.
 func (s *State) correctLeap(p *LeapCorrection) {
 	s.meta.Correction = p
-	c := p.Leap.correction(p.Excess)
-	s.queueTable.meters.correctLeap(c) // before the runs, because replacing one evicts a rate limiter that appears idle
+	c := p.Leap.newAdjuster(p.Excess)
+	s.queueTable.usage.correctLeap(c) // before the runs, because replacing one evicts a rate limiter that appears idle
 	s.uniqueKeyTable.correctLeap(c)
 	s.scheduleTable.correctLeap(c)
 	s.historySegmentTable.correctLeap(c)
@@ -138,9 +138,9 @@ func (s *State) correctLeap(p *LeapCorrection) {
 // correctRuns adjusts the next batch of runs for a clock jump, until none is left.
 func (s *State) correctRuns() {
 	p := *s.meta.Correction
-	c, size := p.Leap.correction(p.Excess), int64(0)
+	c, size := p.Leap.newAdjuster(p.Excess), int64(0)
 	for r := range s.runTable.runsAfter(p.Last) {
-		n := c.run(r, p.At, s.runTable)
+		n := c.adjustRun(r, p.At, s.runTable)
 		if n == nil {
 			continue
 		}
@@ -151,7 +151,7 @@ func (s *State) correctRuns() {
 
 		s.runTable.replace(r, n)
 		s.uniqueKeyTable.updateExpiry(n)
-		size, p.Last = size+r.weight(), r.ID
+		size, p.Last = size+r.storedSize(), r.ID
 		if s.runTable.eviction != nil {
 			s.dirty.payloadBytes += decodedRunBytes // forces a flush; the row limit throttles only client calls
 		}
@@ -160,67 +160,67 @@ func (s *State) correctRuns() {
 }
 
 // updateExpiry indexes the new expiry of an unfinished run's unique key, if any.
-func (s *uniqueKeyTable) updateExpiry(r *Run) {
+func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
-	if u := s.byKey[r.uniqueKey()]; u != nil && u.Holder == r.ID {
-		s.byKey[u.Key] = &Unique{Key: u.Key, Holder: r.ID, Until: r.More.UniqueUntil}
+	if u := t.byKey[r.uniqueKey()]; u != nil && u.Holder == r.ID {
+		t.byKey[u.Key] = &Unique{Key: u.Key, Holder: r.ID, Until: r.More.UniqueUntil}
 	}
 }
 
 // correctFinishing corrects the unique key expiry of a run that finishes before a
 // clock jump correction reaches it. It returns the corrected copy, or r.
-func (s *uniqueKeyTable) correctFinishing(r *Run) *Run {
-	if p := s.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
-		r = cmp.Or(p.Leap.correction(p.Excess).run(r, p.At, s.runs), r)
-		s.updateExpiry(r)
+func (t *uniqueKeyTable) correctFinishing(r *Run) *Run {
+	if p := t.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
+		r = cmp.Or(p.Leap.newAdjuster(p.Excess).adjustRun(r, p.At, t.runs), r)
+		t.updateExpiry(r)
 	}
 	return r
 }
 
 // correctLeap corrects the expiry of finished runs' unique keys for a clock jump.
-func (s *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
-	for key, u := range s.byKey { // order does not matter
-		until := c.shift(u.Until, c.old(u.Holder.Time().UnixNano()))
-		if until != u.Until && s.runs.LiveRun(u.Holder) == nil {
+func (t *uniqueKeyTable) correctLeap(c *clockJumpAdjuster) {
+	for key, u := range t.byKey { // order does not matter
+		until := c.shift(u.Until, c.precedesJump(u.Holder.Time().UnixNano()))
+		if until != u.Until && t.runs.LiveRun(u.Holder) == nil {
 			n := &Unique{Key: key, Holder: u.Holder, Until: until}
-			s.byKey[key], s.dirty.Uniques[key] = n, n
-			s.scheduleExpiry(n)
+			t.byKey[key], t.dirty.Uniques[key] = n, n
+			t.scheduleExpiry(n)
 		}
 	}
 }
 
-func (s *scheduleTable) correctLeap(c *clockJumpAdjuster) {
-	for id := range s.byID {
+func (t *scheduleTable) correctLeap(c *clockJumpAdjuster) {
+	for id := range t.byID {
 		// A tick that is already due is decided unchanged; later ones derive from it.
-		if sc := s.Schedule(id); sc.Trigger.TickClock() == Elapsed && sc.Next > s.meta.Elapsed && c.armedBeforeLeap(sc) {
+		if sc := t.Schedule(id); sc.Trigger.TickClock() == Elapsed && sc.Next > t.meta.Elapsed && c.armedBeforeLeap(sc) {
 			n := *sc
 			n.Next = c.shift(sc.Next, true)
-			s.set(&n)
+			t.set(&n)
 		}
 	}
-	for _, sc := range s.deleted {
+	for _, sc := range t.deleted {
 		n := *sc
 		if n.Deleted = c.shiftPast(sc.Deleted); n.Deleted != sc.Deleted {
-			s.setDeleted(&n)
+			t.setDeleted(&n)
 		}
 	}
 }
 
-func (s *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
-	for key, seg := range s.segments {
+func (t *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
+	for key, seg := range t.segments {
 		if last := c.shiftPast(seg.Last); last != seg.Last {
 			seg.Last = last
-			s.dirtySegments[key] = struct{}{}
+			t.dirtySegments[key] = struct{}{}
 		}
 	}
-	s.reorder()
+	t.sortByLastWrite()
 }
 
-// run returns a copy of r with corrected times, or nil if none changes. A retry
+// adjustRun returns a copy of r with corrected times, or nil if none changes. A retry
 // that is due after the clock jump stays as is, since it may have been scheduled afterward.
-func (c *clockJumpAdjuster) run(r *Run, now int64, runs *runTable) *Run {
+func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
 		n.Due = c.shift(r.Due, r.Attempt == 0 && r.Due > now && c.predatesLeap(r, r.Due, 0))
@@ -228,9 +228,9 @@ func (c *clockJumpAdjuster) run(r *Run, now int64, runs *runTable) *Run {
 	if m := r.More; m != nil {
 		expires := c.shift(m.ExpireAt, c.predatesLeap(r, m.ExpireAt, r.Spec.ExpireAfter))
 		ends := c.shift(m.EndBy, c.predatesLeap(r, m.EndBy, r.Spec.EndAfter))
-		unique := c.shift(m.UniqueUntil, c.old(r.Created))
+		unique := c.shift(m.UniqueUntil, c.precedesJump(r.Created))
 		if expires != m.ExpireAt || unique != m.UniqueUntil || ends != m.EndBy {
-			n.More = r.more()
+			n.More = r.cloneMore()
 			n.More.ExpireAt, n.More.UniqueUntil, n.More.EndBy = expires, unique, ends
 		}
 		c.shiftDebounce(&n, now)
@@ -251,7 +251,7 @@ func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
 	d := *n.More.Debounce
 	d.Since, d.Due = c.shiftPast(d.Since), c.shift(d.Due, d.Due > now && c.predatesLeap(n, d.Due, 0))
 	if d != *n.More.Debounce {
-		n.More = n.more()
+		n.More = n.cloneMore()
 		n.More.Debounce = &d
 	}
 }
@@ -259,8 +259,8 @@ func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
 // shiftSteps corrects run n's workflow deadlines for the clock jump, in place.
 func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 	if st := n.Steps(); st != nil && st.StopBy != 0 {
-		n.More = n.more()
-		n.steps().StopBy = c.shift(st.StopBy, st.StopBy-int64(StopTimeout) < c.Over[0].To)
+		n.More = n.cloneMore()
+		n.editSteps().StopBy = c.shift(st.StopBy, st.StopBy-int64(StopTimeout) < c.Over[0].To)
 	}
 
 	if held := slices.Clone(n.Waits().Held); len(held) > 0 {
@@ -269,8 +269,8 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 				held[i].ExpireAt = c.shift(h.ExpireAt, c.predatesLeap(wait, h.ExpireAt, wait.Spec.ExpireAfter))
 			}
 		}
-		n.More = n.more()
-		n.steps().waits().Held = held
+		n.More = n.cloneMore()
+		n.editSteps().editWaits().Held = held
 	}
 }
 
@@ -283,9 +283,9 @@ func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step
 		return t-offset < c.Over[0].To
-	case !c.old(r.Created) || m != nil && m.Revived > 0:
+	case !c.precedesJump(r.Created) || m != nil && m.Revived > 0:
 		return false
-	case m != nil && !c.old(m.Rescheduled):
+	case m != nil && !c.precedesJump(m.Rescheduled):
 		return t-offset < c.Over[0].To
 	case r.Step != nil:
 		return t-offset-r.Step.Delay < c.Over[0].To
@@ -299,7 +299,7 @@ func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 // clock jump.
 func (c *clockJumpAdjuster) armedBeforeLeap(sc *Schedule) bool {
 	since := func(to int64) bool { return to > c.Over[0].From }
-	return c.old(sc.ChangedAt) &&
+	return c.precedesJump(sc.ChangedAt) &&
 		!slices.ContainsFunc(sc.Decided, func(d Span) bool { return since(d.To) }) &&
 		!slices.ContainsFunc(sc.Loose, func(t Tick) bool { return since(t.To) })
 }

@@ -21,26 +21,26 @@ func TestLeap_ShiftsOnlyRunsReleasedBeforeIt(t *testing.T) {
 		m := newMachine(t)
 		withDeadlines := mail
 		withDeadlines.ExpireAfter, withDeadlines.EndAfter = 300*minute, 400*minute
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(lease(id(1)))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(lease(id(1)))
 		later, approval := step(3, "later"), step(4, "question")
 		later.Step.Needs, later.Step.Delay = []store.RunID{id(2)}, 200*minute
 		approval.Step.Needs, approval.Step.Kind = []store.RunID{id(2)}, store.StepSignal
-		ask := m.addSteps(1, step(2, "first"), later, approval)
-		ask.Steps.Specs = [][]byte{withDeadlines.Encode()}
-		m.ok(ask)
-		m.ok(lease(id(2)))
+		addSteps := m.addSteps(1, step(2, "first"), later, approval)
+		addSteps.Steps.Specs = [][]byte{withDeadlines.Encode()}
+		m.mustApply(addSteps)
+		m.mustApply(lease(id(2)))
 
 		sc := put(minute, epoch+10_000*minute)
 		sc.Schedule.Schedule.Overlap, sc.Schedule.Schedule.QueueMax, sc.Schedule.Schedule.Spec = store.OverlapQueue, 1, &withDeadlines
-		m.ok(sc)
+		m.mustApply(sc)
 		for n := range uint64(2) { // the second waits for the first
-			m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(5 + n)}})
+			m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: "s", Run: id(5 + n)}})
 		}
 		release := func() {
 			m.complete(id(2))
-			m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(5)}})
-			m.ok(store.Command{Kind: store.KindStart, Start: &store.StartCommand{Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Run: id(6)}}}})
+			m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(5)}})
+			m.mustApply(store.Command{Kind: store.KindStart, Start: &store.StartCommand{Schedule: "s", Wait: m.s.Schedule("s").Waiting[0], Ticks: []store.RunNow{{Run: id(6)}}}})
 		}
 
 		if !after {
@@ -77,15 +77,15 @@ func TestLeap_ShiftsOnlyRunsReleasedBeforeIt(t *testing.T) {
 	}
 }
 
-// Correcting the key's leased run must not evict its meter.
+// Correcting the key's leased run must not evict its rate limiter.
 func TestLeap_ShiftsRateOfActiveKey(t *testing.T) {
 	const ahead = 120 * minute
 	m := newMachine(t)
-	m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyRate: store.Rate{N: 1, Per: 60 * minute}}})
+	m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", KeyRate: store.Rate{N: 1, Per: 60 * minute}}})
 	withDeadlines := mail
 	withDeadlines.EndAfter = 400 * minute
-	m.ok(enqueue(withDeadlines, store.NewRun{ID: id(1), Key: "k"}))
-	m.ok(lease(id(1)))
+	m.mustApply(enqueue(withDeadlines, store.NewRun{ID: id(1), Key: "k"}))
+	m.mustApply(lease(id(1)))
 	key := m.s.LiveRun(id(1)).KeyID()
 	next := m.s.NextStart(key)
 
@@ -98,9 +98,9 @@ func TestLeap_ShiftsRateOfActiveKey(t *testing.T) {
 	}
 }
 
-// falseJump restarts with a wall clock that is ahead, calls meanwhile unless it is
+// overestimateDowntime restarts with a wall clock that is ahead, calls meanwhile unless it is
 // nil, and corrects the clock.
-func (m *machine) falseJump(ahead int64, meanwhile func()) {
+func (m *machine) overestimateDowntime(ahead int64, meanwhile func()) {
 	m.sleep(ahead)
 	m.leap(store.Batch{Leap: store.LeapInDoubt})
 	if meanwhile != nil {
@@ -121,18 +121,18 @@ func TestLeap_PreservesLevel2Delays(t *testing.T) {
 	startDebounced := func(m *machine) {
 		debounce(m, 1)
 		m.sleep(delay)
-		m.ok(lease(id(1)))
+		m.mustApply(lease(id(1)))
 	}
 	startWorkflow := func(m *machine) {
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(lease(id(1)))
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(lease(id(1)))
 	}
 	awaitSignal := func(m *machine, more store.StepMore) {
 		wait := step(2, "approval")
 		wait.Step.Kind, wait.Step.More = store.StepSignal, &more
 		add := m.addSteps(1, wait)
 		add.Steps.Specs = [][]byte{expiring.Encode()}
-		m.ok(add)
+		m.mustApply(add)
 	}
 	cancel := store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}}
 
@@ -140,31 +140,31 @@ func TestLeap_PreservesLevel2Delays(t *testing.T) {
 	for name, scenario := range map[string]func(m *machine, ahead int64) int64{
 		"maximum debounce delay": func(m *machine, ahead int64) int64 {
 			debounce(m, 1)
-			m.falseJump(ahead, nil)
+			m.overestimateDowntime(ahead, nil)
 			debounce(m, 2)
 			return m.s.LiveRun(id(1)).Due
 		},
 		"debounced follow-up": func(m *machine, ahead int64) int64 {
 			startDebounced(m)
 			debounce(m, 2)
-			m.falseJump(ahead, nil)
+			m.overestimateDowntime(ahead, nil)
 			m.complete(id(1))
 			return m.s.LiveRun(id(2)).Due
 		},
 		"canceled before the jump": func(m *machine, ahead int64) int64 {
 			startDebounced(m)
-			m.ok(cancel)
-			m.falseJump(ahead, nil)
+			m.mustApply(cancel)
+			m.overestimateDowntime(ahead, nil)
 			return m.s.LiveRun(id(1)).Deadline()
 		},
 		"canceled after the jump": func(m *machine, ahead int64) int64 {
 			startDebounced(m)
-			m.falseJump(ahead, func() { m.ok(cancel) })
+			m.overestimateDowntime(ahead, func() { m.mustApply(cancel) })
 			return m.s.LiveRun(id(1)).Deadline()
 		},
 		"expiry of a rescheduled run": func(m *machine, ahead int64) int64 {
-			m.ok(enqueue(expiring, store.NewRun{ID: id(1)}))
-			m.falseJump(ahead, func() { // rejected if the jump has passed the expiry
+			m.mustApply(enqueue(expiring, store.NewRun{ID: id(1)}))
+			m.overestimateDowntime(ahead, func() { // rejected if the jump has passed the expiry
 				m.do(store.Command{Kind: store.KindReschedule, Reschedule: &store.Reschedule{ID: id(1), SetDue: true}})
 			})
 			return m.s.LiveRun(id(1)).Deadline()
@@ -172,14 +172,14 @@ func TestLeap_PreservesLevel2Delays(t *testing.T) {
 		"held signal": func(m *machine, ahead int64) int64 {
 			startWorkflow(m)
 			awaitSignal(m, store.StepMore{Guard: store.GuardHandler})
-			m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: mail.Task, Value: []byte("1")}}})
-			m.falseJump(ahead, nil)
+			m.mustApply(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: store.Signal{Name: mail.Task, Value: []byte("1")}}})
+			m.overestimateDowntime(ahead, nil)
 			return m.s.LiveRun(id(1)).Waits().Held[0].ExpireAt
 		},
 		"inherited expiry": func(m *machine, ahead int64) int64 {
 			startWorkflow(m)
 			inherited := store.StepMore{ExpireAt: m.elapsed + delay}
-			m.falseJump(ahead, func() { awaitSignal(m, inherited) })
+			m.overestimateDowntime(ahead, func() { awaitSignal(m, inherited) })
 			return m.s.LiveRun(id(2)).Deadline()
 		},
 	} {

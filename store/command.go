@@ -507,15 +507,15 @@ func DecodeBatch(data []byte) (*Batch, error) {
 			return nil, fmt.Errorf("%w: %w: entry upgrades the cluster to data format level %d, but this build reads up to %d",
 				ErrFormat, ErrNewer, c.Cluster.Level, FormatLevel)
 		}
-		if !b.Commands[i].complete() {
+		if !b.Commands[i].hasBody() {
 			return nil, fmt.Errorf("%w: command %d of kind %d is unknown or has no body", ErrFormat, i, b.Commands[i].Kind)
 		}
 	}
 	return b, nil
 }
 
-// complete reports whether the command's kind is known and its body present.
-func (c *Command) complete() bool {
+// hasBody reports whether the command's kind is known and its body present.
+func (c *Command) hasBody() bool {
 	has := [kindEnd]bool{
 		KindEnqueue: c.Enqueue != nil, KindLease: c.Lease != nil, KindComplete: c.Complete != nil, KindEndLease: c.EndLease != nil,
 		KindCheckpoint: c.Checkpoint != nil, KindYield: c.Yield != nil, KindExpire: c.Expire != nil,

@@ -22,11 +22,11 @@ func (s *State) Digest() uint64 {
 		d.add(&p.Arrivals)
 	}
 	for r := range s.runTable.oldestRuns() {
-		whole := [...]*Run{r}
-		if err := s.runTable.eviction.Load(whole[:]); err != nil {
-			d.bytes([]byte(err.Error()))
+		loaded := [...]*Run{r}
+		if err := s.runTable.eviction.Load(loaded[:]); err != nil {
+			d.addBytes([]byte(err.Error()))
 		}
-		d.add(whole[0])
+		d.add(loaded[0])
 	}
 	for _, id := range slices.Sorted(maps.Keys(s.scheduleTable.byID)) {
 		d.add(s.scheduleTable.Schedule(id))
@@ -48,7 +48,7 @@ func (s *State) Digest() uint64 {
 		}
 	}
 
-	for _, r := range s.queueTable.meters.ahead() {
+	for _, r := range s.queueTable.usage.unexpiredRates() {
 		d.add(r)
 	}
 
@@ -59,7 +59,7 @@ func (s *State) Digest() uint64 {
 		d.add(s.uniqueKeyTable.byKey[key])
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.sessionTable.tasks)) {
-		d.bytes([]byte(name))
+		d.addBytes([]byte(name))
 	}
 
 	for _, key := range slices.SortedFunc(maps.Keys(s.historySegmentTable.segments), SegmentKey.compare) {
@@ -80,11 +80,11 @@ func (d *stateHasher) add(rec msgp.Marshaler) {
 		d.throttle()
 	}
 	d.buf = mustEncode(rec.MarshalMsg(d.buf[:0]))
-	d.bytes(d.buf)
+	d.addBytes(d.buf)
 }
 
-// bytes hashes b with a length prefix, to keep record boundaries unambiguous.
-func (d *stateHasher) bytes(b []byte) {
+// addBytes hashes b with a length prefix, to keep record boundaries unambiguous.
+func (d *stateHasher) addBytes(b []byte) {
 	var n [8]byte
 	binary.LittleEndian.PutUint64(n[:], uint64(len(b)))
 	_, _ = d.h.Write(n[:]) // xxhash never fails

@@ -96,22 +96,22 @@ func (e *Eviction) spill(r *Run) error {
 	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
 		return nil
 	}
-	whole := []*Run{r}
-	if err := e.Load(whole); err != nil {
+	loaded := []*Run{r}
+	if err := e.Load(loaded); err != nil {
 		return err
 	}
-	return e.Spill(whole[0])
+	return e.Spill(loaded[0])
 }
 
 // DirtyBytes returns the approximate size of the payloads that the next flush will
 // write, including evicted ones. It is 0 unless the state evicts runs.
-func (s *runTable) DirtyBytes() int { return s.dirty.payloadBytes }
+func (t *runTable) DirtyBytes() int { return t.dirty.payloadBytes }
 
 // Evict frees the memory of pending runs that the completed flush f wrote, until
 // the cache is within its limit. It does a bounded amount of work and reports
 // whether to call it again. Log entries may be applied between calls.
-func (s *runTable) Evict(f *Flush) (more bool) {
-	for work := 0; s.eviction != nil && s.cachedBytes > s.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
+func (t *runTable) Evict(f *Flush) (more bool) {
+	for work := 0; t.eviction != nil && t.cachedBytes > t.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
 		if work >= evictStepBytes {
 			return true
 		}
@@ -119,9 +119,9 @@ func (s *runTable) Evict(f *Flush) (more bool) {
 		if r == nil {
 			continue
 		}
-		saved := s.eviction.savings(r)
-		if saved > 0 && s.decoded[r.ID] == r { // otherwise the stored row is outdated
-			s.evict(r)
+		saved := t.eviction.savings(r)
+		if saved > 0 && t.decoded[r.ID] == r { // otherwise the stored row is outdated
+			t.evict(r)
 		}
 		work += max(saved, decodedRunBytes)
 	}
@@ -131,59 +131,59 @@ func (s *runTable) Evict(f *Flush) (more bool) {
 // Spill limits the memory of a state that is never flushed, by saving pending runs
 // through [Eviction].Spill and evicting them. Call it after each log entry, before
 // the state is shared. [State.UnflushedRuns] may omit unfinished runs afterward.
-func (s *runTable) Spill() error {
+func (t *runTable) Spill() error {
 	// The last term amortizes the pass over the finished runs, which accumulate.
-	if s.eviction == nil || s.cachedBytes/2 <= s.eviction.CacheBytes+8*len(s.dirty.Runs) {
+	if t.eviction == nil || t.cachedBytes/2 <= t.eviction.CacheBytes+8*len(t.dirty.Runs) {
 		return nil
 	}
 
-	changed := s.dirty.Runs
-	s.dirty.Runs = nil
-	s.dirty.finished = finishedRunIndex{}
+	changed := t.dirty.Runs
+	t.dirty.Runs = nil
+	t.dirty.finished = finishedRunIndex{}
 	for _, c := range changed {
 		// A retried run stays listed, to hide its row in the history.
-		if _, revived := c.Before(); c.Run != nil && !revived && s.eviction.savings(c.Run) > 0 {
-			if err := s.eviction.spill(c.Run); err != nil {
+		if _, revived := c.Before(); c.Run != nil && !revived && t.eviction.savings(c.Run) > 0 {
+			if err := t.eviction.spill(c.Run); err != nil {
 				return err
 			}
-			s.evict(c.Run)
+			t.evict(c.Run)
 			continue
 		}
 
-		slot := s.dirty.addRun()
-		if s.dirty.Runs[slot] = c; c.Run != nil {
-			c.Run.slot = slot
+		slot := t.dirty.addRun()
+		if t.dirty.Runs[slot] = c; c.Run != nil {
+			c.Run.flushIndex = slot
 		}
 		if c.Final {
-			s.dirty.finished.add(s.dirty.Runs, slot)
+			t.dirty.finished.add(t.dirty.Runs, slot)
 		}
 	}
 	return nil
 }
 
-func (s *runTable) evict(r *Run) {
-	s.cachedBytes -= s.eviction.savings(r)
-	if s.putEvicted(r); r.packable() {
-		delete(s.decoded, r.ID)
+func (t *runTable) evict(r *Run) {
+	t.cachedBytes -= t.eviction.savings(r)
+	if t.putEvicted(r); r.packable() {
+		delete(t.decoded, r.ID)
 	}
 }
 
 // putEvicted stores r without its large payloads, in compact form if possible.
-func (s *runTable) putEvicted(r *Run) {
+func (t *runTable) putEvicted(r *Run) {
 	n := *r
-	n.listed = 0
-	if s.eviction.evictableBytes(r.Input) > 0 {
-		n.Input, n.inputRef = placeholder, refOf(r.Input)
+	n.lastFlush = 0
+	if t.eviction.evictableBytes(r.Input) > 0 {
+		n.Input, n.inputRef = placeholder, newPayloadRef(r.Input)
 	}
-	if s.eviction.evictableBytes(r.checkpoint()) > 0 {
-		n.More = r.more()
-		n.More.Checkpoint, n.checkpointRef = placeholder, refOf(r.checkpoint())
+	if t.eviction.evictableBytes(r.checkpoint()) > 0 {
+		n.More = r.cloneMore()
+		n.More.Checkpoint, n.checkpointRef = placeholder, newPayloadRef(r.checkpoint())
 	}
 
 	if r.packable() {
-		s.packed.put(&n)
-		s.onlyPacked++
+		t.packed.put(&n)
+		t.onlyPacked++
 	} else {
-		s.decoded[r.ID] = new(n)
+		t.decoded[r.ID] = new(n)
 	}
 }

@@ -59,7 +59,7 @@ type ChangedRun struct {
 
 // Before returns the history segment that may still hold an earlier record of a
 // retried run. The backend must delete that record, so that each run has only one.
-func (c *ChangedRun) Before() (at SegmentKey, had bool) {
+func (c *ChangedRun) Before() (at SegmentKey, ok bool) {
 	if c.Run == nil || c.Run.More == nil || c.Run.More.Home == 0 {
 		return SegmentKey{}, false
 	}
@@ -145,7 +145,7 @@ type Unique struct {
 // none. They stay readable from the state until [State.Flushed]. The caller must
 // retry a failed flush before taking another. Cost: O(sessions + queues).
 func (s *State) TakeFlush() *Flush {
-	if s.taken != nil {
+	if s.flushing != nil {
 		panic("store: TakeFlush called with a flush in progress")
 	}
 	if s.dirty.rows() == 0 && s.dirty.Meta.Index == s.meta.Index {
@@ -153,7 +153,7 @@ func (s *State) TakeFlush() *Flush {
 	}
 
 	f := s.dirty
-	s.queueTable.meters.addToFlush(f)
+	s.queueTable.usage.addToFlush(f)
 	f.Meta = s.meta
 	s.sessionTable.addToFlush(f)
 	s.historySegmentTable.addToFlush(f)
@@ -161,18 +161,18 @@ func (s *State) TakeFlush() *Flush {
 
 	s.queueTable.evictIdle()
 
-	s.taken, s.dirty = f, newFlush(len(f.Runs))
+	s.flushing, s.dirty = f, newFlush(len(f.Runs))
 	s.dirty.Meta.Index = f.Meta.Index
-	s.window++
+	s.flushNumber++
 	return f
 }
 
 // Flushed records that f, the last result of [State.TakeFlush], is on disk.
 func (s *State) Flushed(f *Flush) {
-	if s.taken != f {
+	if s.flushing != f {
 		panic("store: Flushed called with the wrong flush")
 	}
-	s.taken = nil
+	s.flushing = nil
 	s.scheduleTable.installPacked(f)
 }
 

@@ -24,43 +24,43 @@ func newFinishedRunIndex(n int) finishedRunIndex {
 	return finishedRunIndex{slots: make([]uint32, size)}
 }
 
-// slot returns the first hash table index to probe for a run. It hashes the whole
+// homeSlot returns the first hash table index to probe for a run. It hashes the whole
 // ID, because caller-chosen IDs may differ in only a few bits.
-func (e *finishedRunIndex) slot(id *RunID) int {
+func (x *finishedRunIndex) homeSlot(id *RunID) int {
 	high, low := bits.Mul64(binary.BigEndian.Uint64(id[:8])^0x9e3779b97f4a7c15, binary.BigEndian.Uint64(id[8:])^0xd1b54a32d192ed03)
-	return int(high^low) & (len(e.slots) - 1)
+	return int(high^low) & (len(x.slots) - 1)
 }
 
-func (e *finishedRunIndex) add(list []ChangedRun, pos uint32) {
-	if 2*e.n < len(e.slots) {
-		e.put(&list[pos].ID, pos)
+func (x *finishedRunIndex) add(list []ChangedRun, pos uint32) {
+	if 2*x.n < len(x.slots) {
+		x.put(&list[pos].ID, pos)
 		return
 	}
-	*e = newFinishedRunIndex(len(e.slots))
+	*x = newFinishedRunIndex(len(x.slots))
 	for at := range list {
 		if list[at].Final { // includes the new run
-			e.put(&list[at].ID, uint32(at))
+			x.put(&list[at].ID, uint32(at))
 		}
 	}
 }
 
-func (e *finishedRunIndex) put(id *RunID, pos uint32) {
-	i := e.slot(id)
-	for e.slots[i] != 0 {
-		i = (i + 1) & (len(e.slots) - 1)
+func (x *finishedRunIndex) put(id *RunID, pos uint32) {
+	i := x.homeSlot(id)
+	for x.slots[i] != 0 {
+		i = (i + 1) & (len(x.slots) - 1)
 	}
-	e.slots[i] = pos + 1
-	e.n++
+	x.slots[i] = pos + 1
+	x.n++
 }
 
 // find returns a finished run's latest record, or nil if it is absent or pruned.
-func (e *finishedRunIndex) find(list []ChangedRun, id RunID) (last *ChangedRun) {
-	if e.n == 0 {
+func (x *finishedRunIndex) find(list []ChangedRun, id RunID) (last *ChangedRun) {
+	if x.n == 0 {
 		return nil
 	}
 	pos := uint32(0)
-	for i := e.slot(&id); e.slots[i] != 0; i = (i + 1) & (len(e.slots) - 1) {
-		if at := e.slots[i]; at > pos && list[at-1].ID == id && list[at-1].Final {
+	for i := x.homeSlot(&id); x.slots[i] != 0; i = (i + 1) & (len(x.slots) - 1) {
+		if at := x.slots[i]; at > pos && list[at-1].ID == id && list[at-1].Final {
 			pos, last = at, &list[at-1]
 		}
 	}

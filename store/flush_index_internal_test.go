@@ -31,7 +31,7 @@ func TestFinishedIndex_NeedsFewProbesForAnyIDPattern(t *testing.T) {
 			if i%2 == 0 && c != &list[i] || i%2 != 0 && c != nil {
 				t.Fatalf("%s: run %d: got %+v", name, i, c)
 			}
-			for at := e.slot(&list[i].ID); e.slots[at] != 0 && e.slots[at] != uint32(i)+1; steps++ {
+			for at := e.homeSlot(&list[i].ID); e.slots[at] != 0 && e.slots[at] != uint32(i)+1; steps++ {
 				at = (at + 1) & (len(e.slots) - 1)
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// rows returns the due times of the given finished runs, or -1 if not found.
-func (m *machine) rows(numbers ...uint64) (due []int64) {
+// finishedDueTimes returns the due times of the given finished runs, or -1 if not found.
+func (m *machine) finishedDueTimes(numbers ...uint64) (due []int64) {
 	for _, n := range numbers {
 		if r := m.s.Run(id(n)); r != nil && r.State.Final() {
 			due = append(due, r.Due-epoch)
@@ -34,12 +34,12 @@ func (m *machine) finished() map[store.RunID]bool {
 func TestState_ServesFinishedRunsUntilDurable(t *testing.T) {
 	m := newMachine(t)
 	end := func(n uint64) {
-		m.ok(enqueue(mail, store.NewRun{ID: id(n), Clock: store.Wall, Due: epoch + int64(m.index)}))
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(n), Clock: store.Wall, Due: epoch + int64(m.index)}))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(n)}})
 	}
 	want := func(when string, want ...int64) {
 		t.Helper()
-		if got := m.rows(1, 2, 3); !slices.Equal(got, want) {
+		if got := m.finishedDueTimes(1, 2, 3); !slices.Equal(got, want) {
 			t.Errorf("%s: got %v, want %v", when, got, want)
 		}
 		known := 3 - len(slices.DeleteFunc(slices.Clone(want), func(due int64) bool { return due >= 0 }))
@@ -66,12 +66,12 @@ func TestState_ServesFinishedRunsUntilDurable(t *testing.T) {
 func TestState_HidesPrunedUnflushedRuns(t *testing.T) {
 	for _, taken := range []bool{false, true} {
 		m := newMachine(t)
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(1)}})
 		if taken {
 			m.s.TakeFlush()
 		}
-		m.ok(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{slices.Collect(m.s.Segments())[0].Key()}}})
+		m.mustApply(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{slices.Collect(m.s.Segments())[0].Key()}}})
 		if r := m.s.Run(id(1)); r != nil {
 			t.Errorf("taken %v: got %+v, want nothing", taken, r)
 		}

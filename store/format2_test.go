@@ -10,7 +10,7 @@ import (
 func newMachineAt(tb testing.TB, level uint16) *machine {
 	tb.Helper()
 	m := newMachine(tb)
-	m.ok(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: level}})
+	m.mustApply(store.Command{Kind: store.KindSetCluster, Cluster: &store.SetCluster{Level: level}})
 	return m
 }
 

@@ -49,7 +49,7 @@ func FuzzDecodeBatch(f *testing.F) {
 // UnpackEvents terminates on any input.
 func FuzzUnpackEvents(f *testing.F) {
 	m := newMachine(f)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 	for e := range m.s.UnflushedEvents() {
 		f.Add(e.Data)
 	}

@@ -293,16 +293,19 @@ func TestFormat1_JournalMatchesGoldens(t *testing.T) {
 		return last.Data
 	}
 	script := map[string]func(){
-		"journal-run": func() { m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)})); m.ok(lease(id(1))) },
+		"journal-run": func() {
+			m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}))
+			m.mustApply(lease(id(1)))
+		},
 		"journal-schedule": func() {
-			m.ok(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
+			m.mustApply(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
 				Schedule: store.Schedule{ID: "nightly", Spec: &mail}, Next: epoch + 1,
 			}})
-			m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
+			m.mustApply(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
 				Schedule: "nightly", Version: 1, Armed: epoch + 1, Nominal: epoch + 1, Run: id(3),
 			}})
 		},
-		"journal-queue": func() { m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 1}}) },
+		"journal-queue": func() { m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "q", Limit: 1}}) },
 	}
 	for _, name := range []string{"journal-run", "journal-schedule", "journal-queue"} {
 		script[name]()

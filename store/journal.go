@@ -95,24 +95,24 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 		}
 
 		wall := d.varint()
-		for len(d.b) > 0 && !d.bad {
+		for len(d.b) > 0 && !d.malformed {
 			e := EventRecord{Index: row.Index, Wall: wall}
 			d.event(&e)
-			if !d.bad && !yield(e, nil) {
+			if !d.malformed && !yield(e, nil) {
 				return
 			}
 		}
-		if d.bad {
+		if d.malformed {
 			yield(EventRecord{}, ErrJournal)
 		}
 	}
 }
 
-// journalDecoder reads the fields of stored events and sets bad on malformed input.
+// journalDecoder reads the fields of stored events and records whether any is malformed.
 type journalDecoder struct {
-	b    []byte
-	bad  bool
-	task string // the previous run's task
+	b         []byte
+	malformed bool
+	task      string // the previous run's task
 }
 
 func (d *journalDecoder) event(e *EventRecord) {
@@ -142,18 +142,18 @@ func (d *journalDecoder) event(e *EventRecord) {
 		e.Calendar = d.text()
 	case EventChanged:
 		if _, err := e.Change.UnmarshalMsg([]byte(d.text())); err != nil {
-			d.bad = true
+			d.malformed = true
 		}
 	case EventSessionOpened, EventSessionEnded, EventPruned, EventClusterSet:
 		e.Session = d.uvarint()
 	default:
-		d.bad = true
+		d.malformed = true
 	}
 }
 
 func (d *journalDecoder) take(n int) []byte {
 	if n < 0 || n > len(d.b) {
-		d.bad, d.b = true, nil
+		d.malformed, d.b = true, nil
 		return nil
 	}
 	taken := d.b[:n]
@@ -171,7 +171,7 @@ func (d *journalDecoder) byte() byte {
 func (d *journalDecoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {
-		d.bad, d.b = true, nil
+		d.malformed, d.b = true, nil
 		return 0
 	}
 	d.b = d.b[n:]
@@ -181,7 +181,7 @@ func (d *journalDecoder) uvarint() uint64 {
 func (d *journalDecoder) varint() int64 {
 	v, n := binary.Varint(d.b)
 	if n <= 0 {
-		d.bad, d.b = true, nil
+		d.malformed, d.b = true, nil
 		return 0
 	}
 	d.b = d.b[n:]
@@ -191,7 +191,7 @@ func (d *journalDecoder) varint() int64 {
 func (d *journalDecoder) text() string {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
-		d.bad, d.b = true, nil
+		d.malformed, d.b = true, nil
 		return ""
 	}
 	return string(d.take(int(n)))

@@ -52,8 +52,8 @@ type KeyMap[T any, P keyMapValueConstraint[T]] struct {
 }
 
 type hashTableSlot[T any] struct {
-	hash uint32
-	of   *T // nil: the slot is free
+	hash  uint32
+	value *T // nil: the slot is free
 }
 
 // Keyed must be embedded in the values of a [KeyMap].
@@ -91,7 +91,7 @@ func (m *KeyMap[T, P]) Get(id KeyID) *T {
 	if m.n == 0 {
 		return nil
 	}
-	return m.slots[m.find(m.Hash(id), id)].of
+	return m.slots[m.find(m.Hash(id), id)].value
 }
 
 // At returns a key's value, inserting a zero one if needed. hash must be Hash(id).
@@ -100,33 +100,33 @@ func (m *KeyMap[T, P]) At(hash uint32, id KeyID) *T {
 		m.resize(2 * len(m.slots))
 	}
 	s := &m.slots[m.find(hash, id)]
-	if s.of != nil {
-		return s.of
+	if s.value != nil {
+		return s.value
 	}
 
-	var of *T
+	var value *T
 	if last := len(m.spare) - 1; last >= 0 {
-		of, m.spare = m.spare[last], m.spare[:last]
+		value, m.spare = m.spare[last], m.spare[:last]
 	} else {
-		of = new(T)
+		value = new(T)
 	}
-	*P(of).keyed() = Keyed{id, hash}
-	s.hash, s.of = hash, of
+	*P(value).keyed() = Keyed{id, hash}
+	s.hash, s.value = hash, value
 	m.n++
-	return of
+	return value
 }
 
 // Delete removes a value, which must be in the map. The value is zeroed and may be
 // reused for another key.
-func (m *KeyMap[T, P]) Delete(of *T) {
+func (m *KeyMap[T, P]) Delete(value *T) {
 	mask := uint32(len(m.slots) - 1)
-	hole := P(of).keyed().hash & mask
-	for m.slots[hole].of != of {
+	hole := P(value).keyed().hash & mask
+	for m.slots[hole].value != value {
 		hole = (hole + 1) & mask
 	}
 
 	// Shift later entries back, but never before their home slot.
-	for at := (hole + 1) & mask; m.slots[at].of != nil; at = (at + 1) & mask {
+	for at := (hole + 1) & mask; m.slots[at].value != nil; at = (at + 1) & mask {
 		if (at-m.slots[at].hash)&mask >= (at-hole)&mask {
 			m.slots[hole] = m.slots[at]
 			hole = at
@@ -135,8 +135,8 @@ func (m *KeyMap[T, P]) Delete(of *T) {
 	m.slots[hole] = hashTableSlot[T]{}
 
 	var zero T
-	if *of = zero; len(m.spare) < maxSpare {
-		m.spare = append(m.spare, of)
+	if *value = zero; len(m.spare) < maxSpare {
+		m.spare = append(m.spare, value)
 	}
 	if m.n--; len(m.slots) > shrinkThreshold && 16*m.n < len(m.slots) { // shrink after a burst
 		m.resize(len(m.slots) / 4)
@@ -147,7 +147,7 @@ func (m *KeyMap[T, P]) Delete(of *T) {
 func (m *KeyMap[T, P]) All() iter.Seq[*T] {
 	return func(yield func(*T) bool) {
 		for i := range m.slots {
-			if of := m.slots[i].of; of != nil && !yield(of) {
+			if value := m.slots[i].value; value != nil && !yield(value) {
 				return
 			}
 		}
@@ -158,7 +158,7 @@ func (m *KeyMap[T, P]) All() iter.Seq[*T] {
 func (m *KeyMap[T, P]) find(hash uint32, id KeyID) uint32 {
 	mask := uint32(len(m.slots) - 1)
 	for at := hash & mask; ; at = (at + 1) & mask {
-		if s := &m.slots[at]; s.of == nil || s.hash == hash && P(s.of).keyed().KeyID == id {
+		if s := &m.slots[at]; s.value == nil || s.hash == hash && P(s.value).keyed().KeyID == id {
 			return at
 		}
 	}
@@ -168,11 +168,11 @@ func (m *KeyMap[T, P]) resize(slots int) {
 	old, mask := m.slots, uint32(slots-1)
 	m.slots = make([]hashTableSlot[T], slots)
 	for _, s := range old {
-		if s.of == nil {
+		if s.value == nil {
 			continue
 		}
 		at := s.hash & mask
-		for m.slots[at].of != nil {
+		for m.slots[at].value != nil {
 			at = (at + 1) & mask
 		}
 		m.slots[at] = s

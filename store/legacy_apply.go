@@ -8,61 +8,61 @@ package store
 // acknowledged results into stale ones and executes their runs again.
 type legacyCommandHandler struct{ *State }
 
-func (s legacyCommandHandler) applyCommand(c *Command) Result {
+func (h legacyCommandHandler) applyCommand(c *Command) Result {
 	switch c.Kind {
 	case KindEnqueue:
-		return s.enqueue(*c.Enqueue)
+		return h.enqueue(*c.Enqueue)
 	case KindLease:
-		return s.lease(c.Lease)
+		return h.lease(c.Lease)
 	case KindComplete:
-		return s.complete(c.Complete)
+		return h.complete(c.Complete)
 	case KindEndLease:
-		return s.endLease(c.EndLease)
+		return h.endLease(c.EndLease)
 	case KindCheckpoint:
-		return s.checkpoint(c.Checkpoint)
+		return h.checkpoint(c.Checkpoint)
 	case KindCancel:
-		return s.cancel(c.Run)
+		return h.cancel(c.Run)
 	case KindRetryNow:
-		return s.retryNow(c.Run)
+		return h.retryNow(c.Run)
 	case KindExpire:
-		return s.expire(c.Expire)
+		return h.expire(c.Expire)
 	case KindPutSchedule:
-		return s.putSchedule(c.Schedule)
+		return h.putSchedule(c.Schedule)
 	case KindPauseSchedule:
-		return s.pauseSchedule(c.Pause)
+		return h.pauseSchedule(c.Pause)
 	case KindDeleteSchedule:
-		return s.deleteSchedule(c.Delete)
+		return h.deleteSchedule(c.Delete)
 	case KindTick:
-		return s.tick(c.Tick)
+		return h.tick(c.Tick)
 	case KindStart:
-		return s.start(*c.Start)
+		return h.start(*c.Start)
 	case KindRunNow:
-		return s.runNow(c.RunNow)
+		return h.runNow(c.RunNow)
 	case KindPutQueue:
-		return s.putQueue(c.Queue, c.QueuePart)
+		return h.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession: // sessions did not store their tasks
-		return s.sessionTable.open(&OpenSession{Node: c.Open.Node, Asks: c.Open.Tasks, Below: c.Open.Below})
+		return h.sessionTable.open(&OpenSession{Node: c.Open.Node, Asks: c.Open.Tasks, Below: c.Open.Below})
 	default:
-		return s.execute(c)
+		return h.execute(c)
 	}
 }
 
-func (s legacyCommandHandler) putQueue(q *Queue, part QueuePart) Result {
+func (h legacyCommandHandler) putQueue(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
 	}
 
-	have := s.queueTable.ensure(q.Name)
-	n := have.Queue
+	current := h.queueTable.ensure(q.Name)
+	n := current.Queue
 	if part != QueuePause {
 		n.Limit = q.Limit
 	}
 	if part != QueueConfig {
 		n.Paused = q.Paused
 	}
-	if n != have.Queue {
+	if n != current.Queue {
 		n.Known = true
-		s.queueTable.set(have, n)
+		h.queueTable.set(current, n)
 	}
 	return Result{}
 }

@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-func (s legacyCommandHandler) putSchedule(p *PutSchedule) Result {
-	n := s.meta.Legacy.ConvertSchedule(*p.Schedule.definition())
+func (h legacyCommandHandler) putSchedule(p *PutSchedule) Result {
+	n := h.meta.Legacy.ConvertSchedule(*p.Schedule.definition())
 	n.App, n.Gen, n.Paused, n.Declared = p.Schedule.App, p.Schedule.Gen, p.Schedule.Paused, p.Declared
-	if res := s.scheduleRules.check(n); res.Code != OK {
+	if res := h.scheduleHandler.validate(n); res.Code != OK {
 		return res
 	}
-	n.Spec = s.specs.share(n.Spec)
+	n.Spec = h.specs.internSpec(n.Spec)
 
-	switch old := s.Schedule(n.ID); {
+	switch old := h.Schedule(n.ID); {
 	case old == nil && p.Canary != nil:
 		return Result{Code: CodeNotFound, Text: n.ID}
 	case p.Only != 0 && (old == nil || old.Version != p.Only):
@@ -21,114 +21,114 @@ func (s legacyCommandHandler) putSchedule(p *PutSchedule) Result {
 	case p.Keep && old == nil:
 		return Result{Code: CodeConflict, Text: "the schedule has no tick to keep"}
 	case old == nil:
-		s.scheduleRules.create(n, p.Next, 0)
+		h.scheduleHandler.create(n, p.Next, 0)
 	case old.App == n.App && n.Gen < old.Gen:
 		return Result{N: old.Version}
 	case p.Again(old) || SameDefinition(old, n):
-		s.scheduleRules.redeclare(old, n)
+		h.scheduleHandler.redeclare(old, n)
 		return Result{N: old.Version}
 	case p.Canary != nil:
-		return s.scheduleRules.startCanary(old, n, p)
+		return h.scheduleHandler.startCanary(old, n, p)
 	case p.Keep && !KeepsTick(old, n):
 		return Result{Code: CodeConflict, Text: "the schedule does not keep its tick"}
 	default:
-		n = s.redefine(old, n, p.Next)
+		n = h.redefine(old, n, p.Next)
 	}
 
-	n.ChangedAt = s.meta.Wall
-	s.scheduleRules.saveVersion(&ScheduleVersion{
-		Number: n.Number, Version: n.Version, At: s.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
+	n.ChangedAt = h.meta.Wall
+	h.scheduleHandler.saveVersion(&ScheduleVersion{
+		Number: n.Number, Version: n.Version, At: h.meta.Wall, Author: p.Author, Note: p.Note, Schedule: n.definition(),
 	})
-	s.scheduleTable.publish(n)
+	h.scheduleTable.publish(n)
 	return Result{N: n.Version}
 }
 
-func (s legacyCommandHandler) redefine(old, def *Schedule, next int64) *Schedule {
+func (h legacyCommandHandler) redefine(old, def *Schedule, next int64) *Schedule {
 	n := *old
 	sameTrigger := SameTrigger(&old.Trigger, &def.Trigger)
 	if !sameTrigger {
-		s.abandonTicks(&n, "the trigger was changed")
+		h.abandonTicks(&n, "the trigger was changed")
 	}
 
 	n.Trigger, n.Spec, n.Input, n.Meta = def.Trigger, def.Spec, def.Input, def.Meta
 	n.Overlap, n.QueueMax, n.CatchUp = def.Overlap, def.QueueMax, def.CatchUp
 	n.MaxAge, n.MaxCount, n.Pace, n.MaxRuns = def.MaxAge, def.MaxCount, def.Pace, def.MaxRuns
-	n.declaredBy(def.App, def.Gen, def.Declared)
+	n.setDeclaration(def.App, def.Gen, def.Declared)
 	n.Version, n.Last, n.Canary = old.Last+1, old.Last+1, nil
 
 	if !sameTrigger {
 		n.Next, n.Since = next, n.Version
-		s.scheduleRules.switchTrigger(&n, old)
+		h.scheduleHandler.switchTrigger(&n, old)
 	} else if n.Next == 0 && (!n.fixedDelay() || len(n.Live) == 0) {
 		n.Next = next
 	}
-	s.enforceMaxRuns(&n)
+	h.enforceMaxRuns(&n)
 	return &n
 }
 
-func (s legacyCommandHandler) pauseSchedule(p *PauseSchedule) Result {
-	old := s.Schedule(p.ID)
+func (h legacyCommandHandler) pauseSchedule(p *PauseSchedule) Result {
+	old := h.Schedule(p.ID)
 	switch {
 	case old == nil || !p.Paused:
-		return s.scheduleRules.pause(p)
+		return h.scheduleHandler.pause(p)
 	case !old.Paused:
 		n := *old
-		n.Paused, n.PausedAt, n.Pause = true, s.meta.Wall, Span{From: s.now(n.Trigger.TickClock())}
-		s.scheduleTable.publish(&n)
+		n.Paused, n.PausedAt, n.Pause = true, h.meta.Wall, Span{From: h.now(n.Trigger.TickClock())}
+		h.scheduleTable.publish(&n)
 	}
 	return Result{}
 }
 
-func (s legacyCommandHandler) deleteSchedule(d *DeleteSchedule) Result {
-	old := s.Schedule(d.ID)
+func (h legacyCommandHandler) deleteSchedule(d *DeleteSchedule) Result {
+	old := h.Schedule(d.ID)
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: d.ID}
 	}
 	n := *old
-	s.abandonTicks(&n, "the schedule was deleted")
+	h.abandonTicks(&n, "the schedule was deleted")
 
 	tombstone := n // tick events refer to n and need its spec
 	tombstone.Spec, tombstone.Input, tombstone.Meta, tombstone.Live, tombstone.Canary = nil, nil, nil, nil, nil
-	tombstone.Next, tombstone.Deleted = 0, max(s.meta.Elapsed, 1)
-	s.scheduleTable.remove(&tombstone)
-	s.emit(Event{Kind: EventScheduleGone, Schedule: old})
+	tombstone.Next, tombstone.Deleted = 0, max(h.meta.Elapsed, 1)
+	h.scheduleTable.remove(&tombstone)
+	h.emit(Event{Kind: EventScheduleGone, Schedule: old})
 	return Result{}
 }
 
-func (s legacyCommandHandler) leaveSchedule(r *Run) {
-	old := s.scheduleTable.of(r)
+func (h legacyCommandHandler) removeFromSchedule(r *Run) {
+	old := h.scheduleTable.scheduleOf(r)
 	if old == nil || !slices.Contains(old.Live, r.ID) {
 		return
 	}
 	n, at := *old, slices.Index(old.Live, r.ID)
 	n.Live = slices.Concat(old.Live[:at], old.Live[at+1:])
-	s.scheduleRules.scoreCanary(&n, r)
+	h.scheduleHandler.scoreCanary(&n, r)
 	if n.Next == 0 && n.fixedDelay() {
-		if s.armDelay(&n); n.Next != 0 {
-			s.emit(Event{Kind: EventScheduleSet, Schedule: &n})
+		if h.setFixedDelayTick(&n); n.Next != 0 {
+			h.emit(Event{Kind: EventScheduleSet, Schedule: &n})
 		}
 	}
-	s.scheduleTable.set(&n)
+	h.scheduleTable.set(&n)
 }
 
-// armDelay sets the next tick of a fixed-delay schedule with no unfinished runs.
-func (s legacyCommandHandler) armDelay(n *Schedule) {
-	n.Next = s.after(n.Trigger.Every)
-	if len(n.Live) > 0 || n.exhausted() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
+// setFixedDelayTick sets the next tick of a fixed-delay schedule with no unfinished runs.
+func (h legacyCommandHandler) setFixedDelayTick(n *Schedule) {
+	n.Next = h.after(n.Trigger.Every)
+	if len(n.Live) > 0 || n.reachedMaxRuns() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
 		n.Next = 0
 	}
 }
 
-func (s legacyCommandHandler) enforceMaxRuns(n *Schedule) {
-	if n.exhausted() {
+func (h legacyCommandHandler) enforceMaxRuns(n *Schedule) {
+	if n.reachedMaxRuns() {
 		n.Next = 0
-		s.dropWaitingTicks(n, "the schedule had made its last run")
+		h.dropWaitingTicks(n, "the schedule had made its last run")
 	}
 }
 
 // dropWaitingTicks records the outcome of queued and catch-up ticks. Manual
 // starts and backfills keep waiting.
-func (s legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
+func (h legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {
 		if !w.Kind.OfTrigger() {
@@ -139,14 +139,14 @@ func (s legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 		if w.Kind == WaitQueued {
 			t.Outcome = TickSkipped
 		}
-		s.ledger.write(n, t)
+		h.tickRecorder.write(n, t)
 	}
 	n.Waiting = requested
 }
 
 // abandonTicks drops all queued starts and overdue ticks of schedule n.
-func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
-	s.dropWaitingTicks(n, reason)
+func (h legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
+	h.dropWaitingTicks(n, reason)
 	n.Waiting = nil
 	if n.Next == 0 {
 		return
@@ -156,22 +156,22 @@ func (s legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	if n.Paused || n.Pause.From <= n.Next && n.Next <= n.Pause.To {
 		t = Tick{Outcome: TickPaused, Reason: WasPaused}
 	}
-	for _, span := range n.undecided(n.Next, s.now(n.Trigger.TickClock())) {
+	for _, span := range n.undecidedSpans(n.Next, h.now(n.Trigger.TickClock())) {
 		t.From, t.To = span.From, span.To
-		s.recordTick(n, t)
+		h.recordTick(n, t)
 	}
 }
 
 // recordTick stores a tick's outcome as the first release did: if a schedule has
 // too many provisional outcomes, the oldest becomes final rather than the shortest range.
-func (s legacyCommandHandler) recordTick(n *Schedule, t Tick) {
-	s.ledger.announce(n, &t)
-	rows := s.ledger.splitLoose(n, t)
+func (h legacyCommandHandler) recordTick(n *Schedule, t Tick) {
+	h.tickRecorder.emitTick(n, &t)
+	rows := h.tickRecorder.splitProvisional(n, t)
 	for _, row := range rows {
-		s.ledger.writeTick(row)
+		h.tickRecorder.writeRow(row)
 	}
 	if t.Outcome != TickMerged && t.Outcome != TickMissed {
-		n.decide(t)
+		n.markDecided(t)
 		return
 	}
 

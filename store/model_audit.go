@@ -53,16 +53,16 @@ func (a *Author) Check() error {
 		return nil
 	case len(a.Name) > 255:
 		return fmt.Errorf("author of %d bytes is longer than 255: %w", len(a.Name), ErrInvalid)
-	case len(a.Note) > maxNote:
-		return fmt.Errorf("note of %d bytes is longer than %d: %w", len(a.Note), maxNote, ErrInvalid)
+	case len(a.Note) > maxNoteBytes:
+		return fmt.Errorf("note of %d bytes is longer than %d: %w", len(a.Note), maxNoteBytes, ErrInvalid)
 	case !utf8.ValidString(a.Name) || strings.ContainsFunc(a.Name, unicode.IsControl):
 		return fmt.Errorf("author %q has a control character: %w", a.Name, ErrInvalid)
 	}
 	return nil
 }
 
-// maxNote limits a note, in bytes. Every schedule version stores one.
-const maxNote = 1 << 10
+// maxNoteBytes limits a note, in bytes. Every schedule version stores one.
+const maxNoteBytes = 1 << 10
 
 // A Change is an audit log entry. It records who performed, or was denied, an action.
 type Change struct {
@@ -98,113 +98,113 @@ const (
 	auditMergeWindow = int64(time.Minute)
 )
 
-// continues reports whether the audit entry n can be merged into an earlier one.
+// canMergeInto reports whether the audit entry n can be merged into an earlier one.
 // They must have the same author and action and be close in time. Unless it is a
 // denial, n must have no Detail. Their targets may differ.
-func (n *Change) continues(before *Change) bool {
+func (n *Change) canMergeInto(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&
 		(n.Refused || n.Detail == "") && 0 <= since && since < auditMergeWindow
 }
 
-// change decodes a row of the audit log. The backend has verified its checksum.
-func (r *Record) change() (c Change) {
+// decodeChange decodes a row of the audit log. The backend has verified its checksum.
+func (r *Record) decodeChange() (c Change) {
 	if _, err := c.UnmarshalMsg(r.Data); err != nil {
 		return Change{Action: "unreadable"}
 	}
 	return c
 }
 
-func (c *Command) change() Change {
+func (c *Command) auditEntry() Change {
 	n := Change{Count: 1}
-	one := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }
-	paused := func(p bool, what string) string {
+	set := func(action, target, detail string) { n.Action, n.Target, n.Detail = action, target, detail }
+	pauseAction := func(p bool, subject string) string {
 		if p {
-			return "pause " + what
+			return "pause " + subject
 		}
-		return "resume " + what
+		return "resume " + subject
 	}
 
 	switch c.Kind {
 	case KindEnqueue:
-		one("enqueue", c.Enqueue.Runs[0].ID.String(), "")
+		set("enqueue", c.Enqueue.Runs[0].ID.String(), "")
 		n.Count = uint32(len(c.Enqueue.Runs))
 	case KindCancel:
-		one("cancel", c.Run.ID.String(), "")
+		set("cancel", c.Run.ID.String(), "")
 	case KindRetryNow:
-		one("retry", c.Run.ID.String(), "")
+		set("retry", c.Run.ID.String(), "")
 	case KindReschedule:
-		one("reschedule", c.Reschedule.ID.String(), c.Reschedule.describe())
+		set("reschedule", c.Reschedule.ID.String(), c.Reschedule.describe())
 	case KindPauseRun, KindResumeRun:
-		one(paused(c.Kind == KindPauseRun, "run"), c.Run.ID.String(), "")
+		set(pauseAction(c.Kind == KindPauseRun, "run"), c.Run.ID.String(), "")
 	case KindSignal:
-		one("signal", c.Signal.Run.String(), c.Signal.Signal.Name)
+		set("signal", c.Signal.Run.String(), c.Signal.Signal.Name)
 	case KindRunNow:
-		one("run schedule", c.RunNow.Schedule, "run "+c.RunNow.Run.String())
+		set("run schedule", c.RunNow.Schedule, "run "+c.RunNow.Run.String())
 	case KindPutSchedule:
-		one("set schedule", c.Schedule.Schedule.ID, "")
+		set("set schedule", c.Schedule.Schedule.ID, "")
 	case KindPauseSchedule:
-		one(paused(c.Pause.Paused, "schedule"), c.Pause.ID, "")
+		set(pauseAction(c.Pause.Paused, "schedule"), c.Pause.ID, "")
 	case KindDeleteSchedule:
-		one("delete schedule", c.Delete.ID, "")
+		set("delete schedule", c.Delete.ID, "")
 	case KindBackfill:
-		one("backfill schedule", c.Backfill.Schedule, "")
+		set("backfill schedule", c.Backfill.Schedule, "")
 	case KindCanary:
-		if one("revert schedule", c.Canary.Schedule, ""); c.Canary.Promote {
+		if set("revert schedule", c.Canary.Schedule, ""); c.Canary.Promote {
 			n.Action = "promote schedule"
 		}
 	case KindPutQueue:
-		if one("set queue", c.Queue.Name, ""); c.QueuePart == QueuePause {
-			one(paused(c.Queue.Paused, "queue"), c.Queue.Name, "")
+		if set("set queue", c.Queue.Name, ""); c.QueuePart == QueuePause {
+			set(pauseAction(c.Queue.Paused, "queue"), c.Queue.Name, "")
 		}
-		if tenant, is := c.Queue.OfTenant(); is {
+		if tenant, ok := c.Queue.OfTenant(); ok {
 			n.Action, n.Target = strings.Replace(n.Action, "queue", "tenant", 1), tenant
 		}
 	case KindPutCalendar:
-		if one("set calendar", c.Calendar.Calendar.Name, ""); c.Calendar.Delete {
+		if set("set calendar", c.Calendar.Calendar.Name, ""); c.Calendar.Delete {
 			n.Action = "delete calendar"
 		}
 	case KindSetCluster:
-		one("remove node", strings.Join(c.Cluster.Remove, ", "), "")
+		set("remove node", strings.Join(c.Cluster.Remove, ", "), "")
 	case KindRefused:
 		n = *c.Refused
 		n.Refused, n.Count = true, max(n.Count, 1)
 	default:
-		one(fmt.Sprintf("command %d", c.Kind), "", "")
+		set(fmt.Sprintf("command %d", c.Kind), "", "")
 	}
 	return n
 }
 
-// difference describes a configuration change, such as "limit: 4 → 20; rate: none
+// describeChanges describes a configuration change, such as "limit: 4 → 20; rate: none
 // → 90/1m0s".
-func (q *Queue) difference(is *Queue) string {
+func (q *Queue) describeChanges(updated *Queue) string {
 	var parts []string
-	differs := func(what, before, after string) {
+	compare := func(subject, before, after string) {
 		if before != after {
-			parts = append(parts, what+": "+before+" → "+after)
+			parts = append(parts, subject+": "+before+" → "+after)
 		}
 	}
 
-	differs("like", cmp.Or(q.Like, "none"), cmp.Or(is.Like, "none"))
-	differs("weight", limitText(q.Weight), limitText(is.Weight))
-	differs("limit", limitText(q.Limit), limitText(is.Limit))
-	differs("key limit", limitText(q.KeyLimit), limitText(is.KeyLimit))
-	differs("rate", q.Rate.text(), is.Rate.text())
-	differs("key rate", q.KeyRate.text(), is.KeyRate.text())
-	differs("max waiting", limitText(q.MaxWaiting), limitText(is.MaxWaiting))
-	differs("max schedules", limitText(q.MaxSchedules), limitText(is.MaxSchedules))
-	differs("calls", q.Calls.text(), is.Calls.text())
-	differs("breaker", q.Breaker.text(), is.Breaker.text())
-	differs("key breaker", q.KeyBreaker.text(), is.KeyBreaker.text())
-	differs("strict rate", strconv.FormatBool(q.StrictRate), strconv.FormatBool(is.StrictRate))
-	differs("ordered", strconv.FormatBool(q.Ordered), strconv.FormatBool(is.Ordered))
-	differs("max active", limitText(q.MaxActive), limitText(is.MaxActive))
-	differs("key max active", limitText(q.KeyMaxActive), limitText(is.KeyMaxActive))
-	differs("routing", cmp.Or(q.Routing, "least_loaded"), cmp.Or(is.Routing, "least_loaded"))
+	compare("like", cmp.Or(q.Like, "none"), cmp.Or(updated.Like, "none"))
+	compare("weight", formatLimit(q.Weight), formatLimit(updated.Weight))
+	compare("limit", formatLimit(q.Limit), formatLimit(updated.Limit))
+	compare("key limit", formatLimit(q.KeyLimit), formatLimit(updated.KeyLimit))
+	compare("rate", q.Rate.describe(), updated.Rate.describe())
+	compare("key rate", q.KeyRate.describe(), updated.KeyRate.describe())
+	compare("max waiting", formatLimit(q.MaxWaiting), formatLimit(updated.MaxWaiting))
+	compare("max schedules", formatLimit(q.MaxSchedules), formatLimit(updated.MaxSchedules))
+	compare("calls", q.Calls.describe(), updated.Calls.describe())
+	compare("breaker", q.Breaker.describe(), updated.Breaker.describe())
+	compare("key breaker", q.KeyBreaker.describe(), updated.KeyBreaker.describe())
+	compare("strict rate", strconv.FormatBool(q.StrictRate), strconv.FormatBool(updated.StrictRate))
+	compare("ordered", strconv.FormatBool(q.Ordered), strconv.FormatBool(updated.Ordered))
+	compare("max active", formatLimit(q.MaxActive), formatLimit(updated.MaxActive))
+	compare("key max active", formatLimit(q.KeyMaxActive), formatLimit(updated.KeyMaxActive))
+	compare("routing", cmp.Or(q.Routing, "least_loaded"), cmp.Or(updated.Routing, "least_loaded"))
 	return strings.Join(parts, "; ")
 }
 
-func limitText(n uint32) string {
+func formatLimit(n uint32) string {
 	switch n {
 	case 0:
 		return "none"
@@ -214,7 +214,7 @@ func limitText(n uint32) string {
 	return strconv.FormatUint(uint64(n), 10)
 }
 
-func (r Rate) text() string { // such as "90/1m0s"
+func (r Rate) describe() string { // such as "90/1m0s"
 	switch {
 	case r.N == 0:
 		return "none"
@@ -224,7 +224,7 @@ func (r Rate) text() string { // such as "90/1m0s"
 	return fmt.Sprintf("%d/%v", r.N, time.Duration(r.Per))
 }
 
-func (b Breaker) text() string {
+func (b Breaker) describe() string {
 	if b.Min == 0 {
 		return "none"
 	}

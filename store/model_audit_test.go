@@ -33,7 +33,7 @@ func TestChanges_DescribesChangedLimits(t *testing.T) {
 	m := newMachine(t)
 	ann := &store.Author{Name: "ann"}
 	set := func(q store.Queue) {
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: store.QueueConfig, By: ann})
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: store.QueueConfig, By: ann})
 	}
 	minute := int64(60e9)
 	set(store.Queue{Name: "mail", Limit: 4})
@@ -59,13 +59,13 @@ func TestChanges_DescribesChangedLimits(t *testing.T) {
 func TestChanges_Level1MergesRepeatedActions(t *testing.T) {
 	m := newMachine(t)
 	ann, bob := &store.Author{Name: "ann"}, &store.Author{Name: "bob"}
-	refused := store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: "cancel", Target: "a"}, By: bob}
+	rejected := store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: "cancel", Target: "a"}, By: bob}
 
 	for _, name := range []string{"a", "b", "c"} {
 		m.do(pause(name, true, ann))
 	}
-	m.do(refused)
-	m.do(refused)
+	m.do(rejected)
+	m.do(rejected)
 	m.do(pause("d", true, ann))
 
 	got := changes(m.s)

@@ -72,7 +72,7 @@ func TenantQueue(tenant string) string { return "\x00" + tenant }
 
 // OfTenant reports whether q configures a tenant rather than a queue, and if so
 // returns the tenant's name.
-func (q *Queue) OfTenant() (tenant string, is bool) { return strings.CutPrefix(q.Name, "\x00") }
+func (q *Queue) OfTenant() (tenant string, ok bool) { return strings.CutPrefix(q.Name, "\x00") }
 
 // As returns the tenant configuration q with defaults applied. others holds the
 // defaults in order of precedence; nil elements are skipped. Each limit that is
@@ -105,15 +105,15 @@ func (q Queue) As(others ...*Queue) Queue {
 }
 
 // configure copies a queue's user settings into q. A changed circuit breaker is reset.
-func (q *Queue) configure(as *Queue) {
-	if q.Breaker != as.Breaker {
+func (q *Queue) configure(src *Queue) {
+	if q.Breaker != src.Breaker {
 		q.Shut = Shut{}
 	}
-	q.Limit, q.KeyLimit, q.Rate, q.KeyRate, q.Breaker = as.Limit, as.KeyLimit, as.Rate, as.KeyRate, as.Breaker
-	q.Like, q.Weight, q.Routing = as.Like, as.Weight, as.Routing
-	q.MaxWaiting, q.MaxSchedules, q.Calls = as.MaxWaiting, as.MaxSchedules, as.Calls
-	q.Ordered, q.MaxActive, q.KeyMaxActive, q.KeyBreaker = as.Ordered, as.MaxActive, as.KeyMaxActive, as.KeyBreaker
-	q.StrictRate = as.StrictRate
+	q.Limit, q.KeyLimit, q.Rate, q.KeyRate, q.Breaker = src.Limit, src.KeyLimit, src.Rate, src.KeyRate, src.Breaker
+	q.Like, q.Weight, q.Routing = src.Like, src.Weight, src.Routing
+	q.MaxWaiting, q.MaxSchedules, q.Calls = src.MaxWaiting, src.MaxSchedules, src.Calls
+	q.Ordered, q.MaxActive, q.KeyMaxActive, q.KeyBreaker = src.Ordered, src.MaxActive, src.KeyMaxActive, src.KeyBreaker
+	q.StrictRate = src.StrictRate
 }
 
 // RefundsStart reports whether an attempt with outcome o gets its rate limit tokens
@@ -123,11 +123,11 @@ func (q *Queue) RefundsStart(o Outcome) bool {
 	return o.ReturnsStart() && (!q.StrictRate || !o.abandoned())
 }
 
-// sum returns a nonzero hash of the queue's user settings.
-func (q *Queue) sum() uint64 {
-	var bare Queue
-	bare.configure(q)
-	data := mustEncode(bare.MarshalMsg(nil))
+// settingsHash returns a nonzero hash of the queue's user settings.
+func (q *Queue) settingsHash() uint64 {
+	var settings Queue
+	settings.configure(q)
+	data := mustEncode(settings.MarshalMsg(nil))
 	return xxhash.Sum64(data) | 1
 }
 
@@ -158,24 +158,24 @@ type Rate struct {
 // IsZero reports whether r is the zero Rate.
 func (r Rate) IsZero() bool { return r == Rate{} }
 
-// gap returns the ns between two run starts at this rate.
-func (r Rate) gap() int64 { return ceil(r.Per, int64(r.N)) }
+// interval returns the ns between two run starts at this rate.
+func (r Rate) interval() int64 { return divCeil(r.Per, int64(r.N)) }
 
-// ceil returns a/b rounded up, without overflowing.
-func ceil(a, b int64) int64 {
+// divCeil returns a/b rounded up, without overflowing.
+func divCeil(a, b int64) int64 {
 	if a%b > 0 {
 		return a/b + 1
 	}
 	return a / b
 }
 
-// slowGap is the interval between starts, in ns, above which prefetching at a
+// slowInterval is the interval between starts, in ns, above which prefetching at a
 // worker would noticeably distort a rate limit.
-const slowGap = int64(10e6)
+const slowInterval = int64(10e6)
 
 // Slow reports whether the rate spaces starts more than 10 ms apart. Runs under
 // such a limit are not sent to workers in advance, since they could then start in a burst.
-func (r Rate) Slow() bool { return r.N > 0 && r.gap() > slowGap }
+func (r Rate) Slow() bool { return r.N > 0 && r.interval() > slowInterval }
 
 // Opens returns the earliest monotonic time, in ns, at which the rate limit allows
 // a start. next is the limiter's state: the last result of [Rate.After], or 0.
@@ -183,11 +183,11 @@ func (r Rate) Opens(next int64) int64 {
 	if r.N == 0 || next == 0 {
 		return math.MinInt64
 	}
-	over, ahead := bits.Mul64(uint64(max(r.Burst, 1)-1), uint64(max(r.gap(), 1)))
-	if over > 0 || ahead > math.MaxInt64 {
+	overflow, burstWindow := bits.Mul64(uint64(max(r.Burst, 1)-1), uint64(max(r.interval(), 1)))
+	if overflow > 0 || burstWindow > math.MaxInt64 {
 		return math.MinInt64
 	}
-	return next - int64(ahead)
+	return next - int64(burstWindow)
 }
 
 // Room returns how many runs the rate limit allows to start at monotonic time now,
@@ -199,11 +199,11 @@ func (r Rate) RoomUntil(next, now, end int64) int {
 	if r.N == 0 {
 		return math.MaxInt
 	}
-	gap, first := max(r.gap(), 1), max(next, now)
+	gap, first := max(r.interval(), 1), max(next, now)
 	if first <= end {
 		return int(min(int64(max(r.Burst, 1))+(end-first)/gap, math.MaxInt32))
 	}
-	return int(max(int64(max(r.Burst, 1))-ceil(first-end, gap), 0))
+	return int(max(int64(max(r.Burst, 1))-divCeil(first-end, gap), 0))
 }
 
 // After returns the rate limiter's new state after a run starts at monotonic time now (ns).
@@ -212,7 +212,7 @@ func (r Rate) After(next, now int64) int64 {
 		return 0
 	}
 	next = max(next, now)
-	return next + min(r.gap(), math.MaxInt64-next)
+	return next + min(r.interval(), math.MaxInt64-next)
 }
 
 // Undo returns the rate limiter's state with one start refunded, reverting [Rate.After].
@@ -220,7 +220,7 @@ func (r Rate) Undo(next int64) int64 {
 	if r.N == 0 {
 		return 0
 	}
-	return max(next-r.gap(), 0)
+	return max(next-r.interval(), 0)
 }
 
 // A Breaker configures a queue's circuit breaker, which keeps pending runs from

@@ -94,7 +94,7 @@ func TestRate_LeapCorrectionIsIndependentOfFlushes(t *testing.T) {
 	const tenants = 5000 // exceeds minSweepSize
 	digest := func(flushes bool) uint64 {
 		m := newMachine(t)
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{
 			Name: store.TenantQueue(store.AnyTenant), Calls: store.Rate{N: 1, Per: 60 * minute},
 		}})
 		e := new(store.Enqueue)
@@ -104,7 +104,7 @@ func TestRate_LeapCorrectionIsIndependentOfFlushes(t *testing.T) {
 			e.Specs = append(e.Specs, spec.Encode())
 			e.Runs = append(e.Runs, store.NewRun{ID: id(n), Spec: uint32(n)})
 		}
-		m.ok(store.Command{Kind: store.KindEnqueue, Enqueue: e})
+		m.mustApply(store.Command{Kind: store.KindEnqueue, Enqueue: e})
 
 		m.sleep(120 * minute)
 		m.s.Apply(m.index+1, 2, &store.Batch{Level: 1, Wall: m.wall, Elapsed: m.elapsed, Leap: store.LeapInDoubt})
@@ -135,17 +135,17 @@ func TestRate_SurvivesRestartDuringLeap(t *testing.T) {
 			m.s.Apply(m.index, 1, &b)
 		}
 
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Rate: store.Rate{N: 1, Per: 60 * minute, Burst: 3}}})
-		m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}))
-		m.ok(lease(id(1), id(2)))
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "default", Rate: store.Rate{N: 1, Per: 60 * minute, Burst: 3}}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}))
+		m.mustApply(lease(id(1), id(2)))
 		flush() // the starts are two hours ahead of their rate
 
 		m.sleep(180 * minute)
 		leap(store.Batch{Leap: store.LeapInDoubt})
-		m.ok(lease(id(3)))
+		m.mustApply(lease(id(3)))
 		m.sleep(61 * minute)
-		m.ok(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "other", Limit: 1}})
-		flush() // the meter has lapsed
+		m.mustApply(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "other", Limit: 1}})
+		flush() // the rate limiter has refilled
 
 		if restarts {
 			img, err := kept.Image()

@@ -82,7 +82,7 @@ type Run struct {
 	Place RunPlace `msg:"q,omitempty"` // whether a Running run counts against concurrency limits
 	Asked bool     `msg:"h,omitempty"` // a handler, worker or caller chose Due, so a schedule tick does not make it earlier
 
-	window uint32 // number of the first flush that writes the run; placed here to fill padding
+	firstFlush uint32 // number of the first flush that writes the run; placed here to fill padding
 
 	Due      int64 `msg:"d"`           // ns on Clock; [Never] while blocked by its schedule or steps
 	Created  int64 `msg:"c"`           // ns wall
@@ -99,7 +99,7 @@ type Run struct {
 	Interrupts uint32 `msg:"y,omitempty"` // since the last checkpoint: deploys, preemptions, and workers lost while the handler waited
 	Snoozes    uint32 `msg:"z,omitempty"`
 
-	listed uint32 // number of the last flush that writes the run; placed here to fill padding
+	lastFlush uint32 // number of the last flush that writes the run; placed here to fill padding
 
 	Index uint64 `msg:"l,omitempty"` // log index at which it finished
 
@@ -107,8 +107,8 @@ type Run struct {
 	Step *Step    `msg:"t,omitempty"`  // nil unless the run is a step
 	More *RunMore `msg:"m,omitempty"`  // nil if the run needs none of these fields
 
-	slot uint32 // index in Flush.Runs of the flush numbered lastFlush
-	hash uint32 // cached hash of Key in [rateAndConcurrencyTable]
+	flushIndex uint32 // index in Flush.Runs of the flush numbered lastFlush
+	keyHash    uint32 // cached hash of Key in [rateAndConcurrencyTable]
 
 	inputRef, checkpointRef payloadRef // valid while the payload is evicted; see [Run.Evicted]
 }
@@ -167,8 +167,8 @@ type DebounceState struct {
 	Behind RunID  `msg:"b,omitzero"` // the key's started run; while it is set, Run.Due is [Never]
 }
 
-// maxAttemptsKept is the number of unsuccessful attempts that a run's record retains.
-const maxAttemptsKept = 10
+// maxRetainedAttempts is the number of unsuccessful attempts that a run's record retains.
+const maxRetainedAttempts = 10
 
 // An Attempt is one try of a run by one worker under one lease.
 type Attempt struct {
@@ -240,8 +240,8 @@ func (r *Run) Timeout() (ns int64, set bool) {
 	return r.Spec.Timeout, true
 }
 
-// more returns a mutable copy of the run's less common fields, never nil.
-func (r *Run) more() *RunMore {
+// cloneMore returns a mutable copy of the run's less common fields, never nil.
+func (r *Run) cloneMore() *RunMore {
 	if r.More == nil {
 		return new(RunMore)
 	}
@@ -252,7 +252,7 @@ func (r *Run) more() *RunMore {
 // mutableCopy returns a copy of r whose More field is non-nil and may be modified.
 func (r *Run) mutableCopy() Run {
 	n := *r
-	n.More = r.more()
+	n.More = r.cloneMore()
 	return n
 }
 
@@ -283,9 +283,9 @@ func (r *Run) lastAttempt() *Attempt {
 	return &r.More.Attempts[len(r.More.Attempts)-1]
 }
 
-// weight approximates the bytes that the run takes on disk. All replicas must
+// storedSize approximates the bytes that the run takes on disk. All replicas must
 // compute the same value, so it depends only on the run's fields.
-func (r *Run) weight() int64 {
+func (r *Run) storedSize() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
 		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule)
@@ -317,7 +317,7 @@ func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return
 	}
-	r.More = r.more()
+	r.More = r.cloneMore()
 	r.More.EndBy = 0
 	if r.Spec.EndAfter > 0 && due != Never {
 		r.More.EndBy = due + min(r.Spec.EndAfter, Never-due)
@@ -344,8 +344,8 @@ func (r *Run) Deadline() int64 {
 	return min(start, end)
 }
 
-// expireAfter sets the start deadline to spec.ExpireAfter past the monotonic time from.
-func (m *RunMore) expireAfter(spec *Spec, from int64) {
+// setStartDeadline sets the start deadline to spec.ExpireAfter past the monotonic time from.
+func (m *RunMore) setStartDeadline(spec *Spec, from int64) {
 	if m.ExpireAt = 0; spec.ExpireAfter > 0 {
 		m.ExpireAt = from + min(spec.ExpireAfter, math.MaxInt64-from)
 	}

@@ -228,18 +228,18 @@ type Decided struct {
 // history for wall-clock triggers and one for interval triggers. The first result
 // is for its current kind of trigger. The second is for the other kind, or 0 if it
 // never had one.
-func (sc *Schedule) Ledgers() (own, other uint64) {
+func (sc *Schedule) Ledgers() (current, other uint64) {
 	if sc.Other != nil {
 		other = sc.Other.Ledger
 	}
 	return cmp.Or(sc.Ledger, sc.Number), other
 }
 
-// ledgerOn returns the ID of the schedule's tick history for the given clock.
-func (sc *Schedule) ledgerOn(c Clock) uint64 {
-	own, other := sc.Ledgers()
+// ledgerID returns the ID of the schedule's tick history for the given clock.
+func (sc *Schedule) ledgerID(c Clock) uint64 {
+	current, other := sc.Ledgers()
 	if c == sc.Trigger.TickClock() {
-		return own
+		return current
 	}
 	return other
 }
@@ -327,8 +327,8 @@ func (sc *Schedule) TriggerOf(w *Wait) *Trigger {
 	return &sc.Trigger
 }
 
-// uses reports whether the current or an earlier trigger excludes the calendar.
-func (sc *Schedule) uses(calendar string) bool {
+// usesCalendar reports whether the current or an earlier trigger excludes the calendar.
+func (sc *Schedule) usesCalendar(calendar string) bool {
 	return sc.Trigger.Uses(calendar) ||
 		slices.ContainsFunc(sc.Earlier, func(t EarlierTrigger) bool { return t.Trigger.Uses(calendar) })
 }
@@ -354,11 +354,11 @@ func (sc *Schedule) Room() int {
 // Contended reports whether the schedule forbids overlapping runs and already has
 // one that is unfinished or queued.
 func (sc *Schedule) Contended() bool {
-	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queued() > 0)
+	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queuedStarts() > 0)
 }
 
-// queued counts the schedule's pending starts for its QueueMax limit, excluding retries.
-func (sc *Schedule) queued() (n int) {
+// queuedStarts counts the schedule's pending starts for its QueueMax limit, excluding retries.
+func (sc *Schedule) queuedStarts() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
 		case WaitManual, WaitQueued:
@@ -374,7 +374,7 @@ func (sc *Schedule) queued() (n int) {
 // WaitsFor returns the active run that must finish before the given queued run can
 // start. If the schedule has no active run, it returns its argument. ok is false if
 // the given run is not in the schedule's queue.
-func (sc *Schedule) WaitsFor(run RunID) (before RunID, ok bool) {
+func (sc *Schedule) WaitsFor(run RunID) (blocker RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false
 	}

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// decided reports whether the schedule has processed ticks anywhere in [from, to].
-func (sc *Schedule) decided(from, to int64) bool {
+// anyDecided reports whether the schedule has processed ticks anywhere in [from, to].
+func (sc *Schedule) anyDecided(from, to int64) bool {
 	return slices.ContainsFunc(sc.Decided, func(d Span) bool { return d.From <= to && from <= d.To })
 }
 
-// undecided returns the parts of [from, to] whose ticks are unprocessed, in order.
-func (sc *Schedule) undecided(from, to int64) []Span {
-	var left []Span
+// undecidedSpans returns the parts of [from, to] whose ticks are unprocessed, in order.
+func (sc *Schedule) undecidedSpans(from, to int64) []Span {
+	var gaps []Span
 	for from <= to {
 		next, inside := sc.DecidedAt(from)
 		if inside {
@@ -31,14 +31,14 @@ func (sc *Schedule) undecided(from, to int64) []Span {
 			}
 		}
 
-		left = append(left, Span{from, end})
+		gaps = append(gaps, Span{from, end})
 
 		if end == to {
 			break
 		}
 		from = end + 1
 	}
-	return left
+	return gaps
 }
 
 // DecidedAt returns the range of already processed ticks that contains t, if any.
@@ -54,16 +54,16 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 // maxDecided limits the lengths of [Schedule].Decided and [Schedule].Loose.
 const maxDecided = 16
 
-// decideFrom appends a new range, starting at now, to sc.Decided, the time ranges
+// startDecidedSpan appends a new range, starting at now, to sc.Decided, the time ranges
 // whose ticks have been processed.
 //
 // If the list is full, it first merges the two closest ranges, preferably in the
 // past. Ticks in the gap then count as processed without an outcome. That is safer
 // than dropping a range, which could let ticks run twice.
-func (sc *Schedule) decideFrom(now int64) {
+func (sc *Schedule) startDecidedSpan(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
-		slices.SortFunc(spans, byFrom)
+		slices.SortFunc(spans, compareSpanStart)
 		past := 0
 		for past < len(spans) && spans[past].From <= now {
 			past++
@@ -71,15 +71,15 @@ func (sc *Schedule) decideFrom(now int64) {
 		if past < 2 {
 			past = len(spans)
 		}
-		spans = joinNearest(spans, past)
+		spans = mergeNearest(spans, past)
 	}
 	sc.Decided = append(spans, Span{now, now})
 }
 
-func byFrom(a, b Span) int { return cmp.Compare(a.From, b.From) }
+func compareSpanStart(a, b Span) int { return cmp.Compare(a.From, b.From) }
 
-// joinNearest merges the closest two of the first n time ranges, which are sorted.
-func joinNearest(spans []Span, n int) []Span {
+// mergeNearest merges the closest two of the first n time ranges, which are sorted.
+func mergeNearest(spans []Span, n int) []Span {
 	nearest := 0
 	for i := range n - 1 {
 		if spans[i+1].From-spans[i].To < spans[nearest+1].From-spans[nearest].To {
@@ -90,42 +90,42 @@ func joinNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addLoose adds rows to sc.Loose, the ranges of missed ticks that may still fire if
+// addProvisional adds rows to sc.Loose, the ranges of missed ticks that may still fire if
 // the clock is set back.
 //
 // If the list overflows, the shortest range is marked as permanently processed.
 // Choosing a long range could stall the schedule, because after a clock error it
 // may extend years into the future.
-func (sc *Schedule) addLoose(rows []Tick) {
+func (sc *Schedule) addProvisional(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
 	for len(loose) > maxDecided {
-		least := 0
+		shortest := 0
 		for i := range loose {
-			if loose[i].To-loose[i].From < loose[least].To-loose[least].From {
-				least = i
+			if loose[i].To-loose[i].From < loose[shortest].To-loose[shortest].From {
+				shortest = i
 			}
 		}
-		sc.cover(loose[least].From, loose[least].To)
-		loose = slices.Delete(loose, least, least+1)
+		sc.markPastDecided(loose[shortest].From, loose[shortest].To)
+		loose = slices.Delete(loose, shortest, shortest+1)
 	}
 	sc.Loose = loose
 }
 
-// decide marks the schedule ticks that t covers as processed, so they cannot fire again.
-func (sc *Schedule) decide(t Tick) {
+// markDecided marks the schedule ticks that t covers as processed, so they cannot fire again.
+func (sc *Schedule) markDecided(t Tick) {
 	if len(sc.Decided) == 0 {
 		sc.Decided = []Span{{t.From, t.From}}
 	}
 	last := sc.Decided[len(sc.Decided)-1]
 	if slices.ContainsFunc(sc.Loose, func(l Tick) bool { return last.To < l.From && l.To < t.From }) {
-		sc.decideFrom(t.From) // extending the last range would make a provisional outcome final
+		sc.startDecidedSpan(t.From) // extending the last range would make a provisional outcome final
 	}
-	sc.Decided = grow(sc.Decided, t.From, t.To)
+	sc.Decided = extendLastSpan(sc.Decided, t.From, t.To)
 }
 
-// grow extends the last time range to include [from, to], and merges overlapping ranges.
-func grow(decided []Span, from, to int64) []Span {
+// extendLastSpan extends the last time range to include [from, to], and merges overlapping ranges.
+func extendLastSpan(decided []Span, from, to int64) []Span {
 	spans := slices.Clone(decided)
 	cur := &spans[len(spans)-1]
 	cur.From, cur.To = min(cur.From, from), max(cur.To, to)
@@ -141,32 +141,32 @@ func grow(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// cover marks the past ticks in [from, to] as processed. If sc.Decided then has too
+// markPastDecided marks the past ticks in [from, to] as processed. If sc.Decided then has too
 // many ranges, it merges the two closest past ones.
-func (sc *Schedule) cover(from, to int64) {
+func (sc *Schedule) markPastDecided(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
-		sc.Decided = grow(sc.Decided, from, to)
+		sc.Decided = extendLastSpan(sc.Decided, from, to)
 		return
 	}
 
-	past := grow(append(slices.Clone(sc.Decided[:last]), Span{from, from}), from, to)
-	slices.SortFunc(past, byFrom)
+	past := extendLastSpan(append(slices.Clone(sc.Decided[:last]), Span{from, from}), from, to)
+	slices.SortFunc(past, compareSpanStart)
 	if len(past) >= maxDecided {
-		past = joinNearest(past, len(past))
+		past = mergeNearest(past, len(past))
 	}
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// growFrom makes the last range in sc.Decided one that contains now, by moving or
+// resumeDecidedSpan makes the last range in sc.Decided one that contains now, by moving or
 // creating it. Each processed tick extends the last range. If that range were far
 // from now, extending it would mark the unprocessed ticks in between as done.
-func (sc *Schedule) growFrom(now int64) {
+func (sc *Schedule) resumeDecidedSpan(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {
 			sc.Decided = append(slices.Delete(slices.Clone(sc.Decided), i, i+1), d)
 			return
 		}
 	}
-	sc.decideFrom(now)
+	sc.startDecidedSpan(now)
 }

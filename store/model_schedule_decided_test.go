@@ -14,7 +14,7 @@ const minute = 60 * second
 func minutely(t *testing.T) *machine {
 	t.Helper()
 	m := newMachine(t)
-	m.ok(put(minute, epoch+minute))
+	m.mustApply(put(minute, epoch+minute))
 	return m
 }
 
@@ -38,7 +38,7 @@ func (m *machine) fire(at, next int64) store.Result {
 
 func (m *machine) rearm(next int64) {
 	sc := m.s.Schedule("s")
-	m.ok(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{{
+	m.mustApply(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{{
 		Schedule: "s", Version: sc.Version, Armed: sc.Next, Next: next,
 	}}}})
 }
@@ -52,7 +52,7 @@ func (m *machine) decided() [][2]float64 {
 	return spans
 }
 
-func (m *machine) want(what string, want ...[2]float64) {
+func (m *machine) checkDecided(what string, want ...[2]float64) {
 	m.tb.Helper()
 	if diff := cmp.Diff(want, m.decided()); diff != "" {
 		m.tb.Errorf("%s: decided: -want +got\n%s", what, diff)
@@ -61,18 +61,18 @@ func (m *machine) want(what string, want ...[2]float64) {
 
 func TestDecided_PreventsDuplicateTicks(t *testing.T) {
 	m := minutely(t)
-	m.want("made", [2]float64{0, 0})
+	m.checkDecided("made", [2]float64{0, 0})
 	for n := range int64(3) {
 		m.sleep(minute)
 		if res := m.fire(epoch+(n+1)*minute, epoch+(n+2)*minute); res.Code != store.OK {
 			t.Fatalf("tick %d: %+v", n, res)
 		}
 	}
-	m.want("three ticks", [2]float64{0, 3})
+	m.checkDecided("three ticks", [2]float64{0, 3})
 
 	m.wall -= 100 * minute
 	m.rearm(epoch - 96*minute)
-	m.want("clock set back", [2]float64{0, 3}, [2]float64{-97, -97})
+	m.checkDecided("clock set back", [2]float64{0, 3}, [2]float64{-97, -97})
 	if res := m.fire(epoch-96*minute, epoch+2*minute); res.Code != store.OK {
 		t.Fatalf("tick after the clock was set back: %+v, want OK", res)
 	}
@@ -84,7 +84,7 @@ func TestDecided_PreventsDuplicateTicks(t *testing.T) {
 	if res := m.fire(epoch+4*minute, epoch+5*minute); res.Code != store.OK {
 		t.Fatalf("first undecided tick: %+v, want OK", res)
 	}
-	m.want("caught up", [2]float64{-97, 4})
+	m.checkDecided("caught up", [2]float64{-97, 4})
 }
 
 func TestDecided_SurvivesTriggerChange(t *testing.T) {
@@ -94,8 +94,8 @@ func TestDecided_SurvivesTriggerChange(t *testing.T) {
 		t.Fatal(res)
 	}
 	m.sleep(minute / 2)
-	m.ok(put(minute/2, epoch+2*minute))
-	m.want("changed", [2]float64{0, 1}, [2]float64{1.5, 1.5})
+	m.mustApply(put(minute/2, epoch+2*minute))
+	m.checkDecided("changed", [2]float64{0, 1}, [2]float64{1.5, 1.5})
 	m.wall -= minute
 	m.rearm(epoch + minute)
 	if res := m.fire(epoch+minute, epoch+minute*3/2); res.Code != store.CodeConflict {
@@ -113,9 +113,9 @@ func TestDeleteSchedule_RecordsOnlyUndecidedTicks(t *testing.T) {
 	}
 	m.wall -= 15 * minute
 	m.rearm(epoch - 4*minute)
-	m.ok(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: true}})
+	m.mustApply(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: "s", Paused: true}})
 	m.wall += 20 * minute
-	m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
+	m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
 	var got [][2]int64
 	for tick := range m.s.UnflushedTicks() {
 		if tick.Outcome == store.TickPaused {
@@ -183,7 +183,7 @@ func TestDecided_DoesNotAbsorbLooseTicks(t *testing.T) {
 	jump := func(to int64, next int64) { // merges the skipped ticks
 		m.wall = at(to)
 		sc := m.s.Schedule("s")
-		m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
+		m.mustApply(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
 			Schedule: "s", Version: sc.Version, Armed: sc.Next, Nominal: at(to), Run: id(m.index), Next: at(next),
 			Spans: []store.DecidedSpan{{From: sc.Next, To: at(to - 1), Outcome: store.TickMerged}},
 		}})

@@ -59,14 +59,14 @@ func (p *PutSchedule) Idle(old *Schedule) bool {
 
 // KeepsTick reports whether updating a schedule leaves its next tick unchanged. The
 // arguments are the stored schedule and its new definition.
-func KeepsTick(old, be *Schedule) bool {
-	return SameDefinition(old, be) || old.Next != 0 && SameTrigger(&old.Trigger, &be.Trigger)
+func KeepsTick(old, updated *Schedule) bool {
+	return SameDefinition(old, updated) || old.Next != 0 && SameTrigger(&old.Trigger, &updated.Trigger)
 }
 
-// keepTrigger saves the current trigger in sc.Earlier if some of its ticks are
+// retainTrigger saves the current trigger in sc.Earlier if some of its ticks are
 // still queued, so that they can be processed after the trigger changes. Call it
 // before replacing the trigger.
-func (sc *Schedule) keepTrigger() {
+func (sc *Schedule) retainTrigger() {
 	waiting, kept := slices.Clone(sc.Waiting), false
 	for i := range waiting {
 		if w := &waiting[i]; !w.Kind.OfRun() && w.Since == 0 {
@@ -89,10 +89,10 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// declaredBy records which application and generation declared the schedule, so
+// setDeclaration records which application and generation declared the schedule, so
 // that older generations cannot overwrite it. sum is the hash of the declared
 // definition. An empty app or a zero sum leaves the corresponding fields unchanged.
-func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
+func (sc *Schedule) setDeclaration(app string, gen, sum uint64) {
 	if app != "" {
 		sc.App, sc.Gen = app, gen
 	}
@@ -102,4 +102,4 @@ func (sc *Schedule) declaredBy(app string, gen, sum uint64) {
 // fixedDelay reports whether each tick is timed from the end of the previous run.
 func (sc *Schedule) fixedDelay() bool { return sc.Trigger.Kind == TriggerDelay }
 
-func (sc *Schedule) exhausted() bool { return sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns }
+func (sc *Schedule) reachedMaxRuns() bool { return sc.MaxRuns > 0 && sc.Fired >= sc.MaxRuns }

@@ -154,10 +154,10 @@ const minRetryDelay = int64(1e6)
 // the uniform random bits rnd for jitter. The result is deterministic and always
 // between min(1 ms, Max) and Max.
 func (r Retry) Delay(failures uint32, rnd uint64) int64 {
-	grown := float64(r.Initial) * math.Pow(max(r.Factor, 1), float64(max(failures, 1)-1))
+	backoff := float64(r.Initial) * math.Pow(max(r.Factor, 1), float64(max(failures, 1)-1))
 	d := r.Max
-	if grown < float64(r.Max) { // false for +Inf and NaN too
-		d = int64(grown)
+	if backoff < float64(r.Max) { // false for +Inf and NaN too
+		d = int64(backoff)
 	}
 	d = max(d, min(r.Initial, r.Max))
 	if r.Jitter > 0 { // false for NaN too
@@ -177,9 +177,9 @@ func (s *Spec) LastChance(crashes uint32) bool { return crashes+1 >= s.CrashBudg
 // Copy returns a shallow copy that may be modified. A decoded Spec caches its
 // encoding, so changes to the original would not be stored.
 func (s *Spec) Copy() *Spec {
-	own := *s
-	own.raw = nil
-	return &own
+	clone := *s
+	clone.raw = nil
+	return &clone
 }
 
 // Encode returns the canonical encoded form of s, which identifies it.
@@ -261,8 +261,8 @@ func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {
 	return specs, nil
 }
 
-// share returns the interned copy of the run options s.
-func (c *Specs) share(s *Spec) *Spec {
+// internSpec returns the interned copy of the run options s.
+func (c *Specs) internSpec(s *Spec) *Spec {
 	raw := s.raw
 	if raw == nil {
 		raw = s.Encode()

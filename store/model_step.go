@@ -144,12 +144,12 @@ const (
 	MaxSteps = 1_000_000
 	MaxNeeds = 10_000 // dependencies of one step
 
-	maxBlocked     = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
-	maxSignals     = 1_000
-	maxInboxBytes  = 8 << 20  // buffered signals of a run; a snapshot record is limited to 64 MiB
-	maxFault       = 1 << 10  // bytes of a skip reason
-	maxFaults      = 64 << 10 // size of a run's error at which it stops listing failed cleanup steps
-	maxCancelBatch = 4096     // steps that one entry cancels after their run failed or was canceled
+	maxBlocked           = 40_000 // steps of a run that wait for needs; one entry may release or skip them all
+	maxSignals           = 1_000
+	maxInboxBytes        = 8 << 20  // buffered signals of a run; a snapshot record is limited to 64 MiB
+	maxSkipReasonBytes   = 1 << 10  // bytes of a skip reason
+	maxCleanupErrorBytes = 64 << 10 // size of a run's error at which it stops listing failed cleanup steps
+	maxCancelBatch       = 4096     // steps that one entry cancels after their run failed or was canceled
 )
 
 // AddSteps is the command that atomically adds workflow steps to a run. It is
@@ -238,10 +238,10 @@ func (r *Run) Becomes() RunState {
 	return r.State
 }
 
-// returned reports whether the workflow's handler has returned a result of its own,
+// hasOwnResult reports whether the workflow's handler has returned a result of its own,
 // rather than deferring to a step. From then on, the outcomes of the steps no
 // longer affect the run.
-func (st *Steps) returned() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
+func (st *Steps) hasOwnResult() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
 // suspended reports whether a workflow run is waiting for its steps with no handler
 // executing. The handler has either exited until certain steps finish, or is done.
@@ -250,18 +250,18 @@ func (r *Run) suspended() bool {
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
 
-// begun reports whether the run has been leased to a worker, other than leases
+// hasStarted reports whether the run has been leased to a worker, other than leases
 // returned unstarted. Suspended attempts are not counted in r.Attempt, so it also
 // checks for declared steps.
-func (r *Run) begun() bool { return r.Attempt > 0 || r.hasSteps() }
+func (r *Run) hasStarted() bool { return r.Attempt > 0 || r.hasSteps() }
 
-// released reports whether a step is no longer blocked by its dependencies. It may
+// unblocked reports whether a step is no longer blocked by its dependencies. It may
 // still be waiting for its own child steps.
-func (r *Run) released() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
+func (r *Run) unblocked() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
-// steps replaces the run's workflow state with a copy, and returns the copy for
+// editSteps replaces the run's workflow state with a copy, and returns the copy for
 // modification. It writes to r.More, so the caller must have copied r.More first.
-func (r *Run) steps() *Steps {
+func (r *Run) editSteps() *Steps {
 	st := new(Steps)
 	if r.More.Steps != nil {
 		*st = *r.More.Steps
@@ -274,12 +274,12 @@ func (r *Run) steps() *Steps {
 // each dependent step that is skipped as a result. There may be thousands of them,
 // so it is truncated to one short line.
 func (r *Run) Fault() string {
-	text, _, _ := strings.Cut(r.fault(), "\n")
-	return strings.ToValidUTF8(text[:min(len(text), maxFault)], "")
+	text, _, _ := strings.Cut(r.describeFailure(), "\n")
+	return strings.ToValidUTF8(text[:min(len(text), maxSkipReasonBytes)], "")
 }
 
-// fault describes an unsuccessful step by its name, state and full error.
-func (r *Run) fault() string {
+// describeFailure describes an unsuccessful step by its name, state and full error.
+func (r *Run) describeFailure() string {
 	text := fmt.Sprintf("step %q %v", r.Step.Name, r.State)
 	if r.More != nil && r.More.Error != "" && r.State != Skipped {
 		text += ": " + r.More.Error

@@ -208,8 +208,8 @@ func (r *Run) Waits() *Waits {
 	return &noWaits
 }
 
-// waits replaces st.Waits with a copy that may be modified until the run is stored.
-func (st *Steps) waits() *Waits {
+// editWaits replaces st.Waits with a copy that may be modified until the run is stored.
+func (st *Steps) editWaits() *Waits {
 	w := new(Waits)
 	if st.Waits != nil {
 		*w = *st.Waits
@@ -218,9 +218,9 @@ func (st *Steps) waits() *Waits {
 	return w
 }
 
-// retried returns a copy of w for a manual retry of the workflow, with the steps
+// cloneForRetry returns a copy of w for a manual retry of the workflow, with the steps
 // that caused its failure marked to run again.
-func (w *Waits) retried() *Waits {
+func (w *Waits) cloneForRetry() *Waits {
 	if w == nil {
 		return nil
 	}

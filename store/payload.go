@@ -25,7 +25,7 @@ var ErrEvicted = errors.New("the run's input or checkpoint has not been loaded f
 // A payloadRef identifies a run input or checkpoint that was dropped from memory.
 type payloadRef struct{ size, checksum uint32 }
 
-func refOf(payload []byte) payloadRef {
+func newPayloadRef(payload []byte) payloadRef {
 	return payloadRef{uint32(len(payload)), uint32(xxhash.Sum64(payload))}
 }
 
@@ -65,13 +65,13 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 
 	n := *r
 	if isPlaceholder(r.Input) {
-		if n.Input = stored.Input; refOf(n.Input) != r.inputRef && !n.InputLost() {
+		if n.Input = stored.Input; newPayloadRef(n.Input) != r.inputRef && !n.InputLost() {
 			return nil, &CorruptError{Reason: "input does not match its checksum"}
 		}
 	}
 	if isPlaceholder(r.checkpoint()) {
-		n.More = r.more()
-		if n.More.Checkpoint = stored.checkpoint(); refOf(n.More.Checkpoint) != r.checkpointRef && !n.isLost(n.More.Checkpoint) {
+		n.More = r.cloneMore()
+		if n.More.Checkpoint = stored.checkpoint(); newPayloadRef(n.More.Checkpoint) != r.checkpointRef && !n.isLost(n.More.Checkpoint) {
 			return nil, &CorruptError{Reason: "checkpoint does not match its checksum"}
 		}
 	}
@@ -102,14 +102,14 @@ func (e *Eviction) Load(runs []*Run) error {
 		if !r.Evicted() {
 			continue
 		}
-		whole, err := r, readErr
+		loaded, err := r, readErr
 		if len(stored) > 0 || readErr == nil {
-			whole, err = r.withPayloadsOf(stored[0])
+			loaded, err = r.withPayloadsOf(stored[0])
 		}
 		if err != nil {
 			return fmt.Errorf("load input of run %v: %w", r.ID, err)
 		}
-		runs[i], stored = whole, stored[1:]
+		runs[i], stored = loaded, stored[1:]
 	}
 	return nil
 }
@@ -133,12 +133,12 @@ func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
 		return nil, err
 	}
 
-	whole := *f // readers of the state still use f
-	whole.Runs = slices.Clone(f.Runs)
+	loaded := *f // readers of the state still use f
+	loaded.Runs = slices.Clone(f.Runs)
 	for i, r := range runs {
-		whole.Runs[i].Run = r
+		loaded.Runs[i].Run = r
 	}
-	return &whole, nil
+	return &loaded, nil
 }
 
 // Evicted reports whether any run in f has had its payload dropped from memory.

@@ -46,8 +46,8 @@ type Query struct {
 
 // Wants reports whether the query can match runs in any of the given states. If
 // not, a scan can skip those runs.
-func (q *Query) Wants(one States) bool {
-	return q.States == 0 && !q.Retrying || q.States&one != 0 || q.Retrying && one&^Final != 0
+func (q *Query) Wants(states States) bool {
+	return q.States == 0 && !q.Retrying || q.States&states != 0 || q.Retrying && states&^Final != 0
 }
 
 // OfBrief reports whether a run with the summary b may match the query.

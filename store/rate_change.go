@@ -7,43 +7,43 @@ import (
 
 // changeRate converts a rate limiter's state when its limit changes. It resets the
 // state instead if either rate is unlimited, or before [Level2].
-func (s *rateAndConcurrencyTable) changeRate(id KeyID, from, to Rate) {
-	switch m := s.byKey.Get(id); {
-	case m == nil || from == to:
-	case s.AtLevel(Level2) && from.N > 0 && to.N > 0:
-		s.carryOver(m, from, to)
-	case m.busy == 0:
-		s.evict(m)
+func (t *rateAndConcurrencyTable) changeRate(id KeyID, from, to Rate) {
+	switch u := t.byKey.Get(id); {
+	case u == nil || from == to:
+	case t.AtLevel(Level2) && from.N > 0 && to.N > 0:
+		t.convertBucket(u, from, to)
+	case u.permits == 0:
+		t.evict(u)
 	default:
-		m.excess = 0
-		s.set(m, 0)
+		u.excess = 0
+		t.set(u, 0)
 	}
 }
 
-// carryOver converts m's token bucket to a new rate limit, preserving the number of
+// convertBucket converts u's token bucket to a new rate limit, preserving the number of
 // available tokens. A lower Burst caps that number, and a higher Burst adds to it.
 //
 // Tokens that were spent under an earlier, higher Burst are not granted again until
 // they have refilled. Otherwise, repeatedly lowering and raising Burst would bypass
 // the limit.
-func (s *rateAndConcurrencyTable) carryOver(m *rateAndConcurrencyUsage, from, to Rate) {
-	now := s.meta.Elapsed
-	if m.paidOffAt() <= now {
+func (t *rateAndConcurrencyTable) convertBucket(u *rateAndConcurrencyUsage, from, to Rate) {
+	now := t.meta.Elapsed
+	if u.refilledAt() <= now {
 		return // other nodes may have evicted it
 	}
 
 	// All amounts are refill times at the new rate, in ns.
-	oldGap, newGap := max(from.gap(), 1), max(to.gap(), 1)
-	spent := mulDivCeil(m.paidOffAt()-now, newGap, oldGap)
-	missing := mulDivCeil(max(m.next-now, 0), newGap, oldGap)
+	oldGap, newGap := max(from.interval(), 1), max(to.interval(), 1)
+	spent := mulDivCeil(u.refilledAt()-now, newGap, oldGap)
+	missing := mulDivCeil(max(u.next-now, 0), newGap, oldGap)
 	if growth := int64(max(to.Burst, 1)) - int64(max(from.Burst, 1)); growth >= 0 {
 		missing += min(mulDivCeil(growth, newGap, 1), spent-missing)
 	} else {
 		missing -= min(mulDivCeil(-growth, newGap, 1), missing)
 	}
 
-	m.excess = spent - missing
-	s.set(m, saturatingAdd(now, missing))
+	u.excess = spent - missing
+	t.set(u, saturatingAdd(now, missing))
 }
 
 // mulDivCeil returns a*b/c for a, b >= 0 and c > 0, rounded up and capped at MaxInt64.

@@ -19,5 +19,5 @@ func (r Rate) Scaled(cost uint32) Rate {
 	if cost <= 1 || r.N == 0 {
 		return r
 	}
-	return Rate{N: 1, Per: mulDivCeil(max(r.gap(), 0), int64(cost), 1)}
+	return Rate{N: 1, Per: mulDivCeil(max(r.interval(), 0), int64(cost), 1)}
 }

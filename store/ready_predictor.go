@@ -6,7 +6,7 @@ import "iter"
 // the leader can lease them in the same log entry. It does not change the state. If
 // another command invalidates the prediction, Apply rejects the lease.
 type readyRunPredictor struct {
-	s       *stepIndex
+	steps   *stepIndex
 	yield   func(*Run) bool
 	met     map[*stepGraphNode]int   // finishing needs, by dependent
 	done    map[*workflowStepSet]int // finishing steps, by group
@@ -21,7 +21,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			return
 		}
 
-		o := readyRunPredictor{s: s, yield: yield}
+		p := readyRunPredictor{steps: s, yield: yield}
 		for rep := range reports {
 			r := s.runs.leasedRun(rep.Run, rep.Fence)
 			if r == nil || r.Step == nil || rep.Outcome != OutcomeSucceeded {
@@ -29,49 +29,49 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			}
 
 			if r.Steps() != nil {
-				if f := s.byParent[r.ID]; f.live+f.liveCleanup > 0 || !rep.Follow.IsZero() {
+				if group := s.byParent[r.ID]; group.live+group.liveCleanup > 0 || !rep.Follow.IsZero() {
 					continue // it still waits for its steps
 				}
 			}
-			o.succeeds(r)
-			if o.stopped {
+			p.assumeSuccess(r)
+			if p.stopped {
 				return
 			}
 		}
 	}
 }
 
-// succeeds yields the runs that would be unblocked if step succeeded.
-func (o *readyRunPredictor) succeeds(step *Run) {
+// assumeSuccess yields the runs that would be unblocked if step succeeded.
+func (p *readyRunPredictor) assumeSuccess(step *Run) {
 	for _, other := range step.Step.node.dependents {
-		if other.open == 0 {
+		if other.unmet == 0 {
 			continue // no longer waiting
 		}
-		if o.stopped || other.open > 1 && increment(&o.met, other) < other.open {
+		if p.stopped || other.unmet > 1 && increment(&p.met, other) < other.unmet {
 			continue
 		}
-		if r := o.s.runs.LiveRun(other.run); r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
-			o.stopped = !o.yield(r)
+		if r := p.steps.runs.LiveRun(other.run); r != nil && (other.run == step.Step.Parent || r.Step.When == StepNow) {
+			p.stopped = !p.yield(r)
 		}
 	}
 
 	// A child workflow whose handler has returned finishes with its last step.
-	f := step.Step.node.group
-	if f.parent.group == nil || step.Step.When != StepNow {
+	group := step.Step.node.group
+	if group.parent.group == nil || step.Step.When != StepNow {
 		return
 	}
-	if done := increment(&o.done, f); f.liveCleanup == 0 && f.live == done && !o.stopped {
-		parent := o.s.runs.LiveRun(f.parent.run)
+	if done := increment(&p.done, group); group.liveCleanup == 0 && group.live == done && !p.stopped {
+		parent := p.steps.runs.LiveRun(group.parent.run)
 		if st := parent.Steps(); st.Ending == Succeeded && st.Failed == "" {
-			o.succeeds(parent)
+			p.assumeSuccess(parent)
 		}
 	}
 }
 
-func increment[K comparable](n *map[K]int, of K) int {
+func increment[K comparable](n *map[K]int, key K) int {
 	if *n == nil {
 		*n = make(map[K]int)
 	}
-	(*n)[of]++
-	return (*n)[of]
+	(*n)[key]++
+	return (*n)[key]
 }

@@ -12,12 +12,12 @@ import (
 // their evicted payloads, and it has the checksums of those. Its owner can
 // therefore rebuild corrupt rows.
 
-// keepStored retains in memory the version of a run that was last written to disk,
+// retainFlushedVersion retains in memory the version of a run that was last written to disk,
 // so that the disk copy can be rebuilt if it is corrupt. Call it before changing r.
 // It does nothing if r has already changed since that write.
-func (s *runTable) keepStored(r *Run) {
-	if e := s.eviction; r.listed != s.window && e != nil && e.Source != nil && e.Spill == nil {
-		s.dirty.replaced = append(s.dirty.replaced, cmp.Or(s.decoded[r.ID], r)) // r may be a modified copy
+func (t *runTable) retainFlushedVersion(r *Run) {
+	if e := t.eviction; r.lastFlush != t.flushNumber && e != nil && e.Source != nil && e.Spill == nil {
+		t.dirty.replaced = append(t.dirty.replaced, cmp.Or(t.decoded[r.ID], r)) // r may be a modified copy
 	}
 }
 
@@ -28,11 +28,11 @@ func (s *runTable) keepStored(r *Run) {
 //
 // The state must have an [Eviction] with a Source. Log entries may be applied
 // during the iteration, but no flush may begin or end.
-func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
+func (t *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		seen := make(map[RunID]bool)
 		visit := func(r *Run) bool {
-			unflushed := r.listed == s.window || s.taken != nil && r.listed == s.window-1
+			unflushed := r.lastFlush == t.flushNumber || t.flushing != nil && r.lastFlush == t.flushNumber-1
 			if unflushed || r.ID.Compare(after) <= 0 || r.ID.Compare(before) >= 0 || seen[r.ID] {
 				return true
 			}
@@ -40,7 +40,7 @@ func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 			return yield(r)
 		}
 
-		for r := range s.runsAfter(after) {
+		for r := range t.runsAfter(after) {
 			if r.ID.Compare(before) >= 0 {
 				break
 			}
@@ -50,7 +50,7 @@ func (s *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 		}
 
 		// These come last, to include the runs that changed during the loop above.
-		for _, f := range s.unflushed() {
+		for _, f := range t.unflushed() {
 			for _, r := range f.replaced {
 				if !visit(r) {
 					return
@@ -73,7 +73,7 @@ func (r *Run) SalvagePayloads(data []byte) *Run {
 			if at < 0 || len(rest)-at-len(header) < int(ref.size) {
 				return placeholder
 			}
-			if payload := rest[at+len(header):][:ref.size]; refOf(payload) == ref {
+			if payload := rest[at+len(header):][:ref.size]; newPayloadRef(payload) == ref {
 				return bytes.Clone(payload)
 			}
 			rest = rest[at+1:]
@@ -120,7 +120,7 @@ func (r *Run) replaceEvicted(payloadOf func(payloadRef) []byte) *Run {
 		n.Input = payloadOf(r.inputRef)
 	}
 	if isPlaceholder(r.checkpoint()) {
-		n.More = r.more()
+		n.More = r.cloneMore()
 		n.More.Checkpoint = payloadOf(r.checkpointRef)
 	}
 	return &n

@@ -24,7 +24,7 @@ func (s *State) Replay(e Entry) error {
 
 // Rest sets a throttling callback, which lets a background log replay limit its CPU
 // use. It is called after every event and periodically during [State.Digest].
-func (s *State) Rest(rest func()) { s.throttle = rest }
+func (s *State) Rest(throttle func()) { s.throttle = throttle }
 
 // Wall decodes only the entry's wall time, in ns. It returns 0 for an empty or
 // unreadable entry.

@@ -121,7 +121,7 @@ func (r *replica) restart(t *testing.T, log [][]byte) {
 	for i, data := range log {
 		results, events := r.s.Apply(uint64(i+1), 1, decode(t, data))
 		if uint64(i+1) <= from && (results != nil || events != nil) {
-			t.Fatalf("index %d is in the image and was applied again", i+1)
+			t.Fatalf("index %d is in the snapshot and was applied again", i+1)
 		}
 	}
 }

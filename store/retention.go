@@ -31,7 +31,7 @@ func (s *State) Pinned(key SegmentKey) bool {
 	if key.Kind != RunSegment || seg == nil || 2*seg.Steps < seg.Rows {
 		return false
 	}
-	_, steps := s.stepIndex.workflows(key.Time)
+	_, steps := s.stepIndex.stepsToRetain(key.Time)
 	steps = min(steps, seg.Steps) // the hour may have other parts
 	return steps > 0 && 2*steps >= seg.Rows
 }
@@ -51,9 +51,9 @@ func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 		}
 	}
 
-	gone := func(t TickRow) bool { return t.Segment == key }
-	if slices.ContainsFunc(f.Ticks, gone) { // readers may hold the old slice
-		f.Ticks = slices.DeleteFunc(slices.Clone(f.Ticks), gone)
+	pruned := func(t TickRow) bool { return t.Segment == key }
+	if slices.ContainsFunc(f.Ticks, pruned) { // readers may hold the old slice
+		f.Ticks = slices.DeleteFunc(slices.Clone(f.Ticks), pruned)
 	}
 }
 

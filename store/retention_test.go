@@ -12,28 +12,28 @@ import (
 // complete reports that a leased run has succeeded.
 func (m *machine) complete(run store.RunID) {
 	m.tb.Helper()
-	m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
+	m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 		Session: 1, Reports: []store.Report{{Run: run, Fence: m.s.LiveRun(run).Fence, Outcome: store.OutcomeSucceeded}},
 	}})
 }
 
 // history filters the run numbers to those with an unflushed final row.
-func (m *machine) history(numbers ...uint64) (there []uint64) {
+func (m *machine) history(numbers ...uint64) (found []uint64) {
 	for _, n := range numbers {
 		if r := m.s.Run(id(n)); r != nil && r.State.Final() {
-			there = append(there, n)
+			found = append(found, n)
 		}
 	}
-	return there
+	return found
 }
 
 func TestPrune_RetainsOnlyStepsOfLiveWorkflows(t *testing.T) {
 	for _, flushed := range []bool{false, true} {
 		t.Run(fmt.Sprint("flushed ", flushed), func(t *testing.T) {
 			m := newMachine(t)
-			m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
-			m.ok(lease(id(1), id(2), id(3), id(4)))
-			m.ok(store.Command{Kind: store.KindAddSteps, Steps: &store.AddSteps{
+			m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
+			m.mustApply(lease(id(1), id(2), id(3), id(4)))
+			m.mustApply(store.Command{Kind: store.KindAddSteps, Steps: &store.AddSteps{
 				Run: id(1), Fence: m.s.LiveRun(id(1)).Fence, Specs: [][]byte{mail.Encode()},
 				Steps: []store.NewStep{{Run: store.NewRun{ID: id(5)}, Step: store.Step{Name: "s", Kind: store.StepValue}}},
 			}})
@@ -55,7 +55,7 @@ func TestPrune_RetainsOnlyStepsOfLiveWorkflows(t *testing.T) {
 			}
 			at := segment()
 			prune := func() {
-				m.ok(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{segment()}}})
+				m.mustApply(store.Command{Kind: store.KindPrune, Prune: &store.Prune{Segments: []store.SegmentKey{segment()}}})
 			}
 			prune()
 			if diff := cmp.Diff([]uint64{5}, m.history(2, 3, 4, 5)); diff != "" {

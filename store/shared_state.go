@@ -14,15 +14,15 @@ type stateMachineContext struct {
 	specs  Specs
 	events []Event // emitted by the current entry
 
-	dirty  *Flush // changes since the last TakeFlush
-	taken  *Flush // the flush being written, or nil
-	window uint32 // sequence number of dirty, from 1
+	dirty       *Flush // changes since the last TakeFlush
+	flushing    *Flush // the flush being written, or nil
+	flushNumber uint32 // sequence number of dirty, from 1
 
 	throttle func() // see [State.Rest]; usually nil
 }
 
 func newStateMachineContext() *stateMachineContext {
-	return &stateMachineContext{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), window: 1}
+	return &stateMachineContext{meta: Meta{Format: Level1, Level: Level1}, dirty: newFlush(0), flushNumber: 1}
 }
 
 // Meta returns the state's log position and clocks.
@@ -75,8 +75,8 @@ func (s *stateMachineContext) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
 
-// until returns the time left until r is due, in ns, as of the current log entry.
-func (s *stateMachineContext) until(r *Run) int64 { return r.Due - s.now(r.Clock) }
+// timeUntilDue returns the time left until r is due, in ns, as of the current log entry.
+func (s *stateMachineContext) timeUntilDue(r *Run) int64 { return r.Due - s.now(r.Clock) }
 
 // elapsedAt converts a time on clock c to the monotonic clock.
 func (s *stateMachineContext) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
@@ -118,17 +118,17 @@ func (s *stateMachineContext) emitOutcome(kind EventKind, r, n *Run, outcome Out
 
 // unflushed returns the changes being written to disk, if any, followed by the newer ones.
 func (s *stateMachineContext) unflushed() []*Flush {
-	if s.taken == nil {
+	if s.flushing == nil {
 		return []*Flush{s.dirty}
 	}
-	return []*Flush{s.taken, s.dirty}
+	return []*Flush{s.flushing, s.dirty}
 }
 
 // Unflushed returns the number of changed records not yet known to be on disk.
 func (s *stateMachineContext) Unflushed() int {
 	n := s.dirty.rows()
-	if s.taken != nil {
-		n += s.taken.rows()
+	if s.flushing != nil {
+		n += s.flushing.rows()
 	}
 	return n
 }

@@ -9,20 +9,20 @@ import (
 // encodedPrefix starts a value that a codec has encoded.
 const encodedPrefix = `"\u0024codec:`
 
-// accepts reports whether a JSON value matches the signal type that the step
+// acceptsSignal reports whether a JSON value matches the signal type that the step
 // expects ([StepMore].Shape). It never rejects a decodable value.
-func (s *Step) accepts(value []byte) bool {
+func (s *Step) acceptsSignal(value []byte) bool {
 	if s.More == nil || s.More.Shape == "" || bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return true
 	}
 	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
 }
 
-// shapeDecides reports whether checking a signal's value against its expected type
+// shapeCheckSuffices reports whether checking a signal's value against its expected type
 // ([StepMore].Shape) is enough to prove that the value decodes. The check is not
 // enough for codec-encoded values or numbers beyond 64 bits. Nor is it for
 // duplicate JSON keys, because it sees only the last occurrence.
-func shapeDecides(value []byte) bool {
+func shapeCheckSuffices(value []byte) bool {
 	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return false
 	}

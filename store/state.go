@@ -35,36 +35,36 @@ type State struct {
 
 	// Command handlers apply commands to the tables.
 
-	audit         *auditLog
-	ledger        *tickOutcomeRecorder
-	scheduleRules *scheduleCommandHandler
-	finisher      *runFinalizer
-	enqueuer      *enqueueCommandHandler
-	steps         *stepCommandHandler
-	attempts      *attemptCommandHandler
-	starts        *scheduledRunCreator
+	audit           *auditLog
+	tickRecorder    *tickOutcomeRecorder
+	scheduleHandler *scheduleCommandHandler
+	finalizer       *runFinalizer
+	enqueuer        *enqueueCommandHandler
+	steps           *stepCommandHandler
+	attempts        *attemptCommandHandler
+	runCreator      *scheduledRunCreator
 }
 
 // NewState returns an empty state at log index 0.
 func NewState() *State {
-	b := newStateMachineContext()
+	shared := newStateMachineContext()
 	s := &State{
-		stateMachineContext: b, historySegmentTable: newHistorySegmentTable(b), queueTable: newQueueTable(b),
-		documentTable: newDocumentTable(b), calendarTable: newCalendarTable(b), scheduleTable: newScheduleTable(b),
+		stateMachineContext: shared, historySegmentTable: newHistorySegmentTable(shared), queueTable: newQueueTable(shared),
+		documentTable: newDocumentTable(shared), calendarTable: newCalendarTable(shared), scheduleTable: newScheduleTable(shared),
 	}
-	s.sessionTable = newSessionTable(b, s.queueTable)
-	s.runTable = newRunTable(b, s.queueTable)
-	s.uniqueKeyTable = newUniqueKeyTable(b, s.runTable)
+	s.sessionTable = newSessionTable(shared, s.queueTable)
+	s.runTable = newRunTable(shared, s.queueTable)
+	s.uniqueKeyTable = newUniqueKeyTable(shared, s.runTable)
 	s.stepIndex = newStepIndex(s.runTable)
 
-	s.audit = &auditLog{stateMachineContext: b}
-	s.ledger = &tickOutcomeRecorder{b, s.historySegmentTable}
-	s.scheduleRules = &scheduleCommandHandler{b, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.ledger}
-	s.finisher = &runFinalizer{stateMachineContext: b, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleRules: s.scheduleRules}
-	s.enqueuer = &enqueueCommandHandler{b, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleRules, s.finisher}
-	s.steps = &stepCommandHandler{b, s.sessionTable, s.runTable, s.stepIndex, s.finisher, s.enqueuer}
-	s.attempts = &attemptCommandHandler{b, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finisher, s.steps}
-	s.starts = &scheduledRunCreator{b, s.runTable, s.calendarTable, s.scheduleTable, s.ledger, s.scheduleRules, s.finisher}
+	s.audit = &auditLog{stateMachineContext: shared}
+	s.tickRecorder = &tickOutcomeRecorder{shared, s.historySegmentTable}
+	s.scheduleHandler = &scheduleCommandHandler{shared, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.tickRecorder}
+	s.finalizer = &runFinalizer{stateMachineContext: shared, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleHandler: s.scheduleHandler}
+	s.enqueuer = &enqueueCommandHandler{shared, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleHandler, s.finalizer}
+	s.steps = &stepCommandHandler{shared, s.sessionTable, s.runTable, s.stepIndex, s.finalizer, s.enqueuer}
+	s.attempts = &attemptCommandHandler{shared, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finalizer, s.steps}
+	s.runCreator = &scheduledRunCreator{shared, s.runTable, s.calendarTable, s.scheduleTable, s.tickRecorder, s.scheduleHandler, s.finalizer}
 	return s
 }
 
@@ -82,7 +82,7 @@ func (s *State) Load(img *Image) error {
 	s.dirty.Meta.Index = img.Meta.Index
 	s.scheduleTable.byID = make(map[string]*scheduleEntry, img.NumSchedules)
 
-	var pack scheduleEncoder
+	var encoder scheduleEncoder
 	var arrivals []*Arrivals
 	if err := img.Arrivals(func(a *Arrivals) error { arrivals = append(arrivals, a); return nil }); err != nil {
 		return err
@@ -91,9 +91,9 @@ func (s *State) Load(img *Image) error {
 
 	err := cmp.Or(
 		img.Queues(func(q *Queue) error { s.queueTable.setConfig(s.queueTable.ensure(q.Name), *q); return nil }),
-		img.Paces(func(r *Rated) error { s.queueTable.meters.load(r); return nil }),
+		img.Paces(func(r *Rated) error { s.queueTable.usage.load(r); return nil }),
 		s.loadRuns(img),
-		img.Schedules(func(row []byte) error { return s.scheduleTable.load(row, &pack) }),
+		img.Schedules(func(row []byte) error { return s.scheduleTable.load(row, &encoder) }),
 		img.Sessions(func(rec *Session) error { s.sessionTable.load(rec); return nil }),
 		img.Uniques(func(u *Unique) error { s.uniqueKeyTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),
@@ -110,7 +110,7 @@ func (s *State) Load(img *Image) error {
 		img.Segments(func(seg *Segment) error { s.historySegmentTable.load(seg); return nil }),
 	)
 
-	s.historySegmentTable.reorder()
+	s.historySegmentTable.sortByLastWrite()
 	s.stepIndex.load()
 	s.audit.sort()
 	s.admissionStale = s.admissionQueues > 0

@@ -48,8 +48,8 @@ func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 	if keep == nil || h.segments[keep.To] == nil {
 		t.Fatalf("part with steps retained %v, want a new segment", keep)
 	}
-	if left := h.segments[keep.To]; left.Rows != 2 || left.Bytes != 2*step.weight() {
-		t.Errorf("%d rows of %d bytes are left, want 2 of %d", left.Rows, left.Bytes, 2*step.weight())
+	if left := h.segments[keep.To]; left.Rows != 2 || left.Bytes != 2*step.storedSize() {
+		t.Errorf("%d rows of %d bytes are left, want 2 of %d", left.Rows, left.Bytes, 2*step.storedSize())
 	}
 }
 
@@ -64,7 +64,7 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 		case seg != nil && rng.IntN(20) == 0:
 			h.drop(seg, nil, rng.Int64N(3))
 		case seg != nil && rng.IntN(4) == 0:
-			h.dropRow(seg.Key(), &Run{Input: make([]byte, 22)})
+			h.removeRun(seg.Key(), &Run{Input: make([]byte, 22)})
 		case rng.IntN(2) == 0:
 			h.addRow(TickSegment, hour/10, 10)
 		default:
@@ -101,7 +101,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	second := s.historySegmentTable.addRun(lost)
 
 	retry := func(r *Run, at SegmentKey) Code {
-		return s.enqueuer.mayRevive(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
+		return s.enqueuer.checkRetry(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
 	}
 	if got := retry(lost, second); got != OK {
 		t.Errorf("complete history: got code %d, want OK", got)
@@ -143,16 +143,16 @@ func TestLedger_GivesTickOneOutcome(t *testing.T) {
 	sc := &Schedule{ID: "report", Number: 1}
 
 	l.record(sc, Tick{From: 10, To: 20, Outcome: TickMissed})
-	if sc.decided(15, 15) {
+	if sc.anyDecided(15, 15) {
 		t.Error("missed tick is decided, want loose")
 	}
 	l.record(sc, Tick{From: 15, To: 15, Outcome: TickRan})
-	if !sc.decided(15, 15) || len(sc.Loose) == 0 {
+	if !sc.anyDecided(15, 15) || len(sc.Loose) == 0 {
 		t.Errorf("after tick 15 ran: Decided = %v, Loose = %v", sc.Decided, sc.Loose)
 	}
 	for _, row := range sc.Loose {
 		if row.From <= 15 && 15 <= row.To {
-			t.Errorf("tick 15 ran but is in the loose row %d to %d", row.From, row.To)
+			t.Errorf("tick 15 ran but is in the provisional row %d to %d", row.From, row.To)
 		}
 	}
 }
@@ -183,7 +183,7 @@ func TestRetryNow_RejectionChangesNothing(t *testing.T) {
 	s := NewState()
 	spec := &Spec{Task: "bill", Queue: "mail"}
 	holder := &Run{ID: RunID{1}, Spec: spec, More: &RunMore{Unique: "march"}}
-	s.uniqueKeyTable.hold(holder)
+	s.uniqueKeyTable.acquire(holder)
 	s.runTable.publish(nil, holder, EventEnqueued)
 
 	row := &Run{ID: RunID{2}, Spec: spec, State: Failed, More: &RunMore{Unique: "march", Steps: &Steps{Added: 1}}}
@@ -203,11 +203,11 @@ func TestAddSteps_SuspendedChildrenAreNotBlocked(t *testing.T) {
 	for n := range maxBlocked {
 		id := RunID{2, byte(n >> 16), byte(n >> 8), byte(n)}
 		step := &Run{
-			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepGraphNode{run: id, open: 1}},
+			ID: id, State: Scheduled, Due: Never, Step: &Step{Parent: run.ID, node: &stepGraphNode{run: id, unmet: 1}},
 			More: &RunMore{Steps: &Steps{Added: 1, Awaits: []RunID{{3}}}},
 		}
 		s.runTable.decoded[id] = step
-		f.join(step)
+		f.add(step)
 	}
 	if s.steps.tooManyBlocked(run, &AddSteps{Steps: []NewStep{{Step: Step{Needs: []RunID{{2}}}}}}) {
 		t.Error("suspended children counted against maxBlocked")

@@ -39,14 +39,14 @@ type runSortKey struct {
 	id       RunID
 }
 
-func (e runSortKey) compare(o runSortKey) int {
-	return cmp.Or(cmp.Compare(e.position, o.position), e.id.Compare(o.id))
+func (k runSortKey) compare(o runSortKey) int {
+	return cmp.Or(cmp.Compare(k.position, o.position), k.id.Compare(o.id))
 }
 
-// orderOf returns a run's sort key in an ordered queue. Runs sort by creation time,
+// sortKeyOf returns a run's sort key in an ordered queue. Runs sort by creation time,
 // then by ID. In rare cases that differs from the order in which they entered the
 // queue, and an offset stored on the run corrects the time.
-func orderOf(r *Run) runSortKey {
+func sortKeyOf(r *Run) runSortKey {
 	if r.More != nil {
 		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
 	}
@@ -55,8 +55,8 @@ func orderOf(r *Run) runSortKey {
 
 // setPosition sets r's position in its ordered queue, modifying r in place.
 func (r *Run) setPosition(position int64) {
-	if orderOf(r).position != position {
-		r.More = r.more()
+	if sortKeyOf(r).position != position {
+		r.More = r.cloneMore()
 		r.More.OrderOffset = position - r.Created
 	}
 }

@@ -39,6 +39,6 @@ func TestAdmission_SurvivesRestart(t *testing.T) {
 		}
 	}
 	if blocked == 0 {
-		t.Error("no run ever awaited its turn")
+		t.Error("no run was ever blocked by an ordered queue")
 	}
 }

@@ -37,17 +37,17 @@ type auditLog struct {
 }
 
 // load adds r if it is an audit log entry, and reports whether it is. Call sort afterward.
-func (s *auditLog) load(r *Record) bool {
+func (l *auditLog) load(r *Record) bool {
 	class := slices.Index(auditSpaces[:], r.Space)
 	if class < 0 {
 		return false
 	}
-	s.rows[class] = append(s.rows[class], r)
+	l.rows[class] = append(l.rows[class], r)
 	return true
 }
 
-func (s *auditLog) sort() {
-	for _, rows := range s.rows {
+func (l *auditLog) sort() {
+	for _, rows := range l.rows {
 		slices.SortFunc(rows, func(a, b *Record) int { return cmp.Compare(a.Key, b.Key) })
 	}
 }
@@ -70,10 +70,10 @@ func (s *State) applyAudited(c *Command) Result {
 		return res
 	}
 
-	n := c.change()
+	n := c.auditEntry()
 	n.Author, n.At, n.Index = *c.By, s.meta.Wall, s.meta.Index
 	if c.Queue != nil {
-		n.Detail = queue.difference(&s.queueTable.peek(c.Queue.Name).Queue)
+		n.Detail = queue.describeChanges(&s.queueTable.peek(c.Queue.Name).Queue)
 	}
 	if !s.AtLevel(Level2) {
 		s.audit.addLevel1(n)
@@ -115,10 +115,10 @@ func (n *Change) setSignal(signal *Signal, to *Run) {
 
 // add appends a change to the audit log. It merges the rows of one bulk operation,
 // and repeated denials for one target. Each change still emits its own event.
-func (s *auditLog) add(n Change, routine bool) {
-	s.emit(Event{Kind: EventChanged, Change: &n})
+func (l *auditLog) add(n Change, routine bool) {
+	l.emit(Event{Kind: EventChanged, Change: &n})
 	if routine {
-		s.append(auditRoutine, &n)
+		l.append(auditRoutine, &n)
 		return
 	}
 
@@ -129,45 +129,45 @@ func (s *auditLog) add(n Change, routine bool) {
 	case bulk:
 		lookback = bulkLookback
 	}
-	row, rows := n, s.rows[class]
+	row, rows := n, l.rows[class]
 	for i := len(rows) - 1; i >= max(len(rows)-lookback, 0); i-- {
-		earlier := rows[i].change()
-		if bulk && n.Author == earlier.Author && n.Action == earlier.Action || n.Refused && n.Target == earlier.Target && n.continues(&earlier) {
-			s.absorb(class, &row, &earlier, i)
+		earlier := rows[i].decodeChange()
+		if bulk && n.Author == earlier.Author && n.Action == earlier.Action || n.Refused && n.Target == earlier.Target && n.canMergeInto(&earlier) {
+			l.mergeEarlier(class, &row, &earlier, i)
 			break
 		}
 	}
-	s.append(class, &row)
+	l.append(class, &row)
 }
 
 // addLevel1 adds an audit log entry as format level 1 does, merging consecutive
 // identical actions even if their targets differ. This behavior is frozen.
-func (s *auditLog) addLevel1(n Change) {
-	if i := len(s.rows[auditChanges]) - 1; i >= 0 {
-		if earlier := s.rows[auditChanges][i].change(); n.continues(&earlier) {
-			s.absorb(auditChanges, &n, &earlier, i)
+func (l *auditLog) addLevel1(n Change) {
+	if i := len(l.rows[auditChanges]) - 1; i >= 0 {
+		if earlier := l.rows[auditChanges][i].decodeChange(); n.canMergeInto(&earlier) {
+			l.mergeEarlier(auditChanges, &n, &earlier, i)
 		}
 	}
-	s.append(auditChanges, &n)
-	s.emit(Event{Kind: EventChanged, Change: &n})
+	l.append(auditChanges, &n)
+	l.emit(Event{Kind: EventChanged, Change: &n})
 }
 
-// absorb merges the earlier audit record at index i into n, and deletes it.
-func (s *auditLog) absorb(class auditRetentionClass, n, earlier *Change, i int) {
+// mergeEarlier merges the earlier audit record at index i into n, and deletes it.
+func (l *auditLog) mergeEarlier(class auditRetentionClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
-	s.dirty.Records[s.rows[class][i].ID()] = nil
-	s.rows[class] = slices.Delete(s.rows[class], i, i+1)
+	l.dirty.Records[l.rows[class][i].ID()] = nil
+	l.rows[class] = slices.Delete(l.rows[class], i, i+1)
 }
 
-func (s *auditLog) append(class auditRetentionClass, n *Change) {
+func (l *auditLog) append(class auditRetentionClass, n *Change) {
 	data := mustEncode(n.MarshalMsg(nil))
-	key := binary.BigEndian.AppendUint64(nil, s.nextKey())
-	row := &Record{Space: auditSpaces[class], Key: string(key), Version: s.meta.Index, Changed: s.meta.Wall, Data: data}
-	s.dirty.Records[row.ID()] = row
+	key := binary.BigEndian.AppendUint64(nil, l.nextKey())
+	row := &Record{Space: auditSpaces[class], Key: string(key), Version: l.meta.Index, Changed: l.meta.Wall, Data: data}
+	l.dirty.Records[row.ID()] = row
 
-	rows := &s.rows[class]
+	rows := &l.rows[class]
 	if *rows = append(*rows, row); len(*rows) > MaxChanges {
-		s.dirty.Records[(*rows)[0].ID()] = nil
+		l.dirty.Records[(*rows)[0].ID()] = nil
 		*rows = (*rows)[1:]
 	}
 }
@@ -187,7 +187,7 @@ func (s *State) Changes(after uint64) iter.Seq[Change] {
 					oldest = class
 				}
 			}
-			if oldest < 0 || !yield(rest[oldest][0].change()) {
+			if oldest < 0 || !yield(rest[oldest][0].decodeChange()) {
 				return
 			}
 			rest[oldest] = rest[oldest][1:]
@@ -195,8 +195,8 @@ func (s *State) Changes(after uint64) iter.Seq[Change] {
 	}
 }
 
-func (s *auditLog) nextKey() (key uint64) {
-	for _, rows := range s.rows {
+func (l *auditLog) nextKey() (key uint64) {
+	for _, rows := range l.rows {
 		if len(rows) > 0 {
 			key = max(key, binary.BigEndian.Uint64([]byte(rows[len(rows)-1].Key))+1)
 		}

@@ -24,10 +24,10 @@ func wantAuditRows(t *testing.T, s *store.State, want ...string) {
 func TestAuditLog_MergesTargetsOnlyAtLevel1(t *testing.T) {
 	for level, want := range map[uint16][]string{store.Level1: {"a 2", "c 3"}, store.Level2: {"a 1", "b 1", "c 2", "d 1"}} {
 		m, by := newMachineAt(t, level), &store.Author{Name: "operator"}
-		m.ok(pause("a", true, by))
-		m.ok(pause("b", true, by))
+		m.mustApply(pause("a", true, by))
+		m.mustApply(pause("b", true, by))
 		for _, target := range []string{"c", "c", "d"} {
-			m.ok(store.Command{Kind: store.KindRefused, By: by, Refused: &store.Change{Action: "cancel", Target: target}})
+			m.mustApply(store.Command{Kind: store.KindRefused, By: by, Refused: &store.Change{Action: "cancel", Target: target}})
 		}
 		wantAuditRows(t, m.s, want...)
 	}
@@ -37,8 +37,8 @@ func TestAuditLog_KeepsOneRowPerInterleavedBulkOperation(t *testing.T) {
 	m := newMachineAt(t, store.Level2)
 	for i, operation := range []uint64{1, 2, 0, 1, 2, 1} {
 		run := id(uint64(i + 1))
-		m.ok(enqueue(mail, store.NewRun{ID: run}))
-		m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run}, By: &store.Author{Operation: operation}})
+		m.mustApply(enqueue(mail, store.NewRun{ID: run}))
+		m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run}, By: &store.Author{Operation: operation}})
 		if got := m.events[len(m.events)-1].Change; got.Target != run.String() || got.Count != 1 {
 			t.Errorf("journal event for run %v: got %+v", run, got)
 		}
@@ -48,10 +48,10 @@ func TestAuditLog_KeepsOneRowPerInterleavedBulkOperation(t *testing.T) {
 
 func TestAuditLog_RoutineCallsDoNotEvictOtherRows(t *testing.T) {
 	m, app := newMachineAt(t, store.Level2), &store.Author{Name: "app"}
-	m.ok(pause("payroll", true, app))
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(pause("payroll", true, app))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 	for range store.MaxChanges + 1 {
-		m.ok(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}, By: app})
+		m.mustApply(store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id(1)}, By: app})
 	}
 	if rows := changes(m.s); len(rows) != store.MaxChanges+1 || rows[0].Target != "payroll" {
 		t.Errorf("got %d rows starting with %+v", len(rows), rows[0])
@@ -60,10 +60,10 @@ func TestAuditLog_RoutineCallsDoNotEvictOtherRows(t *testing.T) {
 
 func TestAuditLog_OmitsLargeSignalValues(t *testing.T) {
 	m := newMachineAt(t, store.Level2)
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
 	for _, size := range []int{2048, 2049} {
 		signal := store.Signal{Name: "go", Value: []byte(strings.Repeat("1", size))}
-		m.ok(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: signal}, By: new(store.Author)})
+		m.mustApply(store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id(1), Signal: signal}, By: new(store.Author)})
 	}
 	if rows := changes(m.s); len(rows[0].Value) != 2048 || rows[0].ValueOmitted || rows[1].Value != "" || !rows[1].ValueOmitted {
 		t.Errorf("got %+v, want only the first value", rows)
@@ -72,9 +72,9 @@ func TestAuditLog_OmitsLargeSignalValues(t *testing.T) {
 
 func TestAuditLog_DenialsDoNotEvictOtherRows(t *testing.T) {
 	m, by := newMachineAt(t, store.Level2), &store.Author{Name: "ann"}
-	m.ok(pause("payroll", true, by))
+	m.mustApply(pause("payroll", true, by))
 	for i := range store.MaxChanges + 1 {
-		m.ok(store.Command{Kind: store.KindRefused, By: by, Refused: &store.Change{Action: "cancel", Target: fmt.Sprint("run ", i)}})
+		m.mustApply(store.Command{Kind: store.KindRefused, By: by, Refused: &store.Change{Action: "cancel", Target: fmt.Sprint("run ", i)}})
 	}
 	if rows := changes(m.s); len(rows) != store.MaxChanges+1 || rows[0].Target != "payroll" || rows[1].Target != "run 1" {
 		t.Errorf("got %d rows starting with %+v", len(rows), rows[:2])

@@ -12,19 +12,19 @@ type calendarTable struct {
 	byName map[string]*Calendar
 }
 
-func newCalendarTable(b *stateMachineContext) *calendarTable {
-	return &calendarTable{stateMachineContext: b, byName: make(map[string]*Calendar)}
+func newCalendarTable(shared *stateMachineContext) *calendarTable {
+	return &calendarTable{stateMachineContext: shared, byName: make(map[string]*Calendar)}
 }
 
 // put sets or deletes a calendar. Deletion fails if any schedule uses it.
-func (s *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
+func (t *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 	name := p.Calendar.Name
-	old := s.byName[name]
+	old := t.byName[name]
 	if p.Delete {
-		return s.drop(name, users)
+		return t.drop(name, users)
 	}
 
-	n := &Calendar{Name: name, Version: 1, Except: p.Calendar.Except, Changed: s.meta.Wall}
+	n := &Calendar{Name: name, Version: 1, Except: p.Calendar.Except, Changed: t.meta.Wall}
 	if name == "" {
 		return Result{Code: CodeInvalid, Text: "calendar name is empty"}
 	}
@@ -37,17 +37,17 @@ func (s *calendarTable) put(p *PutCalendar, users iter.Seq[*Schedule]) Result {
 		if sameEncoding(old, n) {
 			return Result{N: old.Version}
 		}
-		n.Version, n.Changed = old.Version+1, s.meta.Wall
+		n.Version, n.Changed = old.Version+1, t.meta.Wall
 	}
 
-	s.byName[name] = n
-	s.dirty.Calendars[name] = n
-	s.emit(Event{Kind: EventCalendarSet, Calendar: n})
+	t.byName[name] = n
+	t.dirty.Calendars[name] = n
+	t.emit(Event{Kind: EventCalendarSet, Calendar: n})
 	return Result{N: n.Version}
 }
 
-func (s *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
-	old := s.byName[name]
+func (t *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
+	old := t.byName[name]
 	if old == nil {
 		return Result{Code: CodeNotFound, Text: name}
 	}
@@ -62,17 +62,17 @@ func (s *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
 		return Result{Code: CodeConflict, Text: "schedule " + user + " excludes it"}
 	}
 
-	delete(s.byName, name)
-	s.dirty.Calendars[name] = nil
-	s.emit(Event{Kind: EventCalendarSet, Calendar: old})
+	delete(t.byName, name)
+	t.dirty.Calendars[name] = nil
+	t.emit(Event{Kind: EventCalendarSet, Calendar: old})
 	return Result{}
 }
 
 // CalendarsOf returns a value that changes whenever a calendar used by the
 // schedule's trigger does: the sum of their versions.
-func (s *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
+func (t *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
 	for i := range sc.Trigger.Except {
-		if c := s.byName[sc.Trigger.Except[i].Calendar]; c != nil {
+		if c := t.byName[sc.Trigger.Except[i].Calendar]; c != nil {
 			sum += c.Version
 		}
 	}
@@ -80,12 +80,12 @@ func (s *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
 }
 
 // Calendar returns a named calendar, or nil.
-func (s *calendarTable) Calendar(name string) *Calendar { return s.byName[name] }
+func (t *calendarTable) Calendar(name string) *Calendar { return t.byName[name] }
 
 // AllCalendars yields the named calendars, in no order.
-func (s *calendarTable) AllCalendars() iter.Seq[*Calendar] { return maps.Values(s.byName) }
+func (t *calendarTable) AllCalendars() iter.Seq[*Calendar] { return maps.Values(t.byName) }
 
 // Calendars returns the calendars sorted by name.
-func (s *calendarTable) Calendars() []*Calendar {
-	return slices.SortedFunc(s.AllCalendars(), func(a, b *Calendar) int { return cmp.Compare(a.Name, b.Name) })
+func (t *calendarTable) Calendars() []*Calendar {
+	return slices.SortedFunc(t.AllCalendars(), func(a, b *Calendar) int { return cmp.Compare(a.Name, b.Name) })
 }

@@ -64,16 +64,16 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 
 // remove removes run r from the index. It returns the run that was queued behind r
 // for the same debounce key, if any. That run becomes the key's current run, unless
-// heir is nonzero, in which case heir does.
-func (x *debounceIndex) remove(r *Run, heir RunID) (followUp RunID) {
+// successor is nonzero, in which case successor does.
+func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
 	switch {
 	case r.ID == runs.followUp:
 		x.byKey[h] = debouncedRuns{current: runs.current}
 		return RunID{}
-	case !heir.IsZero():
-		x.byKey[h] = debouncedRuns{heir, runs.followUp}
+	case !successor.IsZero():
+		x.byKey[h] = debouncedRuns{successor, runs.followUp}
 	case !runs.followUp.IsZero():
 		x.byKey[h] = debouncedRuns{current: runs.followUp}
 	default:
@@ -108,8 +108,8 @@ func relayRank(micros int64, id RunID) (rank RunID) {
 // watermark returns the [relayRank] of the newest outbox request applied to a
 // debounce key, or zero. It is used to keep a delayed, older request from
 // overwriting newer input.
-func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
-	if u := s.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
+func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
+	if u := t.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder
 	}
 	return RunID{}
@@ -118,19 +118,19 @@ func (s *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 // raiseWatermark records n as the newest outbox request for its debounce key, so
 // that older requests can be recognized if they arrive later. It does nothing if a
 // newer request is already recorded, or if n is dated too far in the future.
-func (s *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
+func (t *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	d := n.Debounce
 	rank := relayRank(d.Written, n.ID)
-	if rank.Compare(s.watermark(spec, d.Key)) <= 0 || d.Written > (s.meta.Wall+maxCallSkew)/int64(time.Microsecond) {
+	if rank.Compare(t.watermark(spec, d.Key)) <= 0 || d.Written > (t.meta.Wall+maxCallSkew)/int64(time.Microsecond) {
 		return
 	}
 
 	u := &Unique{Key: string(appendDebounceKey(nil, spec, d.Key)), Holder: rank}
-	if old := s.byKey[u.Key]; old != nil && old.Until >= s.after(watermarkLifetime) {
+	if old := t.byKey[u.Key]; old != nil && old.Until >= t.after(watermarkLifetime) {
 		u.Until = old.Until
 	} else {
-		u.Until = s.after(watermarkLifetime + watermarkSlack)
-		s.scheduleExpiry(u)
+		u.Until = t.after(watermarkLifetime + watermarkSlack)
+		t.scheduleExpiry(u)
 	}
-	s.byKey[u.Key], s.dirty.Uniques[u.Key] = u, u
+	t.byKey[u.Key], t.dirty.Uniques[u.Key] = u, u
 }

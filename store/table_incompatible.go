@@ -41,31 +41,31 @@ func (r *Run) incompatibility() Outcome {
 }
 
 // countIncompatible tracks the pending runs whose input or workflow steps are
-// incompatible with a worker's code. It adds r if by = 1, and removes r if by = -1.
-func (s *runTable) countIncompatible(r *Run, reason Outcome, by int) {
+// incompatible with a worker's code. It adds r if delta = 1, and removes r if delta = -1.
+func (t *runTable) countIncompatible(r *Run, reason Outcome, delta int) {
 	if reason == OutcomeMisfit {
-		if s.misfits[r.ID] = struct{}{}; by < 0 {
-			delete(s.misfits, r.ID)
+		if t.incompatible[r.ID] = struct{}{}; delta < 0 {
+			delete(t.incompatible, r.ID)
 		}
 		return
 	}
 
-	u := s.unread[r.Spec.Task]
-	u.Task, u.Runs = r.Spec.Task, u.Runs+by
-	if by > 0 {
+	u := t.undecodable[r.Spec.Task]
+	u.Task, u.Runs = r.Spec.Task, u.Runs+delta
+	if delta > 0 {
 		u.Error = r.More.Error
 	}
-	if s.unread[u.Task] = u; u.Runs == 0 {
-		delete(s.unread, u.Task)
+	if t.undecodable[u.Task] = u; u.Runs == 0 {
+		delete(t.undecodable, u.Task)
 	}
 }
 
 // Misfits yields, in no order, the pending runs whose last handler was incompatible
 // with their recorded workflow steps. Each run's error names the step.
-func (s *runTable) Misfits() iter.Seq[*Run] {
+func (t *runTable) Misfits() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
-		for id := range s.misfits {
-			if !yield(s.LiveRun(id)) {
+		for id := range t.incompatible {
+			if !yield(t.LiveRun(id)) {
 				return
 			}
 		}
@@ -81,4 +81,4 @@ type Unread struct {
 
 // Unread yields, in no order, the tasks that have runs with undecodable input. It
 // does not scan the runs.
-func (s *runTable) Unread() iter.Seq[Unread] { return maps.Values(s.unread) }
+func (t *runTable) Unread() iter.Seq[Unread] { return maps.Values(t.undecodable) }

@@ -15,8 +15,8 @@ func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 	m, kept := newMachine(t), memstore.New(memstore.Options{})
 	report := func(outcome store.Outcome, text string, ids ...uint64) {
 		for _, n := range ids {
-			m.ok(lease(id(n)))
-			m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
+			m.mustApply(lease(id(n)))
+			m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: 1, Reports: []store.Report{
 				{Run: id(n), Fence: m.s.LiveRun(id(n)).Fence, Outcome: outcome, Error: text, Backoff: second},
 			}}})
 		}
@@ -49,20 +49,20 @@ func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 		}
 	}
 
-	m.ok(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
+	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
 	report(store.OutcomeUnreadable, "no number", 1, 2, 3)
 	report(store.OutcomeMisfit, "no such step", 4)
 	want("all incompatible", []store.RunID{id(4)}, store.Unread{Task: "mail.send", Runs: 3, Error: "no number"})
 
 	for _, n := range []uint64{1, 4} {
-		m.ok(lease(id(n)))
-		m.ok(m.addSteps(n, step(10+n, "charge")))
-		m.ok(m.suspend(n, 10+n))
+		m.mustApply(lease(id(n)))
+		m.mustApply(m.addSteps(n, step(10+n, "charge")))
+		m.mustApply(m.suspend(n, 10+n))
 	}
 	want("workflows resumed", nil, store.Unread{Task: "mail.send", Runs: 2, Error: "no number"})
 
-	m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
-	m.ok(lease(id(3)))
+	m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id(2)}})
+	m.mustApply(lease(id(3)))
 	m.complete(id(3))
 	want("others finished", nil)
 }

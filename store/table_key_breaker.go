@@ -10,27 +10,27 @@ import (
 // breakers. A record's key is [KeyID.Name] and its data a [Shut].
 const KeyBreakerSpace = "\x01key-breakers"
 
-func (s *queueTable) putKeyBreaker(key KeyID, next Shut) {
-	q := s.peek(key.Queue)
+func (t *queueTable) putKeyBreaker(key KeyID, next Shut) {
+	q := t.peek(key.Queue)
 	if q.KeyBreaker.Min == 0 || key.Key == "" { // the breaker may have been removed
 		return
 	}
-	next.Fence = s.meta.Fence
-	if have, tripped := q.trippedKeys[key]; tripped {
-		next.Fence = have.Fence
+	next.Fence = t.meta.Fence
+	if current, tripped := q.trippedKeys[key]; tripped {
+		next.Fence = current.Fence
 	}
-	s.setKeyBreaker(q, key, next)
+	t.setKeyBreaker(q, key, next)
 }
 
-func (s *queueTable) setKeyBreaker(q *queueState, key KeyID, next Shut) {
+func (t *queueTable) setKeyBreaker(q *queueState, key KeyID, next Shut) {
 	row := keyBreakerRecord(key, next)
 	if next.Pause == 0 {
 		delete(q.trippedKeys, key)
-		s.dirty.Records[row.ID()] = nil
+		t.dirty.Records[row.ID()] = nil
 		return
 	}
 	q.trip(key, next)
-	s.dirty.Records[row.ID()] = row
+	t.dirty.Records[row.ID()] = row
 }
 
 func (q *queueState) trip(key KeyID, state Shut) {
@@ -47,19 +47,19 @@ func (q *queueState) keyBreaker(r *Run) Shut {
 	return q.trippedKeys[r.KeyID()]
 }
 
-func (s *queueTable) resetKeyBreakers(q *queueState) {
+func (t *queueTable) resetKeyBreakers(q *queueState) {
 	for key := range q.trippedKeys { // order does not matter
-		s.setKeyBreaker(q, key, Shut{})
+		t.setKeyBreaker(q, key, Shut{})
 	}
 }
 
-func (s *queueTable) loadKeyBreaker(r *Record) error {
+func (t *queueTable) loadKeyBreaker(r *Record) error {
 	var state Shut
 	if _, err := state.UnmarshalMsg(r.Data); err != nil {
 		return fmt.Errorf("%w: circuit breaker of key %q: %v", ErrFormat, r.Key, err)
 	}
 	key := KeyNamed(r.Key)
-	s.ensure(key.Queue).trip(key, state)
+	t.ensure(key.Queue).trip(key, state)
 	return nil
 }
 
@@ -68,8 +68,8 @@ func keyBreakerRecord(key KeyID, state Shut) *Record {
 	return &Record{Space: KeyBreakerSpace, Key: key.Name(), Data: data}
 }
 
-func (s *queueTable) keyBreakerRecords() (all []*Record) {
-	for _, q := range s.byName { // order does not matter
+func (t *queueTable) keyBreakerRecords() (all []*Record) {
+	for _, q := range t.byName { // order does not matter
 		for key, state := range q.trippedKeys { // order does not matter
 			all = append(all, keyBreakerRecord(key, state))
 		}
@@ -78,9 +78,9 @@ func (s *queueTable) keyBreakerRecords() (all []*Record) {
 }
 
 // KeyBreaker returns a concurrency key's circuit breaker state, zero unless it has tripped.
-func (s *queueTable) KeyBreaker(key KeyID) Shut { return s.peek(key.Queue).trippedKeys[key] }
+func (t *queueTable) KeyBreaker(key KeyID) Shut { return t.peek(key.Queue).trippedKeys[key] }
 
 // TrippedKeys yields a queue's concurrency keys with a tripped breaker, in no order.
-func (s *queueTable) TrippedKeys(queue string) iter.Seq[KeyID] {
-	return maps.Keys(s.peek(queue).trippedKeys)
+func (t *queueTable) TrippedKeys(queue string) iter.Seq[KeyID] {
+	return maps.Keys(t.peek(queue).trippedKeys)
 }

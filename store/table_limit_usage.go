@@ -26,148 +26,148 @@ type rateAndConcurrencyTable struct {
 
 type rateAndConcurrencyUsage struct {
 	Keyed
-	busy       uint32 // runs holding a permit for the key
+	permits    uint32 // runs holding a permit for the key
 	changedPos uint32 // 1 + index in rateAndConcurrencyTable.changed, or 0
 	next       int64  // see [Rate.Opens]
 	excess     int64  // see [Rated].Excess
 	stored     bool   // may have a stored row
 }
 
-// paidOffAt returns the monotonic time by which all tokens spent from m will have
+// refilledAt returns the monotonic time by which all tokens spent from u will have
 // refilled, including those spent under an earlier, higher Burst.
-func (m *rateAndConcurrencyUsage) paidOffAt() int64 { return saturatingAdd(m.next, m.excess) }
+func (u *rateAndConcurrencyUsage) refilledAt() int64 { return saturatingAdd(u.next, u.excess) }
 
-func (m *rateAndConcurrencyUsage) row() *Rated { return &Rated{m.Name(), m.next, m.excess} }
+func (u *rateAndConcurrencyUsage) row() *Rated { return &Rated{u.Name(), u.next, u.excess} }
 
 // minSweepSize is the size up to which the table is never swept.
 const minSweepSize = 4096
 
-func (s *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
-	return s.byKey.At(s.byKey.Hash(id), id)
+func (t *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
+	return t.byKey.At(t.byKey.Hash(id), id)
 }
 
-func (s *rateAndConcurrencyTable) ofRun(r *Run) *rateAndConcurrencyUsage {
-	if s.last.byKey == nil || s.last.key != r.Key || s.last.spec != r.Spec {
-		s.last.spec, s.last.key, s.last.byKey = r.Spec, r.Key, s.byKey.At(r.hash, r.KeyID())
+func (t *rateAndConcurrencyTable) keyUsage(r *Run) *rateAndConcurrencyUsage {
+	if t.last.byKey == nil || t.last.key != r.Key || t.last.spec != r.Spec {
+		t.last.spec, t.last.key, t.last.byKey = r.Spec, r.Key, t.byKey.At(r.keyHash, r.KeyID())
 	}
-	return s.last.byKey
+	return t.last.byKey
 }
 
-func (s *rateAndConcurrencyTable) acquire(r *Run) { s.ofRun(r).busy++ }
+func (t *rateAndConcurrencyTable) acquire(r *Run) { t.keyUsage(r).permits++ }
 
 // release frees r's permit for its concurrency key, and deletes the key's counters if idle.
-func (s *rateAndConcurrencyTable) release(r *Run) {
-	m := s.ofRun(r)
-	if m.busy--; s.idle(m) {
-		s.evict(m)
+func (t *rateAndConcurrencyTable) release(r *Run) {
+	u := t.keyUsage(r)
+	if u.permits--; t.idle(u) {
+		t.evict(u)
 	}
 }
 
-// idle reports whether m holds no concurrency permits and its rate limit has fully
+// idle reports whether u holds no concurrency permits and its rate limit has fully
 // recovered. Unverified downtime (see [Leap]) does not count toward recovery.
-func (s *rateAndConcurrencyTable) idle(m *rateAndConcurrencyUsage) bool {
-	return m.busy == 0 && s.rateExpired(m)
+func (t *rateAndConcurrencyTable) idle(u *rateAndConcurrencyUsage) bool {
+	return u.permits == 0 && t.rateExpired(u)
 }
 
-func (s *rateAndConcurrencyTable) rateExpired(m *rateAndConcurrencyUsage) bool {
-	return s.passed(m.next) && (m.excess == 0 || s.passed(m.paidOffAt()))
+func (t *rateAndConcurrencyTable) rateExpired(u *rateAndConcurrencyUsage) bool {
+	return t.passed(u.next) && (u.excess == 0 || t.passed(u.refilledAt()))
 }
 
-func (s *rateAndConcurrencyTable) evict(m *rateAndConcurrencyUsage) {
-	if m.stored {
-		s.dirty.Paces[m.Name()] = nil
+func (t *rateAndConcurrencyTable) evict(u *rateAndConcurrencyUsage) {
+	if u.stored {
+		t.dirty.Paces[u.Name()] = nil
 	}
-	if m.changedPos > 0 {
-		last := len(s.changed) - 1
-		s.changed[m.changedPos-1], s.changed[last].changedPos = s.changed[last], m.changedPos
-		s.changed[last] = nil
-		s.changed = s.changed[:last]
+	if u.changedPos > 0 {
+		last := len(t.changed) - 1
+		t.changed[u.changedPos-1], t.changed[last].changedPos = t.changed[last], u.changedPos
+		t.changed[last] = nil
+		t.changed = t.changed[:last]
 	}
-	if s.last.byKey == m {
-		s.last.byKey = nil
+	if t.last.byKey == u {
+		t.last.byKey = nil
 	}
-	s.byKey.Delete(m)
+	t.byKey.Delete(u)
 }
 
 // allows reports whether the rate limit permits a run of the given cost to start now.
-func (s *rateAndConcurrencyTable) allows(r Rate, m *rateAndConcurrencyUsage, cost uint32) bool {
-	return m.next <= s.meta.Elapsed || r.OpensFor(m.next, cost) <= s.meta.Elapsed
+func (t *rateAndConcurrencyTable) allows(r Rate, u *rateAndConcurrencyUsage, cost uint32) bool {
+	return u.next <= t.meta.Elapsed || r.OpensFor(u.next, cost) <= t.meta.Elapsed
 }
 
-func (s *rateAndConcurrencyTable) charge(r Rate, m *rateAndConcurrencyUsage) {
-	if unused := s.meta.Elapsed - m.next; unused > 0 {
-		m.excess = max(m.excess-unused, 0)
+func (t *rateAndConcurrencyTable) charge(r Rate, u *rateAndConcurrencyUsage) {
+	if unused := t.meta.Elapsed - u.next; unused > 0 {
+		u.excess = max(u.excess-unused, 0)
 	}
-	s.set(m, r.After(m.next, s.meta.Elapsed))
+	t.set(u, r.After(u.next, t.meta.Elapsed))
 }
 
-// refund returns the tokens of one run start to the rate limiter m. It does nothing
-// if the bucket has already refilled: other nodes may have deleted m as idle, and
+// refund returns the tokens of one run start to the rate limiter u. It does nothing
+// if the bucket has already refilled: other nodes may have deleted u as idle, and
 // all replicas must reach the same state.
-func (s *rateAndConcurrencyTable) refund(r Rate, m *rateAndConcurrencyUsage) {
-	if !s.passed(m.next) {
-		s.set(m, r.Undo(m.next))
+func (t *rateAndConcurrencyTable) refund(r Rate, u *rateAndConcurrencyUsage) {
+	if !t.passed(u.next) {
+		t.set(u, r.Undo(u.next))
 	}
 }
 
-func (s *rateAndConcurrencyTable) set(m *rateAndConcurrencyUsage, next int64) {
-	if m.next = next; m.changedPos == 0 {
-		s.changed = append(s.changed, m)
-		m.changedPos = uint32(len(s.changed))
+func (t *rateAndConcurrencyTable) set(u *rateAndConcurrencyUsage, next int64) {
+	if u.next = next; u.changedPos == 0 {
+		t.changed = append(t.changed, u)
+		u.changedPos = uint32(len(t.changed))
 	}
 }
 
-func (s *rateAndConcurrencyTable) load(r *Rated) {
-	m := s.ensure(KeyNamed(r.Key))
-	m.next, m.excess, m.stored = r.Next, r.Excess, true
+func (t *rateAndConcurrencyTable) load(r *Rated) {
+	u := t.ensure(KeyNamed(r.Key))
+	u.next, u.excess, u.stored = r.Next, r.Excess, true
 }
 
 // addToFlush adds the changed rate limit states to f. Expired states are deleted
 // instead, so that a later clock correction cannot make them apply again.
-func (s *rateAndConcurrencyTable) addToFlush(f *Flush) {
-	for _, m := range s.changed {
-		m.changedPos = 0
+func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
+	for _, u := range t.changed {
+		u.changedPos = 0
 		switch {
-		case !s.rateExpired(m):
-			row := m.row()
-			m.stored, f.Paces[row.Key] = true, row
-		case m.stored:
-			m.stored = false
-			f.Paces[m.Name()] = nil
+		case !t.rateExpired(u):
+			row := u.row()
+			u.stored, f.Paces[row.Key] = true, row
+		case u.stored:
+			u.stored = false
+			f.Paces[u.Name()] = nil
 		}
 	}
-	clear(s.changed)
-	s.changed = s.changed[:0]
+	clear(t.changed)
+	t.changed = t.changed[:0]
 }
 
 // sweep deletes idle concurrency keys' counters each time the table doubles in size.
-func (s *rateAndConcurrencyTable) sweep() {
-	if s.byKey.Len() <= max(s.sweepAt, minSweepSize) {
+func (t *rateAndConcurrencyTable) sweep() {
+	if t.byKey.Len() <= max(t.sweepAt, minSweepSize) {
 		return
 	}
-	for _, m := range slices.Collect(s.byKey.All()) { // order does not matter
-		if s.idle(m) {
-			s.evict(m)
+	for _, u := range slices.Collect(t.byKey.All()) { // order does not matter
+		if t.idle(u) {
+			t.evict(u)
 		}
 	}
-	s.sweepAt = 2 * s.byKey.Len()
+	t.sweepAt = 2 * t.byKey.Len()
 }
 
-// ahead returns the unexpired rate limit states, sorted by key.
-func (s *rateAndConcurrencyTable) ahead() (list []*Rated) {
-	for m := range s.byKey.All() {
-		if m.paidOffAt() > s.meta.Elapsed {
-			list = append(list, m.row())
+// unexpiredRates returns the unexpired rate limit states, sorted by key.
+func (t *rateAndConcurrencyTable) unexpiredRates() (list []*Rated) {
+	for u := range t.byKey.All() {
+		if u.refilledAt() > t.meta.Elapsed {
+			list = append(list, u.row())
 		}
 	}
 	slices.SortFunc(list, func(a, b *Rated) int { return cmp.Compare(a.Key, b.Key) })
 	return list
 }
 
-func (s *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
-	for m := range s.byKey.All() { // order does not matter
-		if right := c.shift(m.next, false); right != m.next {
-			s.set(m, right)
+func (t *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
+	for u := range t.byKey.All() { // order does not matter
+		if corrected := c.shift(u.next, false); corrected != u.next {
+			t.set(u, corrected)
 		}
 	}
 }
@@ -175,17 +175,17 @@ func (s *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
 // NextStart returns a rate limiter's state, which [Rate.Opens] converts to the time
 // of the next allowed start. The argument identifies a concurrency key or, if only
 // its Queue field is set, a whole queue.
-func (s *queueTable) NextStart(of KeyID) int64 {
-	if m := s.meters.byKey.Get(of); m != nil {
-		return m.next
+func (t *queueTable) NextStart(id KeyID) int64 {
+	if u := t.usage.byKey.Get(id); u != nil {
+		return u.next
 	}
 	return 0
 }
 
 // StartsAhead returns the state of every concurrency key, queue and tenant rate
 // limiter whose token bucket is not full.
-func (s *queueTable) StartsAhead() []*Rated {
-	return slices.DeleteFunc(s.meters.ahead(), func(r *Rated) bool {
-		return r.Next <= s.meta.Elapsed || r.Key[0] == 1 // omit call quotas
+func (t *queueTable) StartsAhead() []*Rated {
+	return slices.DeleteFunc(t.usage.unexpiredRates(), func(r *Rated) bool {
+		return r.Next <= t.meta.Elapsed || r.Key[0] == 1 // omit call quotas
 	})
 }

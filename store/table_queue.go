@@ -13,21 +13,21 @@ import (
 type queueTable struct {
 	*stateMachineContext
 	byName map[string]*queueState
-	freed  []*queueState // may have free permits for [attemptCommandHandler.resume]; empty between commands
+	freed  []*queueState // may have free permits for [attemptCommandHandler.resumeHandlers]; empty between commands
 
-	meters    rateAndConcurrencyTable
+	usage     rateAndConcurrencyTable
 	resources resourceUsage
 	slots     uint64 // see Slots
 
 	admissionQueues int  // queues for which [Queue.ControlsAdmission] is true
 	admissionStale  bool // the [activeRunLimiter] must be rebuilt; false between commands
 
-	quotas      bool            // a quota may be configured
-	any         *queueState     // the [AnyTenant] queue
-	hasDefaults bool            // AnyTenant may have limits
-	templates   map[string]bool // tenants that others may inherit from
-	revision    int             // incremented by every configuration change
-	last        struct {        // cache for [queueTable.of]
+	hasQuotas     bool            // a quota may be configured
+	defaultTenant *queueState     // the [AnyTenant] queue
+	hasDefaults   bool            // AnyTenant may have limits
+	templates     map[string]bool // tenants that others may inherit from
+	revision      int             // incremented by every configuration change
+	last          struct {        // cache for [queueTable.queuesFor]
 		spec     *Spec
 		revision int
 		of       queueAndTenant
@@ -41,7 +41,7 @@ type queueState struct {
 	Queue
 	effective *Queue                   // a tenant's cached [queueTable.limits]
 	revision  int                      // revision at which effective was computed
-	starts    *rateAndConcurrencyUsage // cached result of [queueTable.meter]
+	usage     *rateAndConcurrencyUsage // cached result of [queueTable.queueUsage]
 	waiting   int
 	dequeued  uint64 // departures from the pending state since the process started
 	leased    int
@@ -59,40 +59,40 @@ type concurrencyPermitWaiter struct {
 	run   RunID
 }
 
-func newQueueTable(b *stateMachineContext) *queueTable {
-	s := &queueTable{
-		stateMachineContext: b, meters: rateAndConcurrencyTable{stateMachineContext: b},
+func newQueueTable(shared *stateMachineContext) *queueTable {
+	t := &queueTable{
+		stateMachineContext: shared, usage: rateAndConcurrencyTable{stateMachineContext: shared},
 		byName: make(map[string]*queueState), templates: make(map[string]bool), resources: make(resourceUsage),
 	}
-	s.any = s.ensure(TenantQueue(AnyTenant))
-	return s
+	t.defaultTenant = t.ensure(TenantQueue(AnyTenant))
+	return t
 }
 
-// of returns the queue and tenant that runs with these options count against.
-func (s *queueTable) of(spec *Spec) queueAndTenant {
-	if s.last.spec != spec || s.last.revision != s.revision {
-		own, tenant := s.ensure(spec.Queue), s.ensure(TenantQueue(spec.Tenant))
-		tenant.effective, tenant.revision = s.limits(tenant), s.revision // cached here because readers call limits concurrently
-		s.last.spec, s.last.revision, s.last.of = spec, s.revision, queueAndTenant{own, tenant}
+// queuesFor returns the queue and tenant that runs with these options count against.
+func (t *queueTable) queuesFor(spec *Spec) queueAndTenant {
+	if t.last.spec != spec || t.last.revision != t.revision {
+		queue, tenant := t.ensure(spec.Queue), t.ensure(TenantQueue(spec.Tenant))
+		tenant.effective, tenant.revision = t.limits(tenant), t.revision // cached here because readers call limits concurrently
+		t.last.spec, t.last.revision, t.last.of = spec, t.revision, queueAndTenant{queue, tenant}
 	}
-	return s.last.of
+	return t.last.of
 }
 
 // limits returns the effective configuration of q, which must not be modified.
-func (s *queueTable) limits(q *queueState) *Queue {
-	if q.effective != nil && q.revision == s.revision {
+func (t *queueTable) limits(q *queueState) *Queue {
+	if q.effective != nil && q.revision == t.revision {
 		return q.effective
 	}
-	if _, is := q.OfTenant(); !is || q.Like == "" && !s.hasDefaults {
+	if _, isTenant := q.OfTenant(); !isTenant || q.Like == "" && !t.hasDefaults {
 		return &q.Queue
 	}
 
 	// A template may since have been given a template of its own.
 	var others []*Queue
 	for like := q.Like; like != ""; like = others[len(others)-1].Like {
-		others = append(others, &s.peek(TenantQueue(like)).Queue)
+		others = append(others, &t.peek(TenantQueue(like)).Queue)
 	}
-	all := q.As(append(others, &s.any.Queue)...)
+	all := q.As(append(others, &t.defaultTenant.Queue)...)
 	return &all
 }
 
@@ -102,40 +102,40 @@ func (s *queueTable) limits(q *queueState) *Queue {
 // Workers lease short runs in advance, so more runs may be leased than are
 // executing. To permit this, the limit is ignored if all workers together have too
 // few slots to exceed it. It is never ignored for Critical runs, which can use extra slots.
-func (s *queueTable) hasCapacity(q *queueState, class Priority) bool {
-	limit := s.limits(q).Limit
-	return limit == 0 || q.leased-q.yielded < int(limit) || class < Critical && s.slots+uint64(q.critical) <= uint64(limit)
+func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
+	limit := t.limits(q).Limit
+	return limit == 0 || q.leased-q.yielded < int(limit) || priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)
 }
 
 // Slots returns the combined concurrency of all workers, excluding slots reserved
 // for Critical runs.
-func (s *queueTable) Slots() uint64 { return s.slots }
+func (t *queueTable) Slots() uint64 { return t.slots }
 
-// fits reports whether r's queue, tenant and key are all below their concurrency limits.
-func (s *queueTable) fits(in queueAndTenant, r *Run) bool {
-	own, class := in[0], r.Spec.Priority
-	return s.hasCapacity(own, class) && s.hasCapacity(in[1], class) && (own.KeyLimit == 0 || r.Key == "" || s.meters.ofRun(r).busy < own.KeyLimit)
+// withinConcurrency reports whether r's queue, tenant and key are all below their concurrency limits.
+func (t *queueTable) withinConcurrency(queues queueAndTenant, r *Run) bool {
+	queue, priority := queues[0], r.Spec.Priority
+	return t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority) && (queue.KeyLimit == 0 || r.Key == "" || t.usage.keyUsage(r).permits < queue.KeyLimit)
 }
 
-func (s *queueTable) meter(q *queueState) *rateAndConcurrencyUsage {
-	if id := (KeyID{Queue: q.Name}); q.starts == nil || q.starts.KeyID != id { // evicted
-		q.starts = s.meters.ensure(id)
+func (t *queueTable) queueUsage(q *queueState) *rateAndConcurrencyUsage {
+	if id := (KeyID{Queue: q.Name}); q.usage == nil || q.usage.KeyID != id { // evicted
+		q.usage = t.usage.ensure(id)
 	}
-	return q.starts
+	return q.usage
 }
 
-// mayStart checks a run against pauses, circuit breakers, and concurrency and rate limits.
-func (s *queueTable) mayStart(r *Run) Code {
-	in := s.of(r.Spec)
-	for i, q := range in {
+// checkStart checks a run against pauses, circuit breakers, and concurrency and rate limits.
+func (t *queueTable) checkStart(r *Run) Code {
+	queues := t.queuesFor(r.Spec)
+	for i, q := range queues {
 		switch {
-		case q.Paused || q.Shut.Until > s.meta.Elapsed || q.keyBreaker(r).Until > s.meta.Elapsed:
+		case q.Paused || q.Shut.Until > t.meta.Elapsed || q.keyBreaker(r).Until > t.meta.Elapsed:
 			return CodePaused
-		case s.limits(q).Rate.N > 0 && !s.meters.allows(s.limits(q).Rate, s.meter(q), costsOf(r)[i]):
+		case t.limits(q).Rate.N > 0 && !t.usage.allows(t.limits(q).Rate, t.queueUsage(q), costsOf(r)[i]):
 			return CodeFull
 		}
 	}
-	if !s.fits(in, r) || r.Key != "" && in[0].KeyRate.N > 0 && !s.meters.allows(in[0].KeyRate, s.meters.ofRun(r), r.Spec.Cost) {
+	if !t.withinConcurrency(queues, r) || r.Key != "" && queues[0].KeyRate.N > 0 && !t.usage.allows(queues[0].KeyRate, t.usage.keyUsage(r), r.Spec.Cost) {
 		return CodeFull
 	}
 	return OK
@@ -143,20 +143,20 @@ func (s *queueTable) mayStart(r *Run) Code {
 
 // chargeStart counts a start against r's rate limits. If a circuit breaker has
 // tripped, it also delays the next probe.
-func (s *queueTable) chargeStart(r *Run) {
-	own := s.of(r.Spec)[0]
-	if state := own.keyBreaker(r); state.Pause > 0 {
-		s.setKeyBreaker(own, r.KeyID(), state.After(s.meta.Elapsed))
+func (t *queueTable) chargeStart(r *Run) {
+	queue := t.queuesFor(r.Spec)[0]
+	if state := queue.keyBreaker(r); state.Pause > 0 {
+		t.setKeyBreaker(queue, r.KeyID(), state.After(t.meta.Elapsed))
 	}
-	if own.Shut.Pause > 0 {
-		own.Shut = own.Shut.After(s.meta.Elapsed)
-		rec := own.Queue
-		s.dirty.Queues[rec.Name] = &rec
+	if queue.Shut.Pause > 0 {
+		queue.Shut = queue.Shut.After(t.meta.Elapsed)
+		rec := queue.Queue
+		t.dirty.Queues[rec.Name] = &rec
 	}
-	s.eachRate(r, s.meters.charge)
+	t.eachRate(r, t.usage.charge)
 }
 
-func (s *queueTable) refundStart(r *Run) { s.eachRate(r, s.meters.refund) }
+func (t *queueTable) refundStart(r *Run) { t.eachRate(r, t.usage.refund) }
 
 // costsOf returns the rate limit tokens that starting r takes from its queue and
 // its tenant. A tenant is always charged one, because its queues may use different units.
@@ -165,38 +165,38 @@ func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 // eachRate calls f with each queue, tenant and key rate limit that applies to run
 // r, and with that limiter's state. Each rate is scaled to the number of tokens
 // that r consumes.
-func (s *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
-	in := s.of(r.Spec)
-	for i, q := range in {
-		if rate := s.limits(q).Rate; rate.N > 0 {
-			f(rate.Scaled(costsOf(r)[i]), s.meter(q))
+func (t *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
+	queues := t.queuesFor(r.Spec)
+	for i, q := range queues {
+		if rate := t.limits(q).Rate; rate.N > 0 {
+			f(rate.Scaled(costsOf(r)[i]), t.queueUsage(q))
 		}
 	}
-	if r.Key != "" && in[0].KeyRate.N > 0 {
-		f(in[0].KeyRate.Scaled(r.Spec.Cost), s.meters.ofRun(r))
+	if r.Key != "" && queues[0].KeyRate.N > 0 {
+		f(queues[0].KeyRate.Scaled(r.Spec.Cost), t.usage.keyUsage(r))
 	}
 }
 
 // put updates a stored queue or tenant from q. The part argument selects what to
 // update, such as the configuration or the paused flag.
-func (s *queueTable) put(q *Queue, part QueuePart) Result {
+func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
 	}
 
-	if part == QueueKeyShut && s.AtLevel(Level2) {
-		s.putKeyBreaker(KeyNamed(q.Name), q.Shut)
+	if part == QueueKeyShut && t.AtLevel(Level2) {
+		t.putKeyBreaker(KeyNamed(q.Name), q.Shut)
 		return Result{}
 	}
 
-	have := s.peek(q.Name) // a rejected command must not create the queue
-	rec := have.Queue
+	current := t.peek(q.Name) // a rejected command must not create the queue
+	rec := current.Queue
 	switch part {
 	case QueueConfig:
 		rec.configure(q)
 		rec.Known = true
 	case QueuePause:
-		if !q.Known && !rec.Known && !rec.Paused && have.waiting+have.leased == 0 { // probably a misspelled name
+		if !q.Known && !rec.Known && !rec.Paused && current.waiting+current.leased == 0 { // probably a misspelled name
 			return Result{Code: CodeNotFound}
 		}
 		if rec.Paused = q.Paused; !q.Paused {
@@ -207,97 +207,97 @@ func (s *queueTable) put(q *Queue, part QueuePart) Result {
 			rec.Shut = q.Shut
 			switch {
 			case q.Shut.Pause == 0:
-			case have.Shut.Pause > 0:
-				rec.Shut.Fence = have.Shut.Fence
+			case current.Shut.Pause > 0:
+				rec.Shut.Fence = current.Shut.Fence
 			default:
-				rec.Shut.Fence = s.meta.Fence
+				rec.Shut.Fence = t.meta.Fence
 			}
 		}
 	case QueueDeclare:
 		// As with schedules, older generations are ignored, and manual edits last
 		// until the declaration changes.
-		if have.App == q.App && q.Gen < have.Gen {
+		if current.App == q.App && q.Gen < current.Gen {
 			return Result{}
 		}
-		if have.Declared != q.sum() {
+		if current.Declared != q.settingsHash() {
 			rec.configure(q)
 		}
-		rec.App, rec.Gen, rec.Declared, rec.Known = q.App, q.Gen, q.sum(), true
+		rec.App, rec.Gen, rec.Declared, rec.Known = q.App, q.Gen, q.settingsHash(), true
 	default:
 		rec = *q
 	}
 	if rec.Name == Locks {
 		rec.KeyLimit = 1
 	}
-	resetKeys := len(have.trippedKeys) > 0 && (have.KeyBreaker != rec.KeyBreaker || part == QueuePause && !q.Paused)
-	if have.Queue == rec && !resetKeys {
+	resetKeys := len(current.trippedKeys) > 0 && (current.KeyBreaker != rec.KeyBreaker || part == QueuePause && !q.Paused)
+	if current.Queue == rec && !resetKeys {
 		return Result{}
 	}
 
 	// Validate Like only when it changes, so that a later edit of the template
 	// cannot prevent the application from starting.
-	if rec.Like != "" && rec.Like != have.Like {
-		if other := s.byName[TenantQueue(rec.Like)]; other == nil || other == have || !other.Known || other.Like != "" { // prevents cycles
+	if rec.Like != "" && rec.Like != current.Like {
+		if other := t.byName[TenantQueue(rec.Like)]; other == nil || other == current || !other.Known || other.Like != "" { // prevents cycles
 			return Result{Code: CodeInvalid, Text: fmt.Sprintf("tenant %q is not configured, or is like another one itself", rec.Like)}
 		}
 	}
 
 	if resetKeys {
-		s.resetKeyBreakers(have)
+		t.resetKeyBreakers(current)
 	}
-	s.set(s.ensure(q.Name), rec)
+	t.set(t.ensure(q.Name), rec)
 	return Result{}
 }
 
 // register marks a queue as existing even while it has no runs.
-func (s *queueTable) register(name string) {
-	if q := s.ensure(name); !q.Known {
+func (t *queueTable) register(name string) {
+	if q := t.ensure(name); !q.Known {
 		rec := q.Queue
 		rec.Known = true
-		s.set(q, rec)
+		t.set(q, rec)
 	}
 }
 
-func (s *queueTable) set(have *queueState, rec Queue) {
-	shared := have == s.any || s.templates[rec.Name]
-	was := make(map[KeyID]Rate)
-	if have.Rate != rec.Rate || have.KeyRate != rec.KeyRate || have.Calls != rec.Calls || have.Like != rec.Like {
-		for key := range s.affectedMeters(have, shared) {
-			was[key] = s.rateOf(key)
+func (t *queueTable) set(current *queueState, rec Queue) {
+	shared := current == t.defaultTenant || t.templates[rec.Name]
+	oldRates := make(map[KeyID]Rate)
+	if current.Rate != rec.Rate || current.KeyRate != rec.KeyRate || current.Calls != rec.Calls || current.Like != rec.Like {
+		for key := range t.affectedLimiters(current, shared) {
+			oldRates[key] = t.rateOf(key)
 		}
 	}
-	s.setConfig(have, rec)
-	for key, rate := range was { // order does not matter
-		s.meters.changeRate(key, rate, s.rateOf(key))
+	t.setConfig(current, rec)
+	for key, rate := range oldRates { // order does not matter
+		t.usage.changeRate(key, rate, t.rateOf(key))
 	}
-	s.dirty.Queues[rec.Name] = &rec
+	t.dirty.Queues[rec.Name] = &rec
 
 	kind := EventQueueSet
-	if _, is := rec.OfTenant(); is {
+	if _, isTenant := rec.OfTenant(); isTenant {
 		kind = EventTenantSet
 	}
 	if shared {
-		for _, q := range s.Tenants() {
-			if other := s.byName[q.Name]; len(other.resuming) > 0 {
-				s.freed = append(s.freed, other)
+		for _, q := range t.Tenants() {
+			if other := t.byName[q.Name]; len(other.resuming) > 0 {
+				t.freed = append(t.freed, other)
 			}
 		}
 	}
-	s.freed = append(s.freed, have) // if its limit was raised or lifted
-	s.emit(Event{Kind: kind, Queue: &rec})
+	t.freed = append(t.freed, current) // if its limit was raised or lifted
+	t.emit(Event{Kind: kind, Queue: &rec})
 }
 
-// affectedMeters yields the IDs of the rate limiters that reconfiguring q may
+// affectedLimiters yields the IDs of the rate limiters that reconfiguring q may
 // affect. shared must be true if other tenants inherit q's limits.
 //
 // For a tenant that is not shared, it yields only that tenant's limiters, so that
 // configuring thousands of tenants is fast. Otherwise it yields every limiter.
-func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] {
-	if _, is := q.OfTenant(); is && !shared {
-		return slices.Values([]KeyID{{Queue: q.Name}, callsOf(q)})
+func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID] {
+	if _, isTenant := q.OfTenant(); isTenant && !shared {
+		return slices.Values([]KeyID{{Queue: q.Name}, requestRateKey(q)})
 	}
 	return func(yield func(KeyID) bool) {
-		for m := range s.meters.byKey.All() {
+		for m := range t.usage.byKey.All() {
 			if !yield(m.KeyID) {
 				return
 			}
@@ -305,50 +305,50 @@ func (s *queueTable) affectedMeters(q *queueState, shared bool) iter.Seq[KeyID] 
 	}
 }
 
-func (s *queueTable) setConfig(have *queueState, rec Queue) {
-	s.configureAdmission(have, &rec)
-	have.Queue = rec
-	s.revision++
-	s.hasDefaults = s.hasDefaults || have == s.any
-	s.quotas = s.quotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0
+func (t *queueTable) setConfig(current *queueState, rec Queue) {
+	t.configureAdmission(current, &rec)
+	current.Queue = rec
+	t.revision++
+	t.hasDefaults = t.hasDefaults || current == t.defaultTenant
+	t.hasQuotas = t.hasQuotas || rec.MaxWaiting > 0 || rec.MaxSchedules > 0 || rec.Calls.N > 0
 	if rec.Like != "" {
-		s.templates[TenantQueue(rec.Like)] = true
+		t.templates[TenantQueue(rec.Like)] = true
 	}
 }
 
-func (s *queueTable) rateOf(of KeyID) Rate {
-	if tenant, calls := strings.CutPrefix(of.Queue, "\x01"); calls {
-		return s.limits(s.ensure(TenantQueue(tenant))).Calls
+func (t *queueTable) rateOf(id KeyID) Rate {
+	if tenant, calls := strings.CutPrefix(id.Queue, "\x01"); calls {
+		return t.limits(t.ensure(TenantQueue(tenant))).Calls
 	}
-	if of.Key != "" {
-		return s.ensure(of.Queue).KeyRate
+	if id.Key != "" {
+		return t.ensure(id.Queue).KeyRate
 	}
-	return s.limits(s.ensure(of.Queue)).Rate
+	return t.limits(t.ensure(id.Queue)).Rate
 }
 
-func (s *queueTable) ensure(name string) *queueState {
-	q := s.byName[name]
+func (t *queueTable) ensure(name string) *queueState {
+	q := t.byName[name]
 	if q == nil {
 		q = &queueState{Queue: NewQueue(name)}
-		s.byName[name] = q
+		t.byName[name] = q
 	}
 	return q
 }
 
 // peek returns the named queue, or an empty placeholder that is not stored.
-func (s *queueTable) peek(name string) *queueState {
-	if q := s.byName[name]; q != nil {
+func (t *queueTable) peek(name string) *queueState {
+	if q := t.byName[name]; q != nil {
 		return q
 	}
 	return &queueState{Queue: Queue{Name: name}}
 }
 
 // count adds (n = 1) or removes (n = -1) a live run in its queues' counters.
-func (s *queueTable) count(r *Run, n int) {
-	if r.Key != "" && r.hash == 0 {
-		r.hash = s.meters.byKey.Hash(r.KeyID())
+func (t *queueTable) count(r *Run, n int) {
+	if r.Key != "" && r.keyHash == 0 {
+		r.keyHash = t.usage.byKey.Hash(r.KeyID())
 	}
-	for _, q := range s.of(r.Spec) {
+	for _, q := range t.queuesFor(r.Spec) {
 		if r.State != Running {
 			if q.waiting += n; n < 0 {
 				q.dequeued++
@@ -359,32 +359,32 @@ func (s *queueTable) count(r *Run, n int) {
 		if r.Spec.Priority == Critical {
 			q.critical += n
 		}
-		s.countPermit(q, r, n)
+		t.countPermit(q, r, n)
 	}
 	switch {
 	case r.State == Running:
-		s.resources.count(r, n)
+		t.resources.count(r, n)
 	case !r.HoldsKey():
 		return
 	default:
-		s.countPermit(s.of(r.Spec)[0], r, n)
+		t.countPermit(t.queuesFor(r.Spec)[0], r, n)
 	}
 	switch {
 	case r.Key == "" || r.Place != PlaceHeld:
 	case n > 0:
-		s.meters.acquire(r)
+		t.usage.acquire(r)
 	default:
-		s.meters.release(r)
+		t.usage.release(r)
 	}
 }
 
 // countPermit tracks the runs in q that released their concurrency permit while
 // waiting, and those queued to reacquire it. It adds r if n = 1, and removes r if n = -1.
-func (s *queueTable) countPermit(q *queueState, r *Run, n int) {
+func (t *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceHeld {
 		q.yielded += n
 	} else if n < 0 && len(q.resuming) > 0 {
-		s.freed = append(s.freed, q)
+		t.freed = append(t.freed, q)
 	}
 
 	if r.Place != PlaceResuming {
@@ -404,16 +404,16 @@ const maxIdleQueues = 1024
 
 // evictIdle frees memory by removing empty, unconfigured queues once there are more
 // than maxIdleQueues queues. They disappear from listings, but scheduling is unaffected.
-func (s *queueTable) evictIdle() {
-	if len(s.byName) <= maxIdleQueues {
+func (t *queueTable) evictIdle() {
+	if len(t.byName) <= maxIdleQueues {
 		return
 	}
-	for name, q := range s.byName { // order does not matter
-		if q.Queue == (Queue{Name: name}) && q.waiting+q.leased == 0 && q != s.any {
-			delete(s.byName, name)
+	for name, q := range t.byName { // order does not matter
+		if q.Queue == (Queue{Name: name}) && q.waiting+q.leased == 0 && q != t.defaultTenant {
+			delete(t.byName, name)
 		}
 	}
-	s.last.spec = nil
+	t.last.spec = nil
 }
 
 // QueueStats is a queue's configuration and run counts.
@@ -430,31 +430,31 @@ type QueueStats struct {
 }
 
 // Queue returns a queue's configuration and counts. Unknown queues have no limits.
-func (s *queueTable) Queue(name string) QueueStats { return s.peek(name).stats() }
+func (t *queueTable) Queue(name string) QueueStats { return t.peek(name).stats() }
 
 func (q *queueState) stats() QueueStats {
 	return QueueStats{q.Queue, q.waiting, q.leased, q.yielded, q.dequeued, q.admission.Active, len(q.trippedKeys)}
 }
 
 // KeyAtWork returns the number of runs that count against a concurrency key's limit.
-func (s *queueTable) KeyAtWork(id KeyID) int {
-	if m := s.meters.byKey.Get(id); m != nil {
-		return int(m.busy)
+func (t *queueTable) KeyAtWork(id KeyID) int {
+	if m := t.usage.byKey.Get(id); m != nil {
+		return int(m.permits)
 	}
 	return 0
 }
 
 // AllQueues yields the configured, active and recently used queues, in no order.
-func (s *queueTable) AllQueues() iter.Seq[QueueStats] { return s.all(false) }
+func (t *queueTable) AllQueues() iter.Seq[QueueStats] { return t.all(false) }
 
 // AllTenants is [State.AllQueues] for tenants. It omits inherited limits; see
 // [State.Bounds].
-func (s *queueTable) AllTenants() iter.Seq[QueueStats] { return s.all(true) }
+func (t *queueTable) AllTenants() iter.Seq[QueueStats] { return t.all(true) }
 
-func (s *queueTable) all(tenants bool) iter.Seq[QueueStats] {
+func (t *queueTable) all(tenants bool) iter.Seq[QueueStats] {
 	return func(yield func(QueueStats) bool) {
-		for _, q := range s.byName {
-			if _, is := q.OfTenant(); is == tenants && !yield(q.stats()) {
+		for _, q := range t.byName {
+			if _, isTenant := q.OfTenant(); isTenant == tenants && !yield(q.stats()) {
 				return
 			}
 		}
@@ -462,10 +462,10 @@ func (s *queueTable) all(tenants bool) iter.Seq[QueueStats] {
 }
 
 // Queues returns [State.AllQueues] sorted by name.
-func (s *queueTable) Queues() []QueueStats { return sortedByName(s.AllQueues()) }
+func (t *queueTable) Queues() []QueueStats { return sortedByName(t.AllQueues()) }
 
 // Tenants returns [State.AllTenants] sorted by name.
-func (s *queueTable) Tenants() []QueueStats { return sortedByName(s.AllTenants()) }
+func (t *queueTable) Tenants() []QueueStats { return sortedByName(t.AllTenants()) }
 
 func sortedByName(all iter.Seq[QueueStats]) []QueueStats {
 	return slices.SortedFunc(all, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })
@@ -473,6 +473,6 @@ func sortedByName(all iter.Seq[QueueStats]) []QueueStats {
 
 // Bounds returns the effective configuration of a queue or tenant, including
 // inherited limits.
-func (s *queueTable) Bounds(name string) Queue {
-	return s.limits(s.peek(name)).As() // maps Unlimited to 0
+func (t *queueTable) Bounds(name string) Queue {
+	return t.limits(t.peek(name)).As() // maps Unlimited to 0
 }

@@ -25,10 +25,10 @@ type recentRunIDs struct {
 // A recentRunIDPage is a page of recent run IDs with a Bloom filter for lookups.
 type recentRunIDPage struct {
 	Arrivals
-	flushed int                        // number of runs already flushed
-	filter  [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
-	marked  int                        // number of runs in filter, which is filled lazily
-	newest  uint64                     // upper bound on the [idPrefix] of runs in this and older pages
+	flushed  int                        // number of runs already flushed
+	filter   [pageRuns * 16 / 64]uint64 // a Bloom filter of the runs, with two bits each
+	inFilter int                        // number of runs in filter, which is filled lazily
+	newest   uint64                     // upper bound on the [idPrefix] of runs in this and older pages
 }
 
 const (
@@ -36,46 +36,46 @@ const (
 	maxPages = 2048 // 262,144 runs in 5 MiB
 )
 
-func (l *recentRunIDs) add(id RunID) {
-	n := len(l.pages)
-	if n == 0 || len(l.pages[n-1].Runs) == pageRuns {
+func (r *recentRunIDs) add(id RunID) {
+	n := len(r.pages)
+	if n == 0 || len(r.pages[n-1].Runs) == pageRuns {
 		next := &recentRunIDPage{}
 		if n > 0 {
-			next.Number, next.newest = l.pages[n-1].Number+1, l.pages[n-1].newest
+			next.Number, next.newest = r.pages[n-1].Number+1, r.pages[n-1].newest
 		}
 		next.Runs = make([]RunID, 0, pageRuns)
-		l.pages = append(l.pages, next)
+		r.pages = append(r.pages, next)
 		n++
 	}
 
-	l.pages[n-1].add(id, l.meta.Index)
+	r.pages[n-1].add(id, r.meta.Index)
 
 	// Evicting a page invalidates reads older than its last entry.
 	if n > maxPages {
-		oldest := l.pages[0]
-		l.meta.Forgotten = oldest.last()
-		l.dirty.Arrivals[oldest.Number] = nil
-		l.pages[0] = nil
-		l.pages = l.pages[1:]
+		oldest := r.pages[0]
+		r.meta.Forgotten = oldest.lastIndex()
+		r.dirty.Arrivals[oldest.Number] = nil
+		r.pages[0] = nil
+		r.pages = r.pages[1:]
 	}
 }
 
-// arrivedAfter reports whether the run was enqueued or retried after the given log
+// addedAfter reports whether the run was enqueued or retried after the given log
 // index. It may miss a run if index predates the retained run IDs (Meta.Forgotten).
-func (l *recentRunIDs) arrivedAfter(id RunID, index uint64) bool {
-	for _, p := range slices.Backward(l.pages) {
-		if p.last() <= index || p.newest < idPrefix(id) {
+func (r *recentRunIDs) addedAfter(id RunID, index uint64) bool {
+	for _, p := range slices.Backward(r.pages) {
+		if p.lastIndex() <= index || p.newest < idPrefix(id) {
 			return false
 		}
-		if p.mayHave(id) && p.has(id, index) {
+		if p.mayContain(id) && p.addedAfter(id, index) {
 			return true
 		}
 	}
 	return false
 }
 
-func (l *recentRunIDs) addToFlush(f *Flush) {
-	for _, p := range slices.Backward(l.pages) {
+func (r *recentRunIDs) addToFlush(f *Flush) {
+	for _, p := range slices.Backward(r.pages) {
 		if p.flushed == len(p.Runs) {
 			return
 		}
@@ -86,14 +86,14 @@ func (l *recentRunIDs) addToFlush(f *Flush) {
 }
 
 // load restores the recent run IDs from their stored pages, given in any order.
-func (l *recentRunIDs) load(pages []*Arrivals) {
+func (r *recentRunIDs) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	var newest uint64
 	for _, rec := range pages {
 		for _, id := range rec.Runs {
 			newest = max(newest, idPrefix(id))
 		}
-		l.pages = append(l.pages, &recentRunIDPage{Arrivals: *rec, flushed: len(rec.Runs), newest: newest})
+		r.pages = append(r.pages, &recentRunIDPage{Arrivals: *rec, flushed: len(rec.Runs), newest: newest})
 	}
 }
 
@@ -109,9 +109,9 @@ func (p *recentRunIDPage) add(id RunID, index uint64) {
 // idPrefix returns the first half of a run ID, which increases with its creation time.
 func idPrefix(id RunID) uint64 { return binary.BigEndian.Uint64(id[:8]) }
 
-func (p *recentRunIDPage) last() uint64 { return p.Entries[len(p.Entries)-1].Index }
+func (p *recentRunIDPage) lastIndex() uint64 { return p.Entries[len(p.Entries)-1].Index }
 
-func (p *recentRunIDPage) has(id RunID, index uint64) bool {
+func (p *recentRunIDPage) addedAfter(id RunID, index uint64) bool {
 	end := len(p.Runs)
 	for _, e := range slices.Backward(p.Entries) {
 		if e.Index <= index {
@@ -126,10 +126,10 @@ func (p *recentRunIDPage) has(id RunID, index uint64) bool {
 	return false
 }
 
-// mayHave checks the page's Bloom filter for a run ID. It has no false negatives.
-func (p *recentRunIDPage) mayHave(id RunID) bool {
-	for ; p.marked < len(p.Runs); p.marked++ {
-		a, b := filterBits(p.Runs[p.marked])
+// mayContain checks the page's Bloom filter for a run ID. It has no false negatives.
+func (p *recentRunIDPage) mayContain(id RunID) bool {
+	for ; p.inFilter < len(p.Runs); p.inFilter++ {
+		a, b := filterBits(p.Runs[p.inFilter])
 		p.filter[a/64] |= 1 << (a % 64)
 		p.filter[b/64] |= 1 << (b % 64)
 	}

@@ -22,15 +22,15 @@ func cancel(run store.RunID) store.Command {
 func TestEnqueue_RejectsIDUsedSinceAsOf(t *testing.T) {
 	m := newMachine(t)
 	const runs = 1000 // several pages
-	made := make([]uint64, runs)
-	for i := range made {
+	created := make([]uint64, runs)
+	for i := range created {
 		c := enqueue(mail, store.NewRun{ID: id(uint64(i))})
 		c.Enqueue.AsOf, c.Enqueue.Named = m.index, i%2 == 0
-		m.ok(c)
-		made[i] = m.index
-		m.ok(cancel(id(uint64(i))))
+		m.mustApply(c)
+		created[i] = m.index
+		m.mustApply(cancel(id(uint64(i))))
 	}
-	for i, at := range made {
+	for i, at := range created {
 		run := id(uint64(i))
 		for _, readAt := range []uint64{0, at - 1} {
 			if res := m.do(asOf(readAt, run)); res.Code != store.CodeConflict || res.Run != run {
@@ -38,7 +38,7 @@ func TestEnqueue_RejectsIDUsedSinceAsOf(t *testing.T) {
 			}
 		}
 		if i%100 == 0 { // as if its history was pruned
-			m.ok(asOf(at, run))
+			m.mustApply(asOf(at, run))
 		}
 	}
 }
@@ -48,8 +48,8 @@ func TestEnqueue_RejectsRequestOvertakenByItsRetry(t *testing.T) {
 	m := newMachine(t)
 	late := enqueue(mail, store.NewRun{ID: id(1)})
 	late.Enqueue.AsOf = m.index
-	m.ok(asOf(m.index, id(1)))
-	m.ok(cancel(id(1)))
+	m.mustApply(asOf(m.index, id(1)))
+	m.mustApply(cancel(id(1)))
 	if res := m.do(late); res.Code != store.CodeConflict {
 		t.Errorf("delayed request: %+v, want CodeConflict", res)
 	}
@@ -57,8 +57,8 @@ func TestEnqueue_RejectsRequestOvertakenByItsRetry(t *testing.T) {
 
 func TestEnqueue_ReportsOutdatedAsOf(t *testing.T) {
 	m := newMachine(t)
-	m.ok(asOf(m.index, id(1)))
-	m.ok(cancel(id(1)))
+	m.mustApply(asOf(m.index, id(1)))
+	m.mustApply(cancel(id(1)))
 	readAt := m.index - 2
 	bulk := make([]store.NewRun, 1<<13)
 	for n := uint64(2); m.s.Meta().Forgotten <= readAt; {
@@ -71,7 +71,7 @@ func TestEnqueue_ReportsOutdatedAsOf(t *testing.T) {
 		}
 		c := enqueue(mail, bulk...)
 		c.Enqueue.AsOf = m.index
-		m.ok(c)
+		m.mustApply(c)
 	}
 	if res := m.do(asOf(readAt, id(1))); res.Code != store.CodeOutdated {
 		t.Errorf("enqueue: %+v, want CodeOutdated", res)
@@ -81,5 +81,5 @@ func TestEnqueue_ReportsOutdatedAsOf(t *testing.T) {
 	}}); res.Code != store.CodeOutdated {
 		t.Errorf("retry: %+v, want CodeOutdated", res)
 	}
-	m.ok(asOf(m.index, id(0)))
+	m.mustApply(asOf(m.index, id(0)))
 }

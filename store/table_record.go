@@ -15,11 +15,11 @@ type documentTable struct {
 	bytes int                // total size of byID
 }
 
-func newDocumentTable(b *stateMachineContext) *documentTable {
-	return &documentTable{stateMachineContext: b, byID: make(map[string]*Record)}
+func newDocumentTable(shared *stateMachineContext) *documentTable {
+	return &documentTable{stateMachineContext: shared, byID: make(map[string]*Record)}
 }
 
-func (s *documentTable) put(p *PutRecord) Result {
+func (t *documentTable) put(p *PutRecord) Result {
 	n := p.Record
 	if n.Space == "" || n.Key == "" {
 		return Result{Code: CodeInvalid, Text: "a record needs a space and a key"}
@@ -28,42 +28,42 @@ func (s *documentTable) put(p *PutRecord) Result {
 		return Result{Code: CodeInvalid, Text: "the space of a record has a control character"}
 	}
 
-	old := s.byID[n.ID()]
-	before, size := uint64(0), 0
+	old := t.byID[n.ID()]
+	version, size := uint64(0), 0
 	if old != nil {
-		before, size = old.Version, old.size()
+		version, size = old.Version, old.size()
 	}
-	if before != n.Version {
-		return Result{Code: CodeConflict, Text: "the record has changed", N: before}
+	if version != n.Version {
+		return Result{Code: CodeConflict, Text: "the record has changed", N: version}
 	}
 	if p.Delete {
-		s.bytes -= size
-		s.set(n.ID(), nil)
+		t.bytes -= size
+		t.set(n.ID(), nil)
 		return Result{}
 	}
 
-	if len(n.Data) > MaxRecord || s.bytes-size+n.size() > MaxRecords {
+	if len(n.Data) > MaxRecord || t.bytes-size+n.size() > MaxRecords {
 		return Result{Code: CodeFull, Text: "records take too much room"}
 	}
-	s.meta.Record++
-	n.Version, n.Changed = s.meta.Record, s.meta.Wall
-	s.bytes += n.size() - size
-	s.set(n.ID(), &n)
+	t.meta.Record++
+	n.Version, n.Changed = t.meta.Record, t.meta.Wall
+	t.bytes += n.size() - size
+	t.set(n.ID(), &n)
 	return Result{N: n.Version}
 }
 
-func (s *documentTable) set(id string, r *Record) {
+func (t *documentTable) set(id string, r *Record) {
 	if r == nil {
-		delete(s.byID, id)
+		delete(t.byID, id)
 	} else {
-		s.byID[id] = r
+		t.byID[id] = r
 	}
-	s.dirty.Records[id] = r
+	t.dirty.Records[id] = r
 }
 
-func (s *documentTable) load(r *Record) {
-	s.byID[r.ID()] = r
-	s.bytes += r.size()
+func (t *documentTable) load(r *Record) {
+	t.byID[r.ID()] = r
+	t.bytes += r.size()
 }
 
 // sortedRecords returns every [Record], including audit and circuit breaker ones, by ID.
@@ -75,9 +75,9 @@ func (s *State) sortedRecords() []*Record {
 }
 
 // Record returns the replicated document with the given namespace and key, or nil.
-func (s *documentTable) Record(space, key string) *Record {
-	return s.byID[(&Record{Space: space, Key: key}).ID()]
+func (t *documentTable) Record(space, key string) *Record {
+	return t.byID[(&Record{Space: space, Key: key}).ID()]
 }
 
 // Records yields the documents stored with [PutRecord], in no order.
-func (s *documentTable) Records() iter.Seq[*Record] { return maps.Values(s.byID) }
+func (t *documentTable) Records() iter.Seq[*Record] { return maps.Values(t.byID) }

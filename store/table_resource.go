@@ -12,7 +12,7 @@ func (ses *Session) Labeled(wanted []Pair) bool {
 	for i := 0; i < len(wanted); {
 		key, has := wanted[i].Key, false
 		for ; i < len(wanted) && wanted[i].Key == key; i++ {
-			has = has || ses.label(key, wanted[i].Value)
+			has = has || ses.hasLabel(key, wanted[i].Value)
 		}
 		if !has {
 			return false
@@ -21,8 +21,8 @@ func (ses *Session) Labeled(wanted []Pair) bool {
 	return true
 }
 
-// label reports whether the worker has a label. An empty value matches any.
-func (ses *Session) label(key, value string) bool {
+// hasLabel reports whether the worker has a label. An empty value matches any.
+func (ses *Session) hasLabel(key, value string) bool {
 	if key == SessionLabel {
 		return value == strconv.FormatUint(ses.ID, 10)
 	}
@@ -54,9 +54,9 @@ type workerResourceKey struct {
 // count adds (n = 1) or removes (n = -1) the resources of a leased run.
 func (u resourceUsage) count(r *Run, n int) {
 	for _, use := range r.Spec.Uses {
-		of := workerResourceKey{r.Session, use.Name}
-		if u[of] += n * int(use.N); u[of] == 0 {
-			delete(u, of)
+		key := workerResourceKey{r.Session, use.Name}
+		if u[key] += n * int(use.N); u[key] == 0 {
+			delete(u, key)
 		}
 	}
 }

@@ -20,145 +20,145 @@ type runTable struct {
 	eviction    *Eviction // nil if runs are never evicted
 	cachedBytes int       // sum of [Eviction.savings] over decoded
 
-	misfits map[RunID]struct{} // see [State.Misfits]
-	unread  map[string]Unread  // by task, see [State.Unread]
-	paused  int                // number of directly paused runs
+	incompatible map[RunID]struct{} // see [State.Misfits]
+	undecodable  map[string]Unread  // by task, see [State.Unread]
+	paused       int                // number of directly paused runs
 
 	successors map[RunID]RunID // by [Waits].Origin
 	admission  activeRunLimiter
 }
 
-func newRunTable(b *stateMachineContext, q *queueTable) *runTable {
+func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
-		stateMachineContext: b, queues: q, recent: &recentRunIDs{stateMachineContext: b}, decoded: make(map[RunID]*Run), misfits: make(map[RunID]struct{}), unread: make(map[string]Unread),
+		stateMachineContext: shared, queues: q, recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		successors: make(map[RunID]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
 	}
 }
 
 // load adds a run read from disk, dropping its payload if the cache is full. If
 // reused is set, the caller will overwrite r and r.Input, so neither is retained.
-func (s *runTable) load(r *Run, reused bool) error {
-	r.Spec = s.specs.share(r.Spec)
-	s.count(r, +1)
-	saved := s.eviction.savings(r)
-	evict := saved > 0 && s.cachedBytes+saved > s.eviction.CacheBytes
+func (t *runTable) load(r *Run, reused bool) error {
+	r.Spec = t.specs.internSpec(r.Spec)
+	t.count(r, +1)
+	saved := t.eviction.savings(r)
+	evict := saved > 0 && t.cachedBytes+saved > t.eviction.CacheBytes
 	if reused && (!evict || !r.packable()) { // packing copies the run
 		r = new(*r)
 		r.Input = bytes.Clone(r.Input)
 	}
 
 	if evict {
-		s.putEvicted(r)
-		return s.eviction.spill(r)
+		t.putEvicted(r)
+		return t.eviction.spill(r)
 	}
-	s.decoded[r.ID] = r
-	s.cachedBytes += saved
+	t.decoded[r.ID] = r
+	t.cachedBytes += saved
 	return nil
 }
 
-// count adds (by = 1) or removes (by = -1) a live run in all indexes.
-func (s *runTable) count(r *Run, by int) {
-	s.queues.count(r, by)
+// count adds (delta = 1) or removes (delta = -1) a live run in all indexes.
+func (t *runTable) count(r *Run, delta int) {
+	t.queues.count(r, delta)
 	if st := r.Steps(); st != nil && st.Paused {
-		s.paused += by
+		t.paused += delta
 	}
 	if st := r.Steps(); st != nil && st.Waits != nil {
-		s.countSuccessor(r, by)
+		t.countSuccessor(r, delta)
 	}
 	if reason := r.incompatibility(); reason != 0 {
-		s.countIncompatible(r, reason, by)
+		t.countIncompatible(r, reason, delta)
 	}
 }
 
 // replace stores n as the new version of the live run r, which is nil for a new run.
-func (s *runTable) replace(r, n *Run) {
-	if s.queues.admissionQueues > 0 {
-		s.updateAdmission(r, n)
+func (t *runTable) replace(r, n *Run) {
+	if t.queues.admissionQueues > 0 {
+		t.updateAdmission(r, n)
 	}
 	if r != nil {
-		s.count(r, -1)
-		s.keepStored(r)
+		t.count(r, -1)
+		t.retainFlushedVersion(r)
 	} else {
-		n.window, n.listed = s.window, 0 // a retried run must not overwrite its history row in this flush
-		s.recent.add(n.ID)
+		n.firstFlush, n.lastFlush = t.flushNumber, 0 // a retried run must not overwrite its history row in this flush
+		t.recent.add(n.ID)
 	}
 	if r == nil || n.Key != r.Key || n.Spec != r.Spec { // a queued manual start adopts its schedule's current key
-		n.hash = 0
+		n.keyHash = 0
 	}
-	s.count(n, +1)
+	t.count(n, +1)
 
-	before := len(s.decoded) // comparing lengths saves a map lookup
-	s.decoded[n.ID] = n
-	s.cachedBytes += s.eviction.savings(n)
+	before := len(t.decoded) // comparing lengths saves a map lookup
+	t.decoded[n.ID] = n
+	t.cachedBytes += t.eviction.savings(n)
 	if r != nil {
-		s.superseded(r, len(s.decoded) == before)
+		t.releaseMemory(r, len(t.decoded) == before)
 	}
-	*s.changed(n) = ChangedRun{ID: n.ID, Run: n}
+	*t.flushEntry(n) = ChangedRun{ID: n.ID, Run: n}
 }
 
-// superseded removes the previous version of a run from the memory accounting.
-func (s *runTable) superseded(r *Run, wasDecoded bool) {
+// releaseMemory removes the previous version of a run from the memory accounting.
+func (t *runTable) releaseMemory(r *Run, wasDecoded bool) {
 	if wasDecoded {
-		s.cachedBytes -= s.eviction.savings(r)
+		t.cachedBytes -= t.eviction.savings(r)
 	} else {
-		s.onlyPacked--
+		t.onlyPacked--
 	}
 }
 
 // publish replaces the live run r with n and emits an event of the given kind.
-func (s *runTable) publish(r, n *Run, kind EventKind) {
-	s.replace(r, n)
-	s.emit(Event{Kind: kind, Run: n})
+func (t *runTable) publish(r, n *Run, kind EventKind) {
+	t.replace(r, n)
+	t.emit(Event{Kind: kind, Run: n})
 }
 
 // requeue makes run r pending again by replacing it with n, its updated copy, and
 // emits an event. outcome is the result of the attempt that just ended, or 0 if none did.
-func (s *runTable) requeue(r, n *Run, outcome Outcome) {
+func (t *runTable) requeue(r, n *Run, outcome Outcome) {
 	n.State, n.Place = Scheduled, PlaceHeld
-	if s.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
-		s.queues.refundStart(r) // first, because replace may evict the key's rate limiter
+	if t.queues.peek(r.Spec.Queue).RefundsStart(outcome) {
+		t.queues.refundStart(r) // first, because replace may evict the key's rate limiter
 	}
-	s.replace(r, n)
-	s.emitOutcome(EventRescheduled, r, n, outcome)
+	t.replace(r, n)
+	t.emitOutcome(EventRescheduled, r, n, outcome)
 }
 
 // archive removes the unfinished run r and writes its finished copy n to the history.
-func (s *runTable) archive(r, n *Run, seg SegmentKey) {
-	if s.queues.admissionQueues > 0 {
-		s.updateAdmission(r, nil)
+func (t *runTable) archive(r, n *Run, seg SegmentKey) {
+	if t.queues.admissionQueues > 0 {
+		t.updateAdmission(r, nil)
 	}
-	s.count(r, -1)
-	s.keepStored(r)
-	before := len(s.decoded)
-	delete(s.decoded, r.ID)
-	s.superseded(r, len(s.decoded) < before)
-	s.packed.remove(r.ID)
+	t.count(r, -1)
+	t.retainFlushedVersion(r)
+	before := len(t.decoded)
+	delete(t.decoded, r.ID)
+	t.releaseMemory(r, len(t.decoded) < before)
+	t.packed.remove(r.ID)
 
-	*s.changed(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg, Gone: r.window != s.window}
-	s.dirty.finished.add(s.dirty.Runs, n.slot)
+	*t.flushEntry(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg, Gone: r.firstFlush != t.flushNumber}
+	t.dirty.finished.add(t.dirty.Runs, n.flushIndex)
 }
 
 // rearchive overwrites the history record of a run that has already finished.
-func (s *runTable) rearchive(n *Run, seg SegmentKey) {
-	n.window, n.listed = s.window, 0
-	s.recent.add(n.ID) // invalidates the commands that carry the old row
-	*s.changed(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg}
-	s.dirty.finished.add(s.dirty.Runs, n.slot)
+func (t *runTable) rearchive(n *Run, seg SegmentKey) {
+	n.firstFlush, n.lastFlush = t.flushNumber, 0
+	t.recent.add(n.ID) // invalidates the commands that carry the old row
+	*t.flushEntry(n) = ChangedRun{ID: n.ID, Run: n, Final: true, Segment: seg}
+	t.dirty.finished.add(t.dirty.Runs, n.flushIndex)
 }
 
-// changed returns the run's entry in the next write to disk, adding one if necessary.
-func (s *runTable) changed(n *Run) *ChangedRun {
-	if n.listed != s.window {
-		n.listed, n.slot = s.window, s.dirty.addRun()
+// flushEntry returns the run's entry in the next write to disk, adding one if necessary.
+func (t *runTable) flushEntry(n *Run) *ChangedRun {
+	if n.lastFlush != t.flushNumber {
+		n.lastFlush, n.flushIndex = t.flushNumber, t.dirty.addRun()
 	}
-	c := &s.dirty.Runs[n.slot]
-	s.dirty.payloadBytes += s.eviction.flushBytes(n) - s.eviction.flushBytes(c.Run)
+	c := &t.dirty.Runs[n.flushIndex]
+	t.dirty.payloadBytes += t.eviction.flushBytes(n) - t.eviction.flushBytes(c.Run)
 	return c
 }
 
-func (s *runTable) filterLive(ids []RunID) (live []RunID) {
+func (t *runTable) filterLive(ids []RunID) (live []RunID) {
 	for _, id := range ids {
-		if s.LiveRun(id) != nil {
+		if t.LiveRun(id) != nil {
 			live = append(live, id)
 		}
 	}
@@ -170,14 +170,14 @@ func (s *runTable) filterLive(ids []RunID) (live []RunID) {
 // [OverlapReplace] does not replace such a run. Each replacement would go to the
 // back of the queue, so no run would ever start if the queueing delay exceeded the
 // schedule's interval.
-func (s *runTable) singleUnstarted(live []RunID) bool {
-	return len(live) == 1 && !s.LiveRun(live[0]).begun()
+func (t *runTable) singleUnstarted(live []RunID) bool {
+	return len(live) == 1 && !t.LiveRun(live[0]).hasStarted()
 }
 
 // PausedBy returns the nearest paused run among r and its ancestors, or nil. A
 // pause is stored only on that run, so it covers any number of current and future steps.
-func (s *runTable) PausedBy(r *Run) *Run {
-	if s.paused == 0 { // fast path for every lease
+func (t *runTable) PausedBy(r *Run) *Run {
+	if t.paused == 0 { // fast path for every lease
 		return nil
 	}
 	for r != nil {
@@ -187,7 +187,7 @@ func (s *runTable) PausedBy(r *Run) *Run {
 		if r.Step == nil {
 			return nil
 		}
-		r = s.LiveRun(r.Step.Owner())
+		r = t.LiveRun(r.Step.Owner())
 	}
 	return nil
 }
@@ -196,23 +196,23 @@ func (s *runTable) PausedBy(r *Run) *Run {
 // nil, the backend may have the run.
 //
 // Flush progress differs between nodes, so Apply must use only live runs.
-func (s *runTable) Run(id RunID) *Run {
-	if r := s.LiveRun(id); r != nil {
+func (t *runTable) Run(id RunID) *Run {
+	if r := t.LiveRun(id); r != nil {
 		return r
 	}
-	return s.final(id)
+	return t.unflushedFinishedRun(id)
 }
 
-// final returns a finished run that is not yet on disk, or nil.
-func (s *runTable) final(id RunID) *Run {
-	if c := s.dirty.finished.find(s.dirty.Runs, id); c != nil {
+// unflushedFinishedRun returns a finished run that is not yet on disk, or nil.
+func (t *runTable) unflushedFinishedRun(id RunID) *Run {
+	if c := t.dirty.finished.find(t.dirty.Runs, id); c != nil {
 		return c.Run
 	}
-	if s.taken == nil {
+	if t.flushing == nil {
 		return nil
 	}
-	c := s.taken.finished.find(s.taken.Runs, id)
-	if c == nil || s.dirty.dropped(c) {
+	c := t.flushing.finished.find(t.flushing.Runs, id)
+	if c == nil || t.dirty.dropped(c) {
 		return nil
 	}
 	return c.Run
@@ -220,20 +220,20 @@ func (s *runTable) final(id RunID) *Run {
 
 // LiveRun returns an unfinished run, or nil. In a state with an [Eviction], each
 // call may return a new copy, and any record may be [Run.Evicted].
-func (s *runTable) LiveRun(id RunID) *Run {
-	r := s.decoded[id]
-	if r != nil || s.onlyPacked == 0 {
+func (t *runTable) LiveRun(id RunID) *Run {
+	r := t.decoded[id]
+	if r != nil || t.onlyPacked == 0 {
 		return r
 	}
-	if r = s.packed.get(id); r != nil && r.Key != "" {
-		r.hash = s.queues.meters.byKey.Hash(r.KeyID())
+	if r = t.packed.get(id); r != nil && r.Key != "" {
+		r.keyHash = t.queues.usage.byKey.Hash(r.KeyID())
 	}
 	return r
 }
 
 // leasedRun returns the run if fence is the fencing token of its current lease, or nil.
-func (s *runTable) leasedRun(id RunID, fence uint64) *Run {
-	if r := s.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
+func (t *runTable) leasedRun(id RunID, fence uint64) *Run {
+	if r := t.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
 		return r
 	}
 	return nil
@@ -242,16 +242,16 @@ func (s *runTable) leasedRun(id RunID, fence uint64) *Run {
 // Newest reports whether r is still the current version of an unfinished run. r
 // must come from an event of the last log entry, which may have changed the run
 // again afterward. Newest usually avoids a map lookup.
-func (s *runTable) Newest(r *Run) bool {
-	if r.listed != s.window || int(r.slot) >= len(s.dirty.Runs) {
-		return s.decoded[r.ID] == r
+func (t *runTable) Newest(r *Run) bool {
+	if r.lastFlush != t.flushNumber || int(r.flushIndex) >= len(t.dirty.Runs) {
+		return t.decoded[r.ID] == r
 	}
-	c := &s.dirty.Runs[r.slot]
+	c := &t.dirty.Runs[r.flushIndex]
 	return c.Run == r && !c.Final
 }
 
 // Live returns the number of unfinished runs.
-func (s *runTable) Live() int { return len(s.decoded) + s.onlyPacked }
+func (t *runTable) Live() int { return len(t.decoded) + t.onlyPacked }
 
 // An Unflushed is a run that changed since the state was last written to disk.
 type Unflushed struct {
@@ -261,12 +261,12 @@ type Unflushed struct {
 
 // UnflushedRuns yields the changed runs not yet known to be durable, in no order
 // and possibly more than once.
-func (s *runTable) UnflushedRuns() iter.Seq[Unflushed] {
+func (t *runTable) UnflushedRuns() iter.Seq[Unflushed] {
 	return func(yield func(Unflushed) bool) {
-		for _, f := range s.unflushed() {
+		for _, f := range t.unflushed() {
 			for i := range f.Runs {
 				c := &f.Runs[i]
-				newest := s.Run(c.ID)
+				newest := t.Run(c.ID)
 				if newest == nil && c.Run != nil {
 					continue // it has since been flushed, or its row was pruned
 				}

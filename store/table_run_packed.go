@@ -100,7 +100,7 @@ func (t *packedRuns) put(r *Run) {
 	p.link(&c, r.Spec, t.encodeExtra(r))
 	if found {
 		p.runs[at] = c
-		t.collect(page)
+		t.addGarbage(page)
 	} else {
 		p.runs = slices.Insert(p.runs, at, c)
 	}
@@ -119,7 +119,7 @@ func (t *packedRuns) encodeExtra(r *Run) []byte {
 	rest, checkpoint := *r, payloadRef{}
 	rest.Spec, rest.Input, rest.Key, rest.Due, rest.Created, rest.Clock = nil, nil, "", 0, 0, 0
 	if isPlaceholder(r.checkpoint()) {
-		rest.More, checkpoint = r.more(), r.checkpointRef
+		rest.More, checkpoint = r.cloneMore(), r.checkpointRef
 		rest.More.Checkpoint = nil
 	}
 	b = binary.LittleEndian.AppendUint32(b, checkpoint.size)
@@ -139,13 +139,13 @@ func (t *packedRuns) remove(id RunID) {
 	if page, at, found := t.search(id); found {
 		p := t.pages[page]
 		p.runs = slices.Delete(p.runs, at, at+1)
-		t.collect(page)
+		t.addGarbage(page)
 	}
 }
 
-// collect notes that a run in the page was removed or overwritten, and compacts the
+// addGarbage notes that a run in the page was removed or overwritten, and compacts the
 // page once such runs outnumber the remaining ones.
-func (t *packedRuns) collect(page int) {
+func (t *packedRuns) addGarbage(page int) {
 	p := t.pages[page]
 	switch p.garbage++; {
 	case len(p.runs) == 0:

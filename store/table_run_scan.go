@@ -8,39 +8,39 @@ import (
 )
 
 // LiveRuns yields the unfinished runs in no order.
-func (s *runTable) LiveRuns() iter.Seq[*Run] {
-	if s.eviction == nil {
-		return maps.Values(s.decoded)
+func (t *runTable) LiveRuns() iter.Seq[*Run] {
+	if t.eviction == nil {
+		return maps.Values(t.decoded)
 	}
-	return s.oldestRuns()
+	return t.oldestRuns()
 }
 
 // NewestRuns yields the unfinished runs by descending ID.
-func (s *runTable) NewestRuns() iter.Seq[*Run] {
+func (t *runTable) NewestRuns() iter.Seq[*Run] {
 	highest := RunID(bytes.Repeat([]byte{0xff}, len(RunID{})))
-	return s.sortedRuns(highest, func(a, b RunID) int { return b.Compare(a) }, s.packed.appendBefore)
+	return t.sortedRuns(highest, func(a, b RunID) int { return b.Compare(a) }, t.packed.appendBefore)
 }
 
-func (s *runTable) oldestRuns() iter.Seq[*Run] { return s.runsAfter(RunID{}) }
+func (t *runTable) oldestRuns() iter.Seq[*Run] { return t.runsAfter(RunID{}) }
 
 // runsAfter yields the unfinished runs with IDs above id, in ascending order.
-func (s *runTable) runsAfter(id RunID) iter.Seq[*Run] {
-	return s.sortedRuns(id, RunID.Compare, s.packed.appendAfter)
+func (t *runTable) runsAfter(id RunID) iter.Seq[*Run] {
+	return t.sortedRuns(id, RunID.Compare, t.packed.appendAfter)
 }
 
 // sortedRuns yields the unfinished runs whose IDs follow start in the order defined
-// by compare. It merges s.decoded with s.packed, whose IDs it reads through nextPage.
+// by compare. It merges t.decoded with t.packed, whose IDs it reads through nextPage.
 //
 // A run is not missed if it moves between the two during the iteration. The decoded
-// IDs are collected up front, and an ID stays in s.packed until its run finishes.
-func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
+// IDs are collected up front, and an ID stays in t.packed until its run finishes.
+func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {
-			r := s.LiveRun(id)
+			r := t.LiveRun(id)
 			return r == nil || yield(r)
 		}
 
-		decoded := slices.Collect(maps.Keys(s.decoded))
+		decoded := slices.Collect(maps.Keys(t.decoded))
 		if !start.IsZero() {
 			decoded = slices.DeleteFunc(decoded, func(id RunID) bool { return compare(id, start) <= 0 })
 		}
@@ -67,9 +67,9 @@ func (s *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 
 // LeasedRuns yields the assigned and running runs in no order, without scanning
 // evicted runs.
-func (s *runTable) LeasedRuns() iter.Seq[*Run] {
+func (t *runTable) LeasedRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
-		for _, r := range s.decoded {
+		for _, r := range t.decoded {
 			if r.State == Running && !yield(r) {
 				return
 			}
@@ -79,11 +79,11 @@ func (s *runTable) LeasedRuns() iter.Seq[*Run] {
 
 // ScanRuns is a faster [State.LiveRuns] for a caller that holds the state's lock
 // throughout. A pending run's record may be overwritten in the next iteration.
-func (s *runTable) ScanRuns() iter.Seq[*Run] {
+func (t *runTable) ScanRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		shadowed := make(map[RunID]bool) // much smaller than decoded, and so faster
-		for id, r := range s.decoded {
-			if _, _, found := s.packed.search(id); found {
+		for id, r := range t.decoded {
+			if _, _, found := t.packed.search(id); found {
 				shadowed[id] = true
 			}
 			if !yield(r) {
@@ -92,7 +92,7 @@ func (s *runTable) ScanRuns() iter.Seq[*Run] {
 		}
 
 		var r Run
-		for _, p := range s.packed.pages {
+		for _, p := range t.packed.pages {
 			for at := range p.runs {
 				if shadowed[p.runs[at].id] {
 					continue

@@ -14,67 +14,67 @@ import (
 // schedules are kept encoded to save memory; see [scheduleEntry].
 type scheduleTable struct {
 	*stateMachineContext
-	byID     map[string]*scheduleEntry
-	deleted  map[string]*Schedule // tombstones by ID
-	silenced map[string]struct{}  // IDs, see [State.Silenced]
-	owned    map[string]int       // schedule count per tenant
-	graph    scheduleDependencyGraph
+	byID          map[string]*scheduleEntry
+	deleted       map[string]*Schedule // tombstones by ID
+	stalled       map[string]struct{}  // IDs, see [State.Silenced]
+	countByTenant map[string]int       // schedule count per tenant
+	graph         scheduleDependencyGraph
 }
 
-func newScheduleTable(b *stateMachineContext) *scheduleTable {
-	return &scheduleTable{stateMachineContext: b, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), silenced: make(map[string]struct{}), owned: make(map[string]int)}
+func newScheduleTable(shared *stateMachineContext) *scheduleTable {
+	return &scheduleTable{stateMachineContext: shared, byID: make(map[string]*scheduleEntry), deleted: make(map[string]*Schedule), stalled: make(map[string]struct{}), countByTenant: make(map[string]int)}
 }
 
-func (s *scheduleTable) publish(sc *Schedule) {
-	s.set(sc)
-	s.emit(Event{Kind: EventScheduleSet, Schedule: sc})
+func (t *scheduleTable) publish(sc *Schedule) {
+	t.set(sc)
+	t.emit(Event{Kind: EventScheduleSet, Schedule: sc})
 }
 
 // set stores a schedule without emitting an event, so the dispatcher is not notified.
-func (s *scheduleTable) set(sc *Schedule) {
-	s.put(sc)
-	s.dirty.Schedules[sc.ID] = sc
+func (t *scheduleTable) set(sc *Schedule) {
+	t.put(sc)
+	t.dirty.Schedules[sc.ID] = sc
 }
 
 // put stores and indexes a schedule in memory, without marking it for writing to disk.
-func (s *scheduleTable) put(sc *Schedule) {
-	if old := s.byID[sc.ID]; old == nil || old.tenant() != sc.Spec.Tenant {
-		s.countOwned(old, -1)
-		s.owned[sc.Spec.Tenant]++
+func (t *scheduleTable) put(sc *Schedule) {
+	if old := t.byID[sc.ID]; old == nil || old.tenant() != sc.Spec.Tenant {
+		t.countForTenant(old, -1)
+		t.countByTenant[sc.Spec.Tenant]++
 	}
-	s.byID[sc.ID] = &scheduleEntry{sc: sc}
-	_ = s.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
+	t.byID[sc.ID] = &scheduleEntry{sc: sc}
+	_ = t.graph.set(sc.ID, sc.Trigger.After) // cycles were already rejected
 	if sc.Skips >= ManySkips {
-		s.silenced[sc.ID] = struct{}{}
-	} else if len(s.silenced) > 0 {
-		delete(s.silenced, sc.ID)
+		t.stalled[sc.ID] = struct{}{}
+	} else if len(t.stalled) > 0 {
+		delete(t.stalled, sc.ID)
 	}
 }
 
-func (s *scheduleTable) remove(tombstone *Schedule) {
-	s.countOwned(s.byID[tombstone.ID], -1)
-	delete(s.byID, tombstone.ID)
-	delete(s.silenced, tombstone.ID)
-	_ = s.graph.set(tombstone.ID, nil)
-	s.setDeleted(tombstone)
+func (t *scheduleTable) remove(tombstone *Schedule) {
+	t.countForTenant(t.byID[tombstone.ID], -1)
+	delete(t.byID, tombstone.ID)
+	delete(t.stalled, tombstone.ID)
+	_ = t.graph.set(tombstone.ID, nil)
+	t.setDeleted(tombstone)
 }
 
-func (s *scheduleTable) countOwned(c *scheduleEntry, n int) {
-	if c == nil {
+func (t *scheduleTable) countForTenant(entry *scheduleEntry, n int) {
+	if entry == nil {
 		return
 	}
-	if s.owned[c.tenant()] += n; s.owned[c.tenant()] == 0 {
-		delete(s.owned, c.tenant())
+	if t.countByTenant[entry.tenant()] += n; t.countByTenant[entry.tenant()] == 0 {
+		delete(t.countByTenant, entry.tenant())
 	}
 }
 
-func (s *scheduleTable) setDeleted(tombstone *Schedule) {
-	s.deleted[tombstone.ID] = tombstone
-	s.dirty.Schedules[tombstone.ID] = tombstone
+func (t *scheduleTable) setDeleted(tombstone *Schedule) {
+	t.deleted[tombstone.ID] = tombstone
+	t.dirty.Schedules[tombstone.ID] = tombstone
 }
 
 // Schedule returns a schedule by ID, or nil.
-func (s *scheduleTable) Schedule(id string) *Schedule { return s.byID[id].record(id) }
+func (t *scheduleTable) Schedule(id string) *Schedule { return t.byID[id].schedule(id) }
 
 // A ScheduleRef is an immutable view of a schedule that is decoded on demand.
 type ScheduleRef struct {
@@ -83,7 +83,7 @@ type ScheduleRef struct {
 }
 
 // Schedule returns the schedule, decoding it if needed. It does not need the state's lock.
-func (r ScheduleRef) Schedule() *Schedule { return r.record(r.id) }
+func (r ScheduleRef) Schedule() *Schedule { return r.schedule(r.id) }
 
 // Declared reports, without decoding, whether an application declared the schedule.
 func (r ScheduleRef) Declared() bool {
@@ -94,10 +94,10 @@ func (r ScheduleRef) Declared() bool {
 }
 
 // Schedules yields all schedules, in no order.
-func (s *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
+func (t *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 	return func(yield func(ScheduleRef) bool) {
-		for id, c := range s.byID {
-			if !yield(ScheduleRef{id, c}) {
+		for id, entry := range t.byID {
+			if !yield(ScheduleRef{id, entry}) {
 				return
 			}
 		}
@@ -105,25 +105,25 @@ func (s *scheduleTable) Schedules() iter.Seq[ScheduleRef] {
 }
 
 // NumSchedules returns the number of schedules, excluding deleted ones.
-func (s *scheduleTable) NumSchedules() int { return len(s.byID) }
+func (t *scheduleTable) NumSchedules() int { return len(t.byID) }
 
 // DeletedSchedule returns a deleted schedule's tombstone, which retains its
 // trigger, version and tick state, or nil.
-func (s *scheduleTable) DeletedSchedule(id string) *Schedule { return s.deleted[id] }
+func (t *scheduleTable) DeletedSchedule(id string) *Schedule { return t.deleted[id] }
 
 // DeletedSchedules returns all tombstones in order of deletion.
-func (s *scheduleTable) DeletedSchedules() []*Schedule {
-	return slices.SortedFunc(maps.Values(s.deleted), func(a, b *Schedule) int {
+func (t *scheduleTable) DeletedSchedules() []*Schedule {
+	return slices.SortedFunc(maps.Values(t.deleted), func(a, b *Schedule) int {
 		return cmp.Or(cmp.Compare(a.Deleted, b.Deleted), cmp.Compare(a.ID, b.ID))
 	})
 }
 
 // Awake yields, in no order, the schedules that are held decoded in memory. Idle
 // ones are kept encoded to save space; see [State.Armed].
-func (s *scheduleTable) Awake() iter.Seq[*Schedule] {
+func (t *scheduleTable) Awake() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for _, c := range s.byID {
-			if c.sc != nil && !yield(c.sc) {
+		for _, entry := range t.byID {
+			if entry.sc != nil && !yield(entry.sc) {
 				return
 			}
 		}
@@ -140,25 +140,25 @@ type Armed struct {
 
 // Armed yields, in no order, the next tick of each unpaused schedule that is held in
 // encoded form to save memory. [State.Awake] yields the decoded schedules.
-func (s *scheduleTable) Armed() iter.Seq[Armed] {
+func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
-		for id, c := range s.byID {
-			if c.sc != nil {
+		for id, entry := range t.byID {
+			if entry.sc != nil {
 				continue
 			}
-			buf = append(buf[:0], c.row[1:]...)
+			buf = append(buf[:0], entry.row[1:]...)
 
 			n, fields, err := msgp.ReadMapHeaderBytes(buf)
-			var o scheduleSummary
+			var summary scheduleSummary
 			if err == nil {
-				err = o.read(n, fields)
+				err = summary.read(n, fields)
 			}
 			if err != nil {
 				panic("store: read schedule: " + err.Error()) // the row is a valid encoding
 			}
 
-			if o.next != 0 && !o.paused && !yield(Armed{id, o.number, o.next, o.clock}) {
+			if summary.next != 0 && !summary.paused && !yield(Armed{id, summary.number, summary.next, summary.clock}) {
 				return
 			}
 		}
@@ -168,26 +168,26 @@ func (s *scheduleTable) Armed() iter.Seq[Armed] {
 // SchedulesWithout yields, in no order, the schedules that use the named calendar
 // to exclude times. A schedule also counts if an earlier trigger used the calendar
 // and still has queued ticks.
-func (s *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
-	return s.rearmable(func(sc *Schedule) bool { return sc.uses(calendar) })
+func (t *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
+	return t.rearmable(func(sc *Schedule) bool { return sc.usesCalendar(calendar) })
 }
 
 // Limited yields, in no order, the schedules that tick on the monotonic clock but
 // have a wall-clock start or end time. A wall clock step may change their next tick.
-func (s *scheduleTable) Limited() iter.Seq[*Schedule] {
-	return s.rearmable(func(sc *Schedule) bool { return sc.Trigger.limited() })
+func (t *scheduleTable) Limited() iter.Seq[*Schedule] {
+	return t.rearmable(func(sc *Schedule) bool { return sc.Trigger.hasWallClockBounds() })
 }
 
 // rearmable yields the schedules whose next tick may need recomputing after a
 // calendar or the wall clock changes, filtered by the given function. It skips all
 // other schedules without decoding them.
-func (s *scheduleTable) rearmable(which func(*Schedule) bool) iter.Seq[*Schedule] {
+func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for id, c := range s.byID {
-			if !c.mayRearm() {
+		for id, entry := range t.byID {
+			if !entry.mayRearm() {
 				continue
 			}
-			if sc := c.record(id); which(sc) && !yield(sc) {
+			if sc := entry.schedule(id); matches(sc) && !yield(sc) {
 				return
 			}
 		}
@@ -200,10 +200,10 @@ const ManySkips = 3
 
 // Silenced yields, in no order, the schedules in which an unfinished run has caused
 // at least [ManySkips] consecutive skipped ticks.
-func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
+func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
-		for id := range s.silenced {
-			if !yield(s.Schedule(id)) {
+		for id := range t.stalled {
+			if !yield(t.Schedule(id)) {
 				return
 			}
 		}
@@ -212,27 +212,27 @@ func (s *scheduleTable) Silenced() iter.Seq[*Schedule] {
 
 // installPacked saves memory by replacing idle schedules with their compact
 // encodings, which [Flush.Rest] prepared. It skips schedules that have changed since.
-func (s *scheduleTable) installPacked(f *Flush) {
-	for id, c := range f.packed {
-		if now := s.byID[id]; now != nil && now.sc == f.Schedules[id] {
-			s.byID[id] = c
+func (t *scheduleTable) installPacked(f *Flush) {
+	for id, entry := range f.packed {
+		if current := t.byID[id]; current != nil && current.sc == f.Schedules[id] {
+			t.byID[id] = entry
 		}
 	}
 }
 
 // load adds a schedule read from disk, leaving it encoded if it is idle.
-func (s *scheduleTable) load(row []byte, p *scheduleEncoder) error {
+func (t *scheduleTable) load(row []byte, encoder *scheduleEncoder) error {
 	id, raw, n, fields, err := splitScheduleRow(row)
-	var o scheduleSummary
+	var summary scheduleSummary
 	if err == nil {
-		err = o.read(n, fields)
+		err = summary.read(n, fields)
 	}
-	if err == nil && !o.needsDecode && o.dormant(&s.meta) {
+	if err == nil && !summary.needsDecode && summary.dormant(&t.meta) {
 		var spec *Spec
-		if spec, err = s.specs.Intern(raw); err == nil {
-			c := p.entry(spec, false, o.declared, n, fields)
-			s.byID[string(id)] = c
-			s.countOwned(c, +1)
+		if spec, err = t.specs.Intern(raw); err == nil {
+			entry := encoder.entry(spec, false, summary.declared, n, fields)
+			t.byID[string(id)] = entry
+			t.countForTenant(entry, +1)
 			return nil
 		}
 	}
@@ -247,24 +247,24 @@ func (s *scheduleTable) load(row []byte, p *scheduleEncoder) error {
 	}
 
 	if sc.Deleted != 0 {
-		s.deleted[sc.ID] = sc
+		t.deleted[sc.ID] = sc
 		return nil
 	}
 
-	sc.Spec = s.specs.share(sc.Spec)
+	sc.Spec = t.specs.internSpec(sc.Spec)
 	if sc.Canary != nil {
-		sc.Canary.Spec = s.specs.share(sc.Canary.Spec)
+		sc.Canary.Spec = t.specs.internSpec(sc.Canary.Spec)
 	}
-	if s.put(sc); sc.idle(&s.meta) {
-		s.byID[sc.ID] = p.pack(sc)
+	if t.put(sc); sc.idle(&t.meta) {
+		t.byID[sc.ID] = encoder.pack(sc)
 	}
 	return nil
 }
 
-// of returns a run's schedule, or nil if it has none or it was deleted.
-func (s *scheduleTable) of(r *Run) *Schedule {
+// scheduleOf returns a run's schedule, or nil if it has none or it was deleted.
+func (t *scheduleTable) scheduleOf(r *Run) *Schedule {
 	if r.More == nil {
 		return nil
 	}
-	return s.Schedule(r.More.Schedule)
+	return t.Schedule(r.More.Schedule)
 }

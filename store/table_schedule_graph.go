@@ -17,44 +17,44 @@ type scheduleDependencyGraph struct{ graph *dag.Graph } // nil until the first d
 
 // set replaces a schedule's dependencies. If that would create a cycle, it returns
 // the cycle and changes nothing.
-func (c *scheduleDependencyGraph) set(id string, after []string) (cycle []string) {
-	if c.graph == nil {
+func (g *scheduleDependencyGraph) set(id string, after []string) (cycle []string) {
+	if g.graph == nil {
 		if len(after) == 0 {
 			return nil
 		}
-		c.graph = dag.New()
+		g.graph = dag.New()
 	}
-	before := slices.Collect(c.graph.Needs(id))
+	before := slices.Collect(g.graph.Needs(id))
 	if slices.Equal(before, after) {
 		return nil
 	}
 
 	for _, other := range before {
-		c.graph.Disconnect(other, id)
+		g.graph.Disconnect(other, id)
 	}
 
 	// Roll back at the first edge that would create a cycle.
 	for i, other := range after {
-		if c.graph.Connect(other, id) == nil {
+		if g.graph.Connect(other, id) == nil {
 			continue
 		}
-		cycle = append([]string{other}, c.path(id, other)...)
+		cycle = append([]string{other}, g.path(id, other)...)
 		for _, other := range after[:i] {
-			c.graph.Disconnect(other, id)
+			g.graph.Disconnect(other, id)
 		}
 		for _, other := range before {
-			_ = c.graph.Connect(other, id) // restores an acyclic graph
+			_ = g.graph.Connect(other, id) // restores an acyclic graph
 		}
 		break
 	}
-	c.dropIsolated(slices.Concat([]string{id}, before, after))
+	g.dropIsolated(slices.Concat([]string{id}, before, after))
 	return cycle
 }
 
-func (c *scheduleDependencyGraph) dropIsolated(ids []string) {
+func (g *scheduleDependencyGraph) dropIsolated(ids []string) {
 	for _, id := range ids {
-		if isEmpty(c.graph.Needs(id)) && isEmpty(c.graph.NeededBy(id)) {
-			c.graph.Remove(id)
+		if isEmpty(g.graph.Needs(id)) && isEmpty(g.graph.NeededBy(id)) {
+			g.graph.Remove(id)
 		}
 	}
 }
@@ -68,10 +68,10 @@ func isEmpty(list iter.Seq[string]) bool {
 
 // path returns the shortest path from a schedule to a dependent. Ties are broken by
 // ID, because replicas may have inserted edges in different orders.
-func (c *scheduleDependencyGraph) path(from, to string) (path []string) {
+func (g *scheduleDependencyGraph) path(from, to string) (path []string) {
 	previous := map[string]string{from: ""}
 	for next := []string{from}; len(next) > 0 && previous[to] == "" && from != to; next = next[1:] {
-		for _, id := range c.dependents(next[0]) {
+		for _, id := range g.dependents(next[0]) {
 			if _, seen := previous[id]; !seen {
 				previous[id] = next[0]
 				next = append(next, id)
@@ -86,11 +86,11 @@ func (c *scheduleDependencyGraph) path(from, to string) (path []string) {
 }
 
 // dependents returns a schedule's direct dependents, sorted for determinism.
-func (c *scheduleDependencyGraph) dependents(id string) []string {
-	if c.graph == nil || !c.graph.Has(id) {
+func (g *scheduleDependencyGraph) dependents(id string) []string {
+	if g.graph == nil || !g.graph.Has(id) {
 		return nil
 	}
-	return slices.Sorted(c.graph.NeededBy(id))
+	return slices.Sorted(g.graph.NeededBy(id))
 }
 
 // PathSeparator separates the IDs in the Text of a [CodeCycle] result. It cannot
@@ -98,7 +98,7 @@ func (c *scheduleDependencyGraph) dependents(id string) []string {
 const PathSeparator = "\x00"
 
 // setDependencies indexes schedule n's dependencies, rejecting cycles and duplicates.
-func (s *scheduleCommandHandler) setDependencies(n *Schedule) Result {
+func (h *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 	after := n.Trigger.After
 	for i := range after {
 		if after[i] == "" || i > 0 && after[i-1] >= after[i] {
@@ -108,7 +108,7 @@ func (s *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 	if (n.Trigger.Kind == TriggerAfterAll) != (len(after) > 0) {
 		return Result{Code: CodeInvalid, Text: "only a trigger of that kind ticks after other schedules"}
 	}
-	if cycle := s.schedules.graph.set(n.ID, after); cycle != nil {
+	if cycle := h.schedules.graph.set(n.ID, after); cycle != nil {
 		return Result{Code: CodeCycle, Text: strings.Join(cycle, PathSeparator)}
 	}
 	return Result{}
@@ -118,65 +118,65 @@ func (s *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 type Lack struct{ Schedule, After string }
 
 // Lacks yields the missing dependencies of all schedules, in no order.
-func (s *scheduleTable) Lacks() iter.Seq[Lack] {
-	var lacks []Lack // the graph must not change while its edges are yielded
-	if s.graph.graph != nil {
-		for e := range s.graph.graph.Edges() {
-			if s.byID[e.From] == nil {
-				lacks = append(lacks, Lack{Schedule: e.To, After: e.From})
+func (t *scheduleTable) Lacks() iter.Seq[Lack] {
+	var missing []Lack // the graph must not change while its edges are yielded
+	if t.graph.graph != nil {
+		for e := range t.graph.graph.Edges() {
+			if t.byID[e.From] == nil {
+				missing = append(missing, Lack{Schedule: e.To, After: e.From})
 			}
 		}
 	}
-	return slices.Values(lacks)
+	return slices.Values(missing)
 }
 
 // notifyDependents records that schedule id succeeded in the schedules that depend
 // on it. Those whose dependencies have all succeeded get a tick, which is subject
 // to pauses and the overlap and catch-up policies like any other.
-func (s *scheduleCommandHandler) notifyDependents(id string) {
-	for _, next := range s.schedules.graph.dependents(id) {
-		old := s.schedules.Schedule(next)
-		if old == nil || old.exhausted() || slices.Contains(old.Succeeded, id) {
+func (h *scheduleCommandHandler) notifyDependents(id string) {
+	for _, next := range h.schedules.graph.dependents(id) {
+		old := h.schedules.Schedule(next)
+		if old == nil || old.reachedMaxRuns() || slices.Contains(old.Succeeded, id) {
 			continue
 		}
 		n := *old
 		n.Succeeded = append(slices.Clip(old.Succeeded), id)
 		if len(n.Succeeded) < len(n.Trigger.After) {
-			s.schedules.set(&n)
+			h.schedules.set(&n)
 			continue
 		}
 
 		// A tick that is already armed, in a paused schedule, covers these successes too.
 		if n.Succeeded = nil; n.Next == 0 {
-			n.Next = s.nextAfterAll(&n)
+			n.Next = h.nextAfterAll(&n)
 		}
-		s.schedules.publish(&n)
+		h.schedules.publish(&n)
 	}
 }
 
 // inheritSuccesses preserves the progress of a [TriggerAfterAll] schedule that is
 // updated from old to n. Dependencies that had already succeeded still count if n
 // also lists them. If that covers all of n's dependencies, it sets n's next tick.
-func (s *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
+func (h *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {
 			n.Succeeded = append(n.Succeeded, id)
 		}
 	}
 	if len(n.Succeeded) == len(n.Trigger.After) {
-		n.Succeeded, n.Next = nil, s.nextAfterAll(n)
+		n.Succeeded, n.Next = nil, h.nextAfterAll(n)
 	}
 }
 
 // nextAfterAll returns the monotonic time at which a schedule should tick, now that
 // all its dependencies have succeeded. That is the current time or Trigger.From,
 // whichever is later. It returns 0 if the tick would not be before Trigger.Until.
-func (s *scheduleCommandHandler) nextAfterAll(sc *Schedule) int64 {
-	next, ahead := s.meta.Elapsed, s.meta.Wall-s.meta.Elapsed // From and Until are wall times
+func (h *scheduleCommandHandler) nextAfterAll(sc *Schedule) int64 {
+	next, wallOffset := h.meta.Elapsed, h.meta.Wall-h.meta.Elapsed // From and Until are wall times
 	if from := sc.Trigger.From; from != 0 {
-		next = max(next, from-ahead)
+		next = max(next, from-wallOffset)
 	}
-	if until := sc.Trigger.Until; until != 0 && next+ahead >= until {
+	if until := sc.Trigger.Until; until != 0 && next+wallOffset >= until {
 		return 0
 	}
 	if d, decided := sc.DecidedAt(next); decided { // two entries may share a timestamp

@@ -24,18 +24,18 @@ func daily(id string) store.Command {
 // succeed starts a schedule manually and completes the run.
 func (m *machine) succeed(schedule string, run store.RunID) {
 	m.tb.Helper()
-	m.ok(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: run}})
-	m.ok(lease(run))
-	m.ok(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
+	m.mustApply(store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: run}})
+	m.mustApply(lease(run))
+	m.mustApply(store.Command{Kind: store.KindComplete, Complete: &store.Complete{
 		Session: 1, Reports: []store.Report{{Run: run, Fence: m.s.LiveRun(run).Fence, Outcome: store.OutcomeSucceeded}},
 	}})
 }
 
 func TestAfterAll_ArmsWhenLastDependencySucceeds(t *testing.T) {
 	m := newMachine(t)
-	m.ok(afterAll("report", "exports", "rates")) // before its dependencies exist
-	m.ok(daily("exports"))
-	m.ok(daily("rates"))
+	m.mustApply(afterAll("report", "exports", "rates")) // before its dependencies exist
+	m.mustApply(daily("exports"))
+	m.mustApply(daily("rates"))
 	next := func() int64 { return m.s.Schedule("report").Next }
 
 	m.succeed("exports", id(1))
@@ -48,7 +48,7 @@ func TestAfterAll_ArmsWhenLastDependencySucceeds(t *testing.T) {
 	if tick == 0 {
 		t.Fatal("not armed after all dependencies succeeded")
 	}
-	m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 1, Armed: tick, Nominal: tick, Run: id(4)}})
+	m.mustApply(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 1, Armed: tick, Nominal: tick, Run: id(4)}})
 	m.succeed("rates", id(5))
 	if next() != 0 {
 		t.Error("armed by a success that preceded the last tick")
@@ -63,13 +63,13 @@ func TestAfterAll_ArmsWhenLastDependencySucceeds(t *testing.T) {
 func TestAfterAll_KeepsSuccessesWhenDependenciesChange(t *testing.T) {
 	m := newMachine(t)
 	for _, id := range []string{"exports", "rates", "taxes"} {
-		m.ok(daily(id))
+		m.mustApply(daily(id))
 	}
-	m.ok(afterAll("report", "exports", "rates"))
+	m.mustApply(afterAll("report", "exports", "rates"))
 	m.succeed("exports", id(1))
 	next := func() int64 { return m.s.Schedule("report").Next }
 
-	m.ok(afterAll("report", "exports", "taxes"))
+	m.mustApply(afterAll("report", "exports", "taxes"))
 	if next() != 0 {
 		t.Error("armed before taxes succeeded")
 	}
@@ -78,9 +78,9 @@ func TestAfterAll_KeepsSuccessesWhenDependenciesChange(t *testing.T) {
 		t.Fatal("the success of exports was lost")
 	}
 
-	m.ok(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 2, Armed: next(), Nominal: next(), Run: id(3)}})
+	m.mustApply(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{Schedule: "report", Version: 2, Armed: next(), Nominal: next(), Run: id(3)}})
 	m.succeed("taxes", id(4))
-	m.ok(afterAll("report", "taxes"))
+	m.mustApply(afterAll("report", "taxes"))
 	if next() == 0 {
 		t.Error("not armed although its only dependency succeeded")
 	}
@@ -88,9 +88,9 @@ func TestAfterAll_KeepsSuccessesWhenDependenciesChange(t *testing.T) {
 
 func TestAfterAll_RejectsCycle(t *testing.T) {
 	m := newMachine(t)
-	m.ok(daily("a"))
-	m.ok(afterAll("b", "a"))
-	m.ok(afterAll("c", "b"))
+	m.mustApply(daily("a"))
+	m.mustApply(afterAll("b", "a"))
+	m.mustApply(afterAll("c", "b"))
 
 	res := m.do(afterAll("a", "c"))
 	got := strings.Split(res.Text, store.PathSeparator)
@@ -102,8 +102,8 @@ func TestAfterAll_RejectsCycle(t *testing.T) {
 	}
 
 	// Deleting b breaks the cycle.
-	m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "b"}})
-	m.ok(afterAll("a", "c"))
+	m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "b"}})
+	m.mustApply(afterAll("a", "c"))
 	if res := m.do(afterAll("b", "a")); res.Code != store.CodeCycle {
 		t.Errorf("recreating b: code = %v, want CodeCycle", res.Code)
 	}

@@ -26,66 +26,68 @@ const (
 // kept encoded.
 const packHorizon = int64(10e9)
 
-// record returns the decoded schedule with the given ID, or nil if c is nil.
-func (c *scheduleEntry) record(id string) *Schedule {
+// schedule returns the decoded schedule with the given ID, or nil if e is nil.
+func (e *scheduleEntry) schedule(id string) *Schedule {
 	switch {
-	case c == nil:
+	case e == nil:
 		return nil
-	case c.sc != nil:
-		return c.sc
+	case e.sc != nil:
+		return e.sc
 	}
 	sc := new(Schedule)
-	if _, err := sc.UnmarshalMsg([]byte(c.row[1:])); err != nil {
+	if _, err := sc.UnmarshalMsg([]byte(e.row[1:])); err != nil {
 		panic("store: unpack schedule: " + err.Error()) // the row is a valid encoding
 	}
-	sc.ID, sc.Spec = id, c.spec
+	sc.ID, sc.Spec = id, e.spec
 	return sc
 }
 
-func (c *scheduleEntry) tenant() string {
-	if c.sc != nil {
-		return c.sc.Spec.Tenant
+func (e *scheduleEntry) tenant() string {
+	if e.sc != nil {
+		return e.sc.Spec.Tenant
 	}
-	return c.spec.Tenant
+	return e.spec.Tenant
 }
 
 // mayRearm reports whether the schedule's next tick may need recomputing after a
 // calendar is edited or the wall clock jumps. It does not decode the schedule.
-func (c *scheduleEntry) mayRearm() bool {
-	if c.sc != nil {
-		return c.sc.mayRearm()
+func (e *scheduleEntry) mayRearm() bool {
+	if e.sc != nil {
+		return e.sc.mayRearm()
 	}
-	return c.row[0]&flagMayRearm != 0
+	return e.row[0]&flagMayRearm != 0
 }
 
 func (sc *Schedule) mayRearm() bool {
-	return len(sc.Trigger.Except) > 0 || len(sc.Earlier) > 0 || sc.Trigger.limited()
+	return len(sc.Trigger.Except) > 0 || len(sc.Earlier) > 0 || sc.Trigger.hasWallClockBounds()
 }
 
-// limited reports whether t uses the monotonic clock but has a wall-clock start or end.
-func (t *Trigger) limited() bool { return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0) }
+// hasWallClockBounds reports whether t uses the monotonic clock but has a wall-clock start or end.
+func (t *Trigger) hasWallClockBounds() bool {
+	return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0)
+}
 
 type scheduleEncoder struct{ buf, row []byte }
 
-func (p *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
-	p.buf = mustEncode(sc.MarshalMsg(p.buf[:0]))
-	_, _, n, fields, err := splitScheduleRow(p.buf)
+func (e *scheduleEncoder) pack(sc *Schedule) *scheduleEntry {
+	e.buf = mustEncode(sc.MarshalMsg(e.buf[:0]))
+	_, _, n, fields, err := splitScheduleRow(e.buf)
 	if err != nil {
 		panic("store: pack schedule: " + err.Error())
 	}
-	return p.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
+	return e.entry(sc.Spec, sc.mayRearm(), sc.Declared != 0, n, fields)
 }
 
-func (p *scheduleEncoder) entry(spec *Spec, moves, declared bool, n uint32, fields []byte) *scheduleEntry {
-	p.row = append(p.row[:0], 0)
-	if moves {
-		p.row[0] |= flagMayRearm
+func (e *scheduleEncoder) entry(spec *Spec, mayRearm, declared bool, n uint32, fields []byte) *scheduleEntry {
+	e.row = append(e.row[:0], 0)
+	if mayRearm {
+		e.row[0] |= flagMayRearm
 	}
 	if declared {
-		p.row[0] |= flagDeclared
+		e.row[0] |= flagDeclared
 	}
-	p.row = append(msgp.AppendMapHeader(p.row, n), fields...)
-	return &scheduleEntry{spec: spec, row: string(p.row)}
+	e.row = append(msgp.AppendMapHeader(e.row, n), fields...)
+	return &scheduleEntry{spec: spec, row: string(e.row)}
 }
 
 // splitScheduleRow splits an encoded schedule into its ID, its run options and the
@@ -120,7 +122,7 @@ type scheduleSummary struct {
 	needsDecode bool // has fields that require full decoding
 }
 
-func (o *scheduleSummary) read(n uint32, b []byte) error {
+func (s *scheduleSummary) read(n uint32, b []byte) error {
 	for range n {
 		key, rest, err := msgp.ReadMapKeyZC(b)
 		if err != nil {
@@ -128,18 +130,18 @@ func (o *scheduleSummary) read(n uint32, b []byte) error {
 		}
 		switch string(key) {
 		case "#":
-			o.number, b, err = msgp.ReadUint64Bytes(rest)
+			s.number, b, err = msgp.ReadUint64Bytes(rest)
 		case "x":
-			o.next, b, err = msgp.ReadInt64Bytes(rest)
+			s.next, b, err = msgp.ReadInt64Bytes(rest)
 		case "dc":
-			o.declared = true
+			s.declared = true
 			b, err = msgp.Skip(rest)
 		case "z":
-			o.paused, b, err = msgp.ReadBoolBytes(rest)
+			s.paused, b, err = msgp.ReadBoolBytes(rest)
 		case "t":
-			b, err = o.readTrigger(rest)
+			b, err = s.readTrigger(rest)
 		case "e", "l", "wt", "et", "cn":
-			o.needsDecode = true
+			s.needsDecode = true
 			b, err = msgp.Skip(rest)
 		default:
 			b, err = msgp.Skip(rest)
@@ -151,7 +153,7 @@ func (o *scheduleSummary) read(n uint32, b []byte) error {
 	return nil
 }
 
-func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
+func (s *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 	n, b, err := msgp.ReadMapHeaderBytes(b)
 	for ; n > 0 && err == nil; n-- {
 		var key []byte
@@ -162,10 +164,10 @@ func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 		case "k":
 			var t Trigger
 			b, err = t.Kind.UnmarshalMsg(b)
-			o.clock = t.TickClock()
-			o.needsDecode = o.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleDependencyGraph
+			s.clock = t.TickClock()
+			s.needsDecode = s.needsDecode || t.Kind == TriggerCustom || t.Kind == TriggerAfterAll // needed by scheduleDependencyGraph
 		case "x", "f", "u":
-			o.needsDecode = true
+			s.needsDecode = true
 			b, err = msgp.Skip(b)
 		default:
 			b, err = msgp.Skip(b)
@@ -175,12 +177,12 @@ func (o *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 }
 
 // dormant reports whether the schedule has no tick due within packHorizon.
-func (o *scheduleSummary) dormant(m *Meta) bool {
+func (s *scheduleSummary) dormant(m *Meta) bool {
 	now := m.Elapsed
-	if o.clock == Wall {
+	if s.clock == Wall {
 		now = m.Wall
 	}
-	return o.paused || o.next == 0 || o.next-now > packHorizon
+	return s.paused || s.next == 0 || s.next-now > packHorizon
 }
 
 // idle reports whether the schedule is inactive enough to be kept encoded, which

@@ -28,7 +28,7 @@ func (m *machine) flush(meanwhile func()) {
 
 func TestPacking_PreservesSchedule(t *testing.T) {
 	m := newMachine(t)
-	m.ok(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
+	m.mustApply(store.Command{Kind: store.KindPutCalendar, Calendar: &store.PutCalendar{
 		Calendar: store.Calendar{Name: "holidays", Except: []store.Exclusion{{Days: []int32{1}}}},
 	}})
 	whole := put(0, m.wall+minute)
@@ -39,7 +39,7 @@ func TestPacking_PreservesSchedule(t *testing.T) {
 	}
 	sc.Input, sc.Meta, sc.App, sc.Gen = []byte("{}"), []store.Pair{{Key: "a", Value: "b"}}, "payroll", 3
 	sc.CatchUp, sc.MaxAge, sc.MaxCount, sc.Pace, sc.MaxRuns, sc.QueueMax = store.CatchUpAll, 4, 5, 6, 7, 8
-	m.ok(whole)
+	m.mustApply(whole)
 	before, digest := m.s.Schedule("s"), m.s.Digest()
 	if m.packed("s") {
 		t.Error("packed before it was durable")
@@ -71,7 +71,7 @@ func TestPacking_PreservesDeclaredFlag(t *testing.T) {
 	for id, sum := range map[string]uint64{"manual": 0, "declared": 7} {
 		c := put(0, m.wall+minute)
 		c.Schedule.Schedule.ID, c.Schedule.Declared = id, sum
-		m.ok(c)
+		m.mustApply(c)
 	}
 	f := m.s.TakeFlush()
 	f.Rest()
@@ -109,11 +109,11 @@ func TestPacking_SkipsActiveSchedules(t *testing.T) {
 		"far from its tick": {next: far, rests: true},
 		"with an iCalendar": {next: far, except: []store.Exclusion{{ICS: []byte("BEGIN:VCALENDAR")}}},
 		"near its tick":     {next: func(m *machine) int64 { return m.wall + 1e9 }},
-		"paused near it":    {next: func(m *machine) int64 { return m.wall + 1e9 }, before: func(m *machine) { m.ok(pause) }, rests: true},
+		"paused near it":    {next: func(m *machine) int64 { return m.wall + 1e9 }, before: func(m *machine) { m.mustApply(pause) }, rests: true},
 		"with a live run":   {next: far, before: func(m *machine) { m.fire(m.wall+minute, m.wall+2*minute) }},
-		"changed meanwhile": {next: far, meanwhile: func(m *machine) { m.ok(pause) }},
+		"changed meanwhile": {next: far, meanwhile: func(m *machine) { m.mustApply(pause) }},
 		"deleted meanwhile": {next: far, meanwhile: func(m *machine) {
-			m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
+			m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s"}})
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestPacking_SkipsActiveSchedules(t *testing.T) {
 			if c.except != nil {
 				first.Schedule.Schedule.Trigger.Except = c.except
 			}
-			m.ok(first)
+			m.mustApply(first)
 			if c.before != nil {
 				c.before(m)
 			}
@@ -134,7 +134,7 @@ func TestPacking_SkipsActiveSchedules(t *testing.T) {
 			if got := m.packed("s"); got != c.rests {
 				t.Errorf("packed = %t, want %t", got, c.rests)
 			}
-			m.ok(put(1, c.next(m))) // updates work in every case
+			m.mustApply(put(1, c.next(m))) // updates work in every case
 			if sc := m.s.Schedule("s"); sc == nil || sc.Trigger.Every != 1 || m.packed("s") {
 				t.Errorf("after a change: %+v", sc)
 			}
@@ -162,13 +162,13 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 				c.Schedule.Next = m.wall + next
 			}
 			c.Schedule.Schedule.Input, c.Schedule.Schedule.Meta = []byte("{}"), []store.Pair{{Key: "a", Value: "b"}}
-			m.ok(c)
+			m.mustApply(c)
 			if i%2 == 0 {
-				m.ok(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: c.Schedule.Schedule.ID, Paused: true}})
+				m.mustApply(store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: c.Schedule.Schedule.ID, Paused: true}})
 			}
 		}
 	}
-	m.ok(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s0/0"}})
+	m.mustApply(store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: "s0/0"}})
 	f := m.s.TakeFlush()
 	if err := kept.Commit(f, nil); err != nil {
 		t.Fatal(err)
@@ -192,7 +192,7 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 		Rests    bool
 		Armed    store.Armed
 	}
-	places := func(s *store.State) map[string]pos {
+	positions := func(s *store.State) map[string]pos {
 		all := make(map[string]pos)
 		for at := range s.Schedules() {
 			sc := at.Schedule()
@@ -206,8 +206,8 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 		}
 		return all
 	}
-	before := places(m.s)
-	if diff := cmp.Diff(before, places(loaded), cmpopts.IgnoreUnexported(store.Spec{})); diff != "" {
+	before := positions(m.s)
+	if diff := cmp.Diff(before, positions(loaded), cmpopts.IgnoreUnexported(store.Spec{})); diff != "" {
 		t.Errorf("-before +after\n%s", diff)
 	}
 	var rest, armed int

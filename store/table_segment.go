@@ -28,140 +28,140 @@ type historyTimeBucketKey struct {
 	time uint32
 }
 
-func newHistorySegmentTable(b *stateMachineContext) *historySegmentTable {
+func newHistorySegmentTable(shared *stateMachineContext) *historySegmentTable {
 	return &historySegmentTable{
-		stateMachineContext: b, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
+		stateMachineContext: shared, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
 
-// load adds a history segment read from disk. Call reorder after the last one.
-func (s *historySegmentTable) load(seg *Segment) {
-	s.segments[seg.Key()] = seg
-	s.count(seg, seg.Rows, seg.Bytes)
-	at := historyTimeBucketKey{seg.Kind, seg.Time}
-	s.parts[at] = max(s.parts[at], seg.Part)
+// load adds a history segment read from disk. Call sortByLastWrite afterward.
+func (t *historySegmentTable) load(seg *Segment) {
+	t.segments[seg.Key()] = seg
+	t.count(seg, seg.Rows, seg.Bytes)
+	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
+	t.parts[bucket] = max(t.parts[bucket], seg.Part)
 }
 
-func (s *historySegmentTable) reorder() {
-	s.order.Init()
-	for _, seg := range slices.SortedFunc(maps.Values(s.segments), func(a, b *Segment) int {
+func (t *historySegmentTable) sortByLastWrite() {
+	t.order.Init()
+	for _, seg := range slices.SortedFunc(maps.Values(t.segments), func(a, b *Segment) int {
 		return cmp.Or(cmp.Compare(a.Last, b.Last), a.Key().compare(b.Key()))
 	}) {
-		s.elements[seg.Key()] = s.order.PushBack(seg)
+		t.elements[seg.Key()] = t.order.PushBack(seg)
 	}
 }
 
-func (s *historySegmentTable) count(seg *Segment, rows, bytes int64) {
-	s.rows[seg.Kind] += rows
-	s.bytes += bytes
+func (t *historySegmentTable) count(seg *Segment, rows, bytes int64) {
+	t.rows[seg.Kind] += rows
+	t.bytes += bytes
 }
 
-func (s *historySegmentTable) addToFlush(f *Flush) {
-	for key := range s.dirtySegments {
-		seg := *s.segments[key]
+func (t *historySegmentTable) addToFlush(f *Flush) {
+	for key := range t.dirtySegments {
+		seg := *t.segments[key]
 		f.Segments[key] = &seg
 	}
-	clear(s.dirtySegments)
+	clear(t.dirtySegments)
 }
 
 // addRow adds a finished run or tick of the given size to the history's totals, and
 // returns the segment to store it in. time identifies the run's hour or the tick's
 // day. If the current segment for that time is full, addRow starts another.
-func (s *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
-	at := historyTimeBucketKey{kind, time}
-	part := s.parts[at]
-	seg := s.segments[SegmentKey{kind, time, part}]
+func (t *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
+	bucket := historyTimeBucketKey{kind, time}
+	part := t.parts[bucket]
+	seg := t.segments[SegmentKey{kind, time, part}]
 	if seg != nil && seg.Rows >= SegmentRows {
 		part++
-		s.parts[at] = part
+		t.parts[bucket] = part
 		seg = nil
 	}
 
 	key := SegmentKey{kind, time, part}
 	if seg == nil {
 		seg = &Segment{Kind: kind, Time: time, Part: part}
-		s.segments[key] = seg
-		s.elements[key] = s.order.PushBack(seg)
+		t.segments[key] = seg
+		t.elements[key] = t.order.PushBack(seg)
 	}
 
 	seg.Rows++
 	seg.Bytes += bytes
-	s.count(seg, 1, bytes)
-	seg.Last = s.meta.Elapsed
-	s.order.MoveToBack(s.elements[key])
-	s.dirtySegments[key] = struct{}{}
+	t.count(seg, 1, bytes)
+	seg.Last = t.meta.Elapsed
+	t.order.MoveToBack(t.elements[key])
+	t.dirtySegments[key] = struct{}{}
 	return key
 }
 
 // addRun counts a finished run and returns the history segment that stores it.
-func (s *historySegmentTable) addRun(r *Run) SegmentKey {
-	bytes := r.weight()
-	key := s.addRow(RunSegment, r.ID.hour(), bytes)
+func (t *historySegmentTable) addRun(r *Run) SegmentKey {
+	bytes := r.storedSize()
+	key := t.addRow(RunSegment, r.ID.hour(), bytes)
 	if r.Step != nil {
-		seg := s.segments[key]
+		seg := t.segments[key]
 		seg.Steps++
 		seg.StepBytes += bytes
 	}
 	return key
 }
 
-// dropRow subtracts a retried or rewritten run from its history segment's totals.
-func (s *historySegmentTable) dropRow(key SegmentKey, r *Run) {
-	seg := s.segments[key]
+// removeRun subtracts a retried or rewritten run from its history segment's totals.
+func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
+	seg := t.segments[key]
 	if seg == nil {
 		return
 	}
-	rows, bytes := min(1, seg.Rows), min(r.weight(), seg.Bytes)
-	s.count(seg, -rows, -bytes)
+	rows, bytes := min(1, seg.Rows), min(r.storedSize(), seg.Bytes)
+	t.count(seg, -rows, -bytes)
 	seg.Rows -= rows
 	seg.Bytes -= bytes
 	if r.Step != nil {
-		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.weight(), 0)
+		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.storedSize(), 0)
 	}
-	s.dirtySegments[key] = struct{}{}
+	t.dirtySegments[key] = struct{}{}
 }
 
 // drop deletes the history segment seg. The workflows listed in parents still need
 // their finished steps, so those steps move to a new segment. The steps argument is
 // their total number across all segments of seg's hour.
-func (s *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
+func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
 	case TickSegment:
-		s.meta.Pruned = max(s.meta.Pruned, (int64(key.Time)+1)*tickDay)
+		t.meta.Pruned = max(t.meta.Pruned, (int64(key.Time)+1)*tickDay)
 	case RunSegment:
-		s.meta.Dropped = max(s.meta.Dropped, seg.Last)
+		t.meta.Dropped = max(t.meta.Dropped, seg.Last)
 	}
-	delete(s.segments, key)
-	delete(s.dirtySegments, key)
-	s.count(seg, -seg.Rows, -seg.Bytes)
-	s.markTorn(seg)
-	s.dirty.Segments[key] = nil
-	s.dirty.Dropped = append(s.dirty.Dropped, key)
+	delete(t.segments, key)
+	delete(t.dirtySegments, key)
+	t.count(seg, -seg.Rows, -seg.Bytes)
+	t.markIncomplete(seg)
+	t.dirty.Segments[key] = nil
+	t.dirty.Dropped = append(t.dirty.Dropped, key)
 
 	var keep *Keep
 	if steps = min(steps, seg.Steps); steps > 0 {
-		keep = &Keep{To: s.retainSteps(seg, steps), Parents: parents}
-		s.dirty.Keeps[key] = keep
+		keep = &Keep{To: t.retainSteps(seg, steps), Parents: parents}
+		t.dirty.Keeps[key] = keep
 	}
-	s.order.Remove(s.elements[key])
-	delete(s.elements, key)
-	s.dirty.dropSegment(key, keep)
-	s.resetPart(key)
+	t.order.Remove(t.elements[key])
+	delete(t.elements, key)
+	t.dirty.dropSegment(key, keep)
+	t.resetPart(key)
 }
 
-// markTorn is called when a history segment is pruned. If the segment held workflow
+// markIncomplete is called when a history segment is pruned. If the segment held workflow
 // steps, it marks the other segments of the same hour as incomplete. Workflows
 // stored there may have lost steps, so retrying them could repeat completed work.
-func (s *historySegmentTable) markTorn(gone *Segment) {
-	if gone.Steps == 0 {
+func (t *historySegmentTable) markIncomplete(pruned *Segment) {
+	if pruned.Steps == 0 {
 		return
 	}
-	for key, seg := range s.segments { // order does not matter
-		if key.Kind == gone.Kind && key.Time == gone.Time && !seg.Torn {
+	for key, seg := range t.segments { // order does not matter
+		if key.Kind == pruned.Kind && key.Time == pruned.Time && !seg.Torn {
 			seg.Torn = true
-			s.dirtySegments[key] = struct{}{}
+			t.dirtySegments[key] = struct{}{}
 		}
 	}
 }
@@ -172,43 +172,43 @@ func (s *historySegmentTable) markTorn(gone *Segment) {
 // steps becomes the new segment's run count. It may be an overestimate if the hour
 // has several segments, but never exceeds seg's count. The error disappears when
 // the new segment is pruned.
-func (s *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
-	at := historyTimeBucketKey{seg.Kind, seg.Time}
-	s.parts[at]++
+func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
+	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
+	t.parts[bucket]++
 	bytes := seg.StepBytes * steps / seg.Steps
-	left := &Segment{
-		Kind: seg.Kind, Time: seg.Time, Part: s.parts[at], Last: seg.Last, Rows: steps, Bytes: bytes, Steps: steps, StepBytes: bytes,
+	retained := &Segment{
+		Kind: seg.Kind, Time: seg.Time, Part: t.parts[bucket], Last: seg.Last, Rows: steps, Bytes: bytes, Steps: steps, StepBytes: bytes,
 	}
-	s.segments[left.Key()] = left
-	s.elements[left.Key()] = s.order.InsertBefore(left, s.elements[seg.Key()])
-	s.count(left, left.Rows, left.Bytes)
-	s.dirtySegments[left.Key()] = struct{}{}
-	return left.Key()
+	t.segments[retained.Key()] = retained
+	t.elements[retained.Key()] = t.order.InsertBefore(retained, t.elements[seg.Key()])
+	t.count(retained, retained.Rows, retained.Bytes)
+	t.dirtySegments[retained.Key()] = struct{}{}
+	return retained.Key()
 }
 
 // resetPart chooses which history segment receives new rows after the segment with
 // the given key is pruned. It picks the last remaining segment for the same hour or
 // day. Loading from disk makes the same choice, so restarted nodes agree with the others.
-func (s *historySegmentTable) resetPart(key SegmentKey) {
-	at := historyTimeBucketKey{key.Kind, key.Time}
-	delete(s.parts, at)
-	for k := range s.segments { // order does not matter
-		if k.Kind == at.kind && k.Time == at.time {
-			s.parts[at] = max(s.parts[at], k.Part)
+func (t *historySegmentTable) resetPart(key SegmentKey) {
+	bucket := historyTimeBucketKey{key.Kind, key.Time}
+	delete(t.parts, bucket)
+	for k := range t.segments { // order does not matter
+		if k.Kind == bucket.kind && k.Time == bucket.time {
+			t.parts[bucket] = max(t.parts[bucket], k.Part)
 		}
 	}
 }
 
 // Remembers reports whether retention has kept the record of every run enqueued at
 // or after a wall time, in ns.
-func (s *historySegmentTable) Remembers(wall int64) bool {
-	return s.meta.Dropped == 0 || s.elapsedAt(Wall, wall) > s.meta.Dropped
+func (t *historySegmentTable) Remembers(wall int64) bool {
+	return t.meta.Dropped == 0 || t.elapsedAt(Wall, wall) > t.meta.Dropped
 }
 
 // Segments yields the segments of run and tick history, least recently written first.
-func (s *historySegmentTable) Segments() iter.Seq[Segment] {
+func (t *historySegmentTable) Segments() iter.Seq[Segment] {
 	return func(yield func(Segment) bool) {
-		for e := s.order.Front(); e != nil; e = e.Next() {
+		for e := t.order.Front(); e != nil; e = e.Next() {
 			if !yield(*e.Value.(*Segment)) {
 				return
 			}
@@ -217,7 +217,7 @@ func (s *historySegmentTable) Segments() iter.Seq[Segment] {
 }
 
 // HistoryRows returns the number of finished runs or tick outcomes in the history.
-func (s *historySegmentTable) HistoryRows(kind SegmentKind) int64 { return s.rows[kind] }
+func (t *historySegmentTable) HistoryRows(kind SegmentKind) int64 { return t.rows[kind] }
 
 // HistoryBytes returns the approximate size of the run and tick history.
-func (s *historySegmentTable) HistoryBytes() int64 { return s.bytes }
+func (t *historySegmentTable) HistoryBytes() int64 { return t.bytes }

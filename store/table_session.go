@@ -25,115 +25,115 @@ type sessionState struct {
 	results map[uint64]Result
 }
 
-func newSessionTable(b *stateMachineContext, q *queueTable) *sessionTable {
+func newSessionTable(shared *stateMachineContext, q *queueTable) *sessionTable {
 	return &sessionTable{
-		stateMachineContext: b, queues: q,
+		stateMachineContext: shared, queues: q,
 		byID: make(map[uint64]*sessionState), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
 	}
 }
 
-func (s *sessionTable) load(rec *Session) {
+func (t *sessionTable) load(rec *Session) {
 	ses := &sessionState{Session: *rec, results: make(map[uint64]Result, len(rec.Results))}
 	for _, k := range rec.Results {
 		ses.results[k.Seq] = k.Result
 	}
 	ses.Results = nil
-	s.byID[rec.ID] = ses
-	s.queues.slots += ses.capacity()
+	t.byID[rec.ID] = ses
+	t.queues.slots += ses.capacity()
 }
 
-func (s *sessionTable) addToFlush(f *Flush) {
-	for id := range s.dirtySessions {
-		f.Sessions[id] = s.byID[id].record()
+func (t *sessionTable) addToFlush(f *Flush) {
+	for id := range t.dirtySessions {
+		f.Sessions[id] = t.byID[id].record()
 	}
-	clear(s.dirtySessions)
+	clear(t.dirtySessions)
 }
 
 // deduplicate returns the sender's session if command c should be executed.
 // Otherwise it returns nil and the cached result or rejection.
-func (s *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
-	ses := s.byID[c.Session]
+func (t *sessionTable) deduplicate(c *Command) (*sessionState, Result) {
+	ses := t.byID[c.Session]
 	if ses == nil || ses.Ended {
 		return nil, Result{Code: CodeSessionGone}
 	}
-	if kept, ok := ses.results[c.Seq]; ok {
-		return nil, kept
+	if cached, ok := ses.results[c.Seq]; ok {
+		return nil, cached
 	}
 	if c.Seq < ses.Acked {
 		return nil, Result{Code: CodeRepeated}
 	}
 
-	ses.Seen = s.meta.Elapsed
+	ses.Seen = t.meta.Elapsed
 	if c.Ack > ses.Acked {
 		ses.acknowledge(c.Ack)
 	}
 	return ses, Result{}
 }
 
-func (s *sessionTable) open(o *OpenSession) Result {
+func (t *sessionTable) open(o *OpenSession) Result {
 	if o.Below != 0 {
-		for id, ses := range s.byID { // order does not matter
+		for id, ses := range t.byID { // order does not matter
 			if ses.Node == o.Node && ses.Worker == o.Worker && id >= o.Below {
 				return Result{Code: CodeConflict}
 			}
 		}
 	}
-	s.endAll(o.Node, o.Worker)
+	t.endAll(o.Node, o.Worker)
 
-	s.meta.Session++
-	id := s.meta.Session
-	s.byID[id] = &sessionState{
+	t.meta.Session++
+	id := t.meta.Session
+	t.byID[id] = &sessionState{
 		Session: Session{
 			ID: id, Node: o.Node, Tasks: o.Tasks, Slots: o.Slots, Packs: o.Packs, App: o.App, Gen: o.Gen, Labels: o.Labels, Resources: o.Resources,
-			Opened: s.meta.Elapsed, Seen: s.meta.Elapsed,
+			Opened: t.meta.Elapsed, Seen: t.meta.Elapsed,
 			Worker: o.Worker, Process: o.Process, Patience: o.Patience,
 		},
 		results: make(map[uint64]Result),
 	}
-	s.queues.slots += s.byID[id].capacity()
-	s.dirtySessions[id] = struct{}{}
+	t.queues.slots += t.byID[id].capacity()
+	t.dirtySessions[id] = struct{}{}
 
 	for _, name := range slices.Concat(o.Tasks, o.Asks) {
-		if _, known := s.tasks[name]; !known {
-			s.tasks[name] = struct{}{}
-			s.dirty.Tasks = append(s.dirty.Tasks, name)
+		if _, known := t.tasks[name]; !known {
+			t.tasks[name] = struct{}{}
+			t.dirty.Tasks = append(t.dirty.Tasks, name)
 		}
 	}
 
 	for _, name := range o.Uses {
-		s.queues.register(name)
+		t.queues.register(name)
 	}
-	s.emit(Event{Kind: EventSessionOpened, Session: id})
+	t.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
 }
 
-func (s *sessionTable) stop(e *EndSession) Result {
-	ses := s.byID[e.ID]
+func (t *sessionTable) stop(e *EndSession) Result {
+	ses := t.byID[e.ID]
 	if ses == nil {
 		return Result{Code: CodeNotFound}
 	}
 	ses.Stops = true
-	s.dirtySessions[e.ID] = struct{}{}
+	t.dirtySessions[e.ID] = struct{}{}
 	return Result{}
 }
 
-func (s *sessionTable) end(e *EndSession) Result {
-	ses := s.byID[e.ID]
+func (t *sessionTable) end(e *EndSession) Result {
+	ses := t.byID[e.ID]
 	if ses == nil {
 		return Result{Code: CodeNotFound}
 	}
-	s.queues.slots -= ses.capacity()
-	delete(s.byID, e.ID)
-	s.dirtySessions[e.ID] = struct{}{}
-	s.emit(Event{Kind: EventSessionEnded, Session: e.ID})
+	t.queues.slots -= ses.capacity()
+	delete(t.byID, e.ID)
+	t.dirtySessions[e.ID] = struct{}{}
+	t.emit(Event{Kind: EventSessionEnded, Session: e.ID})
 	return Result{}
 }
 
-func (s *sessionTable) endAll(name string, worker bool) {
-	for id, ses := range s.byID { // order does not matter
+func (t *sessionTable) endAll(name string, worker bool) {
+	for id, ses := range t.byID { // order does not matter
 		if ses.Node == name && ses.Worker == worker && !ses.Ended {
 			ses.Ended = true
-			s.dirtySessions[id] = struct{}{}
+			t.dirtySessions[id] = struct{}{}
 		}
 	}
 }
@@ -172,8 +172,8 @@ func (ses *sessionState) acknowledge(ack uint64) {
 }
 
 // Session returns a node or worker session, without cached results, and whether it exists.
-func (s *sessionTable) Session(id uint64) (Session, bool) {
-	ses := s.byID[id]
+func (t *sessionTable) Session(id uint64) (Session, bool) {
+	ses := t.byID[id]
 	if ses == nil {
 		return Session{}, false
 	}
@@ -181,9 +181,9 @@ func (s *sessionTable) Session(id uint64) (Session, bool) {
 }
 
 // Sessions yields all node and worker sessions, without cached results, in no order.
-func (s *sessionTable) Sessions() iter.Seq[Session] {
+func (t *sessionTable) Sessions() iter.Seq[Session] {
 	return func(yield func(Session) bool) {
-		for _, ses := range s.byID {
+		for _, ses := range t.byID {
 			if !yield(ses.Session) {
 				return
 			}
@@ -192,10 +192,10 @@ func (s *sessionTable) Sessions() iter.Seq[Session] {
 }
 
 // KnownTask reports whether any node has ever declared the task.
-func (s *sessionTable) KnownTask(name string) bool {
-	_, ok := s.tasks[name]
+func (t *sessionTable) KnownTask(name string) bool {
+	_, ok := t.tasks[name]
 	return ok
 }
 
 // Tasks yields every task name that a node or worker has registered, in no order.
-func (s *sessionTable) Tasks() iter.Seq[string] { return maps.Keys(s.tasks) }
+func (t *sessionTable) Tasks() iter.Seq[string] { return maps.Keys(t.tasks) }

@@ -20,14 +20,14 @@ type stepIndex struct {
 	revokedBySession map[uint64]int               // number of entries in revoked
 	leasesForOwner   map[RunID][]RevokedLease     // left by finished steps for their owners; empty between commands
 
-	shapes map[string]*StepMore // see shareShape
+	shapes map[string]*StepMore // see internShape
 }
 
 const maxSharedShapes = 256
 
-// shareShape interns m if it holds only a signal's type description, to save memory
+// internShape interns m if it holds only a signal's type description, to save memory
 // when many steps wait for the same signal. Otherwise it returns m.
-func (s *stepIndex) shareShape(m *StepMore) *StepMore {
+func (s *stepIndex) internShape(m *StepMore) *StepMore {
 	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape}) {
 		return m
 	}
@@ -48,7 +48,7 @@ type stepGraphNode struct {
 	run        RunID
 	group      *workflowStepSet // nil unless the run is a step
 	dependents []*stepGraphNode // ordered by step number, with the parent last
-	open       int              // number of live steps it waits for
+	unmet      int              // number of live steps it waits for
 }
 
 // A workflowStepSet holds the unfinished steps of one workflow run.
@@ -59,38 +59,38 @@ type workflowStepSet struct {
 	cleanup []RunID // cleanup steps, likewise
 	live    int     // live regular steps
 
-	liveCleanup int
-	unsettled   int // finished steps that [runFinalizer.followUp] has yet to process
-	signals     int // live signal waits
-	blocked     int // upper bound on steps with unmet needs; see [stepCommandHandler.tooManyBlocked]
+	liveCleanup  int
+	unpropagated int // finished steps that [runFinalizer.propagate] has yet to process
+	signals      int // live signal waits
+	blocked      int // upper bound on steps with unmet needs; see [stepCommandHandler.tooManyBlocked]
 }
 
-func (f *workflowStepSet) leave(step *Step) {
-	f.unsettled++
+func (s *workflowStepSet) remove(step *Step) {
+	s.unpropagated++
 	if step.When == StepNow {
-		f.live--
+		s.live--
 	} else {
-		f.liveCleanup--
+		s.liveCleanup--
 	}
 	if step.Kind == StepSignal {
-		f.signals--
+		s.signals--
 	}
 }
 
-func (f *workflowStepSet) join(r *Run) {
-	r.Step.node.group = f
+func (s *workflowStepSet) add(r *Run) {
+	r.Step.node.group = s
 	if r.Step.When == StepNow {
-		f.steps = append(f.steps, r.ID)
-		f.live++
+		s.steps = append(s.steps, r.ID)
+		s.live++
 	} else {
-		f.cleanup = append(f.cleanup, r.ID)
-		f.liveCleanup++
+		s.cleanup = append(s.cleanup, r.ID)
+		s.liveCleanup++
 	}
 	if r.Step.Kind == StepSignal {
-		f.signals++
+		s.signals++
 	}
-	if r.Step.node.open > 0 {
-		f.blocked++
+	if r.Step.node.unmet > 0 {
+		s.blocked++
 	}
 }
 
@@ -102,15 +102,15 @@ func newStepIndex(r *runTable) *stepIndex {
 }
 
 func (s *stepIndex) ensure(parent RunID) *workflowStepSet {
-	f := s.byParent[parent]
-	if f == nil {
-		f = &workflowStepSet{parent: &stepGraphNode{run: parent}}
+	group := s.byParent[parent]
+	if group == nil {
+		group = &workflowStepSet{parent: &stepGraphNode{run: parent}}
 		if r := s.runs.LiveRun(parent); r != nil && r.Step != nil { // a child workflow
-			f.parent = r.Step.node
+			group.parent = r.Step.node
 		}
-		s.byParent[parent] = f
+		s.byParent[parent] = group
 	}
-	return f
+	return group
 }
 
 // liveStep returns the unfinished step with the given ID, or nil. It ignores runs
@@ -122,17 +122,17 @@ func (s *stepIndex) liveStep(id RunID) *Run {
 	return nil
 }
 
-// waitFor makes node depend on each of the given workflow steps that is still
+// addDependencies makes node depend on each of the given workflow steps that is still
 // unfinished, and returns how many there are.
-func (s *stepIndex) waitFor(t *stepGraphNode, steps []RunID) (n int) {
+func (s *stepIndex) addDependencies(node *stepGraphNode, steps []RunID) (n int) {
 	for _, id := range steps {
 		if step := s.liveStep(id); step != nil {
-			step.Step.node.dependents = append(step.Step.node.dependents, t)
+			step.Step.node.dependents = append(step.Step.node.dependents, node)
 			n++
 		}
 	}
 	if n > 0 {
-		t.open = n
+		node.unmet = n
 	}
 	return n
 }
@@ -155,10 +155,10 @@ func (s *stepIndex) load() {
 		return cmp.Or(a.Step.Owner().Compare(b.Step.Owner()), slices.Compare(a.Step.path(), b.Step.path()))
 	})
 	for _, r := range steps {
-		if !r.released() {
-			s.waitFor(r.Step.node, r.Step.Needs)
+		if !r.unblocked() {
+			s.addDependencies(r.Step.node, r.Step.Needs)
 		}
-		s.ensure(r.Step.Owner()).join(r)
+		s.ensure(r.Step.Owner()).add(r)
 	}
 
 	for _, r := range parents { // order does not matter: each waits for its own steps
@@ -188,8 +188,8 @@ func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	})
 }
 
-// needed reports whether an unfinished, non-compensation step depends on step.
-func (s *stepIndex) needed(step *Run) bool {
+// hasDependents reports whether an unfinished, non-compensation step depends on step.
+func (s *stepIndex) hasDependents(step *Run) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
 		return r != nil && r.ID != step.Step.Parent && r.Step.When != StepUndo
@@ -200,12 +200,12 @@ func (s *stepIndex) needed(step *Run) bool {
 // step ([StepUndo]) with no dependencies. It also checks the workflow's ancestors,
 // as long as they too have failed or been canceled. Such a step may undo any of the
 // work, so all work must stop before it starts.
-func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
-	for ; f != nil; f = f.parent.group {
-		if r := s.runs.LiveRun(f.parent.run); r == nil || r.Steps().Ending <= Succeeded {
+func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
+	for ; group != nil; group = group.parent.group {
+		if r := s.runs.LiveRun(group.parent.run); r == nil || r.Steps().Ending <= Succeeded {
 			return false
 		}
-		if f.liveCleanup > 0 && slices.ContainsFunc(f.cleanup, func(id RunID) bool {
+		if group.liveCleanup > 0 && slices.ContainsFunc(group.cleanup, func(id RunID) bool {
 			r := s.liveStep(id)
 			return r != nil && r.Step.When == StepUndo && len(r.Step.Needs) == 0 && r.Step.Adoption == nil
 		}) {
@@ -215,11 +215,11 @@ func (s *stepIndex) hasBlanketUndo(f *workflowStepSet) bool {
 	return false
 }
 
-// workflows finds the finished steps that must survive when an hour of history is
+// stepsToRetain finds the finished steps that must survive when an hour of history is
 // pruned. parents holds the workflows from that hour whose finished steps are still
 // needed, and steps is the number of those steps. Cost: O(unfinished workflows and
 // their cleanup steps).
-func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps int64) {
+func (s *stepIndex) stepsToRetain(hour uint32) (parents map[RunID]struct{}, steps int64) {
 	retain := func(parent RunID, n int) {
 		if n <= 0 {
 			return
@@ -231,16 +231,16 @@ func (s *stepIndex) workflows(hour uint32) (parents map[RunID]struct{}, steps in
 		steps += int64(n)
 	}
 
-	for id, f := range s.byParent { // order does not matter: only counted
+	for id, group := range s.byParent { // order does not matter: only counted
 		if id.hour() != hour {
 			continue
 		}
 
 		// Adopted and retried cleanup steps outlive their parents, and still
 		// read the results of their siblings.
-		r, own := s.runs.LiveRun(id), f.live+f.liveCleanup
-		for _, late := range f.cleanup {
-			if step := s.liveStep(late); step != nil && (r == nil || step.Step.Adoption != nil) {
+		r, own := s.runs.LiveRun(id), group.live+group.liveCleanup
+		for _, cleanupID := range group.cleanup {
+			if step := s.liveStep(cleanupID); step != nil && (r == nil || step.Step.Adoption != nil) {
 				retain(step.Step.Parent, len(step.Step.Needs))
 				own--
 			}
@@ -258,18 +258,18 @@ func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
 // Asks reports whether any of the run's steps is waiting for a signal.
 func (s *stepIndex) Asks(id RunID) bool {
-	f := s.byParent[id]
-	return f != nil && f.signals > 0
+	group := s.byParent[id]
+	return group != nil && group.signals > 0
 }
 
 // LiveSteps yields a run's unfinished steps, excluding cleanup steps.
 func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
-		f := s.byParent[id]
-		if f == nil {
+		group := s.byParent[id]
+		if group == nil {
 			return
 		}
-		for _, step := range f.steps {
+		for _, step := range group.steps {
 			if r := s.liveStep(step); r != nil && !yield(r) {
 				return
 			}
@@ -282,14 +282,14 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 // come last, in execution order. Cost: O(awaited steps).
 func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	var ids []RunID
-	switch st, f := r.Steps(), s.byParent[r.ID]; {
-	case st != nil && f != nil && (st.Ending != 0 || r.State == Running):
-		ids, more = slices.Concat(f.steps, f.cleanup), f.live+f.liveCleanup-1
-		slices.Reverse(ids[len(f.steps):])
-	case st != nil && f != nil && len(st.Awaits) > 0:
-		ids, more = st.Awaits, f.parent.open-1
+	switch st, group := r.Steps(), s.byParent[r.ID]; {
+	case st != nil && group != nil && (st.Ending != 0 || r.State == Running):
+		ids, more = slices.Concat(group.steps, group.cleanup), group.live+group.liveCleanup-1
+		slices.Reverse(ids[len(group.steps):])
+	case st != nil && group != nil && len(st.Awaits) > 0:
+		ids, more = st.Awaits, group.parent.unmet-1
 	case r.Step != nil && r.Step.node != nil:
-		ids, more = r.Step.Needs, r.Step.node.open-1
+		ids, more = r.Step.Needs, r.Step.node.unmet-1
 	}
 
 	for _, id := range ids {
@@ -302,8 +302,8 @@ func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 
 // LateSteps returns the number of a workflow's unfinished cleanup steps.
 func (s *stepIndex) LateSteps(id RunID) int {
-	if f := s.byParent[id]; f != nil {
-		return f.liveCleanup
+	if group := s.byParent[id]; group != nil {
+		return group.liveCleanup
 	}
 	return 0
 }
@@ -311,9 +311,9 @@ func (s *stepIndex) LateSteps(id RunID) int {
 // Tree yields an unfinished run and its unfinished workflow steps, at any depth.
 func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
-		for left := []RunID{id}; len(left) > 0; {
-			last := left[len(left)-1]
-			left = left[:len(left)-1]
+		for stack := []RunID{id}; len(stack) > 0; {
+			last := stack[len(stack)-1]
+			stack = stack[:len(stack)-1]
 			r := s.runs.LiveRun(last)
 			if r == nil || r.Step == nil && last != id { // see liveStep
 				continue
@@ -322,8 +322,8 @@ func (s *stepIndex) Tree(id RunID) iter.Seq[*Run] {
 				return
 			}
 
-			if f := s.byParent[last]; f != nil {
-				left = append(append(left, f.steps...), f.cleanup...)
+			if group := s.byParent[last]; group != nil {
+				stack = append(append(stack, group.steps...), group.cleanup...)
 			}
 		}
 	}

@@ -8,101 +8,101 @@ type uniqueKeyTable struct {
 	*stateMachineContext
 	runs *runTable
 
-	byKey map[string]*Unique
-	held  expiryHeap // keys of finished runs
+	byKey    map[string]*Unique
+	expiries expiryHeap // keys of finished runs
 
 	debounced debounceIndex
 }
 
-func newUniqueKeyTable(b *stateMachineContext, r *runTable) *uniqueKeyTable {
-	return &uniqueKeyTable{stateMachineContext: b, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
+func newUniqueKeyTable(shared *stateMachineContext, r *runTable) *uniqueKeyTable {
+	return &uniqueKeyTable{stateMachineContext: shared, runs: r, byKey: make(map[string]*Unique), debounced: newDebounceIndex()}
 }
 
 // load restores a unique key that a finished run still holds.
-func (s *uniqueKeyTable) load(u *Unique) {
-	s.byKey[u.Key] = u
-	s.scheduleExpiry(u)
+func (t *uniqueKeyTable) load(u *Unique) {
+	t.byKey[u.Key] = u
+	t.scheduleExpiry(u)
 }
 
 // loadRun indexes the unique and debounce keys of an unfinished run read from disk.
-func (s *uniqueKeyTable) loadRun(r *Run) {
+func (t *uniqueKeyTable) loadRun(r *Run) {
 	if r.DebounceState() != nil {
-		s.debounced.load(r)
+		t.debounced.load(r)
 	}
 	if m := r.More; m != nil && m.Unique != "" {
 		key := r.uniqueKey()
-		s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: m.UniqueUntil}
+		t.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: m.UniqueUntil}
 	}
 }
 
 // UniqueHolder returns the run that holds a task's unique key at the given
 // elapsed time. key is the result of [Spec.ScopeUnique].
-func (s *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
-	u := s.byKey[uniqueKey(task, key)]
-	if u == nil || s.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !s.meta.Leap.Passed(u.Until) {
+func (t *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
+	u := t.byKey[uniqueKey(task, key)]
+	if u == nil || t.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !t.meta.Leap.Passed(u.Until) {
 		return RunID{}, false
 	}
 	return u.Holder, true
 }
 
-// hold assigns r its unique key. It modifies r, which must not be stored yet.
-func (s *uniqueKeyTable) hold(r *Run) {
+// acquire assigns r its unique key. It modifies r, which must not be stored yet.
+func (t *uniqueKeyTable) acquire(r *Run) {
 	key := r.uniqueKey()
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
-		r.More.UniqueUntil = s.after(r.Spec.UniqueFor)
+		r.More.UniqueUntil = t.after(r.Spec.UniqueFor)
 	}
-	if old := s.byKey[key]; old != nil {
-		s.dirty.Uniques[key] = nil // a row of an earlier holder, if there was one
+	if old := t.byKey[key]; old != nil {
+		t.dirty.Uniques[key] = nil // a row of an earlier holder, if there was one
 	}
-	s.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: r.More.UniqueUntil}
+	t.byKey[key] = &Unique{Key: key, Holder: r.ID, Until: r.More.UniqueUntil}
 }
 
 // release frees the unique key of a run that is finishing. If the run's UniqueFor
 // period has not ended, it schedules the key to expire later instead.
-func (s *uniqueKeyTable) release(r *Run) {
+func (t *uniqueKeyTable) release(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
 	}
-	r = s.correctFinishing(r)
+	r = t.correctFinishing(r)
 	key := r.uniqueKey()
-	u := s.byKey[key]
+	u := t.byKey[key]
 	if u == nil || u.Holder != r.ID {
 		return
 	}
 
-	if !s.passed(r.More.UniqueUntil) {
-		s.dirty.Uniques[key] = u
-		s.scheduleExpiry(u)
+	if !t.passed(r.More.UniqueUntil) {
+		t.dirty.Uniques[key] = u
+		t.scheduleExpiry(u)
 		return
 	}
-	delete(s.byKey, key)
+	delete(t.byKey, key)
 }
 
-func (s *uniqueKeyTable) scheduleExpiry(u *Unique) {
-	heap.Push(&s.held, uniqueKeyExpiry{u.Until, u.Key})
+func (t *uniqueKeyTable) scheduleExpiry(u *Unique) {
+	heap.Push(&t.expiries, uniqueKeyExpiry{u.Until, u.Key})
 }
 
 // UniquesOver reports whether a [Prune] command may find expired unique keys to delete.
-func (s *uniqueKeyTable) UniquesOver() bool {
-	return len(s.held) > 0 && s.passed(s.held[0].until)
+func (t *uniqueKeyTable) UniquesOver() bool {
+	return len(t.expiries) > 0 && t.passed(t.expiries[0].until)
 }
 
-// free deletes expired unique keys, in O(log held keys) each.
-func (s *uniqueKeyTable) free() {
-	for len(s.held) > 0 {
+// deleteExpired deletes expired unique keys, in O(log held keys) each.
+func (t *uniqueKeyTable) deleteExpired() {
+	for len(t.expiries) > 0 {
 		// Drop stale entries regardless of their time. A loaded state lacks them,
 		// so letting one block the heap during a leap would make replicas diverge.
-		next := s.held[0]
-		u := s.byKey[next.key]
-		current := u != nil && u.Until == next.until && s.runs.LiveRun(u.Holder) == nil
-		if current && !s.passed(next.until) {
+		next := t.expiries[0]
+		u := t.byKey[next.key]
+		current := u != nil && u.Until == next.until && t.runs.LiveRun(u.Holder) == nil
+		if current && !t.passed(next.until) {
 			return
 		}
 
-		heap.Pop(&s.held)
+		heap.Pop(&t.expiries)
 		if current {
-			delete(s.byKey, next.key)
-			s.dirty.Uniques[next.key] = nil
+			delete(t.byKey, next.key)
+			t.dirty.Uniques[next.key] = nil
 		}
 	}
 }
@@ -116,16 +116,16 @@ type uniqueKeyExpiry struct {
 
 type expiryHeap []uniqueKeyExpiry
 
-func (l expiryHeap) Len() int           { return len(l) }
-func (l expiryHeap) Less(i, j int) bool { return l[i].until < l[j].until }
-func (l expiryHeap) Swap(i, j int)      { l[i], l[j] = l[j], l[i] }
+func (h expiryHeap) Len() int           { return len(h) }
+func (h expiryHeap) Less(i, j int) bool { return h[i].until < h[j].until }
+func (h expiryHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 
-func (l *expiryHeap) Push(x any) { *l = append(*l, x.(uniqueKeyExpiry)) }
+func (h *expiryHeap) Push(x any) { *h = append(*h, x.(uniqueKeyExpiry)) }
 
-func (l *expiryHeap) Pop() any {
-	last := (*l)[len(*l)-1]
-	(*l)[len(*l)-1] = uniqueKeyExpiry{}
-	*l = (*l)[:len(*l)-1]
+func (h *expiryHeap) Pop() any {
+	last := (*h)[len(*h)-1]
+	(*h)[len(*h)-1] = uniqueKeyExpiry{}
+	*h = (*h)[:len(*h)-1]
 	return last
 }
 

@@ -23,7 +23,7 @@ func TestPrune_FreesOnlyExpiredUniqueKeys(t *testing.T) {
 			run := store.NewRun{ID: id(minted), Unique: key}
 			if m.do(enqueue(short, run)).Code == store.OK {
 				until[key] = m.elapsed + short.UniqueFor
-				m.ok(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run.ID}})
+				m.mustApply(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: run.ID}})
 			} else if until[key] <= m.elapsed {
 				t.Fatalf("seed %d: %s is held past its expiry", seed, key)
 			}
@@ -38,7 +38,7 @@ func TestPrune_FreesOnlyExpiredUniqueKeys(t *testing.T) {
 			if over && !m.s.UniquesOver() {
 				t.Fatalf("seed %d: UniquesOver = false with an expired key", seed)
 			}
-			m.ok(store.Command{Kind: store.KindPrune, Prune: new(store.Prune)})
+			m.mustApply(store.Command{Kind: store.KindPrune, Prune: new(store.Prune)})
 			if m.s.UniquesOver() {
 				t.Fatalf("seed %d: UniquesOver = true after a prune", seed)
 			}

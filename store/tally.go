@@ -110,10 +110,10 @@ func (c *Counted) Merge(o *Counted) {
 }
 
 // Add counts n runs with the given duration in ns (0 if unfinished). n may be negative.
-func (c *Counted) Add(n int64, took int64) {
+func (c *Counted) Add(n int64, duration int64) {
 	c.N += n
-	if took > 0 {
-		c.Took.Add(BinOf(took), n)
+	if duration > 0 {
+		c.Took.Add(BinOf(duration), n)
 	}
 }
 
@@ -140,8 +140,8 @@ type Bin struct {
 const binsPerOctave = 64
 
 // BinOf returns the histogram bucket for a duration in ns. It is monotonic.
-func BinOf(took int64) uint16 {
-	us := uint64(max(took, 0)) >> 10 // approximately µs
+func BinOf(duration int64) uint16 {
+	us := uint64(max(duration, 0)) >> 10 // approximately µs
 	if us < binsPerOctave {
 		return uint16(us)
 	}
@@ -216,8 +216,8 @@ func (h Histogram) N() (n int64) {
 }
 
 // Quantile returns the duration in ns at a quantile from 0 to 1, or 0 if h is empty.
-func (h Histogram) Quantile(share float64) int64 {
-	rank := max(int64(share*float64(h.N())+0.999999), 1)
+func (h Histogram) Quantile(quantile float64) int64 {
+	rank := max(int64(quantile*float64(h.N())+0.999999), 1)
 	for _, b := range h {
 		if rank -= b.N; rank <= 0 {
 			return BinTime(b.At)

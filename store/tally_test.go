@@ -11,14 +11,14 @@ import (
 
 func TestBinOf_IsMonotonicAndAccurate(t *testing.T) {
 	last := uint16(0)
-	for took := int64(1); took > 0 && took < math.MaxInt64/3*2; took += took/50 + 1 {
-		bin := store.BinOf(took)
+	for duration := int64(1); duration > 0 && duration < math.MaxInt64/3*2; duration += duration/50 + 1 {
+		bin := store.BinOf(duration)
 		if bin < last {
-			t.Fatalf("%d ns: bin %d after %d", took, bin, last)
+			t.Fatalf("%d ns: bin %d after %d", duration, bin, last)
 		}
 		last = bin
-		if off := store.BinTime(bin) - took; math.Abs(float64(off)) > max(1024, 0.01*float64(took)) {
-			t.Fatalf("%d ns: bin %d has midpoint %d ns", took, bin, store.BinTime(bin))
+		if off := store.BinTime(bin) - duration; math.Abs(float64(off)) > max(1024, 0.01*float64(duration)) {
+			t.Fatalf("%d ns: bin %d has midpoint %d ns", duration, bin, store.BinTime(bin))
 		}
 	}
 }
@@ -28,12 +28,12 @@ func TestHistogram_QuantileMatchesSortedSamples(t *testing.T) {
 	var h, half store.Histogram
 	var all []int64
 	for i := range 2_000 {
-		took := int64(math.Exp(rng.Float64()*20) * 1e4)
-		all = append(all, took)
+		duration := int64(math.Exp(rng.Float64()*20) * 1e4)
+		all = append(all, duration)
 		if i%2 == 0 {
-			h.Add(store.BinOf(took), 1)
+			h.Add(store.BinOf(duration), 1)
 		} else {
-			half.Add(store.BinOf(took), 1)
+			half.Add(store.BinOf(duration), 1)
 		}
 	}
 	h.Merge(half)

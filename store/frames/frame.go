@@ -109,14 +109,14 @@ type Reader struct {
 // NewReader returns a reader with the given buffer size, after checking that r
 // starts with magic. A magic string ends with a version byte and a newline.
 // Errors: [store.ErrCorrupt], [store.ErrNewer].
-func NewReader(r io.Reader, magic string, bytes int) (*Reader, error) {
-	f := &Reader{r: bufio.NewReaderSize(r, bytes), End: int64(len(magic))}
-	begin := make([]byte, len(magic))
-	_, err := io.ReadFull(f.r, begin)
-	if at := len(magic) - 2; err == nil && at > 0 && string(begin[:at]) == magic[:at] && begin[at] > magic[at] && begin[at+1] == '\n' {
-		return nil, fmt.Errorf("%w: file has version %d, this build reads up to %d", store.ErrNewer, begin[at], magic[at])
+func NewReader(r io.Reader, magic string, bufferSize int) (*Reader, error) {
+	f := &Reader{r: bufio.NewReaderSize(r, bufferSize), End: int64(len(magic))}
+	signature := make([]byte, len(magic))
+	_, err := io.ReadFull(f.r, signature)
+	if at := len(magic) - 2; err == nil && at > 0 && string(signature[:at]) == magic[:at] && signature[at] > magic[at] && signature[at+1] == '\n' {
+		return nil, fmt.Errorf("%w: file has version %d, this build reads up to %d", store.ErrNewer, signature[at], magic[at])
 	}
-	if err != nil || string(begin) != magic {
+	if err != nil || string(signature) != magic {
 		return nil, &store.CorruptError{Reason: fmt.Sprintf("missing file signature %q", magic)}
 	}
 	return f, nil
@@ -132,7 +132,7 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 
 	var header [headerBytes]byte
 	if _, err := io.ReadFull(f.r, header[:]); err != nil {
-		return 0, nil, torn(err)
+		return 0, nil, mapTruncation(err)
 	}
 	n := binary.LittleEndian.Uint32(header[:])
 	if n > maxBody {
@@ -145,7 +145,7 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 	if _, err := io.ReadFull(f.r, f.body); errors.Is(err, io.EOF) {
 		return 0, nil, ErrTorn
 	} else if err != nil {
-		return 0, nil, torn(err)
+		return 0, nil, mapTruncation(err)
 	}
 	if binary.LittleEndian.Uint64(header[5:]) != checksum(header[:5], f.body) {
 		return 0, nil, ErrTorn
@@ -154,7 +154,7 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 	return header[4], f.body, nil
 }
 
-func torn(err error) error {
+func mapTruncation(err error) error {
 	if errors.Is(err, io.ErrUnexpectedEOF) {
 		return ErrTorn
 	}

@@ -13,26 +13,26 @@ import (
 
 // WriteLive writes a state snapshot, which excludes the history, as checksummed records.
 func WriteLive(w io.Writer, img *store.Image) error {
-	l := &snapshotWriter{w: bufio.NewWriterSize(w, 256<<10)}
+	sw := &snapshotWriter{w: bufio.NewWriterSize(w, 256<<10)}
 	for _, write := range []func() error{
-		func() error { return l.frame(Meta, img.Meta.MarshalMsg) },
-		func() error { return section(l, Arrivals, img.Arrivals) },
-		func() error { return section(l, Queue, img.Queues) },
-		func() error { return section(l, Pace, img.Paces) },
-		func() error { return section(l, Run, img.Runs) },
+		func() error { return sw.frame(Meta, img.Meta.MarshalMsg) },
+		func() error { return writeRecords(sw, Arrivals, img.Arrivals) },
+		func() error { return writeRecords(sw, Queue, img.Queues) },
+		func() error { return writeRecords(sw, Pace, img.Paces) },
+		func() error { return writeRecords(sw, Run, img.Runs) },
 		func() error {
-			return img.Schedules(func(row []byte) error { return l.frame(Schedule, Bytes(row)) })
+			return img.Schedules(func(row []byte) error { return sw.frame(Schedule, Bytes(row)) })
 		},
-		func() error { return section(l, Session, img.Sessions) },
-		func() error { return section(l, Unique, img.Uniques) },
-		func() error { return section(l, Calendar, img.Calendars) },
-		func() error { return section(l, Record, img.Records) },
+		func() error { return writeRecords(sw, Session, img.Sessions) },
+		func() error { return writeRecords(sw, Unique, img.Uniques) },
+		func() error { return writeRecords(sw, Calendar, img.Calendars) },
+		func() error { return writeRecords(sw, Record, img.Records) },
 		func() error {
-			return img.Tasks(func(name string) error { return l.frame(Task, Bytes([]byte(name))) })
+			return img.Tasks(func(name string) error { return sw.frame(Task, Bytes([]byte(name))) })
 		},
-		func() error { return section(l, Segment, img.Segments) },
-		func() error { return l.frame(LiveEnd, Bytes(nil)) },
-		l.w.Flush,
+		func() error { return writeRecords(sw, Segment, img.Segments) },
+		func() error { return sw.frame(LiveEnd, Bytes(nil)) },
+		sw.w.Flush,
 	} {
 		if err := write(); err != nil {
 			return fmt.Errorf("write state snapshot: %w", err)
@@ -46,11 +46,11 @@ type snapshotWriter struct {
 	buf []byte
 }
 
-func (l *snapshotWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
-	if l.buf, err = Append(l.buf[:0], kind, put); err != nil {
+func (sw *snapshotWriter) frame(kind byte, put func([]byte) ([]byte, error)) (err error) {
+	if sw.buf, err = Append(sw.buf[:0], kind, put); err != nil {
 		return err
 	}
-	_, err = l.w.Write(l.buf)
+	_, err = sw.w.Write(sw.buf)
 	return err
 }
 
@@ -66,8 +66,8 @@ type msgpCodec[T any] interface {
 	msgp.Unmarshaler
 }
 
-func section[T any, P msgpCodec[T]](l *snapshotWriter, kind byte, all func(func(*T) error) error) error {
-	return all(func(rec *T) error { return l.frame(kind, P(rec).MarshalMsg) })
+func writeRecords[T any, P msgpCodec[T]](sw *snapshotWriter, kind byte, all func(func(*T) error) error) error {
+	return all(func(rec *T) error { return sw.frame(kind, P(rec).MarshalMsg) })
 }
 
 // ReadLive loads a state snapshot written by [WriteLive], including its end marker.
@@ -100,19 +100,19 @@ func ReadImage(f *Reader) (*store.Image, error) {
 	}
 	return &store.Image{
 		Meta:      *meta,
-		Arrivals:  read[store.Arrivals](f, Arrivals),
-		Queues:    read[store.Queue](f, Queue),
-		Paces:     read[store.Rated](f, Pace),
-		Runs:      read[store.Run](f, Run),
-		Schedules: bodies(f, Schedule),
-		Sessions:  read[store.Session](f, Session),
-		Uniques:   read[store.Unique](f, Unique),
-		Calendars: read[store.Calendar](f, Calendar),
-		Records:   read[store.Record](f, Record),
+		Arrivals:  readRecords[store.Arrivals](f, Arrivals),
+		Queues:    readRecords[store.Queue](f, Queue),
+		Paces:     readRecords[store.Rated](f, Pace),
+		Runs:      readRecords[store.Run](f, Run),
+		Schedules: readBodies(f, Schedule),
+		Sessions:  readRecords[store.Session](f, Session),
+		Uniques:   readRecords[store.Unique](f, Unique),
+		Calendars: readRecords[store.Calendar](f, Calendar),
+		Records:   readRecords[store.Record](f, Record),
 		Tasks: func(yield func(string) error) error {
-			return bodies(f, Task)(func(name []byte) error { return yield(string(name)) })
+			return readBodies(f, Task)(func(name []byte) error { return yield(string(name)) })
 		},
-		Segments: read[store.Segment](f, Segment),
+		Segments: readRecords[store.Segment](f, Segment),
 	}, nil
 }
 
@@ -132,9 +132,9 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	return &meta, nil
 }
 
-// bodies returns an iterator over the bodies of the stream's next records of the
+// readBodies returns an iterator over the bodies of the stream's next records of the
 // given kind. Each is valid only until yield returns.
-func bodies(f *Reader, kind byte) func(func([]byte) error) error {
+func readBodies(f *Reader, kind byte) func(func([]byte) error) error {
 	return func(yield func([]byte) error) error {
 		for n := 1; ; n++ {
 			if n%16 == 0 && f.Rest != nil {
@@ -155,9 +155,9 @@ func bodies(f *Reader, kind byte) func(func([]byte) error) error {
 	}
 }
 
-func read[T any, P msgpCodec[T]](f *Reader, kind byte) func(func(*T) error) error {
+func readRecords[T any, P msgpCodec[T]](f *Reader, kind byte) func(func(*T) error) error {
 	return func(yield func(*T) error) error {
-		return bodies(f, kind)(func(body []byte) error {
+		return readBodies(f, kind)(func(body []byte) error {
 			rec := P(new(T))
 			if _, err := rec.UnmarshalMsg(body); err != nil {
 				return &store.CorruptError{Reason: err.Error()}

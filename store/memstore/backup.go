@@ -47,7 +47,7 @@ func (s *Store) Restore(r io.Reader) error {
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
-	k, err := decodeDatabase(b)
+	db, err := decodeDatabase(b)
 	if err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
@@ -57,13 +57,13 @@ func (s *Store) Restore(r io.Reader) error {
 	if s.closed {
 		return store.ErrClosed
 	}
-	s.db = k
+	s.db = db
 	return nil
 }
 
-func (k *database) encode() ([]byte, error) {
+func (db *database) encode() ([]byte, error) {
 	var live bytes.Buffer
-	err := frames.WriteLive(&live, k.image(false))
+	err := frames.WriteLive(&live, db.image(false))
 	b := []byte(backupMagic)
 	add := func(kind byte, recs ...msgp.Marshaler) {
 		var appendErr error
@@ -78,20 +78,20 @@ func (k *database) encode() ([]byte, error) {
 		err = cmp.Or(err, appendErr)
 	}
 
-	if k.config != nil {
-		add(frames.Config, msgp.Raw(msgp.AppendBytes(nil, k.config)))
+	if db.config != nil {
+		add(frames.Config, msgp.Raw(msgp.AppendBytes(nil, db.config)))
 	}
 	b = append(b, live.Bytes()...)
-	for _, v := range k.versions {
+	for _, v := range db.versions {
 		add(frames.Version, v)
 	}
-	for at, r := range k.history.all() {
+	for at, r := range db.history.all() {
 		add(frames.Final, &at, r)
 	}
-	for at, t := range k.ticks.all() {
+	for at, t := range db.ticks.all() {
 		add(frames.Tick, &at, t)
 	}
-	for _, e := range k.journal {
+	for _, e := range db.journal {
 		add(frames.Event, msgp.Raw(msgp.AppendBytes(msgp.AppendUint64(nil, e.Index), e.Data)))
 	}
 	add(frames.End)
@@ -106,9 +106,9 @@ func decodeDatabase(b []byte) (*database, error) {
 		return nil, err
 	}
 
-	k := newDatabase()
-	if err = k.decodeLive(f); err == nil {
-		err = k.decodeHistory(f)
+	db := newDatabase()
+	if err = db.decodeLive(f); err == nil {
+		err = db.decodeHistory(f)
 	}
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, frames.ErrTorn):
@@ -116,13 +116,13 @@ func decodeDatabase(b []byte) (*database, error) {
 	case err != nil:
 		return nil, err
 	}
-	return k, nil
+	return db, nil
 }
 
-func (k *database) decodeLive(f *frames.Reader) error {
+func (db *database) decodeLive(f *frames.Reader) error {
 	config, ok, err := f.Take(frames.Config)
 	if err == nil && ok {
-		k.config, _, err = msgp.ReadBytesBytes(config, nil)
+		db.config, _, err = msgp.ReadBytesBytes(config, nil)
 	}
 	if err != nil {
 		return err
@@ -132,26 +132,26 @@ func (k *database) decodeLive(f *frames.Reader) error {
 	if err != nil {
 		return err
 	}
-	k.meta = img.Meta
+	db.meta = img.Meta
 
 	err = cmp.Or( // in the order in which they were written
-		img.Arrivals(into(k.arrivals, func(a *store.Arrivals) uint64 { return a.Number })),
-		img.Queues(into(k.queues, func(q *store.Queue) string { return q.Name })),
-		img.Paces(into(k.paces, func(r *store.Rated) string { return r.Key })),
-		img.Runs(into(k.runs, func(r *store.Run) store.RunID { return r.ID })),
+		img.Arrivals(insertInto(db.recentRunIDs, func(a *store.Arrivals) uint64 { return a.Number })),
+		img.Queues(insertInto(db.queues, func(q *store.Queue) string { return q.Name })),
+		img.Paces(insertInto(db.rateLimiters, func(r *store.Rated) string { return r.Key })),
+		img.Runs(insertInto(db.runs, func(r *store.Run) store.RunID { return r.ID })),
 		img.Schedules(func(row []byte) error {
 			sc, err := decode[store.Schedule](row)
 			if err == nil {
-				k.schedules[sc.ID] = sc
+				db.schedules[sc.ID] = sc
 			}
 			return err
 		}),
-		img.Sessions(into(k.sessions, func(s *store.Session) uint64 { return s.ID })),
-		img.Uniques(into(k.uniques, func(u *store.Unique) string { return u.Key })),
-		img.Calendars(into(k.calendars, func(c *store.Calendar) string { return c.Name })),
-		img.Records(into(k.records, (*store.Record).ID)),
-		img.Tasks(func(name string) error { k.tasks[name] = struct{}{}; return nil }),
-		img.Segments(into(k.segments, (*store.Segment).Key)),
+		img.Sessions(insertInto(db.sessions, func(s *store.Session) uint64 { return s.ID })),
+		img.Uniques(insertInto(db.uniques, func(u *store.Unique) string { return u.Key })),
+		img.Calendars(insertInto(db.calendars, func(c *store.Calendar) string { return c.Name })),
+		img.Records(insertInto(db.records, (*store.Record).ID)),
+		img.Tasks(func(name string) error { db.tasks[name] = struct{}{}; return nil }),
+		img.Segments(insertInto(db.segments, (*store.Segment).Key)),
 	)
 	if err != nil {
 		return err
@@ -163,18 +163,18 @@ func (k *database) decodeLive(f *frames.Reader) error {
 	return err
 }
 
-func into[K comparable, T any](to map[K]*T, key func(*T) K) func(*T) error {
+func insertInto[K comparable, T any](to map[K]*T, key func(*T) K) func(*T) error {
 	return func(rec *T) error {
 		to[key(rec)] = rec
 		return nil
 	}
 }
 
-func (k *database) decodeHistory(f *frames.Reader) error {
+func (db *database) decodeHistory(f *frames.Reader) error {
 	for {
 		kind, body, err := f.Next()
 		if err == nil && kind != frames.End {
-			err = k.decodeRow(kind, body)
+			err = db.decodeRow(kind, body)
 		}
 		if err != nil {
 			return err
@@ -188,12 +188,12 @@ func (k *database) decodeHistory(f *frames.Reader) error {
 	}
 }
 
-func (k *database) decodeRow(kind byte, body []byte) error {
+func (db *database) decodeRow(kind byte, body []byte) error {
 	switch kind {
 	case frames.Version:
 		v, err := decode[store.ScheduleVersion](body)
 		if err == nil {
-			k.versions[store.VersionKey{Number: v.Number, Version: v.Version}] = v
+			db.versions[store.VersionKey{Number: v.Number, Version: v.Version}] = v
 		}
 		return err
 	case frames.Event:
@@ -202,8 +202,8 @@ func (k *database) decodeRow(kind byte, body []byte) error {
 			data, _, err = msgp.ReadBytesBytes(data, nil)
 		}
 		e := store.PackedEvents{Index: index, Data: data}
-		k.journal = append(k.journal, e)
-		k.journalBytes += eventBytes(e)
+		db.journal = append(db.journal, e)
+		db.journalBytes += eventBytes(e)
 		return err
 	case frames.Final, frames.Tick:
 	default:
@@ -218,13 +218,13 @@ func (k *database) decodeRow(kind byte, body []byte) error {
 	if kind == frames.Tick {
 		t, err := decode[store.Tick](body)
 		if err == nil {
-			k.ticks.put(at, keyOf(t), t)
+			db.ticks.put(at, tickKeyOf(t), t)
 		}
 		return err
 	}
 	r, err := decode[store.Run](body)
 	if err == nil {
-		k.history.put(at, r.ID, r)
+		db.history.put(at, r.ID, r)
 	}
 	return err
 }

@@ -18,21 +18,21 @@ type reopenableStore struct {
 	closed bool
 }
 
-func (l *reopenableStore) Close() error {
-	if l.closed {
+func (r *reopenableStore) Close() error {
+	if r.closed {
 		return nil
 	}
-	l.closed = true
+	r.closed = true
 	var copied bytes.Buffer
-	if _, _, err := l.Backup(&copied); err != nil {
+	if _, _, err := r.Backup(&copied); err != nil {
 		return err
 	}
 	next := memstore.New(memstore.Options{})
-	l.p.s = next
+	r.p.s = next
 	if err := next.Restore(&copied); err != nil {
 		return err
 	}
-	return l.Store.Close()
+	return r.Store.Close()
 }
 
 func (p *memoryPlace) Open(tb testing.TB, b storetest.Bounds) storetest.Backend {

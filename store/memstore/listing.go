@@ -86,9 +86,9 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 // Count counts the committed runs that match q and are not in exclude. Errors:
 // [store.ErrClosed], ctx.Err().
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
-	newer := make(map[store.RunID]bool, len(exclude))
+	excluded := make(map[store.RunID]bool, len(exclude))
 	for _, c := range exclude {
-		newer[c.ID] = true
+		excluded[c.ID] = true
 	}
 
 	tally := make(store.Tally)
@@ -96,7 +96,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 		if err != nil {
 			return nil, err
 		}
-		if !newer[r.ID] {
+		if !excluded[r.ID] {
 			tally.Of(by.GroupOf(r, q.Wall, q.Elapsed)).AddRun(1, r)
 		}
 	}

@@ -48,18 +48,18 @@ type database struct {
 	meta   store.Meta
 	config []byte
 
-	runs      map[store.RunID]*store.Run
-	schedules map[string]*store.Schedule
-	calendars map[string]*store.Calendar
-	records   map[string]*store.Record
-	versions  map[store.VersionKey]*store.ScheduleVersion
-	queues    map[string]*store.Queue
-	sessions  map[uint64]*store.Session
-	uniques   map[string]*store.Unique
-	paces     map[string]*store.Rated
-	tasks     map[string]struct{}
-	segments  map[store.SegmentKey]*store.Segment
-	arrivals  map[uint64]*store.Arrivals
+	runs         map[store.RunID]*store.Run
+	schedules    map[string]*store.Schedule
+	calendars    map[string]*store.Calendar
+	records      map[string]*store.Record
+	versions     map[store.VersionKey]*store.ScheduleVersion
+	queues       map[string]*store.Queue
+	sessions     map[uint64]*store.Session
+	uniques      map[string]*store.Unique
+	rateLimiters map[string]*store.Rated
+	tasks        map[string]struct{}
+	segments     map[store.SegmentKey]*store.Segment
+	recentRunIDs map[uint64]*store.Arrivals
 
 	history historySegmentSet[store.RunID, *store.Run]
 	ticks   historySegmentSet[tickKey, *store.Tick]
@@ -70,20 +70,20 @@ type database struct {
 
 func newDatabase() *database {
 	return &database{
-		runs:      make(map[store.RunID]*store.Run),
-		schedules: make(map[string]*store.Schedule),
-		calendars: make(map[string]*store.Calendar),
-		records:   make(map[string]*store.Record),
-		versions:  make(map[store.VersionKey]*store.ScheduleVersion),
-		queues:    make(map[string]*store.Queue),
-		sessions:  make(map[uint64]*store.Session),
-		uniques:   make(map[string]*store.Unique),
-		paces:     make(map[string]*store.Rated),
-		tasks:     make(map[string]struct{}),
-		segments:  make(map[store.SegmentKey]*store.Segment),
-		arrivals:  make(map[uint64]*store.Arrivals),
-		history:   newHistorySegmentSet[store.RunID, *store.Run](store.RunID.Compare),
-		ticks:     newHistorySegmentSet[tickKey, *store.Tick](tickKey.compare),
+		runs:         make(map[store.RunID]*store.Run),
+		schedules:    make(map[string]*store.Schedule),
+		calendars:    make(map[string]*store.Calendar),
+		records:      make(map[string]*store.Record),
+		versions:     make(map[store.VersionKey]*store.ScheduleVersion),
+		queues:       make(map[string]*store.Queue),
+		sessions:     make(map[uint64]*store.Session),
+		uniques:      make(map[string]*store.Unique),
+		rateLimiters: make(map[string]*store.Rated),
+		tasks:        make(map[string]struct{}),
+		segments:     make(map[store.SegmentKey]*store.Segment),
+		recentRunIDs: make(map[uint64]*store.Arrivals),
+		history:      newHistorySegmentSet[store.RunID, *store.Run](store.RunID.Compare),
+		ticks:        newHistorySegmentSet[tickKey, *store.Tick](tickKey.compare),
 	}
 }
 
@@ -108,7 +108,7 @@ func (s *Store) Close() error {
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	k := s.db
+	db := s.db
 	if s.closed {
 		return store.ErrClosed
 	}
@@ -116,124 +116,124 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	if f.Evicted() {
 		return fmt.Errorf("commit of index %d: %w", f.Meta.Index, store.ErrEvicted)
 	}
-	known := k.meta.Format != 0
-	if known && f.Meta.Index < k.meta.Index {
+	hasCommit := db.meta.Format != 0
+	if hasCommit && f.Meta.Index < db.meta.Index {
 		return fmt.Errorf("commit of index %d: %w", f.Meta.Index, store.ErrBehind)
 	}
 
 	if configuration != nil {
-		k.config = bytes.Clone(configuration)
+		db.config = bytes.Clone(configuration)
 	}
-	if known && f.Meta.Index == k.meta.Index {
+	if hasCommit && f.Meta.Index == db.meta.Index {
 		return nil
 	}
 
-	k.meta = f.Meta
-	k.putHistory(f)
-	k.putLive(f)
-	k.history.trim(s.opts.FinalRuns)
-	k.ticks.trim(s.opts.Ticks)
-	k.trimJournal(s.opts.JournalBytes)
+	db.meta = f.Meta
+	db.putHistory(f)
+	db.putLive(f)
+	db.history.trim(s.opts.FinalRuns)
+	db.ticks.trim(s.opts.Ticks)
+	db.trimJournal(s.opts.JournalBytes)
 	return nil
 }
 
-func (k *database) putHistory(f *store.Flush) {
+func (db *database) putHistory(f *store.Flush) {
 	for _, key := range f.Dropped {
-		k.retainSteps(key, f.Keeps[key])
-		k.dropSegment(key)
+		db.retainSteps(key, f.Keeps[key])
+		db.dropSegment(key)
 	}
 	for key, seg := range f.Segments {
 		if seg == nil {
-			k.dropSegment(key)
+			db.dropSegment(key)
 		}
 	}
 
 	for i := range f.Runs {
 		c := &f.Runs[i]
 		if c.Gone || c.Final {
-			delete(k.runs, c.ID)
+			delete(db.runs, c.ID)
 		}
 
 		// Delete the previous row of a retried run.
-		if before, had := c.Before(); had {
-			k.history.remove(before, c.ID)
+		if before, ok := c.Before(); ok {
+			db.history.remove(before, c.ID)
 		}
 		switch {
 		case c.Run == nil:
 		case c.Final:
-			k.history.put(c.Segment, c.ID, c.Run)
+			db.history.put(c.Segment, c.ID, c.Run)
 		default:
-			k.runs[c.ID] = c.Run
+			db.runs[c.ID] = c.Run
 		}
 	}
 
 	for i := range f.Ticks {
 		t := f.Ticks[i].Tick
-		k.ticks.put(f.Ticks[i].Segment, keyOf(&t), &t)
+		db.ticks.put(f.Ticks[i].Segment, tickKeyOf(&t), &t)
 	}
 	for _, e := range f.Events {
-		k.journal = append(k.journal, e)
-		k.journalBytes += eventBytes(e)
+		db.journal = append(db.journal, e)
+		db.journalBytes += eventBytes(e)
 	}
 }
 
 // retainSteps saves workflow steps that are still needed from a history segment
 // that is about to be deleted. It copies each step for which keep.Has is true to
 // the segment keep.To.
-func (k *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
-	seg := k.history.segments[key]
+func (db *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
+	seg := db.history.segments[key]
 	if seg == nil || keep == nil {
 		return
 	}
 	for id, r := range seg.rows {
 		if keep.Has(r) {
-			k.history.put(keep.To, id, r)
+			db.history.put(keep.To, id, r)
 		}
 	}
 }
 
-func (k *database) dropSegment(key store.SegmentKey) {
+func (db *database) dropSegment(key store.SegmentKey) {
 	if key.Kind == store.TickSegment {
-		k.ticks.drop(key)
+		db.ticks.drop(key)
 	} else {
-		k.history.drop(key)
+		db.history.drop(key)
 	}
 }
 
-func (k *database) putLive(f *store.Flush) {
-	putAll(k.schedules, f.Schedules)
-	putAll(k.calendars, f.Calendars)
-	putAll(k.records, f.Records)
-	putAll(k.versions, f.Versions)
-	putAll(k.queues, f.Queues)
-	putAll(k.sessions, f.Sessions)
-	putAll(k.uniques, f.Uniques)
-	putAll(k.paces, f.Paces)
-	putAll(k.segments, f.Segments)
-	putAll(k.arrivals, f.Arrivals)
+func (db *database) putLive(f *store.Flush) {
+	putAll(db.schedules, f.Schedules)
+	putAll(db.calendars, f.Calendars)
+	putAll(db.records, f.Records)
+	putAll(db.versions, f.Versions)
+	putAll(db.queues, f.Queues)
+	putAll(db.sessions, f.Sessions)
+	putAll(db.uniques, f.Uniques)
+	putAll(db.rateLimiters, f.Paces)
+	putAll(db.segments, f.Segments)
+	putAll(db.recentRunIDs, f.Arrivals)
 	for _, name := range f.Tasks {
-		k.tasks[name] = struct{}{}
+		db.tasks[name] = struct{}{}
 	}
 }
 
-func putAll[K comparable, R any](have, changed map[K]*R) {
+func putAll[K comparable, R any](stored, changed map[K]*R) {
 	for key, rec := range changed {
 		if rec == nil {
-			delete(have, key)
+			delete(stored, key)
 		} else {
-			have[key] = rec
+			stored[key] = rec
 		}
 	}
 }
 
 func eventBytes(e store.PackedEvents) int64 { return int64(len(e.Data)) + 8 }
 
-func (k *database) trimJournal(bound int64) {
+func (db *database) trimJournal(limit int64) {
 	n := 0
-	for ; k.journalBytes > bound && n < len(k.journal)-1; n++ {
-		k.journalBytes -= eventBytes(k.journal[n])
+	for ; db.journalBytes > limit && n < len(db.journal)-1; n++ {
+		db.journalBytes -= eventBytes(db.journal[n])
 	}
-	k.journal = slices.Delete(k.journal, 0, n)
+	db.journal = slices.Delete(db.journal, 0, n)
 }
 
 // Configuration returns the cluster configuration of the last commit, nil if there
@@ -248,18 +248,18 @@ func (s *Store) Configuration() []byte {
 func (s *Store) Stats() store.Stats {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	k := s.db
+	db := s.db
 	st := store.Stats{
-		Index:    k.meta.Index,
-		LiveRuns: int64(len(k.runs)), FinalRuns: int64(k.history.rows), Ticks: int64(k.ticks.rows),
-		JournalBytes: k.journalBytes,
+		Index:    db.meta.Index,
+		LiveRuns: int64(len(db.runs)), FinalRuns: int64(db.history.rows), Ticks: int64(db.ticks.rows),
+		JournalBytes: db.journalBytes,
 	}
 
 	const perRun, perTick = 512, 160 // estimates, to avoid a scan
 	st.Bytes = (st.LiveRuns+st.FinalRuns)*perRun + st.Ticks*perTick + st.JournalBytes
 
-	if n := len(k.journal); n > 0 {
-		st.JournalFirst, st.JournalLast = k.journal[0].Index, k.journal[n-1].Index
+	if n := len(db.journal); n > 0 {
+		st.JournalFirst, st.JournalLast = db.journal[0].Index, db.journal[n-1].Index
 	}
 	return st
 }
@@ -276,20 +276,20 @@ func (s *Store) Image() (*store.Image, error) {
 	return s.db.image(true), nil
 }
 
-func (k *database) image(deepCopy bool) *store.Image {
-	tasks := slices.Sorted(maps.Keys(k.tasks))
+func (db *database) image(deepCopy bool) *store.Image {
+	tasks := slices.Sorted(maps.Keys(db.tasks))
 	return &store.Image{
-		Meta:      k.meta,
-		Runs:      records(k.runs, deepCopy),
-		Schedules: encoded(k.schedules), NumSchedules: len(k.schedules),
-		Calendars: records(k.calendars, deepCopy),
-		Records:   records(k.records, deepCopy),
-		Queues:    records(k.queues, deepCopy),
-		Sessions:  records(k.sessions, deepCopy),
-		Uniques:   records(k.uniques, deepCopy),
-		Paces:     records(k.paces, deepCopy),
-		Segments:  records(k.segments, deepCopy),
-		Arrivals:  records(k.arrivals, deepCopy),
+		Meta:      db.meta,
+		Runs:      iterateRecords(db.runs, deepCopy),
+		Schedules: iterateEncoded(db.schedules), NumSchedules: len(db.schedules),
+		Calendars: iterateRecords(db.calendars, deepCopy),
+		Records:   iterateRecords(db.records, deepCopy),
+		Queues:    iterateRecords(db.queues, deepCopy),
+		Sessions:  iterateRecords(db.sessions, deepCopy),
+		Uniques:   iterateRecords(db.uniques, deepCopy),
+		Paces:     iterateRecords(db.rateLimiters, deepCopy),
+		Segments:  iterateRecords(db.segments, deepCopy),
+		Arrivals:  iterateRecords(db.recentRunIDs, deepCopy),
 		Tasks: func(yield func(string) error) error {
 			for _, name := range tasks {
 				if err := yield(name); err != nil {
@@ -301,8 +301,8 @@ func (k *database) image(deepCopy bool) *store.Image {
 	}
 }
 
-func encoded[K comparable, T any, P msgpCodec[T]](recs map[K]P) func(func([]byte) error) error {
-	each := records(recs, false)
+func iterateEncoded[K comparable, T any, P msgpCodec[T]](recs map[K]P) func(func([]byte) error) error {
+	each := iterateRecords(recs, false)
 	return func(yield func([]byte) error) error {
 		var buf []byte
 		return each(func(rec *T) (err error) {
@@ -314,7 +314,7 @@ func encoded[K comparable, T any, P msgpCodec[T]](recs map[K]P) func(func([]byte
 	}
 }
 
-func records[K comparable, T any, P msgpCodec[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
+func iterateRecords[K comparable, T any, P msgpCodec[T]](recs map[K]P, deepCopy bool) func(func(*T) error) error {
 	all := slices.Collect(maps.Values(recs)) // later commits modify the map
 	return func(yield func(*T) error) error {
 		for _, rec := range all {

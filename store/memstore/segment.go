@@ -16,7 +16,7 @@ type tickKey struct {
 	backfill uint8 // 0 or 1
 }
 
-func keyOf(t *store.Tick) tickKey {
+func tickKeyOf(t *store.Tick) tickKey {
 	k := tickKey{schedule: t.Schedule, to: t.To}
 	if t.Backfill {
 		k.backfill = 1
@@ -47,80 +47,80 @@ func newHistorySegmentSet[K comparable, V any](compare func(a, b K) int) history
 	return historySegmentSet[K, V]{compare: compare, segments: make(map[store.SegmentKey]*historySegment[K, V])}
 }
 
-func (g *historySegmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
-	seg := g.segments[at]
+func (s *historySegmentSet[K, V]) put(at store.SegmentKey, key K, row V) {
+	seg := s.segments[at]
 	if seg == nil {
 		seg = &historySegment[K, V]{rows: make(map[K]V)}
-		g.segments[at] = seg
+		s.segments[at] = seg
 	}
 	if _, ok := seg.rows[key]; !ok {
-		g.rows++
+		s.rows++
 		seg.keys = nil
 	}
 	seg.rows[key] = row
 }
 
-func (g *historySegmentSet[K, V]) remove(at store.SegmentKey, key K) {
-	seg := g.segments[at]
+func (s *historySegmentSet[K, V]) remove(at store.SegmentKey, key K) {
+	seg := s.segments[at]
 	if seg == nil {
 		return
 	}
 	if _, ok := seg.rows[key]; ok {
 		delete(seg.rows, key)
 		seg.keys = nil
-		g.rows--
+		s.rows--
 	}
 }
 
-func (g *historySegmentSet[K, V]) drop(at store.SegmentKey) {
-	if seg := g.segments[at]; seg != nil {
-		g.rows -= len(seg.rows)
-		delete(g.segments, at)
+func (s *historySegmentSet[K, V]) drop(at store.SegmentKey) {
+	if seg := s.segments[at]; seg != nil {
+		s.rows -= len(seg.rows)
+		delete(s.segments, at)
 	}
 }
 
-// order returns the sorted keys of seg's runs or ticks. It requires the write lock.
-func (g *historySegmentSet[K, V]) order(seg *historySegment[K, V]) []K {
+// sortedRowKeys returns the sorted keys of seg's runs or ticks. It requires the write lock.
+func (s *historySegmentSet[K, V]) sortedRowKeys(seg *historySegment[K, V]) []K {
 	if seg.keys == nil {
-		seg.keys = slices.SortedFunc(maps.Keys(seg.rows), g.compare)
+		seg.keys = slices.SortedFunc(maps.Keys(seg.rows), s.compare)
 	}
 	return seg.keys
 }
 
 // trim drops the oldest finished runs or ticks until at most limit are left.
-func (g *historySegmentSet[K, V]) trim(limit int) {
-	if g.rows <= limit {
+func (s *historySegmentSet[K, V]) trim(limit int) {
+	if s.rows <= limit {
 		return
 	}
 
-	for _, at := range g.keys() {
-		seg := g.segments[at]
-		if g.rows-len(seg.rows) >= limit {
-			g.drop(at)
+	for _, at := range s.sortedSegmentKeys() {
+		seg := s.segments[at]
+		if s.rows-len(seg.rows) >= limit {
+			s.drop(at)
 			continue
 		}
 
-		keys := g.order(seg)
-		n := g.rows - limit
+		keys := s.sortedRowKeys(seg)
+		n := s.rows - limit
 		for _, key := range keys[:n] {
 			delete(seg.rows, key)
 		}
 		seg.keys = keys[n:]
-		g.rows -= n
+		s.rows -= n
 		return
 	}
 }
 
-func (g *historySegmentSet[K, V]) keys() []store.SegmentKey {
-	return slices.SortedFunc(maps.Keys(g.segments), func(a, b store.SegmentKey) int {
+func (s *historySegmentSet[K, V]) sortedSegmentKeys() []store.SegmentKey {
+	return slices.SortedFunc(maps.Keys(s.segments), func(a, b store.SegmentKey) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Part, b.Part))
 	})
 }
 
 // periods returns the hours or days that have run or tick history, oldest first.
-func (g *historySegmentSet[K, V]) periods() []uint32 {
+func (s *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
-	for _, at := range g.keys() {
+	for _, at := range s.sortedSegmentKeys() {
 		all = append(all, at.Time)
 	}
 	return slices.Compact(all)
@@ -129,8 +129,8 @@ func (g *historySegmentSet[K, V]) periods() []uint32 {
 // newest looks up key in the history of one period, which is an hour number for
 // runs and a day number for ticks. Several segments may hold the key. It returns
 // the row from the newest segment, and that segment's key.
-func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
-	for k, seg := range g.segments { // order does not matter: the highest part wins
+func (s *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
+	for k, seg := range s.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
 			continue
 		}
@@ -144,19 +144,19 @@ func (g *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, 
 // between returns the rows of one period with keys in [low, high), in key order. A
 // period is an hour number for runs and a day number for ticks. The caller holds
 // the write lock.
-func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
+func (s *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
-	for _, at := range g.keys() { // later parts overwrite
+	for _, at := range s.sortedSegmentKeys() { // later parts overwrite
 		if at.Time != period {
 			continue
 		}
 
-		seg := g.segments[at]
-		order := g.order(seg)
-		first, _ := slices.BinarySearchFunc(order, low, g.compare)
+		seg := s.segments[at]
+		order := s.sortedRowKeys(seg)
+		first, _ := slices.BinarySearchFunc(order, low, s.compare)
 		for _, key := range order[first:] {
-			if g.compare(key, high) >= 0 {
+			if s.compare(key, high) >= 0 {
 				break
 			}
 			if _, has := newest[key]; !has {
@@ -166,7 +166,7 @@ func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 		}
 	}
 
-	slices.SortFunc(keys, g.compare)
+	slices.SortFunc(keys, s.compare)
 	rows := make([]V, len(keys))
 	for i, key := range keys {
 		rows[i] = newest[key]
@@ -175,9 +175,9 @@ func (g *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 }
 
 // all yields every finished run or tick with its location, in no order.
-func (g *historySegmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
+func (s *historySegmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
 	return func(yield func(store.SegmentKey, V) bool) {
-		for at, seg := range g.segments {
+		for at, seg := range s.segments {
 			for _, row := range seg.rows {
 				if !yield(at, row) {
 					return

@@ -18,30 +18,30 @@ func (g *Generator) newID(ns int64) store.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], g.rng.Uint64())
 	id := store.NewRunID(time.Unix(0, ns), entropy)
-	if g.ids = append(g.ids, id); len(g.ids) > keptIDs {
+	if g.ids = append(g.ids, id); len(g.ids) > maxRecentIDs {
 		delete(g.rows, g.ids[0])
 		g.ids = g.ids[1:]
 	}
 	return id
 }
 
-// run picks a live or finished run, or occasionally an unknown ID.
-func (g *Generator) run() store.RunID {
+// pickRun picks a live or finished run, or occasionally an unknown ID.
+func (g *Generator) pickRun() store.RunID {
 	if id, ok := pick(g, g.ids); ok && !g.oneIn(40) {
 		return id
 	}
 	return store.NewRunID(time.Unix(0, g.wall), [10]byte{1})
 }
 
-// runIn tries to pick a live run in the given state, and falls back to any run.
-func (g *Generator) runIn(s *store.State, in store.RunState) (store.RunID, *store.Run) {
+// pickRunInState tries to pick a live run in the given state, and falls back to any run.
+func (g *Generator) pickRunInState(s *store.State, in store.RunState) (store.RunID, *store.Run) {
 	for range 30 {
-		id := g.run()
+		id := g.pickRun()
 		if r := s.LiveRun(id); r != nil && r.State == in {
 			return id, r
 		}
 	}
-	id := g.run()
+	id := g.pickRun()
 	return id, s.LiveRun(id)
 }
 
@@ -96,7 +96,7 @@ func (g *Generator) newRun() store.NewRun {
 	}
 	switch g.rng.IntN(60) {
 	case 0:
-		n.ID = g.run() // an existing ID
+		n.ID = g.pickRun() // an existing ID
 	case 1:
 		n.ID = store.RunID{} // no ID
 	}
@@ -130,7 +130,7 @@ func (g *Generator) newRun() store.NewRun {
 
 func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	if g.oneIn(3) {
-		id, _ := g.runIn(s, store.Scheduled)
+		id, _ := g.pickRunInState(s, store.Scheduled)
 		c := &store.Reschedule{ID: id, SetDue: g.oneIn(2), Due: g.rng.Int64N(int64(time.Second)), SetPriority: g.oneIn(2), Priority: store.High}
 		if g.oneIn(2) {
 			c.Queue, _ = pick(g, queues)
@@ -153,7 +153,7 @@ func (g *Generator) debounceOrReschedule(s *store.State) store.Command {
 	return c
 }
 
-func (g *Generator) session() uint64 {
+func (g *Generator) pickSession() uint64 {
 	if c, ok := pick(g, g.sessions); ok && !g.oneIn(30) {
 		return c.id
 	}
@@ -161,18 +161,18 @@ func (g *Generator) session() uint64 {
 }
 
 func (g *Generator) lease(s *store.State) store.Command {
-	l := &store.Lease{Session: g.session()}
+	l := &store.Lease{Session: g.pickSession()}
 	for range 1 + g.rng.IntN(3) {
-		id, _ := g.runIn(s, store.Scheduled)
+		id, _ := g.pickRunInState(s, store.Scheduled)
 		l.Runs = append(l.Runs, id)
 	}
 	return store.Command{Kind: store.KindLease, Lease: l}
 }
 
 func (g *Generator) complete(s *store.State) store.Command {
-	c := &store.Complete{Session: g.session()}
+	c := &store.Complete{Session: g.pickSession()}
 	for range 1 + g.rng.IntN(3) {
-		id, r := g.runIn(s, store.Running)
+		id, r := g.pickRunInState(s, store.Running)
 		rep := store.Report{
 			Run: id, Outcome: store.Outcome(1 + g.rng.IntN(8)), Started: g.wall - 1000, Finished: g.wall,
 			Delay: g.rng.Int64N(int64(time.Minute)) - int64(time.Second), Backoff: g.rng.Int64N(int64(time.Minute)),
@@ -207,7 +207,7 @@ func (g *Generator) complete(s *store.State) store.Command {
 }
 
 func (g *Generator) endLease(s *store.State) store.Command {
-	id, r := g.runIn(s, store.Running)
+	id, r := g.pickRunInState(s, store.Running)
 	e := &store.EndLease{Run: id, Reason: "worker lost", Backoff: g.rng.Int64N(1e9)}
 	if r != nil {
 		e.Fence = r.Fence
@@ -216,7 +216,7 @@ func (g *Generator) endLease(s *store.State) store.Command {
 }
 
 func (g *Generator) checkpoint(s *store.State) store.Command {
-	id, r := g.runIn(s, store.Running)
+	id, r := g.pickRunInState(s, store.Running)
 	c := &store.Checkpoint{Run: id, Data: fmt.Append(nil, g.rng.IntN(1000))}
 	if r != nil && !g.oneIn(10) {
 		c.Fence = r.Fence
@@ -230,9 +230,9 @@ func (g *Generator) checkpoint(s *store.State) store.Command {
 // yield generates a command that releases or requests a run's concurrency permit.
 func (g *Generator) yield(s *store.State) store.Command {
 	y := &store.Yield{Back: g.oneIn(2)}
-	id, r := g.runIn(s, store.Running)
+	id, r := g.pickRunInState(s, store.Running)
 	for i := 0; y.Back && i < 30 && r != nil && r.Place != store.PlaceYielded; i++ {
-		id, r = g.runIn(s, store.Running)
+		id, r = g.pickRunInState(s, store.Running)
 	}
 	y.Run = id
 	if r != nil && !g.oneIn(20) {
@@ -245,10 +245,10 @@ func (g *Generator) yield(s *store.State) store.Command {
 // a finished run normally carries the run's stored record, but the generator
 // sometimes omits it.
 func (g *Generator) runCommand(kind store.Kind) store.Command {
-	c := &store.RunCommand{ID: g.run()}
+	c := &store.RunCommand{ID: g.pickRun()}
 	if row, ok := g.rows[c.ID]; ok && !g.oneIn(8) {
 		// A reader decodes its own copy, and may have read it a while ago.
-		c.Row, c.AsOf = reread(row.run), row.asOf
+		c.Row, c.AsOf = cloneRun(row.run), row.asOf
 		c.Segment = store.SegmentKey{Time: uint32(c.ID.Time().UnixMilli() / 3_600_000)}
 		if g.oneIn(2) {
 			c.AsOf = g.index
@@ -260,7 +260,7 @@ func (g *Generator) runCommand(kind store.Kind) store.Command {
 func (g *Generator) expire() store.Command {
 	e := &store.Expire{}
 	for range 8 {
-		e.Runs = append(e.Runs, g.run())
+		e.Runs = append(e.Runs, g.pickRun())
 	}
 	return store.Command{Kind: store.KindExpire, Expire: e}
 }

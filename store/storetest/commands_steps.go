@@ -10,7 +10,7 @@ import (
 
 // addSteps generates a command that adds workflow steps to a run or signals it.
 func (g *Generator) addSteps(s *store.State) store.Command {
-	id, r := g.runIn(s, store.Running)
+	id, r := g.pickRunInState(s, store.Running)
 	if g.oneIn(8) {
 		value := store.Signal{Name: tasks[g.rng.IntN(len(tasks)-1)], Value: []byte(`"yes"`)}
 		if s.AtLevel(store.Level2) && g.oneIn(2) {
@@ -22,8 +22,8 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	a := &store.AddSteps{Run: id, Specs: [][]byte{g.spec().Encode(), g.spec().Encode()}}
 	if r != nil {
 		a.Fence = r.Fence
-		if had := r.Steps(); had != nil && !g.oneIn(20) { // otherwise it looks like a duplicate
-			a.Before = had.Added
+		if st := r.Steps(); st != nil && !g.oneIn(20) { // otherwise it looks like a duplicate
+			a.Before = st.Added
 		}
 	}
 	if s.AtLevel(store.Level2) && g.oneIn(3) {
@@ -31,7 +31,7 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 			return store.Command{Kind: store.KindAddSteps, Steps: a}
 		}
 	}
-	known := stepsOf(s, id)
+	known := liveStepIDs(s, id)
 	for range 1 + g.rng.IntN(5) {
 		n := g.newStep(id, known)
 		a.Steps = append(a.Steps, n)
@@ -83,7 +83,7 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 // on the workflow's unfinished steps. The run then either takes its result from one
 // step or is suspended to wait for them.
 func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
-	steps := stepsOf(s, r.ID)
+	steps := liveStepIDs(s, r.ID)
 	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {
 		return
 	}
@@ -95,8 +95,8 @@ func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report
 	rep.AwaitsAny = s.AtLevel(store.Level2) && g.oneIn(2)
 }
 
-// stepsOf returns a workflow's unfinished steps, excluding cleanup steps.
-func stepsOf(s *store.State, run store.RunID) (ids []store.RunID) {
+// liveStepIDs returns a workflow's unfinished steps, excluding cleanup steps.
+func liveStepIDs(s *store.State, run store.RunID) (ids []store.RunID) {
 	for r := range s.LiveSteps(run) {
 		ids = append(ids, r.ID)
 	}
@@ -110,7 +110,7 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 		u.Verdict = &store.SignalVerdict{Number: r.Waits().Held[0].Number, Rejected: g.oneIn(2)}
 	}
 	if g.oneIn(2) {
-		u.Handled, u.Causes = []uint32{number()}, stepsOf(s, a.Run)
+		u.Handled, u.Causes = []uint32{number()}, liveStepIDs(s, a.Run)
 	}
 	if g.oneIn(3) {
 		u.Next = &store.Continuation{Run: g.newID(s.Meta().Wall), Fence: a.Fence, Input: []byte{}}

@@ -14,7 +14,7 @@ func encode(rec msgp.Marshaler) string {
 	return string(b)
 }
 
-func reread(r *store.Run) *store.Run {
+func cloneRun(r *store.Run) *store.Run {
 	n := new(store.Run)
 	if _, err := n.UnmarshalMsg([]byte(encode(r))); err != nil {
 		panic("storetest: decode run: " + err.Error()) // it was encoded just now

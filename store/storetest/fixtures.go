@@ -13,14 +13,14 @@ import (
 // start is the base time of the fixtures, aligned to a day.
 var start = time.Date(2026, 5, 4, 0, 0, 0, 0, time.UTC)
 
-const hour = 3_600_000 // ms
+const msPerHour = 3_600_000 // ms
 
 func runID(at time.Time, n uint64) store.RunID { return store.NewRunID(at, store.Entropy(0, n)) }
 
-var someSpec = &store.Spec{Task: "mail.send", Queue: "default", Retry: store.Retry{Initial: 1, Max: 2, Factor: 1, Attempts: 3}}
+var testSpec = &store.Spec{Task: "mail.send", Queue: "default", Retry: store.Retry{Initial: 1, Max: 2, Factor: 1, Attempts: 3}}
 
 func liveRun(id store.RunID, text string) *store.Run {
-	return &store.Run{ID: id, Spec: someSpec, Input: []byte(text), Due: 7, Created: 8}
+	return &store.Run{ID: id, Spec: testSpec, Input: []byte(text), Due: 7, Created: 8}
 }
 
 func finalRun(id store.RunID, text string) *store.Run {
@@ -31,13 +31,13 @@ func finalRun(id store.RunID, text string) *store.Run {
 }
 
 func hourSegment(id store.RunID, part uint32) store.SegmentKey {
-	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / hour), Part: part}
+	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / msPerHour), Part: part}
 }
 
-// writeBatchGenerator creates [store.Flush] values with increasing log indexes.
-type writeBatchGenerator struct{ index uint64 }
+// flushGenerator creates [store.Flush] values with increasing log indexes.
+type flushGenerator struct{ index uint64 }
 
-func (f *writeBatchGenerator) next() *store.Flush {
+func (f *flushGenerator) next() *store.Flush {
 	f.index += 10
 	return &store.Flush{
 		Meta:      store.Meta{Format: store.FormatLevel, Level: store.FormatLevel, Index: f.index, Term: 2, Wall: 3},
@@ -70,20 +70,20 @@ func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	})
 }
 
-// fullFlush adds a run, a schedule and every other kind of stored record to f, and returns f.
-func fullFlush(f *store.Flush) *store.Flush {
+// addAllRecordKinds adds a run, a schedule and every other kind of stored record to f, and returns f.
+func addAllRecordKinds(f *store.Flush) *store.Flush {
 	live, final := runID(start, 1), runID(start, 2)
 	addLive(f, liveRun(live, "live"))
 	addFinal(f, finalRun(final, "final"), 0, false)
-	f.Schedules["nightly"] = &store.Schedule{ID: "nightly", Number: 1, Spec: someSpec, Decided: []store.Span{{From: 1, To: 2}}, Live: []store.RunID{live}}
+	f.Schedules["nightly"] = &store.Schedule{ID: "nightly", Number: 1, Spec: testSpec, Decided: []store.Span{{From: 1, To: 2}}, Live: []store.RunID{live}}
 	f.Queues["default"] = &store.Queue{Name: "default", Limit: 3}
 	f.Sessions[1] = &store.Session{ID: 1, Node: "a", Results: []store.Kept{{Seq: 4, Result: store.Result{Code: store.CodeUnique, Run: live}}}}
 	f.Uniques["mail.send\x00k"] = &store.Unique{Key: "mail.send\x00k", Holder: final, Until: 99}
 	f.Paces["mail"] = &store.Rated{Key: "mail", Next: 77}
 	f.Calendars["holidays"] = &store.Calendar{Name: "holidays", Version: 2, Except: []store.Exclusion{{Days: []int32{1}}}}
 	f.Records["notes\x00k"] = &store.Record{Space: "notes", Key: "k", Version: 3, Data: []byte("text")}
-	f.Versions[store.VersionKey{Number: 1, Version: 2}] = &store.ScheduleVersion{Number: 1, Version: 2, Schedule: &store.Schedule{ID: "nightly", Spec: someSpec}}
-	f.Versions[store.VersionKey{Number: 1, Version: 1}] = &store.ScheduleVersion{Number: 1, Version: 1, Schedule: &store.Schedule{ID: "nightly", Spec: someSpec}}
+	f.Versions[store.VersionKey{Number: 1, Version: 2}] = &store.ScheduleVersion{Number: 1, Version: 2, Schedule: &store.Schedule{ID: "nightly", Spec: testSpec}}
+	f.Versions[store.VersionKey{Number: 1, Version: 1}] = &store.ScheduleVersion{Number: 1, Version: 1, Schedule: &store.Schedule{ID: "nightly", Spec: testSpec}}
 	f.Tasks = []string{"mail.send", "report.build"}
 	f.Segments[hourSegment(final, 0)] = &store.Segment{Time: hourSegment(final, 0).Time, Rows: 1}
 	addTick(f, 1, start, start, 0)
@@ -103,8 +103,8 @@ type backendDump struct {
 	LiveRuns, FinalRows, TickRows, JournalFrom, JournalEnd int64
 }
 
-// read dumps a backend, with the ticks and versions of schedules 1 to 9.
-func read(tb testing.TB, b Backend) backendDump {
+// dumpBackend dumps a backend, with the ticks and versions of schedules 1 to 9.
+func dumpBackend(tb testing.TB, b Backend) backendDump {
 	tb.Helper()
 	img, err := b.Image()
 	if err != nil {
@@ -143,20 +143,20 @@ func read(tb testing.TB, b Backend) backendDump {
 		}
 	}
 
-	c.FinalRuns = list(tb, b.Runs(tb.Context(), &store.Query{States: store.Final}), func(r *store.Run) string { return encode(r) })
+	c.FinalRuns = collect(tb, b.Runs(tb.Context(), &store.Query{States: store.Final}), func(r *store.Run) string { return encode(r) })
 	for schedule := uint64(1); schedule < 10; schedule++ {
-		c.Ticks = append(c.Ticks, list(tb, b.Ticks(schedule, -1<<62, 1<<62, false), func(t *store.Tick) string { return encode(t) })...)
-		c.Versions = append(c.Versions, list(tb, b.Versions(schedule), func(v *store.ScheduleVersion) string { return encode(v) })...)
+		c.Ticks = append(c.Ticks, collect(tb, b.Ticks(schedule, -1<<62, 1<<62, false), func(t *store.Tick) string { return encode(t) })...)
+		c.Versions = append(c.Versions, collect(tb, b.Versions(schedule), func(v *store.ScheduleVersion) string { return encode(v) })...)
 	}
 
-	c.Events = list(tb, b.Events(0), func(e store.PackedEvents) string { return fmt.Sprintf("%d %x", e.Index, e.Data) })
+	c.Events = collect(tb, b.Events(0), func(e store.PackedEvents) string { return fmt.Sprintf("%d %x", e.Index, e.Data) })
 	st := b.Stats()
 	c.LiveRuns, c.FinalRows, c.TickRows = st.LiveRuns, st.FinalRuns, st.Ticks
 	c.JournalFrom, c.JournalEnd = int64(st.JournalFirst), int64(st.JournalLast)
 	return c
 }
 
-func list[T any](tb testing.TB, seq func(func(T, error) bool), show func(T) string) []string {
+func collect[T any](tb testing.TB, seq func(func(T, error) bool), show func(T) string) []string {
 	tb.Helper()
 	var all []string
 	for rec, err := range seq {
@@ -182,7 +182,7 @@ func closeBackend(tb testing.TB, b Backend) {
 	}
 }
 
-func reopened(tb testing.TB, p Place, b Backend) Backend {
+func reopen(tb testing.TB, p Place, b Backend) Backend {
 	tb.Helper()
 	closeBackend(tb, b)
 	return p.Open(tb, Bounds{})

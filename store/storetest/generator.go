@@ -28,16 +28,16 @@ type Generator struct {
 	// Level is the format level that the first batch activates. Default: [store.FormatLevel].
 	Level uint16
 
-	rng           *rand.Rand
-	index         uint64
-	wall, elapsed int64
-	leapt         int64 // ns; see [store.Leap]
+	rng                *rand.Rand
+	index              uint64
+	wall, elapsed      int64
+	unverifiedDowntime int64 // ns; see [store.Leap]
 
-	ids       []store.RunID // recent IDs, oldest first
-	rows      map[store.RunID]finishedRunRow
-	schedules []string
-	sessions  []*clientSession
-	stepped   bool // the wall clock was set back for this batch
+	ids          []store.RunID // recent IDs, oldest first
+	rows         map[store.RunID]finishedRunRow
+	schedules    []string
+	sessions     []*clientSession
+	clockSetBack bool // the wall clock was set back for this batch
 }
 
 // finishedRunRow is a finished run and the log index at which it was read.
@@ -51,8 +51,8 @@ type clientSession struct {
 	last           *store.Command
 }
 
-// keptIDs limits the recent runs that commands target.
-const keptIDs = 400
+// maxRecentIDs limits the recent runs that commands target.
+const maxRecentIDs = 400
 
 // NewGenerator returns a generator with the given seed.
 func NewGenerator(seed uint64) *Generator {
@@ -67,11 +67,11 @@ func NewGenerator(seed uint64) *Generator {
 
 // Next returns random commands for the log entry after the last one observed.
 func (g *Generator) Next(s *store.State) *store.Batch {
-	g.stepped = false
-	g.advance()
+	g.clockSetBack = false
+	g.advanceClocks()
 	b := &store.Batch{Level: s.Meta().Level}
 	if g.Leaps {
-		g.leap(b)
+		g.simulateOutage(b)
 	}
 	b.Wall, b.Elapsed = g.wall, g.elapsed
 	g.dropSessions(s)
@@ -82,11 +82,11 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 		}
 		return b
 	}
-	if g.stepped {
+	if g.clockSetBack {
 		b.Commands = append(b.Commands, g.rearm(s))
 	}
 	for range 1 + g.rng.IntN(4) {
-		b.Commands = append(b.Commands, g.sequence(s))
+		b.Commands = append(b.Commands, g.sessionCommand(s))
 	}
 	return b
 }
@@ -122,22 +122,22 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// leap occasionally simulates a long cluster outage, and verifies its length later.
-func (g *Generator) leap(b *store.Batch) {
+// simulateOutage occasionally simulates a long cluster outage, and verifies its length later.
+func (g *Generator) simulateOutage(b *store.Batch) {
 	switch {
-	case g.leapt == 0 && g.oneIn(60):
-		g.leapt = 1 + g.rng.Int64N(int64(20*24*time.Hour))
-		g.wall += g.leapt
-		g.elapsed += g.leapt
+	case g.unverifiedDowntime == 0 && g.oneIn(60):
+		g.unverifiedDowntime = 1 + g.rng.Int64N(int64(20*24*time.Hour))
+		g.wall += g.unverifiedDowntime
+		g.elapsed += g.unverifiedDowntime
 		b.Leap = store.LeapInDoubt
-	case g.leapt != 0 && g.oneIn(10):
-		b.Leap, b.False = store.LeapSettled, g.rng.Int64N(2*g.leapt)
-		g.leapt = 0
+	case g.unverifiedDowntime != 0 && g.oneIn(10):
+		b.Leap, b.False = store.LeapSettled, g.rng.Int64N(2*g.unverifiedDowntime)
+		g.unverifiedDowntime = 0
 	}
 }
 
-// advance moves the clocks by seconds or occasionally hours, and may step the wall clock.
-func (g *Generator) advance() {
+// advanceClocks moves the clocks by seconds or occasionally hours, and may step the wall clock.
+func (g *Generator) advanceClocks() {
 	step := g.rng.Int64N(int64(2 * time.Second))
 	if g.oneIn(60) {
 		step = g.rng.Int64N(int64(5 * time.Hour))
@@ -153,7 +153,7 @@ func (g *Generator) advance() {
 		return
 	}
 	g.wall -= jump
-	g.stepped = true
+	g.clockSetBack = true
 }
 
 func (g *Generator) oneIn(n int) bool { return g.rng.IntN(n) == 0 }
@@ -166,9 +166,9 @@ func pick[T any](g *Generator, from []T) (T, bool) {
 	return from[g.rng.IntN(len(from))], true
 }
 
-// sequence generates a command, usually with a session and sequence number. Some
+// sessionCommand generates a command, usually with a session and sequence number. Some
 // are duplicates or use an ended session.
-func (g *Generator) sequence(s *store.State) store.Command {
+func (g *Generator) sessionCommand(s *store.State) store.Command {
 	c, ok := pick(g, g.sessions)
 	if !ok || g.oneIn(4) {
 		return g.command(s)

@@ -14,31 +14,31 @@ import (
 )
 
 func testBackup(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
-	f := fullFlush(fl.next())
+	f := addAllRecordKinds(flushes.next())
 	commit(t, b, f)
-	want := read(t, b)
-	var copied bytes.Buffer
-	meta, config, err := b.Backup(&copied)
+	want := dumpBackend(t, b)
+	var backup bytes.Buffer
+	meta, config, err := b.Backup(&backup)
 	if err != nil || encode(&meta) != encode(&f.Meta) || string(config) != "configuration" {
 		t.Fatalf("Backup() = %+v, %q, %v, want the last commit's metadata and configuration", meta, config, err)
 	}
 
-	later := fl.next()
+	later := flushes.next()
 	addLive(later, liveRun(runID(start, 3), "later"))
 	later.Tasks = []string{"later"}
 	if err := b.Commit(later, []byte("later")); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 
-	if err := b.Restore(bytes.NewReader(copied.Bytes())); err != nil {
+	if err := b.Restore(bytes.NewReader(backup.Bytes())); err != nil {
 		t.Fatalf("Restore: %v", err)
 	}
-	checkEqual(t, "restored", read(t, b), want)
-	b = reopened(t, p, b)
+	checkEqual(t, "restored", dumpBackend(t, b), want)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	checkEqual(t, "restored and opened again", read(t, b), want)
+	checkEqual(t, "restored and opened again", dumpBackend(t, b), want)
 	commit(t, b, later)
 	if got := b.Stats().LiveRuns; got != 2 {
 		t.Errorf("LiveRuns after Restore and Commit = %d, want 2", got)
@@ -46,44 +46,44 @@ func testBackup(t *testing.T, p Place) {
 }
 
 func testCorruptBackup(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	f := fullFlush(fl.next())
+	f := addAllRecordKinds(flushes.next())
 	commit(t, b, f)
-	want := read(t, b)
-	var copied bytes.Buffer
-	if _, _, err := b.Backup(&copied); err != nil {
+	want := dumpBackend(t, b)
+	var backup bytes.Buffer
+	if _, _, err := b.Backup(&backup); err != nil {
 		t.Fatalf("Backup: %v", err)
 	}
-	whole := copied.Bytes()
-	for _, size := range []int{0, 1, len(whole) / 2, len(whole) - 1} {
-		if err := b.Restore(bytes.NewReader(whole[:size])); !errors.Is(err, store.ErrCorrupt) {
-			t.Errorf("Restore of %d bytes of %d: %v, want ErrCorrupt", size, len(whole), err)
+	data := backup.Bytes()
+	for _, size := range []int{0, 1, len(data) / 2, len(data) - 1} {
+		if err := b.Restore(bytes.NewReader(data[:size])); !errors.Is(err, store.ErrCorrupt) {
+			t.Errorf("Restore of %d bytes of %d: %v, want ErrCorrupt", size, len(data), err)
 		}
 	}
 
-	for at := 3; at < len(whole); at += 1 + len(whole)/97 {
-		changed := bytes.Clone(whole)
+	for at := 3; at < len(data); at += 1 + len(data)/97 {
+		changed := bytes.Clone(data)
 		changed[at] ^= 0x40
 		if err := b.Restore(bytes.NewReader(changed)); !errors.Is(err, store.ErrCorrupt) {
 			t.Errorf("Restore with byte %d changed: %v, want ErrCorrupt", at, err)
 		}
 	}
 
-	checkEqual(t, "after failed restores", read(t, b), want)
+	checkEqual(t, "after failed restores", dumpBackend(t, b), want)
 }
 
 func testClosed(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	closeBackend(t, b)
 	closeBackend(t, b)
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	_, imageErr := b.Image()
-	_, _, copyErr := b.Backup(new(bytes.Buffer))
+	_, _, backupErr := b.Backup(new(bytes.Buffer))
 	_, _, runErr := b.FinalRun(runID(start, 1))
 	errs := map[string]error{
-		"Image": imageErr, "Commit": b.Commit(fl.next(), nil), "Backup": copyErr, "FinalRun": runErr,
+		"Image": imageErr, "Commit": b.Commit(flushes.next(), nil), "Backup": backupErr, "FinalRun": runErr,
 		"Restore": b.Restore(new(bytes.Buffer)),
 	}
 
@@ -107,7 +107,7 @@ func testClosed(t *testing.T, p Place) {
 }
 
 func testConcurrent(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{JournalBytes: 10_000})
 	defer closeBackend(t, b)
 	done := make(chan struct{})
@@ -141,7 +141,7 @@ func testConcurrent(t *testing.T, p Place) {
 	}
 
 	for i := range uint64(60) {
-		f := fl.next()
+		f := flushes.next()
 		for n := range uint64(40) {
 			addFinal(f, finalRun(runID(start.Add(time.Duration(i)*time.Minute), n), "x"), 0, false)
 		}
@@ -173,26 +173,26 @@ func testRestarts(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	defer func() { closeBackend(t, b) }()
 	g := NewGenerator(1)
-	kept, plain := store.NewState(), store.NewState()
+	restarted, reference := store.NewState(), store.NewState()
 	for index := uint64(1); index <= entries; index++ {
-		batch := g.Next(plain)
-		_, events := plain.Apply(index, 1, batch)
+		batch := g.Next(reference)
+		_, events := reference.Apply(index, 1, batch)
 		g.Observe(index, events)
-		kept.Apply(index, 1, batch)
+		restarted.Apply(index, 1, batch)
 		if !g.oneIn(4) && index < entries {
 			continue
 		}
-		if f := kept.TakeFlush(); f != nil {
+		if f := restarted.TakeFlush(); f != nil {
 			commit(t, b, f)
-			kept.Flushed(f)
+			restarted.Flushed(f)
 		}
 
 		if g.oneIn(8) || index == entries {
-			b = reopened(t, p, b)
-			kept = load(t, b)
+			b = reopen(t, p, b)
+			restarted = load(t, b)
 		}
 
-		if got, want := kept.Digest(), plain.Digest(); got != want {
+		if got, want := restarted.Digest(), reference.Digest(); got != want {
 			t.Fatalf("Digest() at index %d = %x after a restart, want %x", index, got, want)
 		}
 	}

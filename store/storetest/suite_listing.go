@@ -20,12 +20,12 @@ func reversed(list []string) []string {
 }
 
 func testRunsByTime(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	// Three hours, of which the middle one spans several read chunks.
 	var ids []store.RunID
-	f := fl.next()
+	f := flushes.next()
 	for n := range uint64(3000) {
 		at := start.Add(time.Hour).Add(time.Duration(n) * time.Millisecond)
 		switch {
@@ -47,8 +47,8 @@ func testRunsByTime(t *testing.T, p Place) {
 		{0, math.MaxInt64},
 		{first, last},
 		{first + 1, last + 1},
-		{first + hour - 1, first + hour + 500},
-		{first + hour + 20, first + hour + 1500},
+		{first + msPerHour - 1, first + msPerHour + 500},
+		{first + msPerHour + 20, first + msPerHour + 1500},
 		{last, last},
 		{last + 1, 0},
 		{last, first},
@@ -60,7 +60,7 @@ func testRunsByTime(t *testing.T, p Place) {
 				want = append(want, id.String())
 			}
 		}
-		checkEqual(t, fmt.Sprint(rng), list(t, b.Runs(t.Context(), &store.Query{From: rng[0], To: rng[1]}), show), reversed(want))
+		checkEqual(t, fmt.Sprint(rng), collect(t, b.Runs(t.Context(), &store.Query{From: rng[0], To: rng[1]}), show), reversed(want))
 	}
 
 	n := 0
@@ -76,11 +76,11 @@ func testRunsByTime(t *testing.T, p Place) {
 }
 
 func testTicks(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	at := func(hours int) time.Time { return start.Add(time.Duration(hours) * time.Hour) }
-	f := fl.next()
+	f := flushes.next()
 	addTick(f, 2, at(1), at(1), 0) // other schedules on both sides
 	addTick(f, 4, at(1), at(1), 0)
 	addTick(f, 3, at(8), at(8), 0) // not in order, and in two parts
@@ -119,38 +119,38 @@ func testTicks(t *testing.T, p Place) {
 		{2, 2, nil},
 		{9, 1, nil},
 	} {
-		got := list(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), false), show)
+		got := collect(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), false), show)
 		checkEqual(t, fmt.Sprintf("ticks from %d to %d h", c.from, c.to), got, c.want)
-		got = list(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), true), show)
+		got = collect(t, b.Ticks(3, at(c.from).UnixNano(), at(c.to).UnixNano(), true), show)
 		checkEqual(t, fmt.Sprintf("ticks from %d to %d h, the newest first", c.from, c.to), got, reversed(c.want))
 	}
 
-	if got := list(t, b.Ticks(3, math.MinInt64, math.MaxInt64, false), show); len(got) != 6 {
+	if got := collect(t, b.Ticks(3, math.MinInt64, math.MaxInt64, false), show); len(got) != 6 {
 		t.Errorf("Ticks() over all time = %v, want 6 rows", got)
 	}
 	all := []string{"50 50", "5 100", "100 100", "150 150"}
-	checkEqual(t, "backfilled and original rows", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
-	checkEqual(t, "backfilled and original rows, newest first", list(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
-	if got := list(t, b.Ticks(6, at(0).UnixNano(), at(10).UnixNano(), true), show); !slices.Contains(got, "5 100") {
+	checkEqual(t, "backfilled and original rows", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
+	checkEqual(t, "backfilled and original rows, newest first", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
+	if got := collect(t, b.Ticks(6, at(0).UnixNano(), at(10).UnixNano(), true), show); !slices.Contains(got, "5 100") {
 		t.Errorf("Ticks() = %v, want the span that follows an out-of-range backfill", got)
 	}
 	showNs := func(tick *store.Tick) string { return fmt.Sprint(tick.To) }
-	upwards := list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, false), showNs)
-	if len(upwards) != 2000 || !slices.IsSortedFunc(upwards, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }) {
-		t.Errorf("Ticks() yielded %d rows, want 2000 in ascending order", len(upwards))
+	ascending := collect(t, b.Ticks(5, math.MinInt64, math.MaxInt64, false), showNs)
+	if len(ascending) != 2000 || !slices.IsSortedFunc(ascending, func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }) {
+		t.Errorf("Ticks() yielded %d rows, want 2000 in ascending order", len(ascending))
 	}
-	checkEqual(t, "many ticks, the newest first", list(t, b.Ticks(5, math.MinInt64, math.MaxInt64, true), showNs), reversed(upwards))
+	checkEqual(t, "many ticks, the newest first", collect(t, b.Ticks(5, math.MinInt64, math.MaxInt64, true), showNs), reversed(ascending))
 }
 
 func showEvents(e store.PackedEvents) string { return fmt.Sprint(e.Index, " ", len(e.Data)) }
 
 func testEvents(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
 	var all []string
 	for range 30 {
-		f := fl.next()
+		f := flushes.next()
 		for i := range uint64(100) {
 			e := store.PackedEvents{Index: f.Meta.Index*100 + 2*i, Data: make([]byte, i)}
 			f.Events = append(f.Events, e)
@@ -168,35 +168,35 @@ func testEvents(t *testing.T, p Place) {
 			}
 			want = want[1:]
 		}
-		checkEqual(t, fmt.Sprint("from ", from), list(t, b.Events(from), showEvents), want)
+		checkEqual(t, fmt.Sprint("from ", from), collect(t, b.Events(from), showEvents), want)
 	}
 
-	if got := list(t, b.Events(30199), showEvents); len(got) != 0 {
+	if got := collect(t, b.Events(30199), showEvents); len(got) != 0 {
 		t.Errorf("Events() after the last index = %v, want no rows", got)
 	}
 }
 
-func testJournalBound(t *testing.T, p Place) {
-	const bound = 100_000
-	var fl writeBatchGenerator
-	b := p.Open(t, Bounds{JournalBytes: bound})
+func testJournalLimit(t *testing.T, p Place) {
+	const limit = 100_000
+	var flushes flushGenerator
+	b := p.Open(t, Bounds{JournalBytes: limit})
 	defer func() { closeBackend(t, b) }()
 	for range 20 {
-		f := fl.next()
+		f := flushes.next()
 		for i := range uint64(9) {
 			f.Events = append(f.Events, store.PackedEvents{Index: f.Meta.Index - 9 + i, Data: make([]byte, 2000)})
 		}
 		commit(t, b, f)
-		if got := b.Stats().JournalBytes; got > bound {
-			t.Fatalf("JournalBytes = %d, want at most %d", got, bound)
+		if got := b.Stats().JournalBytes; got > limit {
+			t.Fatalf("JournalBytes = %d, want at most %d", got, limit)
 		}
 	}
 
 	closeBackend(t, b)
-	b = p.Open(t, Bounds{JournalBytes: bound})
+	b = p.Open(t, Bounds{JournalBytes: limit})
 	st := b.Stats()
-	got := list(t, b.Events(0), showEvents)
-	if st.JournalBytes < bound/2 || st.JournalLast != 199 || len(got) == 0 {
+	got := collect(t, b.Events(0), showEvents)
+	if st.JournalBytes < limit/2 || st.JournalLast != 199 || len(got) == 0 {
 		t.Fatalf("Stats() = %+v with %d rows, want a journal at least half full and ending at 199", st, len(got))
 	}
 	checkEqual(t, "first and last row", []string{got[0], got[len(got)-1]},

@@ -14,7 +14,7 @@ import (
 func testEmpty(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	got := read(t, b)
+	got := dumpBackend(t, b)
 	want := backendDump{
 		Meta: encode(&store.Meta{}), Tasks: map[string]bool{},
 		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
@@ -31,9 +31,9 @@ func testEmpty(t *testing.T, p Place) {
 }
 
 func testRoundTrip(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
-	f := fullFlush(fl.next())
+	f := addAllRecordKinds(flushes.next())
 	commit(t, b, f)
 	want := backendDump{
 		Meta: encode(&f.Meta), Configuration: "configuration",
@@ -58,36 +58,36 @@ func testRoundTrip(t *testing.T, p Place) {
 	for key, seg := range f.Segments {
 		want.Segments[fmt.Sprint(key)] = encode(seg)
 	}
-	checkEqual(t, "before a restart", read(t, b), want)
-	b = reopened(t, p, b)
-	checkEqual(t, "after a restart", read(t, b), want)
+	checkEqual(t, "before a restart", dumpBackend(t, b), want)
+	b = reopen(t, p, b)
+	checkEqual(t, "after a restart", dumpBackend(t, b), want)
 
-	gone := fl.next()
-	gone.Runs = append(gone.Runs, store.ChangedRun{ID: runID(start, 1), Gone: true})
-	gone.Schedules["nightly"], gone.Sessions[1], gone.Uniques["mail.send\x00k"] = nil, nil, nil
-	gone.Calendars["holidays"], gone.Versions[store.VersionKey{Number: 1, Version: 1}], gone.Arrivals[7] = nil, nil, nil
-	gone.Records["notes\x00k"], gone.Paces["mail"] = nil, nil
-	commit(t, b, gone)
+	deleted := flushes.next()
+	deleted.Runs = append(deleted.Runs, store.ChangedRun{ID: runID(start, 1), Gone: true})
+	deleted.Schedules["nightly"], deleted.Sessions[1], deleted.Uniques["mail.send\x00k"] = nil, nil, nil
+	deleted.Calendars["holidays"], deleted.Versions[store.VersionKey{Number: 1, Version: 1}], deleted.Arrivals[7] = nil, nil, nil
+	deleted.Records["notes\x00k"], deleted.Paces["mail"] = nil, nil
+	commit(t, b, deleted)
 	want.Records, want.Paces = map[string]string{}, map[string]string{}
 	want.Calendars, want.Versions, want.Arrivals = map[string]string{}, want.Versions[1:], map[string]string{}
-	want.Meta, want.LiveRuns = encode(&gone.Meta), 0
+	want.Meta, want.LiveRuns = encode(&deleted.Meta), 0
 	want.Runs, want.Schedules, want.Sessions, want.Uniques = map[string]string{}, map[string]string{}, map[string]string{}, map[string]string{}
-	checkEqual(t, "after deleting", read(t, b), want)
+	checkEqual(t, "after deleting", dumpBackend(t, b), want)
 	closeBackend(t, b)
 }
 
 func testFinalMoves(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
-	f := fl.next()
+	f := flushes.next()
 	addLive(f, liveRun(id, "x"))
 	commit(t, b, f)
 
-	f = fl.next()
+	f = flushes.next()
 	addFinal(f, finalRun(id, "x"), 0, true)
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
 	if got := b.Stats(); got.LiveRuns != 0 || got.FinalRuns != 1 {
 		t.Errorf("Stats() = %+v, want one final run and none live", got)
@@ -103,25 +103,25 @@ func testFinalMoves(t *testing.T, p Place) {
 	}
 }
 
-func testRevival(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+func testRetryFinished(t *testing.T, p Place) {
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	id := runID(start, 1)
-	f := fl.next()
+	f := flushes.next()
 	addFinal(f, finalRun(id, "first"), 0, false)
 	commit(t, b, f)
 
-	f = fl.next()
-	addLive(f, revived(liveRun(id, "again"), 0))
+	f = flushes.next()
+	addLive(f, markRetried(liveRun(id, "again"), 0))
 	commit(t, b, f)
 	if got := b.Stats(); got.LiveRuns != 1 || got.FinalRuns != 0 {
 		t.Errorf("Stats() = %+v, want only a live run", got)
 	}
 
-	f = fl.next()
-	addFinal(f, revived(finalRun(id, "second"), 0), 0, true)
+	f = flushes.next()
+	addFinal(f, markRetried(finalRun(id, "second"), 0), 0, true)
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
 	if got := b.Stats(); got.LiveRuns != 0 || got.FinalRuns != 1 {
 		t.Errorf("Stats() = %+v, want only the newer row", got)
@@ -131,9 +131,9 @@ func testRevival(t *testing.T, p Place) {
 	}
 }
 
-// revived marks r as retried after it had finished, and returns r. part is the
+// markRetried marks r as retried after it had finished, and returns r. part is the
 // number of the history segment that holds its earlier record.
-func revived(r *store.Run, part uint32) *store.Run {
+func markRetried(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)
 	}
@@ -142,22 +142,22 @@ func revived(r *store.Run, part uint32) *store.Run {
 }
 
 func testParts(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	f := fl.next()
+	f := flushes.next()
 	for n := uint64(1); n <= 6; n++ {
 		addFinal(f, finalRun(runID(start, n), "old"), uint32(n%2), false)
 	}
 	commit(t, b, f)
-	f = fl.next()
+	f = flushes.next()
 	for n := uint64(3); n <= 4; n++ {
-		addFinal(f, revived(finalRun(runID(start, n), "new"), uint32(n%2)), 2, false)
+		addFinal(f, markRetried(finalRun(runID(start, n), "new"), uint32(n%2)), 2, false)
 	}
 	commit(t, b, f)
 	want := []string{"1 old", "2 old", "3 new", "4 new", "5 old", "6 old"}
 	show := func(r *store.Run) string { return string('0'+r.ID[15]) + " " + string(r.Input) }
-	checkEqual(t, "runs", list(t, b.Runs(t.Context(), new(store.Query)), show), reversed(want))
+	checkEqual(t, "runs", collect(t, b.Runs(t.Context(), new(store.Query)), show), reversed(want))
 	if r, at, err := b.FinalRun(runID(start, 3)); err != nil || r == nil || string(r.Input) != "new" || at.Part != 2 {
 		t.Errorf("FinalRun = %+v, %v, %v, want the row of part 2", r, at, err)
 	}
@@ -167,100 +167,100 @@ func testParts(t *testing.T, p Place) {
 }
 
 func testDrop(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
-	stays, goes := runID(start, 1), runID(start.Add(time.Hour), 1)
-	f := fl.next()
-	addFinal(f, finalRun(stays, "x"), 0, false)
-	addFinal(f, finalRun(goes, "x"), 0, false)
+	retained, dropped := runID(start, 1), runID(start.Add(time.Hour), 1)
+	f := flushes.next()
+	addFinal(f, finalRun(retained, "x"), 0, false)
+	addFinal(f, finalRun(dropped, "x"), 0, false)
 	addTick(f, 1, start, start, 0)
-	f.Segments[hourSegment(goes, 0)] = &store.Segment{Time: hourSegment(goes, 0).Time, Rows: 1}
+	f.Segments[hourSegment(dropped, 0)] = &store.Segment{Time: hourSegment(dropped, 0).Time, Rows: 1}
 	commit(t, b, f)
 
 	tick := f.Ticks[0].Segment
-	f = fl.next()
-	f.Segments[hourSegment(goes, 0)], f.Segments[tick] = nil, nil
+	f = flushes.next()
+	f.Segments[hourSegment(dropped, 0)], f.Segments[tick] = nil, nil
 	f.Segments[store.SegmentKey{Time: 1}] = nil // does not exist
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	got := read(t, b)
-	checkEqual(t, "final runs", got.FinalRuns, []string{encode(finalRun(stays, "x"))})
+	got := dumpBackend(t, b)
+	checkEqual(t, "final runs", got.FinalRuns, []string{encode(finalRun(retained, "x"))})
 	if len(got.Ticks) != 0 || len(got.Segments) != 0 || got.FinalRows != 1 || got.TickRows != 0 {
 		t.Errorf("backend after dropping segments = %+v, want only one finished run", got)
 	}
 }
 
 func testDropAndRefill(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	older, newer := runID(start, 1), runID(start, 2)
-	f := fl.next()
+	f := flushes.next()
 	addFinal(f, finalRun(older, "x"), 0, false)
 	commit(t, b, f)
 
-	f = fl.next()
+	f = flushes.next()
 	addFinal(f, finalRun(newer, "x"), 0, false)
 	f.Dropped = []store.SegmentKey{hourSegment(newer, 0)}
 	f.Segments[hourSegment(newer, 0)] = &store.Segment{Time: hourSegment(newer, 0).Time, Rows: 1}
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
+	checkEqual(t, "final runs", dumpBackend(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
 }
 
-// testKeep checks that retained workflow steps survive two history prunes in one flush.
-func testKeep(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+// testRetainSteps checks that retained workflow steps survive two history prunes in one flush.
+func testRetainSteps(t *testing.T, p Place) {
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
-	lives, gone, when := runID(start, 1), runID(start, 2), start.Add(time.Minute)
+	liveParent, deleted, when := runID(start, 1), runID(start, 2), start.Add(time.Minute)
 	step := func(n uint64, parent store.RunID, at time.Time) *store.Run {
 		r := finalRun(runID(at, n), "x")
 		r.Step = &store.Step{Parent: parent, Name: "s", Number: uint32(n)}
 		return r
 	}
-	f := fl.next()
+	f := flushes.next()
 	for n := range uint64(300) { // several blocks
 		addFinal(f, finalRun(runID(start.Add(-time.Minute), 1000+n), "x"), 0, false)
 		addFinal(f, finalRun(runID(start, 2000+n), "x"), 0, false)
 		addFinal(f, finalRun(runID(when, 3000+n), "x"), 0, false)
 	}
-	first, other, second := step(3, lives, start), step(4, gone, start), step(5, runID(when, 6), when)
+	first, other, second := step(3, liveParent, start), step(4, deleted, start), step(5, runID(when, 6), when)
 	addFinal(f, first, 0, false)
 	addFinal(f, other, 0, false)
 	addFinal(f, second, 0, false)
 	commit(t, b, f)
 
-	f = fl.next()
-	from, to, last := hourSegment(lives, 0), hourSegment(lives, 1), hourSegment(lives, 2)
+	f = flushes.next()
+	from, to, last := hourSegment(liveParent, 0), hourSegment(liveParent, 1), hourSegment(liveParent, 2)
 	f.Dropped = []store.SegmentKey{from, to, hourSegment(runID(start.Add(-time.Minute), 1), 0)}
-	parents := map[store.RunID]struct{}{lives: {}, runID(when, 6): {}}
+	parents := map[store.RunID]struct{}{liveParent: {}, runID(when, 6): {}}
 	f.Keeps = map[store.SegmentKey]*store.Keep{from: {To: to, Parents: parents}, to: {To: last, Parents: parents}}
 	f.Segments[from], f.Segments[to] = nil, nil
 	f.Segments[last] = &store.Segment{Time: last.Time, Part: last.Part, Rows: 2}
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	checkEqual(t, "final runs", read(t, b).FinalRuns, []string{encode(second), encode(first)})
+	checkEqual(t, "final runs", dumpBackend(t, b).FinalRuns, []string{encode(second), encode(first)})
 	if _, at, err := b.FinalRun(first.ID); at != last || err != nil {
 		t.Errorf("FinalRun() segment of a retained step = %v, %v, want %v", at, err, last)
 	}
 }
 
 func testKeys(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	long := strings.Repeat("long ", 20_000)
-	f := fl.next()
+	f := flushes.next()
 	f.Tasks = []string{"", long, "long"}
 	for _, key := range []string{"", long, long + "er", "ключ\x00"} {
 		f.Uniques[key] = &store.Unique{Key: key, Until: 1}
 		f.Queues[key] = &store.Queue{Name: key, Limit: 1}
 	}
 	commit(t, b, f)
-	b = reopened(t, p, b)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	got := read(t, b)
+	got := dumpBackend(t, b)
 	checkEqual(t, "tasks", got.Tasks, map[string]bool{"": true, long: true, "long": true})
 	for key := range f.Uniques {
 		if got.Uniques[key] != encode(f.Uniques[key]) || got.Queues[key] != encode(f.Queues[key]) {
@@ -273,41 +273,41 @@ func testKeys(t *testing.T, p Place) {
 }
 
 func testRepeatedCommit(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
-	f := fullFlush(fl.next())
+	f := addAllRecordKinds(flushes.next())
 	commit(t, b, f)
-	want := read(t, b)
+	want := dumpBackend(t, b)
 	commit(t, b, f)
-	checkEqual(t, "repeated at once", read(t, b), want)
-	b = reopened(t, p, b)
+	checkEqual(t, "repeated at once", dumpBackend(t, b), want)
+	b = reopen(t, p, b)
 	defer closeBackend(t, b)
 	commit(t, b, f)
-	checkEqual(t, "repeated after a restart", read(t, b), want)
+	checkEqual(t, "repeated after a restart", dumpBackend(t, b), want)
 
 	if err := b.Commit(f, []byte("changed")); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Configuration = "changed"
-	checkEqual(t, "repeated with another configuration", read(t, b), want)
+	checkEqual(t, "repeated with another configuration", dumpBackend(t, b), want)
 
-	f = fl.next()
+	f = flushes.next()
 	if err := b.Commit(f, nil); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Meta = encode(&f.Meta)
-	checkEqual(t, "contents after a commit with a nil configuration", read(t, b), want)
+	checkEqual(t, "contents after a commit with a nil configuration", dumpBackend(t, b), want)
 }
 
-func testBehind(t *testing.T, p Place) {
-	var fl writeBatchGenerator
+func testStaleFlush(t *testing.T, p Place) {
+	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	older, newer := fl.next(), fullFlush(fl.next())
+	older, newer := flushes.next(), addAllRecordKinds(flushes.next())
 	commit(t, b, newer)
-	want := read(t, b)
+	want := dumpBackend(t, b)
 	if err := b.Commit(older, nil); !errors.Is(err, store.ErrBehind) {
 		t.Errorf("Commit of an older flush: %v, want ErrBehind", err)
 	}
-	checkEqual(t, "after rejection", read(t, b), want)
+	checkEqual(t, "after rejection", dumpBackend(t, b), want)
 }

@@ -31,7 +31,7 @@ var mutants = []struct {
 		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
 	{"retried call is applied twice", "./store TestSession_AppliesRetriedCommandOnce", []patch{
-		{"store/table_session.go", `if kept, ok := ses.results[c.Seq]; ok {`, `if kept, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
+		{"store/table_session.go", `if cached, ok := ses.results[c.Seq]; ok {`, `if cached, ok := ses.results[c.Seq]; ok && c.Kind == KindOpenSession {`},
 	}},
 	{"missed ticks are not recorded", singleNode, []patch{
 		{"internal/dispatch/catch_up.go", `t.Spans = skippedSpans(rule, sc, rule.Last(sc.Next, first-1), skipped)`, `_ = skipped`},
@@ -54,24 +54,24 @@ var mutants = []struct {
 		{"internal/dispatch/starts.go", `Run: a.mint(sc.ID, at), Limit: limit}`, `Run: a.mint(sc.ID, at), Limit: min(limit, 0)}`},
 	}},
 	{"debounced call keeps the old input", singleNode, []patch{
-		{"store/apply_debounce.go", `spec, nilIfEmpty(call.Input), r.more()`, `spec, r.Input, r.more()`},
+		{"store/apply_debounce.go", `spec, nilIfEmpty(call.Input), r.cloneMore()`, `spec, r.Input, r.cloneMore()`},
 	}},
 	{"unique keys are ignored", singleNode, []patch{
 		{"store/apply_enqueue_plan.go", `case n.Unique != "":`, `case n.Unique != "" && seen.known != nil:`},
 	}},
 	{"lagging node recreates a finished run", threeNodes, []patch{
-		{"store/apply_enqueue_plan.go", ` || named && s.runs.recent.arrivedAfter(n.ID, e.AsOf)`, ``},
+		{"store/apply_enqueue_plan.go", ` || named && h.runs.recent.addedAfter(n.ID, e.AsOf)`, ``},
 	}},
 	{"queue limit is off by one", singleNode, []patch{
 		{"store/table_queue.go", `q.leased-q.yielded < int(limit)`, `q.leased-q.yielded <= int(limit)`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"key limit is off by one", singleNode, []patch{
-		{"store/table_queue.go", `s.meters.ofRun(r).busy < own.KeyLimit`, `s.meters.ofRun(r).busy <= own.KeyLimit`},
+		{"store/table_queue.go", `t.usage.keyUsage(r).permits < queue.KeyLimit`, `t.usage.keyUsage(r).permits <= queue.KeyLimit`},
 		{"internal/dispatch/usage.go", `u.busy() >= int(limit)`, `u.busy() > int(limit)`},
 	}},
 	{"ordered run overlaps a canceled handler", admission, []patch{
-		{"store/apply_revoked_lease.go", `return stopping && s.runs.BlocksKey(r)`, `return stopping && r.Key == "" && s.runs.BlocksKey(r)`},
+		{"store/apply_revoked_lease.go", `return stopping && f.runs.BlocksKey(r)`, `return stopping && r.Key == "" && f.runs.BlocksKey(r)`},
 	}},
 	{"ordered run overtakes an older one", admission, []patch{
 		{"store/table_admission_keys.go", `k.active == 0 && k.first.id == run`, `k.first.id == run || k.length == 2`},
@@ -80,7 +80,7 @@ var mutants = []struct {
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
-		{"store/table_queue.go", `s.hasCapacity(own, class) && s.hasCapacity(in[1], class)`, `s.hasCapacity(own, class)`},
+		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
 		{"internal/dispatch/gates.go", `l.tenant.full(l.tenant.Limit)`, `l.tenant.full(0)`},
 	}},
 	{"lock survives a partition of its holder", clusterTests + "TestLock_HolderLost", []patch{
@@ -91,7 +91,7 @@ var mutants = []struct {
 		{"store/apply_attempt.go", `len(r.Spec.Uses)+len(r.Spec.Labels) > 0 && `, `false && `},
 	}},
 	{"critical runs exceed the queue limit", "./internal/test/apitest/runs TestLimit_HoldsForCriticalRuns", []patch{
-		{"store/table_queue.go", `class < Critical && s.slots+uint64(q.critical) <= uint64(limit)`, `s.slots <= uint64(limit)`},
+		{"store/table_queue.go", `priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)`, `t.slots <= uint64(limit)`},
 		{"internal/dispatch/usage.go", `return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <=`, `return l.slots <=`},
 	}},
 	{"failed canary keeps receiving runs", "./internal/dispatch TestCanary", []patch{
@@ -102,14 +102,14 @@ var mutants = []struct {
 `, ``},
 	}},
 	{"tick over quota is not recorded", singleNode, []patch{
-		{"store/apply_tick.go", `		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, verdict).Text
-		s.ledger.record(n, tick)`, `		_ = tick`},
+		{"store/apply_tick.go", `		tick.Outcome, tick.Reason = TickBlocked, s.checkQuota(r.Spec, n, decision).Text
+		s.tickRecorder.record(n, tick)`, `		_ = tick`},
 	}},
 	{"tenant quota is off by one", singleNode, []patch{
-		{"store/apply_quota.go", `q.waiting+more <= int(limit)`, `q.waiting+more <= int(limit)+1`},
+		{"store/apply_quota.go", `q.waiting+added <= int(limit)`, `q.waiting+added <= int(limit)+1`},
 	}},
 	{"tripped breaker admits every run", singleNode, []patch{
-		{"store/table_queue.go", `own.Shut = own.Shut.After(s.meta.Elapsed)`, `_ = own`},
+		{"store/table_queue.go", `queue.Shut = queue.Shut.After(t.meta.Elapsed)`, `_ = queue`},
 		{"internal/dispatch/limiter.go", `l.queue.Shut = l.queue.Shut.After(lim.elapsed)`, `_ = lim`},
 	}},
 	{"tenant weight is not inherited", tenantOverload, []patch{
@@ -119,10 +119,10 @@ var mutants = []struct {
 		{"store/model_queue.go", `cmp.Or(q.MaxWaiting, o.MaxWaiting)`, `cmp.Or(q.MaxWaiting, 0)`},
 	}},
 	{"schedule quota is off by one", tenantOverload, []patch{
-		{"store/apply_schedule.go", `s.schedules.owned[tenant] >= int(limit)`, `s.schedules.owned[tenant] > int(limit)`},
+		{"store/apply_schedule.go", `h.schedules.countByTenant[tenant] >= int(limit)`, `h.schedules.countByTenant[tenant] > int(limit)`},
 	}},
 	{"batch counts as one call", tenantOverload, []patch{
-		{"store/apply_quota.go", `for m := s.meters.ensure(callsOf(q)); n > 0; n-- {`, `for m := s.meters.ensure(callsOf(q)); n > 0; n = 0 {`},
+		{"store/apply_quota.go", `for m := t.usage.ensure(requestRateKey(q)); n > 0; n-- {`, `for m := t.usage.ensure(requestRateKey(q)); n > 0; n = 0 {`},
 	}},
 	{"run is preempted immediately", tenantOverload, []patch{
 		{"internal/dispatch/preempt.go", `e.elapsed-g.since < minVictimRunTime, `, ``},
@@ -131,13 +131,13 @@ var mutants = []struct {
 		{"internal/dispatch/preempt.go", `run.Interrupts >= maxPreemptions, `, ``},
 	}},
 	{"key permits leak", singleNode, []patch{
-		{"store/table_limit_usage.go", `m.busy--; s.idle(m)`, `m.busy -= r.Attempt & 1; s.idle(m)`},
+		{"store/table_limit_usage.go", `u.permits--; t.idle(u)`, `u.permits -= r.Attempt & 1; t.idle(u)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
 		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
 	}},
 	{"restart resets rate limits", singleNode, []patch{
-		{"store/state.go", `s.queueTable.meters.load(r); return nil`, `return nil`},
+		{"store/state.go", `s.queueTable.usage.load(r); return nil`, `return nil`},
 	}},
 	{"waiting handler keeps its permit", singleNode, []patch{
 		{"internal/node/local_worker.go", `	cfg.Yield = func(ctx context.Context, r *store.Run, resume <-chan struct{}) error {
@@ -150,11 +150,11 @@ var mutants = []struct {
 		if l.err != nil {`, `		if p.state == fresh {`},
 	}},
 	{"new run takes the permit of a resuming run", singleNode, []patch{
-		{"store/apply.go", `		s.finisher.followUp()
-		s.attempts.resume()
-	}`, `		s.finisher.followUp()
+		{"store/apply.go", `		s.finalizer.propagate()
+		s.attempts.resumeHandlers()
+	}`, `		s.finalizer.propagate()
 	}
-	s.attempts.resume()`},
+	s.attempts.resumeHandlers()`},
 		{"internal/dispatch/usage.go", `u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]`, `u.permits[store.PlaceHeld]`},
 	}},
 	{"tick runs as soon as it is decided", singleNode, []patch{
@@ -164,7 +164,7 @@ var mutants = []struct {
 		{"internal/node/local_worker.go", `Fence: g.Run.Fence, In: g.In}`, `Fence: g.Run.Fence}`},
 	}},
 	{"session is not flushed", singleNode, []patch{
-		{"store/table_session.go", `f.Sessions[id] = s.byID[id].record()`, `_ = id`},
+		{"store/table_session.go", `f.Sessions[id] = t.byID[id].record()`, `_ = id`},
 	}},
 	{"log write error is ignored", singleNode, []patch{
 		{"cluster/guarded_log.go", `	if err != nil {
@@ -177,7 +177,7 @@ var mutants = []struct {
 		{"store/apply_start.go", `r := s.runs.LiveRun(id); r != nil {`, `r := s.runs.LiveRun(id); r != nil && len(n.Live) == 0 {`},
 	}},
 	{"overlap queue is off by one", singleNode, []patch{
-		{"store/apply_overlap.go", `sc.queued() < int(sc.QueueMax)`, `sc.queued() <= int(sc.QueueMax)`},
+		{"store/apply_overlap.go", `sc.queuedStarts() < int(sc.QueueMax)`, `sc.queuedStarts() <= int(sc.QueueMax)`},
 	}},
 	{"catch-up count is ignored", singleNode, []patch{
 		{"internal/dispatch/catch_up.go", `nthBefore(rule, sc, last, first, sc.MaxCount)`, `nthBefore(rule, sc, last, first, 0)`},
@@ -189,13 +189,13 @@ var mutants = []struct {
 		{"store/model_schedule.go", `sc.Paused && !sc.Waiting[0].Kind.OfRun()`, `false`},
 	}},
 	{"trigger change drops queued starts", singleNode, []patch{
-		{"store/apply_schedule.go", `was.Loose, was.Waiting, was.Earlier`, `was.Loose, nil, nil`},
+		{"store/apply_schedule.go", `outgoing.Loose, outgoing.Waiting, outgoing.Earlier`, `outgoing.Loose, nil, nil`},
 	}},
 	{"queued backfill uses the new trigger", singleNode, []patch{
 		{"internal/dispatch/starts.go", `then.Trigger = *sc.TriggerOf(w)`, `_ = w`},
 	}},
 	{"retried run bypasses the overlap policy", singleNode, []patch{
-		{"store/apply_schedule.go", `verdict := n.mayStart(WaitRetried); verdict == startsNow {`, `verdict := n.mayStart(WaitRetried); verdict <= startsInstead {`},
+		{"store/apply_schedule.go", `decision := n.checkOverlap(WaitRetried); decision == decisionStart {`, `decision := n.checkOverlap(WaitRetried); decision <= decisionReplace {`},
 	}},
 	{"tick that ran is backfilled", singleNode, []patch{
 		{"internal/schedule/ledger/backfill.go", `if mayHaveRun(at) || IsQueued(sc, at) {`, `if mayHaveRun(at) && false || IsQueued(sc, at) {`},
@@ -215,7 +215,7 @@ var mutants = []struct {
 		{"internal/node/local_worker.go", `w.pool.Cancel(run.ID, fence, cause)`, `_ = cause`},
 	}},
 	{"snapshot omits queues", snapshots, []patch{
-		{"store/frames/live.go", `		func() error { return section(l, Queue, img.Queues) },
+		{"store/frames/live.go", `		func() error { return writeRecords(sw, Queue, img.Queues) },
 `, ``},
 	}},
 	{"snapshot omits history", snapshots, []patch{
@@ -244,34 +244,34 @@ var mutants = []struct {
 		{"cluster/replica.go", `r.state, r.configuration = state, configuration`, `r.configuration = configuration`},
 	}},
 	{"step starts before its last dependency finishes", singleNode, []patch{
-		{"store/apply_followup.go", `other.open--; other.open > 0 {`, `other.open--; other.open > 1 {`},
+		{"store/apply_followup.go", `other.unmet--; other.unmet > 0 {`, `other.unmet--; other.unmet > 1 {`},
 	}},
 	{"run finishes before its last step", singleNode, []patch{
-		{"store/apply_followup.go", `r.Steps().Ending == 0 || f.live > 0 {`, `r.Steps().Ending == 0 || f.live > 1 {`},
+		{"store/apply_followup.go", `r.Steps().Ending == 0 || group.live > 0 {`, `r.Steps().Ending == 0 || group.live > 1 {`},
 	}},
 	{"step failure is ignored", singleNode, []patch{
-		{"store/apply_followup.go", `next.steps().Failed = n.fault()`, `next.steps().Paused = false`},
+		{"store/apply_followup.go", `next.editSteps().Failed = n.describeFailure()`, `next.editSteps().Paused = false`},
 	}},
 	{"compensation runs in forward order", singleNode, []patch{
-		{"store/apply_followup.go", `range slices.Backward(f.cleanup) {`, `range slices.All(f.cleanup) {`},
+		{"store/apply_followup.go", `range slices.Backward(group.cleanup) {`, `range slices.All(group.cleanup) {`},
 	}},
 	{"only the last signal is buffered", singleNode, []patch{
 		{"store/apply_signal.go", `append(slices.Clip(st.Signals), message)`, `[]Signal{message}`},
 	}},
 	{"signal is delivered before its dependencies finish", "./store TestSignal_IsBufferedUntilNeedsSucceed", []patch{
-		{"store/apply_signal.go", `step != nil && step.Step.node.open == 0`, `step != nil`},
-		{"store/apply_step.go", `		if open == 0 {
-			s.finisher.receiveBuffered(r)
-		}`, `		s.finisher.receiveBuffered(r)`},
+		{"store/apply_signal.go", `step != nil && step.Step.node.unmet == 0`, `step != nil`},
+		{"store/apply_step.go", `		if unmet == 0 {
+			h.finalizer.receiveBuffered(r)
+		}`, `		h.finalizer.receiveBuffered(r)`},
 	}},
 	{"retry repeats successful steps", singleNode, []patch{
 		{"internal/workflow/history.go", `generation == h.generation || !h.repeats(latest)`, `generation == h.generation`},
 	}},
 	{"successful dependency skips a step", singleNode, []patch{
-		{"store/apply_followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.open > 1)`},
+		{"store/apply_followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.unmet > 1)`},
 	}},
 	{"successful workflow is compensated", singleNode, []patch{
-		{"store/apply_followup.go", `case step.Step.When == StepUndo && !bad:`, `case false:`},
+		{"store/apply_followup.go", `case step.Step.When == StepUndo && !unsuccessful:`, `case false:`},
 	}},
 	{"retention prunes steps of a live workflow", retention, []patch{
 		{"store/table_segment.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
@@ -312,7 +312,7 @@ var mutants = []struct {
 		if err := to.Send(f); err != nil {`},
 	}},
 	{"step of a paused run starts", singleNode, []patch{
-		{"store/table_run.go", `r = s.LiveRun(r.Step.Owner())`, `r = nil`},
+		{"store/table_run.go", `r = t.LiveRun(r.Step.Owner())`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
 		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},

@@ -17,8 +17,8 @@ func (g *Generator) now(c store.Clock) int64 {
 	return g.elapsed
 }
 
-// after returns the schedule's first unprocessed tick after t.
-func after(sc *store.Schedule, t int64) int64 {
+// nextTick returns the schedule's first unprocessed tick after t.
+func nextTick(sc *store.Schedule, t int64) int64 {
 	next := t - t%sc.Trigger.Every + sc.Trigger.Every
 	for {
 		span, decided := sc.DecidedAt(next)
@@ -69,7 +69,7 @@ func (g *Generator) putSchedule(s *store.State) store.Command {
 		}
 	}
 
-	next := after(&sc, g.now(sc.Trigger.TickClock()))
+	next := nextTick(&sc, g.now(sc.Trigger.TickClock()))
 	sc.Decided, sc.Live, sc.Number, sc.Version = nil, nil, 0, 0
 	p := &store.PutSchedule{Schedule: sc, Next: next, Author: "a"}
 	if old := s.Schedule(sc.ID); old != nil && g.oneIn(4) {
@@ -106,7 +106,7 @@ func (g *Generator) tick(s *store.State) store.Command {
 	}
 
 	if sc := s.Schedule(t.Schedule); sc != nil && sc.Next != 0 {
-		g.decide(t, sc)
+		g.fillTick(t, sc)
 		t.Calendars = s.CalendarsOf(sc)
 	}
 
@@ -118,18 +118,18 @@ func (g *Generator) tick(s *store.State) store.Command {
 	case 2:
 		t.Run = store.RunID{}
 	case 3:
-		t.Run = g.run() // an ID that may be in use
+		t.Run = g.pickRun() // an ID that may be in use
 	case 4:
 		t.Next = t.Nominal
 	}
 	return store.Command{Kind: store.KindTick, Tick: t}
 }
 
-func (g *Generator) decide(t *store.TickCommand, sc *store.Schedule) {
+func (g *Generator) fillTick(t *store.TickCommand, sc *store.Schedule) {
 	t.Version, t.Armed = sc.Version, sc.Next
 	now := g.now(sc.Trigger.TickClock())
 	last := max(now-now%sc.Trigger.Every, sc.Next)
-	t.Next = after(sc, max(last, now))
+	t.Next = nextTick(sc, max(last, now))
 	if last > sc.Next {
 		t.Spans = []store.DecidedSpan{{From: sc.Next, To: last - sc.Trigger.Every, Outcome: store.TickMissed, Reason: "late"}}
 		if n := (last - sc.Next) / sc.Trigger.Every; n > 1 && g.oneIn(2) {
@@ -181,14 +181,14 @@ func (g *Generator) startFirst(c *store.StartCommand, sc *store.Schedule) {
 	case 0:
 		c.Left = c.Wait.From - 1
 	case 1:
-		c.Ticks[0].Run = g.run() // an ID that may be in use
+		c.Ticks[0].Run = g.pickRun() // an ID that may be in use
 	}
 }
 
 func (g *Generator) runNow() store.Command {
 	id := g.newID(g.wall)
 	if g.oneIn(10) {
-		id = g.run()
+		id = g.pickRun()
 	}
 	return store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: g.scheduleID(), Run: id}}
 }
@@ -197,7 +197,7 @@ func (g *Generator) backfill(s *store.State) store.Command {
 	b := &store.Backfill{Schedule: g.scheduleID(), Pace: g.rng.Int64N(int64(time.Minute))}
 	if sc := s.Schedule(b.Schedule); sc != nil {
 		b.Version, b.Before = sc.Version, sc.Backfills
-		first := after(sc, g.now(sc.Trigger.TickClock())-g.rng.Int64N(int64(5*time.Hour)))
+		first := nextTick(sc, g.now(sc.Trigger.TickClock())-g.rng.Int64N(int64(5*time.Hour)))
 		b.Spans = []store.Span{{From: first, To: first + sc.Trigger.Every*g.rng.Int64N(4)}}
 	}
 	return store.Command{Kind: store.KindBackfill, Backfill: b}
@@ -214,8 +214,8 @@ func (g *Generator) putCalendar() store.Command {
 func (g *Generator) putRecord(s *store.State) store.Command {
 	p := &store.PutRecord{Delete: g.oneIn(4)}
 	p.Record.Space, p.Record.Key = "notes", pickOf(g.rng, "a", "b", "")
-	if now := s.Record(p.Record.Space, p.Record.Key); now != nil && !g.oneIn(5) {
-		p.Record.Version = now.Version
+	if current := s.Record(p.Record.Space, p.Record.Key); current != nil && !g.oneIn(5) {
+		p.Record.Version = current.Version
 	}
 	p.Record.Data = []byte{byte(g.rng.IntN(256))}
 	return store.Command{Kind: store.KindPutRecord, Record: p}
@@ -234,7 +234,7 @@ func (g *Generator) rearm(s *store.State) store.Command {
 			continue
 		}
 		m.Ticks = append(m.Ticks, store.RearmTick{
-			Schedule: id, Version: sc.Version, Armed: sc.Next, Next: after(sc, g.wall), Calendars: s.CalendarsOf(sc),
+			Schedule: id, Version: sc.Version, Armed: sc.Next, Next: nextTick(sc, g.wall), Calendars: s.CalendarsOf(sc),
 		})
 	}
 	return store.Command{Kind: store.KindRearm, Rearm: m}
@@ -294,7 +294,7 @@ func (g *Generator) openSession() store.Command {
 func (g *Generator) endSession() store.Command {
 	e := &store.EndSession{ID: uint64(g.rng.IntN(40))} // usually a deleted or ended session
 	if g.oneIn(4) {
-		e.ID = g.session()
+		e.ID = g.pickSession()
 	}
 	kind := store.KindEndSession
 	if g.oneIn(2) {

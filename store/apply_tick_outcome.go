@@ -11,58 +11,58 @@ type tickOutcomeRecorder struct {
 // record adds the outcome t to the tick history of schedule n, and marks its ticks
 // as processed so that they cannot fire again. Missed ticks are marked only
 // provisionally, since they may still fire if the clock is set back; see [Tick.LetGo].
-func (s *tickOutcomeRecorder) record(n *Schedule, t Tick) {
-	s.announce(n, &t)
+func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) {
+	r.emitTick(n, &t)
 
-	rows := s.splitLoose(n, t)
+	rows := r.splitProvisional(n, t)
 	for _, row := range rows {
-		s.writeTick(row)
+		r.writeRow(row)
 	}
 
 	if t.LetGo() {
-		n.addLoose(rows)
+		n.addProvisional(rows)
 		return
 	}
-	n.decide(t)
+	n.markDecided(t)
 }
 
 // write adds to the tick history the outcome of ticks already marked as processed.
-func (s *tickOutcomeRecorder) write(n *Schedule, t Tick) {
-	s.announce(n, &t)
-	s.writeTick(t)
+func (r *tickOutcomeRecorder) write(n *Schedule, t Tick) {
+	r.emitTick(n, &t)
+	r.writeRow(t)
 }
 
 // reserve marks the ticks in [from, to] as processed, so that they cannot fire
 // again while they are queued. Their outcome is recorded later.
-func (s *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
-	s.splitLoose(n, Tick{From: from, To: to})
-	n.decide(Tick{From: from, To: to})
+func (r *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
+	r.splitProvisional(n, Tick{From: from, To: to})
+	n.markDecided(Tick{From: from, To: to})
 }
 
-// announce emits an event for the tick outcome t, filling in its schedule and timestamps.
-func (s *tickOutcomeRecorder) announce(n *Schedule, t *Tick) {
+// emitTick emits an event for the tick outcome t, filling in its schedule and timestamps.
+func (r *tickOutcomeRecorder) emitTick(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()
 	}
-	t.Decided, t.Index = s.meta.Wall, s.meta.Index
+	t.Decided, t.Index = r.meta.Wall, r.meta.Index
 	if t.Version == 0 {
 		t.Version = n.Version
 	}
-	s.emit(Event{Kind: EventTick, Schedule: n, Tick: t})
+	r.emit(Event{Kind: EventTick, Schedule: n, Tick: t})
 }
 
-func (s *tickOutcomeRecorder) writeTick(t Tick) {
-	seg := s.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
-	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
+func (r *tickOutcomeRecorder) writeRow(t Tick) {
+	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
+	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitLoose prepares the tick outcome t to replace earlier, provisional outcomes
+// splitProvisional prepares the tick outcome t to replace earlier, provisional outcomes
 // of the same ticks, such as "missed". It removes t's time range from n.Loose,
 // which lists those outcomes, and returns the history rows to write for t.
 //
 // A row's key is the end of its time range. To overwrite the old rows, t is
 // therefore split wherever one of them ends.
-func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
+func (r *tickOutcomeRecorder) splitProvisional(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {
 		if l.To < t.From || t.To < l.From {
@@ -71,17 +71,17 @@ func (s *tickOutcomeRecorder) splitLoose(n *Schedule, t Tick) (rows []Tick) {
 		}
 		// If l directly follows the last decided tick, it has no tick before t.
 		if follows := len(n.Decided) > 0 && n.Decided[len(n.Decided)-1].To+1 == l.From; l.From < t.From && !follows {
-			left := l
-			left.To = t.From - 1
-			s.writeTick(left)
-			loose = append(loose, left)
+			prefix := l
+			prefix.To = t.From - 1
+			r.writeRow(prefix)
+			loose = append(loose, prefix)
 		}
 
 		// The remainder after t stays provisional.
 		switch {
 		case t.To < l.To:
 			l.From = t.To + 1
-			s.writeTick(l)
+			r.writeRow(l)
 			loose = append(loose, l)
 		case l.To < t.To:
 			part := t
