@@ -162,7 +162,7 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 		s.mu.RLock()
 		closed := s.closed
 		at, _ := slices.BinarySearchFunc(s.db.journal, fromIndex, func(e store.PackedEvents, index uint64) int {
-			return int(min(max(int64(e.Index-index), -1), 1))
+			return cmp.Compare(e.Index, index)
 		})
 		rows := slices.Clone(s.db.journal[at:])
 		s.mu.RUnlock()

@@ -95,3 +95,15 @@ func TestImage_ReturnsDeepCopies(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestEvents_YieldsNothingFromMaximumIndex(t *testing.T) {
+	s := memstore.New(memstore.Options{})
+	f := finals(1, 0, 1)
+	f.Events = []store.PackedEvents{{Index: 1}}
+	if err := s.Commit(f, nil); err != nil {
+		t.Fatal(err)
+	}
+	for e, err := range s.Events(1<<64 - 1) {
+		t.Errorf("Events() yielded index %d, %v, want no rows", e.Index, err)
+	}
+}
