@@ -27,9 +27,9 @@ var (
 
 // The source patch that disables ledger rows. Tick deduplication is unaffected.
 const (
-	file = "store/apply_ledger.go"
-	rows = `	seg := s.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
-	s.dirty.Ticks = append(s.dirty.Ticks, TickRow{seg, t})
+	file = "store/apply_tick_outcome.go"
+	rows = `	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
+	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 `
 	none = "\t_ = t\n"
 )
