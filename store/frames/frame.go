@@ -108,11 +108,14 @@ type Reader struct {
 
 // NewReader returns a reader with the given buffer size, after checking that r
 // starts with magic. A magic string ends with a version byte and a newline.
-// Errors: [store.ErrCorrupt], [store.ErrNewer].
+// Errors: [store.ErrCorrupt], [store.ErrNewer], read errors.
 func NewReader(r io.Reader, magic string, bufferSize int) (*Reader, error) {
 	f := &Reader{r: bufio.NewReaderSize(r, bufferSize), End: int64(len(magic))}
 	signature := make([]byte, len(magic))
 	_, err := io.ReadFull(f.r, signature)
+	if isReadError(mapTruncation(err)) {
+		return nil, err
+	}
 	if at := len(magic) - 2; err == nil && at > 0 && string(signature[:at]) == magic[:at] && signature[at] > magic[at] && signature[at+1] == '\n' {
 		return nil, fmt.Errorf("%w: file has version %d, this build reads up to %d", store.ErrNewer, signature[at], magic[at])
 	}
@@ -152,6 +155,11 @@ func (f *Reader) Next() (kind byte, body []byte, err error) {
 	}
 	f.End += headerBytes + int64(n)
 	return header[4], f.body, nil
+}
+
+// isReadError reports whether err is an I/O failure rather than a fault in the data.
+func isReadError(err error) bool {
+	return err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, ErrTorn)
 }
 
 func mapTruncation(err error) error {

@@ -85,10 +85,20 @@ func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	if err := state.Load(img); err != nil {
 		return nil, err
 	}
-	if _, ok, err := f.Take(LiveEnd); err != nil || !ok {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("state snapshot is truncated: %v", err)}
+	if _, err := f.require(LiveEnd, "state snapshot is truncated"); err != nil {
+		return nil, err
 	}
 	return state, nil
+}
+
+// require returns the next record, or reports corruption with the given reason if
+// that is not a valid record of the given kind. Read errors are returned unchanged.
+func (f *Reader) require(kind byte, reason string) ([]byte, error) {
+	body, ok, err := f.Take(kind)
+	if !ok && !isReadError(err) {
+		return nil, &store.CorruptError{Reason: reason}
+	}
+	return body, err
 }
 
 // ReadImage returns a single-use state snapshot that streams from f. Its iterators
@@ -118,9 +128,9 @@ func ReadImage(f *Reader) (*store.Image, error) {
 
 // ReadMeta reads the metadata at the start of a snapshot written by [WriteLive].
 func ReadMeta(f *Reader) (*store.Meta, error) {
-	body, ok, err := f.Take(Meta)
-	if err != nil || !ok {
-		return nil, &store.CorruptError{Reason: fmt.Sprintf("state metadata is missing: %v", err)}
+	body, err := f.require(Meta, "state metadata is missing")
+	if err != nil {
+		return nil, err
 	}
 	meta, err := store.DecodeMeta(body)
 	switch {
