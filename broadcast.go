@@ -63,7 +63,8 @@ func Broadcast[In, Out any](task Task[In, Out], policy BroadcastPolicy) Task[In,
 	return all
 }
 
-// shardMetaKey is the [Meta] key under which a shard stores "index/count".
+// shardMetaKey is the [Meta] key that numbers each per-worker run of a [Broadcast]. Its
+// value has the form "index/count".
 const shardMetaKey = "scheduler.shard"
 
 // Shard returns the run's zero-based index among the shards of a [Broadcast], and

@@ -14,9 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxReconnectWaits is how many one-second delays a broadcast allows for
-// disconnected workers to reconnect or be declared lost. After that, it includes
-// them anyway.
+// maxReconnectWaits limits how long a broadcast waits for disconnected workers before
+// it selects them anyway. Each wait lasts one second.
 const maxReconnectWaits = 30
 
 // withBroadcast adds broadcast support to a task's handler h. A run created with

@@ -64,9 +64,9 @@ func (s *runSettings) checkDebounce(d *store.Debounce) error {
 	case s.unique != "":
 		return debounceConflict("Unique", "Debounce merges duplicate runs, but Unique rejects them")
 	case s.delay != 0:
-		return debounceConflict("In", "both set the due time")
+		return debounceConflict("In", "both options set when the run starts")
 	case !s.at.IsZero():
-		return debounceConflict("At", "both set the due time")
+		return debounceConflict("At", "both options set when the run starts")
 	case s.spec.ExpireAfter > 0 && s.spec.ExpireAfter <= d.Delay:
 		return debounceConflict("ExpireAfter", "the run would expire before the delay ends")
 	case s.debounceMax > 0 && int64(s.debounceMax) < d.Delay:
@@ -79,7 +79,6 @@ func debounceConflict(other, reason string) error {
 	return &OptionConflictError{Option: "Debounce", Other: other, Reason: reason}
 }
 
-// storedDebounce returns the call's debounce settings in stored form, or nil.
 func (c *Call) storedDebounce() *store.Debounce {
 	d := cmp.Or(c.debounce, c.settings.debounce)
 	if d != nil && c.settings.debounceMax > 0 {

@@ -173,8 +173,8 @@ func (x *Execution) Yield() (resume func(ctx context.Context) error) { return x.
 // an unset ID.
 func (id RunID) Valid() bool { return store.RunID(id).Valid() }
 
-// setClosedGate copies the first condition that blocks the run into the deprecated
-// fields Gate and Until.
+// setClosedGate fills the deprecated fields Gate and Until with the first reason why
+// the run cannot start.
 func (e *Explanation) setClosedGate() {
 	for _, g := range e.Gates {
 		if !g.Open {

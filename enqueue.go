@@ -131,11 +131,9 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue validates calls and builds the command that enqueues them. Calls with
-// equal options share one encoded copy.
-//
-// fromLocalHandler is true if the caller is a handler running on the target
-// scheduler. In that case, no call may reuse the ID of the handler's run.
+// newEnqueue validates calls and builds the command that enqueues them, storing
+// identical run options once. Set fromLocalHandler if the caller may be one of this
+// scheduler's handlers: reusing that handler's run ID is then an error.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)

@@ -80,9 +80,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError converts the error that a handler returned into the error to record
-// for its attempt. Decoding errors are normally retried, so for an [AtMostOnce] run
-// it marks them as permanent.
+// handlerError prepares a handler's error for storage. If an [AtMostOnce] handler
+// failed to decode something, it makes the error permanent to prevent a retry.
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -341,9 +340,8 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 	return batchOption(func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
 }
 
-// batchOption returns an option that calls handler each time it is applied.
-// Schedulers that share the option thus get separate batch handlers, so a batch
-// never mixes runs from different worker pools.
+// batchOption returns an option that creates a new batch handler for each scheduler it
+// configures, so that one batch never mixes runs of different schedulers.
 func batchOption(handler func() Option) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		handler().applyScheduler(c)
@@ -351,7 +349,7 @@ func batchOption(handler func() Option) Option {
 	})
 }
 
-// maxBatch is the maximum batch size, well below a worker's lease limit.
+// maxBatch is the largest [WithBatch] size. A worker can lease far more runs.
 const maxBatch = 1000
 
 // A BatchError reports partial failure from a [WithBatch] handler. It has one

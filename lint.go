@@ -158,10 +158,9 @@ func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconc
 	return p, started, err
 }
 
-// with returns the schedule declarations to check in a dry run of the given
-// options. If the scheduler has not started, c's own declarations are included,
-// because they are not stored yet. Schedule files and sources are applied as a set,
-// so if the options name any, c's remaining ones are included too.
+// with returns the configuration for a dry run of the options in declared. Before
+// Start, it also includes all of c's schedules. After Start, it includes c's other
+// schedule files and sources only if declared has one, since they are applied together.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

@@ -253,7 +253,7 @@ func (q Queue) checkLimits() error {
 		case limit.n < 0 || limit.n > math.MaxInt32:
 			return fmt.Errorf("%s must be between 0 and 2147483647, got %d: %w", limit.name, limit.n, ErrInvalid)
 		case q.Ordered && limit.perKey && limit.n > 1:
-			return &OptionConflictError{Option: "Ordered", Other: limit.name, Reason: fmt.Sprintf("an ordered queue executes one run per key at a time, not %d", limit.n)}
+			return &OptionConflictError{Option: "Ordered", Other: limit.name, Reason: fmt.Sprintf("an ordered queue executes one run per key at a time, so its per-key limit cannot be %d", limit.n)}
 		}
 	}
 	return nil
@@ -418,7 +418,7 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 		return err
 	}
 	if name == AnyTenant { // must not look like a successful global pause
-		return fmt.Errorf("AnyTenant only supplies defaults; name a specific tenant or queue: %w", ErrInvalid)
+		return fmt.Errorf("AnyTenant is only for configuring default tenant limits; name a specific tenant or queue: %w", ErrInvalid)
 	}
 	rec.Paused = paused
 	return componentsOf(s).node.Replica.PutQueue(ctx, rec, store.QueuePause)

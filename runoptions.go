@@ -40,7 +40,7 @@ type runSettings struct {
 	debounceMax time.Duration
 	attempts    uint32 // as passed to [Retry] in the last list of options, or 0
 
-	tenants *tenantCache // per-tenant cache; set only on a task's defaults
+	tenants *tenantRunOptionsCache // per-tenant cache; set only on a task's defaults
 }
 
 // DefaultQueue is the queue used when [InQueue] is not set.
@@ -72,7 +72,6 @@ func (s *runSettings) apply(opts []RunOption) {
 	s.check(err)
 }
 
-// parsedOptions returns a RunOption that sets options parsed from their text form.
 func parsedOptions(values runspec.OptionValues) RunOption {
 	return runOption(func(s *runSettings) {
 		current := runspec.RunTemplate{Spec: &s.spec, Meta: s.meta}
@@ -151,15 +150,15 @@ func (c Call) withFastPath(opts []RunOption) (Call, bool) {
 	return c, c.settings.raw != nil
 }
 
-// tenantCache caches a task's resolved run options for recently used tenants.
-type tenantCache struct {
+// tenantRunOptionsCache caches a task's resolved run options for recently used tenants.
+type tenantRunOptionsCache struct {
 	seed maphash.Seed
 	sets [64]atomic.Pointer[runSettings]
 }
 
-func newTenantCache() *tenantCache { return &tenantCache{seed: maphash.MakeSeed()} }
+func newTenantCache() *tenantRunOptionsCache { return &tenantRunOptionsCache{seed: maphash.MakeSeed()} }
 
-func (t *tenantCache) get(s *runSettings, name tenantOption) *runSettings {
+func (t *tenantRunOptionsCache) get(s *runSettings, name tenantOption) *runSettings {
 	at := &t.sets[maphash.String(t.seed, string(name))%uint64(len(t.sets))]
 	if set := at.Load(); set != nil && set.spec.Tenant == string(name) {
 		return set

@@ -68,7 +68,8 @@ func OverlapQueue(n int) OverlapPolicy {
 	return OverlapPolicy(store.OverlapQueue) | OverlapPolicy(min(max(n, 0), 1<<20))<<overlapBits
 }
 
-// The low overlapBits of a policy hold its kind, and the rest its queue length.
+// An [OverlapPolicy] stores its kind in the low overlapBits bits, and the argument of
+// [OverlapQueue] above them.
 const overlapBits = 8
 
 // String returns "skip", "allow", "queue(n)" or "replace".
@@ -87,7 +88,7 @@ func Overlap(p OverlapPolicy) ScheduleOption {
 // forward clock jump or a pause.
 type CatchUpPolicy uint8
 
-// The catch-up policies.
+// Policies for the ticks that a schedule missed, for example during downtime.
 const (
 	CatchUpLatest CatchUpPolicy = iota // default: run the latest tick and merge the others into it
 	CatchUpNone                        // run none, except the latest if it is at most 10 s late and was not paused

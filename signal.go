@@ -77,14 +77,13 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 	return Future[T]{client: f.client, id: RunID(id)}
 }
 
-// ValidateAfterReturn, passed to [Signal.Receive], keeps a malformed signal from
-// starting the steps that depend on it. It matters if the signal arrives after the
-// handler has returned, as is usual with [WithWorkflow]. The handler is then called
-// again to decode it, and must declare the same steps with no other side effects.
+// ValidateAfterReturn makes [Signal.Receive] fully decode a signal that arrives after
+// the handler has returned, as is usual with [WithWorkflow]. By default only its JSON
+// structure is checked, so a malformed timestamp could reach the dependent steps.
 //
-// Without it, such a signal is checked only against the JSON structure of its type,
-// which misses a malformed timestamp, for example. It has no effect on other
-// steps, or until format level 2 is active.
+// To decode the signal, the handler is called again. It must declare the same steps and
+// have no other side effects. The option has no effect on other kinds of step, or until
+// every node supports format level 2; see [ErrFormatLevel].
 func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
@@ -123,13 +122,13 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 	return sig
 }
 
-// Send sends a signal to a run, or to one particular wait if run is the ID of
-// that step. A signal that arrives before the wait's [Needs] have succeeded is
-// buffered until then. An [Approval] without By gets the author set by [By].
+// Send sends a signal to a run. To target one [Signal.Receive] step, pass that step's
+// ID instead. The signal is buffered until the step's [Needs] have succeeded. If v is
+// an [Approval] with an empty By field, the author set on ctx by [By] is filled in.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the wait
-// already has a signal, in which case the error reports its sender and time;
-// [ErrFormatLevel] for a key; the common write errors.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the step already
+// has a signal, whose sender and time it reports; [ErrFormatLevel] if the cluster does
+// not support [Signal.WithKey] yet; the common write errors.
 func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 	value, err := sig.encode(ctx, c, v)
 	if err != nil {
@@ -149,9 +148,9 @@ func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // [WithID] ID. If there is none, it atomically enqueues the call with the signal
 // buffered. It returns the ID of the run that got the signal.
 //
-// If the handler of the key's holder has already returned, SendOrStart waits for
-// that run to finish and then starts a new one. An idempotency key applies per
-// run, so it does not prevent that.
+// If the existing run's handler has already returned, SendOrStart waits for that run to
+// finish and then starts a new one. [Signal.WithKey] does not prevent this, because it
+// deduplicates signals only within one run.
 //
 // Errors: [ErrInvalid] if the call has neither option; [ErrConflict] if a
 // finished run still holds the key or ID; [ErrFormatLevel]; any error from
@@ -314,7 +313,8 @@ type UnreadSignal struct {
 	Undecodable bool `json:"undecodable,omitzero"`
 }
 
-// maxUnreadValues keeps a [Run] within the size limit of a gRPC message.
+// maxUnreadValues limits the total bytes of signal values in [Run].UnreadSignals, so
+// that a Run fits in a gRPC message.
 const maxUnreadValues = 256 << 10
 
 func unreadSignals(r *store.Run) (list []UnreadSignal) {

@@ -269,7 +269,6 @@ func (f *EventFilter) check() error {
 // eventRefused is the kind of audit event that records a denied request.
 const eventRefused = "refused"
 
-// selectsOnlyAudit reports whether f selects only audit events.
 func (f *EventFilter) selectsOnlyAudit() bool {
 	other := func(kind string) bool { return kind != eventRefused && kind != store.EventChanged.String() }
 	return len(f.Kinds) > 0 && !slices.ContainsFunc(f.Kinds, other)
@@ -476,7 +475,6 @@ func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 	return list, nil
 }
 
-// groupByFields maps the grouping names of [Scheduler.Count] to store fields.
 var groupByFields = map[string]store.Field{
 	"minute": store.ByMinute, "hour": store.ByHour, "task": store.ByTask, "state": store.ByState, "queue": store.ByQueue,
 	"tenant": store.ByTenant, "cause": store.ByCause,

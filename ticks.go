@@ -59,20 +59,20 @@ type Tick struct {
 }
 
 type tickJSON struct {
-	*tickJSONFields
+	*tickWithoutMethods
 	Late string `json:"late,omitempty"`
 }
 
-type tickJSONFields Tick
+type tickWithoutMethods Tick
 
 // MarshalJSON implements [json.Marshaler].
 func (t Tick) MarshalJSON() ([]byte, error) {
-	return json.Marshal(tickJSON{(*tickJSONFields)(&t), formatDuration(t.Late)})
+	return json.Marshal(tickJSON{(*tickWithoutMethods)(&t), formatDuration(t.Late)})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (t *Tick) UnmarshalJSON(data []byte) error {
-	v := tickJSON{tickJSONFields: (*tickJSONFields)(t)}
+	v := tickJSON{tickWithoutMethods: (*tickWithoutMethods)(t)}
 	if err := json.Unmarshal(data, &v); err != nil || v.Late == "" {
 		return err
 	}

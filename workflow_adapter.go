@@ -13,10 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// errNoHandler is returned by calls that are only valid in a handler.
 var errNoHandler = fmt.Errorf("must be called from a task handler of this scheduler: %w", ErrInvalid)
 
-// inlineSettings are shared by all inline steps.
+// inlineSettings are the run options of steps that execute in the handler; see [Step].
 var inlineSettings = newSettings("step")
 
 // A remoteWorkflowClient lets a remote worker's handlers access workflow steps over RPC.
@@ -26,8 +25,8 @@ type remoteWorkflowClient interface {
 	MaxPayload() int
 }
 
-// A workflowAttempt implements [workflow.PublicAPIAdapter] for one attempt. Functions
-// such as [Step] use it to declare and wait for the steps of the calling handler.
+// A workflowAttempt is the workflow state of one handler invocation. Functions such as
+// [Step] use it to declare steps and wait for them.
 type workflowAttempt struct {
 	*workflow.StepTracker
 	attempt    *worker.Execution

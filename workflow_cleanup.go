@@ -21,24 +21,25 @@ func UndoWithParent() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
-// KeepDependents marks a step, such as acquiring a lock, that a [Finally] step can
-// clean up without invalidating the steps that depend on it. [Scheduler.RetryNow]
-// then repeats the marked step, but keeps the results of its direct and indirect
-// dependents. The remaining work waits until the step has succeeded again.
+// KeepDependents avoids redoing work when a workflow is retried. Suppose one step
+// acquires a lock and a [Finally] step releases it. [Scheduler.RetryNow] normally
+// repeats the first step and all that depend on it, directly or not. With this option
+// on the first step, those dependents keep their results, and the remaining work waits
+// until the lock is acquired again.
 //
 // Unlike most options, it also applies to steps that already exist.
 func KeepDependents() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.KeepDependents = true })
 }
 
-// RepeatWithNeeds marks a step whose effect is lost when a [Finally] step cleans up
-// one of its direct or indirect dependencies, such as installing software on a
-// temporary machine. [Scheduler.RetryNow] then repeats it with a new idempotency
-// key, even if it had succeeded or the dependency has [KeepDependents]. The step
-// also gets a new key in a child workflow that starts over. Never use it for a step
-// such as a payment.
+// RepeatWithNeeds makes a workflow retry redo a step whose effect was cleaned up. For
+// example, a step installs software on a temporary machine, which a [Finally] step
+// deletes. If any direct or indirect dependency was cleaned up, even one with
+// [KeepDependents], [Scheduler.RetryNow] repeats the step, whether or not it succeeded.
 //
-// Unlike most options, it also applies to steps that already exist.
+// The step then gets a new idempotency key, as it does in a child workflow that starts
+// over, so never use this option for a step such as a payment. Unlike most options, it
+// also applies to steps that already exist.
 func RepeatWithNeeds() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.WithNeeds = true })
 }
@@ -77,9 +78,9 @@ func (s *Scheduler) unresolvedCleanup(steps *store.Steps) (failed []FailedCleanu
 	return failed
 }
 
-// needsSeparateRetry reports whether step is a failed cleanup step that
-// [Scheduler.RetryMany] must retry individually. That is unnecessary if RetryMany,
-// given the filter f, will also retry the step's top-level workflow.
+// needsSeparateRetry reports whether step is a failed [Undo] or [Finally] step that
+// [Scheduler.RetryMany], with filter f, would not already retry as part of its
+// workflow.
 func (s *Scheduler) needsSeparateRetry(step *Run, f *RunFilter) bool {
 	if !step.Undo && !step.Finally || !slices.Contains([]RunState{Failed, Expired}, step.State) {
 		return false

@@ -156,13 +156,10 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 	return out, nil
 }
 
-// succeededSiblings is the fast path of [WaitAll] for a workflow step that awaits
-// other steps of the same workflow. There may be thousands, so it reads them all
-// under one lock.
-//
-// It returns the local scheduler and one run per future. An element is nil unless
-// the future is such a step and has succeeded. Both results are nil if the fast
-// path does not apply.
+// succeededSiblings speeds up [WaitAll] by reading the awaited runs under one lock. It
+// returns the local scheduler and one run per future. A run is nil unless it has
+// succeeded and is a step of the same workflow as the calling step. Both results are
+// nil if this fast path does not apply, as on a remote worker.
 func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Step == nil {
@@ -221,7 +218,7 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 	ids := make([]store.RunID, len(futures))
 	for i, future := range slices.Backward(futures) {
 		if future == nil {
-			return -1, fmt.Errorf("future %d is nil: %w", i, ErrInvalid)
+			return -1, fmt.Errorf("the future at index %d is nil: %w", i, ErrInvalid)
 		}
 		ids[i] = store.RunID(future.ID())
 		switch resolved, err := future.resolved(); {
@@ -230,7 +227,7 @@ func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int
 		case resolved:
 			winner = i
 		case !f.Has(ids[i]):
-			return -1, fmt.Errorf("future %d is not a step of this run: %w", i, ErrInvalid)
+			return -1, fmt.Errorf("the future at index %d is not a step of this run: %w", i, ErrInvalid)
 		}
 	}
 	if winner < 0 {

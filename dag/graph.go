@@ -21,7 +21,8 @@ type Graph struct {
 	back    []int32
 }
 
-// root is the sentinel of the order list.
+// root is the index of a dummy node that marks both ends of the linked list holding the
+// topological order.
 const root = 0
 
 // New returns an empty graph.

@@ -145,8 +145,8 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the upper bound for the label (sort key) of a node inserted
-// before n. That is n's own label, or the maximum if n marks the end of the list.
+// labelBefore returns the sort key that a node must stay below to precede n in the
+// topological order.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits

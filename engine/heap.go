@@ -10,8 +10,8 @@ const (
 	heapRoot = 3
 )
 
-// A heapItem is a timer in the heap of those due soonest. It copies the timer's
-// data to avoid cache misses.
+// A heapItem is an element of [dueSoonTimerHeap]. It holds a copy of a timer's data to
+// avoid cache misses.
 type heapItem[P any] struct {
 	due     int64
 	seq     uint64
@@ -103,12 +103,10 @@ func (h *dueSoonTimerHeap[P]) heapify() {
 	}
 }
 
-// isStale reports whether a heap item's timer was removed or replaced.
 func (w *Wheel[P]) isStale(it *heapItem[P]) bool {
 	return w.link(it.index).prev != inFront || w.entry(it.index).seq != it.seq
 }
 
-// dropStale pops the items of canceled timers from the top of the heap.
 func (w *Wheel[P]) dropStale() {
 	for w.front.stale > 0 && w.front.len() > 0 && w.isStale(w.front.first()) {
 		w.front.pop()

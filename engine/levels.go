@@ -5,8 +5,9 @@ import (
 	"math/bits"
 )
 
-// Level 0 has 600 slots of 100 ms. Slots are 20 s at level 1 and 64 times longer at
-// each higher level, up to 10.6 years, which covers the int64 range.
+// Dimensions of the hierarchical timing wheel. Level 0 has 600 slots of 100 ms. Slots
+// are 20 s at level 1 and 64 times longer at each higher level, up to 10.6 years, which
+// covers the int64 range.
 //
 // Each level spans at least three slots of the next, so a slot can cascade
 // incrementally while the previous one is still current.
@@ -29,9 +30,9 @@ const (
 
 var _ [chunkSize - headCount]struct{} // the heads fit in the first chunk
 
-// timingWheelLevels tracks the time range of each wheel level. Level l holds the
-// timers due in [edge[l], edge[l+1]), and the front heap those due before edge[0].
-// When an edge advances past a slot, the slot's timers move to lower levels.
+// timingWheelLevels tracks which due times each wheel level covers. Level l holds the
+// timers due in [edge[l], edge[l+1]); earlier ones are in the [dueSoonTimerHeap]. As
+// time passes, the edges advance and timers move to lower levels.
 type timingWheelLevels struct {
 	edge          [levelCount]uint64 // in ticks
 	draining      [levelCount]bool   // the slot just below edge may still hold timers
@@ -74,7 +75,7 @@ func slotTicks(l int) uint64 {
 	return level1SlotTicks << ((l - 1) * ratioBits)
 }
 
-// slotNumber returns the slot of wheel level l that covers tick, counting from tick 0.
+// slotNumber divides a time, in ticks, by the slot width of wheel level l.
 func slotNumber(l int, tick uint64) uint64 {
 	if l == 0 {
 		return tick
@@ -149,9 +150,9 @@ func (lv *timingWheelLevels) updateCascadedUntil() {
 	}
 }
 
-// cascade cascades timers to finer wheel levels as their due time approaches. On
-// each level, it empties the slots before slotNumber(level, tick)+ahead. It starts
-// with the finest level, to make room for timers from the coarser ones.
+// cascade moves timers to finer wheel levels as their due time approaches. With ahead =
+// 0 it empties each level's slots before the one containing tick; ahead adds that many
+// more slots. Finer levels go first, to make room.
 //
 // steps limits the number of timers moved; negative means no limit. cascade reports
 // whether it finished within that limit.
@@ -182,9 +183,9 @@ func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain moves the timers of the wheel slot at head to finer levels. steps limits
-// how many it moves; negative means no limit. It returns the unused part of that
-// limit, so 0 means that timers may remain in the slot.
+// drain moves up to steps timers (all, if steps is negative) from a wheel slot to finer
+// levels. head is the head of the slot's list. It returns steps minus the number moved;
+// if that is 0, the slot may not be empty yet.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {
@@ -205,7 +206,8 @@ func (w *Wheel[P]) drain(head uint32, steps int) int {
 	return steps
 }
 
-// insert inserts an unlinked timer into the wheel slot for its due time.
+// insert puts timer i in the wheel slot for its due time, or in the heap if it is due
+// soon. The timer must not be in a slot already.
 func (w *Wheel[P]) insert(i uint32) {
 	e := w.entry(i)
 	tick := tickOf(e.due)

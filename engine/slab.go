@@ -101,7 +101,8 @@ func (s *timerSlab[P]) unlinkBatch(head uint32, into []uint32) (n int) {
 	return n
 }
 
-// isPending reports whether h refers to a pending timer. Foreign handles do not panic.
+// isPending reports whether h refers to a pending timer. It does not panic on a handle
+// from another Wheel.
 func (s *timerSlab[P]) isPending(h Handle) bool {
 	s.flushReleases()
 	if h.index >= s.firstUnused {

@@ -200,7 +200,6 @@ func encodeBody(spec []byte, run store.NewRun) ([]byte, error) {
 	})
 }
 
-// decode sets the row's call and unique key from its body column.
 func (row *claimedRow) decode(body []byte, specs *store.Specs) error {
 	body, written, claimed := splitTimestamps(body)
 	b, err := store.DecodeBatch(body)

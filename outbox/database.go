@@ -167,8 +167,8 @@ func (b *Box) beginClaimTx(ctx context.Context, db *sql.DB) (*sql.Tx, error) {
 	return b.begin(ctx, db, opts)
 }
 
-// explainClaimError adds the remedy if the server's configuration prevents claims:
-// InnoDB cannot write at READ COMMITTED with statement-based logging.
+// explainClaimError adds a hint to a failure to claim outbox rows if MySQL uses
+// binlog_format=STATEMENT, which forbids InnoDB writes at READ COMMITTED.
 func (b *Box) explainClaimError(ctx context.Context, db *sql.DB, err error) error {
 	if b.database != MySQL {
 		return err

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// dropDuplicates handles a unique key conflict between rows[0] and an existing run,
-// whose ID is holder. Every row with the same task and key is a duplicate too,
-// since all were committed before the conflict. It marks those rows and returns the others.
+// dropDuplicates is called when rows[0] was rejected because the run with ID holder has
+// its unique key. It marks all rows with that task and key as duplicates, since they
+// too were committed before the rejection, and returns the other rows.
 func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 	first := rows[0]
 	return slices.DeleteFunc(rows, func(r *claimedRow) bool {

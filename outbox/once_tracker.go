@@ -13,8 +13,8 @@ import (
 // An idempotencyKeyTracker detects [Once] names that are reused within an attempt, typically
 // by a loop whose later iterations are then skipped.
 //
-// Entries live until their attempt is garbage collected. The context cannot
-// signal its end, since callers may shorten or detach it.
+// Entries are removed when their attempt is garbage collected. The context passed to
+// Once is no guide to when the attempt ends, since it may have another lifetime.
 type idempotencyKeyTracker struct {
 	mu     sync.Mutex // guards counts
 	counts map[weak.Pointer[worker.Execution]]map[idempotencyKey]int

@@ -288,8 +288,9 @@ func (r *relay) healthMessages() []string {
 	return append([]string{r.stalled}, r.rejected...)
 }
 
-// isUnavailable reports whether err concerns the scheduler rather than specific
-// calls. It excludes [scheduler.ErrOverloaded], which may affect only one queue or tenant.
+// isUnavailable reports whether err means that the scheduler cannot accept any runs
+// now. [scheduler.ErrOverloaded] does not count: it may affect only one queue or
+// tenant.
 func isUnavailable(err error) bool {
 	for _, e := range []error{
 		scheduler.ErrOutcomeUnknown, scheduler.ErrNoLeader, scheduler.ErrStorage, scheduler.ErrClosed, scheduler.ErrParked,

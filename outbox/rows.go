@@ -136,7 +136,6 @@ func earliestDelivery(tried int64) int64 {
 	return time.UnixMilli(tried).Add(-time.Minute).UnixNano()
 }
 
-// deliver enqueues the calls in outbox rows and records their outcomes.
 func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 	enqueueCtx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -237,8 +236,8 @@ func (r *relay) recordOutcomes(ctx context.Context, rows []claimedRow) error {
 	return err
 }
 
-// resetTriedSQL is a SQL assignment that resets the tried column if the current claim set
-// it. It is for deliveries that certainly created no run.
+// resetTriedSQL clears an outbox row's "tried" timestamp after a delivery that
+// certainly created no run. A timestamp set by an earlier delivery is kept.
 const resetTriedSQL = "tried = CASE WHEN tried = ? THEN 0 ELSE tried END"
 
 // execRows executes a SQL statement that ends in WHERE, appending a match on the rows' IDs.
@@ -296,7 +295,7 @@ func (r *relay) recordRejection(ctx context.Context, retry rowRetryState, rows [
 	first := rows[0]
 	switch {
 	case retry.due == neverDue:
-		r.log.Error("outbox rows could not be enqueued and were set aside",
+		r.log.Error("outbox rows could not be enqueued and were set aside; they remain in the table",
 			keyCalls, len(rows), keyRun, first.id, keyTask, first.task, keyError, first.err)
 	case retry.tries == 1:
 		r.log.Warn("outbox rows rejected; retrying",

@@ -48,7 +48,7 @@ func (b *dataDirBuilder) build(ctx context.Context) error {
 	}
 
 	if r := &b.report; b.opts.NodeID == "" && len(r.Members) > 1 && !slices.Contains(r.Members, r.Node) {
-		r.warnf("the new node's ID is not in the old peer list; to keep that list, specify one of its IDs with --node")
+		r.warnf("the restored node has a new ID; to reuse your existing peer configuration, pass an old node's ID with --node")
 	}
 	return nil
 }

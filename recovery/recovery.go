@@ -177,7 +177,7 @@ func verifyBackups(ctx context.Context, location string, opts Options, report *R
 		report.Problems = append(report.Problems, problem.Error())
 	}
 	if len(corrupt) > 0 && report.Remedy == "" {
-		report.Remedy = "`escapement restore` can restore the state in this report, but corrupt files may prevent restoring other points in time"
+		report.Remedy = "`escapement restore` can restore the point in time reported here, but corrupt backup files may prevent restoring others"
 	}
 	return err
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A stateRebuilder rebuilds the latest state that a data directory allows: it loads
-// the best available base state and applies the Raft log to it.
+// A stateRebuilder recovers as much as possible from a data directory. It loads the
+// database, or a substitute if that is corrupt, and replays the Raft log onto it.
 type stateRebuilder struct {
 	*dataDirBuilder
 	from dataDirReader
@@ -119,7 +119,7 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	case s.opts.Backups != "":
 		return s.loadBackup(ctx)
 	case imported: // loading fails later unless only the history is affected
-		s.report.warnf("corrupt history is copied unchanged, and queries that read it fail; use --backups to replace it")
+		s.report.warnf("corrupt history records are copied unchanged, and queries that read them will fail; pass --backups to restore them from a backup")
 		return nil
 	}
 	return s.unrecoverable()
@@ -148,7 +148,7 @@ func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 		return err
 	}
 	if !cluster.LogContains(s.log, img.Meta) {
-		return fmt.Errorf("the log does not contain the last entry (%d) of the backups, which are too old, newer, or from another cluster; to use them alone, run `escapement restore`: %w",
+		return fmt.Errorf("the backups end at entry %d, which is not in this node's Raft log: they are too old, too new or from another cluster; to restore without the log, run `escapement restore`: %w",
 			img.Meta.Index, store.ErrConflict)
 	}
 	return nil
@@ -173,15 +173,15 @@ func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, err
 	}
 }
 
-// finish completes the recovery report and copies the run logs. It also marks the
-// old cluster and its predecessors as replaced, so that their nodes halt on contact.
+// finish completes the recovery report and copies the run logs. It also records which
+// clusters the new one replaces, so that their nodes halt if they connect to it.
 func (s *stateRebuilder) finish(ctx context.Context) error {
 	r := &s.report
 	if s.db.Stats().Index == 0 {
 		if len(r.Problems) > 0 {
 			return s.unrecoverable()
 		}
-		return fmt.Errorf("the directory holds no data; use a node that kept its disk: %w", store.ErrNotFound)
+		return fmt.Errorf("the data directory holds no data; recover from another node's directory: %w", store.ErrNotFound)
 	}
 	if err := r.fillFromDB(s.db); err != nil {
 		return err
@@ -192,7 +192,7 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 		s.warnOfNewerBackups(ctx)
 	}
 	if len(r.Members) > 1 {
-		r.warnf("recovery replaces the cluster of %s: the other nodes halt when they reach this one, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
+		r.warnf("the recovered node starts a new cluster: other members of the old one (%s) halt when they connect to it, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
 	}
 	if s.from.hasAny(node.FencedFile) {
 		r.warnf("an earlier recovery replaced this node's cluster, so its data is outdated; if the new cluster still exists, join it with an empty data directory instead")
@@ -221,7 +221,7 @@ func (s *stateRebuilder) warnOfNewerBackups(ctx context.Context) {
 	if err != nil {
 		s.report.warnf("cannot check whether the backups are newer than the data directory: %v", err)
 	} else if last.After(s.report.Time) {
-		s.report.warnf("the backups extend to %s, so `escapement restore` may lose less", last.Format(time.RFC3339Nano))
+		s.report.warnf("the backups contain newer writes, up to %s, so `escapement restore` may lose less data", last.Format(time.RFC3339Nano))
 	}
 }
 

@@ -115,7 +115,7 @@ func (e *Expr) Options() Options { return e.opts }
 func (e *Expr) AST() AST {
 	ast, _, err := parse(e.src, e.opts)
 	if err != nil {
-		panic("cron: expression no longer parses: " + err.Error())
+		panic("cron: cannot reparse a previously valid expression: " + err.Error())
 	}
 	return ast
 }

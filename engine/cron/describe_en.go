@@ -78,8 +78,8 @@ func (en englishDescriber) secondsOrMinutes(mask uint64, unit string) string {
 	}
 }
 
-// enclosingMinutes describes the minutes and hours in which an expression's seconds match,
-// such as "of every minute".
+// enclosingMinutes returns the phrase that follows the seconds in a description, such
+// as "of every minute" in "at second 5 of every minute".
 func (en englishDescriber) enclosingMinutes(tm *timeMatcher) string {
 	if tm.minute == allSixty {
 		if tm.second == allSixty || tm.hour != allHours {

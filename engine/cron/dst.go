@@ -127,8 +127,8 @@ func (e *Expr) nextWithShift(t int64) (int64, bool) {
 	return next, true
 }
 
-// nextFromGap is like nextWithShift, but considers only the local times that were
-// skipped when the clocks moved forward at the start of s.
+// nextFromGap returns the first firing at or after Unix time t that [Shift] postponed
+// because the clocks moved forward at the start of s.
 func (e *Expr) nextFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.prevEnd {
 		return 0, false
@@ -164,7 +164,8 @@ func (e *Expr) prevWithShift(t int64) (int64, bool) {
 	}
 }
 
-// prevFromGap is like nextFromGap, but returns the last firing at or before t.
+// prevFromGap returns the last firing at or before Unix time t that [Shift] postponed
+// because the clocks moved forward at the start of s.
 func (e *Expr) prevFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if s.startLocal() <= s.prevEnd {
 		return 0, false

@@ -188,7 +188,7 @@ func (p *parser) parseRange(tok token) (Range, bool) {
 	return Range{a, b}, true
 }
 
-// maxStep exceeds the size of every field.
+// maxStep is the largest n accepted in "*/n". No field has that many values.
 const maxStep = 9999
 
 // parseStep parses the number after a slash. n is the item before it.

@@ -85,7 +85,7 @@ func run(ctx context.Context, dir string, once bool) error {
 	}
 }
 
-// demo kills the leader once.
+// demo shows a failover by killing the leader node and restarting it.
 func demo(ctx context.Context, sup *nodeSupervisor) error {
 	leader, err := sup.await(ctx, "became leader", "")
 	if err != nil {

@@ -25,7 +25,6 @@ var (
 
 const everySecond = "every-second"
 
-// runNode is the entry point of a node process.
 func runNode(id, dir string, peers []string) error {
 	signal.Ignore(os.Interrupt) // the parent handles it and stops the nodes
 	conf := cluster.Config{ID: id, Secret: "only for this example; see openssl rand -hex 32"}
@@ -131,7 +130,6 @@ func enqueue(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// printTicks prints the outcomes of the last minute's ticks.
 func printTicks(ctx context.Context, s *scheduler.Scheduler) error {
 	var last time.Time
 	for tick, err := range s.Ticks(scheduler.Linearizable(ctx), everySecond, time.Now().Add(-time.Minute), time.Now()) {

@@ -77,12 +77,12 @@ func run(ctx context.Context) error {
 	if err := s.PauseSchedule(ctx, "fast"); err != nil {
 		return err
 	}
-	fmt.Println("fast is paused")
+	fmt.Println(`paused schedule "fast"`)
 	pause(ctx, 2*time.Second)
 	if err := s.ResumeSchedule(ctx, "fast"); err != nil {
 		return err
 	}
-	fmt.Println("fast is resumed")
+	fmt.Println(`resumed schedule "fast"`)
 	pause(ctx, 2*time.Second)
 
 	n, err := s.Backfill(ctx, "payroll", time.Now().AddDate(0, -6, 0), time.Now(), 0)
@@ -110,7 +110,7 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("why did slow not run at %s? %s\n", skipped.Local().Format("15:04:05"), e.Reason)
+	fmt.Printf("why did schedule \"slow\" not run at %s? %s\n", skipped.Local().Format("15:04:05"), e.Reason)
 	return nil
 }
 

@@ -121,7 +121,6 @@ func run(ctx context.Context, dir string, once bool) error {
 	return nil
 }
 
-// printRecoveredState prints the state recovered from an earlier process.
 func printRecoveredState(ctx context.Context, s *scheduler.Scheduler) error {
 	stats, err := s.Stats(ctx)
 	if err != nil {

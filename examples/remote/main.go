@@ -50,7 +50,6 @@ func main() {
 	}
 }
 
-// runWorker is the entry point of a worker process.
 func runWorker(ctx context.Context, name, address string) error {
 	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: name},
 		scheduler.WithHandler(Resize, func(ctx context.Context, image string) (string, error) {

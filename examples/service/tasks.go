@@ -22,7 +22,7 @@ func handlers() []scheduler.Option {
 	return []scheduler.Option{scheduler.WithHandler(Echo, echo)}
 }
 
-// declarations returns the schedules and queues, for nodes only.
+// declarations returns the service's schedules. Remote workers do not use them.
 func declarations() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithSchedule("heartbeat", scheduler.Every(time.Hour), Echo.With(EchoInput{Message: "heartbeat"})),

@@ -65,8 +65,8 @@ func NewSkewedClock(base Clock, offset time.Duration) *SkewedClock {
 	return s
 }
 
-// Now returns the base time plus the offset, without a monotonic reading so that
-// differences include steps.
+// Now returns the base clock's time plus the offset. The result has no monotonic
+// reading, so [time.Time.Sub] sees the jumps made by [SkewedClock.Step].
 func (s *SkewedClock) Now() time.Time { return s.base.Now().Round(0).Add(s.Offset()) }
 
 // Offset returns how far the clock is ahead of its base.

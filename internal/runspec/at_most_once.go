@@ -14,9 +14,9 @@ func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 	case attempts > 1:
 		return &OptionConflictError{"AtMostOnce", "Retry", "an at-most-once run has only one attempt"}
 	case BroadcastPolicy(spec) != "":
-		return &OptionConflictError{"AtMostOnce", "Broadcast", "a broadcast is a workflow, whose handler is replayed"}
+		return &OptionConflictError{"AtMostOnce", "Broadcast", "a broadcast run must execute more than once to coordinate its workers"}
 	case spec.Preemptible:
-		return &OptionConflictError{"AtMostOnce", "Preemptible", "a preempted run has to restart"}
+		return &OptionConflictError{"AtMostOnce", "Preemptible", "preempting a run would make it execute again"}
 	}
 	spec.Retry.Attempts = 1
 	return nil

@@ -9,13 +9,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// BroadcastLabel marks the workers that can split a broadcast into one run per
-// worker. Broadcasts require it, so an older or non-Go worker never mistakes one
-// for an ordinary run. The requirement has two values: "", which matches any
-// label value, and the broadcast's policy for lost workers.
+// BroadcastLabel is the label of workers that can split a broadcast into one run per
+// worker. Every broadcast requires it, which keeps broadcasts away from older and
+// non-Go workers. [SetBroadcast] also stores the broadcast's policy under this label,
+// next to the wildcard value "".
 const BroadcastLabel = store.BroadcastLabel
 
-// The policies for a shard whose worker is lost. The values are persisted.
+// Policies for a broadcast that loses one of its workers. The values are persisted.
 const (
 	FailIfLost     = "fail_if_lost"
 	SkipIfLost     = "skip_if_lost"
@@ -24,8 +24,8 @@ const (
 
 var broadcastPolicies = []string{FailIfLost, SkipIfLost, ReassignIfLost}
 
-// The leader cancels a lost worker's shards with this author and note, which
-// [store.State.Apply] stores as LostShardError. The values are persisted.
+// When a worker is lost, the leader cancels its part of a broadcast with this author
+// and note. The canceled run's error is then LostShardError. All three are persisted.
 const (
 	LostShardAuthor = "scheduler"
 	LostShardNote   = "worker lost"
@@ -49,7 +49,8 @@ type WorkerID struct {
 // is not a broadcast (a run that fans out to all workers).
 func BroadcastPolicy(spec *store.Spec) string { return labelValue(spec.Labels, BroadcastLabel) }
 
-// SetBroadcast makes a run fan out to all workers; policy handles lost workers.
+// SetBroadcast makes a run execute on all matching workers. policy, such as
+// [FailIfLost], specifies what happens if one of them is lost.
 func SetBroadcast(spec *store.Spec, policy string) error {
 	if !slices.Contains(broadcastPolicies, policy) {
 		return fmt.Errorf("broadcast policy %q: want %s, %s or %s: %w", policy, FailIfLost, SkipIfLost, ReassignIfLost, store.ErrInvalid)

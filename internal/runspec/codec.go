@@ -33,10 +33,9 @@ type optionCodec struct {
 	rule  func(spec *store.Spec, attempts uint32) error // optional; see withRule
 }
 
-// withRule returns c with a rule that validates its option against the other
-// options, and may adjust spec. The rule runs after all options are set, in Go or
-// as text, even if c's own option is unset. attempts is the explicitly requested
-// number of attempts, or 0.
+// withRule returns c with a check for conflicts between run options. rule is called
+// once all options are set, whether or not c's option is among them, and may modify
+// spec. attempts is the number of attempts that the user specified, or 0.
 func withRule(c optionCodec, rule func(spec *store.Spec, attempts uint32) error) optionCodec {
 	c.rule = rule
 	return c
@@ -83,7 +82,7 @@ func delayCodec(field func(*RunTemplate) *int64) optionCodec {
 	return c
 }
 
-// durationCodec is like delayCodec, but zero selects the task's default.
+// durationCodec returns a codec for a duration. Zero selects the task's default.
 func durationCodec(field func(*RunTemplate) *int64) optionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
@@ -95,7 +94,8 @@ func countCodec(field func(*RunTemplate) *uint32) optionCodec {
 	return withTaskDefault(c, field)
 }
 
-// withTaskDefault makes the zero value select the task's default.
+// withTaskDefault returns a codec like c that replaces a zero option value with the
+// task's default.
 func withTaskDefault[T comparable](c optionCodec, field func(*RunTemplate) *T) optionCodec {
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		own, _ := value.(T)

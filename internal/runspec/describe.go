@@ -9,7 +9,8 @@ import (
 
 var builtInDefaults = RunTemplate{Spec: new(Default(""))}
 
-// describedFields omits the options that have their own field in scheduler.Run.
+// describedFields lists the run options that [Describe] reports: those without a
+// dedicated field in scheduler.Run.
 var describedFields = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool {
 	return slices.Contains([]string{"queue", "tenant", "key", "priority", "meta", "broadcast"}, f.Name)
 })

@@ -16,9 +16,9 @@ type OptionField struct {
 // AllFields lists the run options that have a text form.
 var AllFields = slices.Concat(Fields, enqueueOnlyFields)
 
-// Fields lists the options that apply to both scheduled and enqueued runs. To keep
-// the hashes of declared schedules stable, do not reorder it, and omit a new option
-// from the output when it is unset.
+// Fields lists the options that apply to both scheduled and enqueued runs. Their JSON
+// encoding is hashed to detect schedule changes, so keep this order, and leave any new
+// option out of the JSON when it is unset.
 var Fields = []OptionField{
 	{
 		"queue", "reports", nameCodec("queue name", func(t *RunTemplate) *string { return &t.Queue }),

@@ -33,8 +33,8 @@ type RunTemplate struct {
 // OptionValues holds the results of [OptionField.Parse] by field name. Null is stored as nil.
 type OptionValues map[string]any
 
-// Apply returns a copy of old, or of the task's defaults if old is nil, with v
-// applied. On an error it also returns the name of the invalid field.
+// Apply sets the options in v on a copy of old and returns the copy. If old is nil, it
+// starts from defaults. On an error, field names the invalid option.
 func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTemplate, field string, err error) {
 	if t = defaults; old != nil {
 		t = *old

@@ -47,13 +47,14 @@ func (t *Tracker) Check() (err error) {
 	return err
 }
 
-// A RetryLoopMonitor reports the tries of one operation to a Tracker.
+// A RetryLoopMonitor tells a [Tracker] whether one retry loop is still failing.
 type RetryLoopMonitor struct {
 	tracker   *Tracker
 	operation string
 }
 
-// Record stores the outcome of a try. A loop that gives up must record nil.
+// Record stores the outcome of one attempt. A loop that stops retrying must call
+// Record(nil) to clear its failure.
 func (m *RetryLoopMonitor) Record(err error) {
 	t := m.tracker
 	t.mu.Lock()

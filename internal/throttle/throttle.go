@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// Bounds of the time spent working between pauses. It grows after a pause that
-// took too long, so that work still progresses on a busy machine.
+// Bounds of the time slice for which a throttled goroutine works between sleeps. The
+// slice grows if a sleep overruns, so that work progresses on a busy machine.
 const (
 	minSlice = 150 * time.Microsecond
 	maxSlice = 500 * time.Microsecond

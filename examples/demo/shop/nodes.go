@@ -171,7 +171,6 @@ func (dc *demoCluster) close() error {
 	return nil
 }
 
-// runningNode returns a running node, or nil.
 func (dc *demoCluster) runningNode() *clusterNode {
 	dc.mu.Lock()
 	defer dc.mu.Unlock()

@@ -22,8 +22,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// An AdvisorFunc starts an advisor for one node and returns its console handler.
-// ctx is canceled when the node stops.
+// An AdvisorFunc starts the optional AI advisor on one node and returns the HTTP
+// handler for its page in the web console. ctx is canceled when the node stops.
 type AdvisorFunc func(ctx context.Context, s *scheduler.Scheduler, logger *slog.Logger) (http.Handler, error)
 
 // Main parses the command line and runs the demo until it is interrupted. If

@@ -98,9 +98,9 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	}
 }
 
-// searchStart returns the tick at which to start iterating for a forecast that
-// begins at from. It normally skips ahead to that time. If MaxRuns is set it
-// returns the schedule's next tick, because every tick counts toward that limit.
+// searchStart returns the tick from which to iterate for a forecast starting at the
+// given time. It skips ahead to about that time, unless the earlier ticks must be
+// counted toward MaxRuns.
 func (sc *Schedule) searchStart(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {

@@ -55,7 +55,6 @@ func (e *encoder) addOccurrence(p eventOccurrence, workday bool) {
 	}
 }
 
-// addRule adds a recurring event that starts with first.
 func (e *encoder) addRule(s *eventSeries, first eventOccurrence, r *recurrenceRule) {
 	if z := first.start.zone; z != nil && z.definition != nil {
 		e.zones[z.definition] = true
@@ -101,9 +100,9 @@ func (e *encoder) bytes() []byte {
 	return append(b, footer...)
 }
 
-// encodeEnd returns the iCalendar line that specifies when p ends. It prefers
-// DURATION, which occurrences with different starts can share. It uses DTEND if p
-// has a time without a zone, since the length then depends on the trigger's zone.
+// encodeEnd returns the DURATION or DTEND line for an event occurrence. It prefers
+// DURATION, so that equally long occurrences can be stored together. Times without a
+// zone need DTEND, because the time between them depends on the zone chosen later.
 func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	switch {
 	case p.start.allDay:

@@ -69,13 +69,12 @@ func (im *importer) readEvent(c *component) (e *event, err *Error) {
 	return e, err
 }
 
-// parseCost estimates the work of parsing e, which overrides one occurrence of a
-// recurring event. An override is parsed again for every event with the same UID.
+// parseCost estimates the work of parsing e's times, in the units of [maxWork]. An
+// override incurs this cost once for every event with the same UID.
 func (e *event) parseCost() int {
 	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
 }
 
-// firstOccurrence parses an event's DTSTART, and its DTEND or DURATION.
 func (im *importer) firstOccurrence(e *event) (eventOccurrence, *Error) {
 	start, end := e.get("DTSTART"), e.get("DTEND")
 	if start.value == "" {

@@ -68,9 +68,9 @@ func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) 
 	return found, nil
 }
 
-// matches reports whether any property of an event matches the filter. The
-// arguments are the results of s.search for the event and for its recurring series.
-// The series' result counts only for properties that the event lacks.
+// matches reports whether an event matches the filter. own is the result of s.search
+// for the event. series is the result for the recurring event it belongs to, from which
+// it inherits any properties that it lacks.
 func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {

@@ -39,8 +39,8 @@ func Import(file []byte, filter EventFilter) (ImportResult, error) {
 	return ImportResult{Data: data, DefinesZones: len(im.out.zones) > 0, Corrected: im.corrected}, nil
 }
 
-// maxWork limits the properties, days and output bytes that an import processes.
-// Overrides and rules multiply each other, so the file's size does not bound them.
+// maxWork limits the CPU cost of an import, counted as properties read, days examined
+// and bytes written. Even a small file can be expensive if its events recur.
 const maxWork = 4 << 20
 
 type importer struct {
@@ -111,8 +111,7 @@ func (im *importer) addWork(n int) *Error {
 }
 
 // includes reports whether e should be imported: it passes the filter and is not
-// canceled. If e overrides an occurrence of a recurring event, series is that
-// event. Otherwise series is e.
+// canceled. series is the recurring event that e modifies, or else e itself.
 func (im *importer) includes(e, series *event) bool {
 	if len(im.match) > 0 && !im.match.matches(e.matched, series.matched) || im.skip.matches(e.skipped, series.skipped) {
 		return false

@@ -33,7 +33,8 @@ func (d epochDay) utc() time.Time { return time.Unix(int64(d)*86_400, 0).UTC() }
 // weekday returns the day of the week with Monday as 0, as in rrule-go.
 func (d epochDay) weekday() int { return int((d%7 + 10) % 7) }
 
-// maxInterval exceeds the number of supported days.
+// maxInterval caps an RRULE's INTERVAL. Even in days, it is longer than the supported
+// range of dates, so the cap does not change any occurrence.
 const maxInterval = 1 << 20
 
 func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluator {

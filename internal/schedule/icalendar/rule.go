@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// maxRuleLength bounds the lists in an RRULE, which are searched for every day.
+// maxRuleLength limits an RRULE's size in bytes, since long rules are slow to match.
 const maxRuleLength = 2048
 
 // A recurrenceRule is a validated RRULE of a file that is being imported.

@@ -118,7 +118,6 @@ func (im *importer) readExclusionRules(s *eventSeries) *Error {
 	return nil
 }
 
-// addRule adds the occurrences of one RRULE to the imported calendar.
 func (im *importer) addRule(s *eventSeries, r *recurrenceRule) {
 	if len(s.excludedByRule) > 0 { // the stored form supports only EXDATE
 		for t := range r.startsFrom(0) {

@@ -13,7 +13,7 @@ import (
 	"github.com/teambition/rrule-go"
 )
 
-// These limits keep the expansion of a calendar year to tens of milliseconds.
+// Limits that keep listing a year's event occurrences to tens of milliseconds.
 const (
 	MaxStored      = 256 << 10 // bytes
 	maxEvents      = 5000
@@ -31,9 +31,9 @@ type storedEvent struct {
 	excluded []int64              // EXDATE: Unix seconds, sorted
 }
 
-// parseStored parses the events of a stored calendar. Its result must not change
-// for any data that a release accepted. It recovers from panics, which the library
-// raises on some truncated lines.
+// parseStored parses the events of a stored calendar. For compatibility, data stored by
+// earlier releases must keep producing the same events. It recovers from panics, which
+// go-ical raises on some truncated lines.
 func parseStored(data []byte, zone *time.Location) (events []storedEvent, icsErr *Error) {
 	defer func() {
 		if p := recover(); p != nil {

@@ -26,7 +26,8 @@ var (
 	objectName      = regexp.MustCompile(`^[\w.-]{1,200}$`)
 )
 
-// bookkeepingFields do not affect what a job does, and are dropped silently.
+// bookkeepingFields lists the Kubernetes fields that are dropped without a warning,
+// because they do not affect what a job does.
 var bookkeepingFields = []string{
 	"successfulJobsHistoryLimit", "failedJobsHistoryLimit", "ttlSecondsAfterFinished", "restartPolicy", "schedulerName",
 	"terminationMessagePath", "terminationMessagePolicy",

@@ -150,7 +150,7 @@ func (r *crontabReader) checkAssumptions(name string, jobs []*Job) error {
 	return nil
 }
 
-// crontabExpression rewrites the time fields that cron interprets differently.
+// crontabExpression converts a crontab's time fields to this scheduler's cron syntax.
 func crontabExpression(expr string) string {
 	fields := strings.Fields(expr)
 	if len(fields) != 5 {

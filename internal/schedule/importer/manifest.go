@@ -101,7 +101,6 @@ var (
 	goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
 )
 
-// addManifests converts the CronJobs in a stream of YAML or JSON documents.
 func (im *Importer) addManifests(name, text string) error {
 	if helmAction.MatchString(text) {
 		return fmt.Errorf(`%s: this is a Helm template; import the output of "helm template" instead`, name)

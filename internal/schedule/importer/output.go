@@ -58,7 +58,6 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
 }
 
-// programLiteral returns Go source for a job's exec.Program.
 func programLiteral(job *Job) string {
 	p := &job.program
 	hasBraces := strings.Contains(strings.Join(p.args, ""), "{")

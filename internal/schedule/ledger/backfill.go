@@ -15,10 +15,10 @@ const (
 // Missing finds the ticks in [from, to) that have neither run nor been queued. It
 // returns a backfill command for them, and their count.
 //
-// sc must have been read before r was created. Ticks from sc.Next onward are
-// excluded. The pruned callback returns the wall time before which retention may
-// have deleted tick history. It is called after the history is read, so that
-// entries deleted concurrently are not mistaken for missed ticks.
+// sc must have been read before r was created. Ticks from sc.Next onward are excluded.
+// pruned returns the wall time before which tick history may have been deleted. Missing
+// calls it after reading the history, so that a concurrent deletion does not make ticks
+// look as if they never ran.
 //
 // It returns [store.ErrInvalid] for an interval trigger or too many ticks.
 func (r *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {

@@ -10,12 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A tickRangeExpander splits tick history entries, each of which may cover a range
-// of ticks, into individual ticks.
+// A tickRangeExpander turns history entries such as "missed from 09:00 to 12:00" into
+// one result per tick.
 //
-// A backfill entry replaces the outcome of one tick in such a range. Entries are
-// sorted by their last tick, so the backfill may be read before the range. It is
-// buffered until the range is expanded.
+// A tick that was later backfilled has a second entry, which takes precedence. That
+// entry can arrive before the range that contains it, so it is buffered.
 type tickRangeExpander struct {
 	reader   *TickReader
 	from, to int64
@@ -37,8 +36,8 @@ func (e *tickRangeExpander) addRow(row *store.Tick) bool {
 	return ok
 }
 
-// flush yields the ticks of the buffered history entry, and the buffered backfill
-// ticks up to the given time. It returns false if iteration has stopped.
+// flush yields the buffered ticks in order: all those of e.pending, and those of
+// e.backfill up to the given time. It returns false if iteration has stopped.
 func (e *tickRangeExpander) flush(to int64) bool {
 	row := e.pending
 	e.pending = nil
@@ -71,9 +70,8 @@ func (e *tickRangeExpander) yieldBackfills(to int64) bool {
 	return true
 }
 
-// yieldTick yields the outcome of row's tick at the given time. If that tick was later
-// backfilled, it yields the backfill's outcome instead. A row that cannot be split
-// into ticks is yielded whole.
+// yieldTick yields the result of [tickRangeExpander.tickAt]. If that tick was later
+// backfilled, it yields the backfill's outcome instead.
 func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	t := e.tickAt(row, at)
 	if len(e.backfill) == 0 || e.backfill[0].From != at || t.To != at {
@@ -90,8 +88,8 @@ func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	return e.yield(t, nil)
 }
 
-// tickAt returns a copy of a history entry, narrowed to the single tick at the
-// given time. If the entry cannot be split, the copy keeps its original end.
+// tickAt extracts the tick at the given time from a history entry that covers a range
+// of ticks. If the trigger has since changed, the result extends to row.To.
 func (e *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; e.canExpand(row) {
@@ -127,8 +125,8 @@ func (e *tickRangeExpander) canExpand(row *store.Tick) bool {
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
 var errInconsistentTrigger = errors.New("trigger's fire times differ from the recorded ones; it was modified or is nondeterministic")
 
-// ticks yields the tick times of a history entry within the queried range, or only
-// the first if the entry cannot be split.
+// ticks yields each firing time in [e.from, e.to) that the history entry row covers. If
+// the trigger has changed since row was recorded, it yields only row.From.
 func (e *tickRangeExpander) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if row.From == row.To || !e.canExpand(row) {

@@ -140,7 +140,6 @@ func (r *TickReader) nextIntervalTick(at int64) int64 {
 	return r.Rule.Next(r.Rule.Last(next, at-1))
 }
 
-// explainNoIntervalTick explains why an interval schedule will not fire at a given time.
 func (r *TickReader) explainNoIntervalTick(at int64) string {
 	if next := r.nextIntervalTick(at); next != 0 {
 		return fmt.Sprintf(message.NoTickNextAt, r.formatTime(next))
@@ -151,7 +150,6 @@ func (r *TickReader) explainNoIntervalTick(at int64) string {
 	return message.NoTick
 }
 
-// explainNoTick explains why a wall-clock trigger has no tick at a time.
 func (r *TickReader) explainNoTick(at int64) string {
 	text := message.NoTick
 	if end := r.Rule.Excluded(at); end != 0 {

@@ -45,7 +45,7 @@ func open(t *testing.T, disk ...store.Tick) *ledger.TickReader {
 	}
 	now := nine(10) + 3*hour
 	return &ledger.TickReader{
-		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Unflushed: make(ledger.UnflushedRows),
+		Schedule: sc, Rule: rule, Zone: time.UTC, Wall: now, Elapsed: now, Unflushed: make(ledger.UnflushedTicks),
 		TriggerFailure: func() string { return "" },
 		Stored: func(_ uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return func(yield func(*store.Tick, error) bool) {

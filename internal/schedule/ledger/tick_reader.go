@@ -23,7 +23,7 @@ type TickReader struct {
 	// Stored yields a tick history's on-disk rows that overlap [from, to), in order.
 	Stored func(ledger uint64, from, to int64) iter.Seq2[*store.Tick, error]
 	// Unflushed rows override stored rows with the same key.
-	Unflushed UnflushedRows
+	Unflushed UnflushedTicks
 	// TriggerFailure returns why the custom trigger is failing, or "".
 	TriggerFailure func() string
 }
@@ -63,11 +63,11 @@ func (r *TickReader) AddUndecided() {
 	}
 }
 
-// Ticks yields the outcome of each tick scheduled in [from, to), in order. A range
-// of ticks recorded under an earlier trigger is yielded as one entry.
+// Ticks yields the outcome of each tick scheduled in [from, to), in order. Ticks from
+// before a change of trigger may be yielded as one entry for a whole range.
 //
-// A schedule that switched between cron and interval has a history for each. They
-// are merged, with the current trigger's tick last on a tie.
+// If the schedule switched between a cron and an interval trigger, ticks of both are
+// included. At equal times, the current trigger's tick comes last.
 func (r *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	current, other := r.Schedule.Ledgers()
 	if other == 0 {
@@ -99,8 +99,8 @@ func (r *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// readHistory yields the ticks in [from, to) from one of the schedule's tick histories.
-// number identifies the history; see [store.Schedule.Ledgers].
+// readHistory yields the ticks in [from, to) that are stored under the given history
+// number. Cron and interval ticks have different numbers; see [store.Schedule.Ledgers].
 func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		expander := tickRangeExpander{reader: r, from: from, to: to, yield: yield}

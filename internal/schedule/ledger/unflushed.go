@@ -8,20 +8,20 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// UnflushedRows holds the tick history entries that may not be on disk yet.
-type UnflushedRows map[rowKey]*store.Tick
+// UnflushedTicks holds the tick history entries that may not be on disk yet.
+type UnflushedTicks map[tickHistoryKey]*store.Tick
 
-type rowKey struct {
+type tickHistoryKey struct {
 	ledger   uint64
 	to       int64
 	backfill bool
 }
 
-func keyOf(t *store.Tick) rowKey { return rowKey{t.Schedule, t.To, t.Backfill} }
+func keyOf(t *store.Tick) tickHistoryKey { return tickHistoryKey{t.Schedule, t.To, t.Backfill} }
 
 // compareKeys orders tick history entries as on disk, by the time of their last tick.
 // On a tie, a backfill sorts after a regular entry.
-func compareKeys(a, b rowKey) int {
+func compareKeys(a, b tickHistoryKey) int {
 	order := cmp.Compare(a.to, b.to)
 	switch {
 	case order != 0 || a.backfill == b.backfill:
@@ -33,10 +33,10 @@ func compareKeys(a, b rowKey) int {
 }
 
 // Add adds or replaces a tick history entry.
-func (r UnflushedRows) Add(t *store.Tick) { r[keyOf(t)] = t }
+func (r UnflushedTicks) Add(t *store.Tick) { r[keyOf(t)] = t }
 
 // merge yields a schedule's tick history in order, from both disk and memory.
-func (r UnflushedRows) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
+func (r UnflushedTicks) merge(disk iter.Seq2[*store.Tick, error], ledger uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 	var all []*store.Tick
 	for _, t := range r {
 		if t.Schedule == ledger && t.To >= from && t.From < to {

@@ -10,12 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declarationSum returns the hash used to detect changes to the declaration sc.
-// stored is the existing schedule, or nil.
+// declarationSum hashes the declared schedule sc to detect changes to it. stored is the
+// existing schedule, or nil.
 //
-// Release a39920b hashed declarations differently. If stored has that release's
-// hash of sc, that hash is returned. Without this, an upgrade would look like a new
-// declaration, overwriting manual edits and restarting a reverted canary.
+// If stored holds the [legacySum] of sc, it returns that older hash. An upgrade would
+// otherwise look like a change, undoing manual edits and restarting reverted canaries.
 func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	sum := store.Sum(sc, canary)
 	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {
@@ -24,7 +23,7 @@ func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	return sum
 }
 
-// legacySum is [store.Sum] as computed by release a39920b.
+// legacySum hashes a schedule definition the way the first release (a39920b) did.
 func legacySum(sc *store.Schedule, canary *store.Canary) uint64 {
 	spec := sc.Spec.Copy()
 	spec.Zone = ""

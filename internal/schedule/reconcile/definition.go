@@ -162,7 +162,8 @@ func (c *Config) Finalize(d *ScheduleDefinition) error {
 	return runspec.CheckPayload(sc.Input, sc.Meta, c.MaxPayload)
 }
 
-// FinalizeDeclared sets the owner of defs, finalizes them and returns all errors.
+// FinalizeDeclared marks each schedule in defs as owned by this application and calls
+// [Config.Finalize] on the valid ones. It returns all errors.
 func (c *Config) FinalizeDeclared(defs []*ScheduleDefinition) (errs []error) {
 	for _, d := range defs {
 		d.Schedule.App, d.Schedule.Gen = c.App, c.Generation

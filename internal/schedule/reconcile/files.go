@@ -179,8 +179,8 @@ func scheduleFiles(path string) (names, misnamed []string) {
 	return names, misnamed
 }
 
-// fingerprint returns a string that changes when a schedule file, a source or a
-// referenced file does.
+// fingerprint returns a string for detecting edits. It covers the schedule files at
+// path, those fetched from sources, and the iCalendar files in icsPaths.
 func fingerprint(path string, sources []*cachedScheduleFile, icsPaths []string) string {
 	var b strings.Builder
 	for _, source := range sources {

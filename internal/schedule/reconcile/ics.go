@@ -33,9 +33,9 @@ func (f ICSFile) Exclusion() store.Exclusion {
 	return store.Exclusion{ICS: f.Data, DefinesZones: f.DefinesZones}
 }
 
-// AttachICSSources returns a copy of list in which the exclusions imported from files
-// also hold the original text, so that it can be read back. It is for named
-// calendars; a copy in every schedule would be too large.
+// AttachICSSources returns a copy of list with each iCalendar file's original text
+// attached, so that users can retrieve it. Use it for shared, named calendars: the text
+// is too large to copy into every schedule.
 func AttachICSSources(list []store.Exclusion, files []ICSFile) []store.Exclusion {
 	list = slices.Clone(list)
 	for i := range list {
@@ -69,11 +69,10 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
-// inlineICSWithSource returns a resolver like [inlineICS] that also stores the
-// original iCalendar text, so that API callers read back what they sent.
-//
-// old is the existing schedule, or nil. If it already has the same calendar without
-// the text, the text is omitted, because adding it would change the trigger.
+// inlineICSWithSource is like [inlineICS], but also stores the original iCalendar text,
+// so that API callers read back what they sent. It does not add the text to a calendar
+// that old (the existing schedule, or nil) stores without it, since that would count as
+// a trigger change.
 func inlineICSWithSource(old *store.Schedule) icsResolver {
 	var stored []store.Exclusion
 	if old != nil {
@@ -91,12 +90,10 @@ func inlineICSWithSource(old *store.Schedule) icsResolver {
 
 // scheduleToStore returns the schedule to write in place of stored, which may be nil.
 //
-// Earlier releases stored iCalendar files verbatim instead of converting them. If
-// the files are unchanged, the result keeps that form. Without this, an upgrade
-// would look like a new declaration and overwrite manual edits.
-//
-// Files that those releases misread are converted anyway. The exception is a canary
-// rollout, which is not allowed to change the trigger.
+// That is normally d.Schedule. However, earlier releases stored iCalendar files
+// unconverted, and converting them would look like a change and undo manual edits.
+// Unchanged files therefore stay unconverted. Files that those releases misread are
+// still converted, unless d is a canary, which must not change the trigger.
 func (d *ScheduleDefinition) scheduleToStore(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule

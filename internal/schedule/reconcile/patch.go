@@ -93,8 +93,8 @@ func (c *Config) resolveTask(d *ScheduleDefinition, p *schedulePatch) (task stri
 	return task, nil
 }
 
-// resolveRun applies the parsed run options to old, or to the task's defaults if
-// old is nil.
+// resolveRun builds the template for a schedule's or step's runs from the fields in f.
+// Omitted fields come from old or, if old is nil, from the task's defaults.
 func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefaults, old *runspec.RunTemplate) (runspec.RunTemplate, error) {
 	if err := runspec.CheckName("task name", task); err != nil {
 		return runspec.RunTemplate{}, f.FieldError("task", err)
@@ -105,7 +105,7 @@ func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefault
 	}
 
 	if task == StepsTask && runspec.BroadcastPolicy(t.Spec) != "" {
-		return t, f.FieldError("broadcast", &runspec.OptionConflictError{Option: "Broadcast", Other: "Steps", Reason: "set broadcast on individual steps"})
+		return t, f.FieldError("broadcast", &runspec.OptionConflictError{Option: "Broadcast", Other: "Steps", Reason: "a whole workflow cannot be broadcast; set broadcast on individual steps"})
 	}
 
 	t.Task = task
@@ -250,7 +250,8 @@ func (p *schedulePatch) triggerError(field string, err error) error {
 	return &schedfile.Error{Pos: at, Err: err, Field: field}
 }
 
-// inheritTriggerOptions copies the old trigger's options that apply to the new one.
+// inheritTriggerOptions copies options such as the zone and jitter from old to its
+// replacement t, if t's kind of trigger supports them.
 func inheritTriggerOptions(t, old *store.Trigger) {
 	t.Jitter, t.From, t.Until = old.Jitter, old.From, old.Until
 	wallClock := t.Kind == store.TriggerCron || t.Kind == store.TriggerTimes || t.Kind == store.TriggerCustom
@@ -321,7 +322,6 @@ func (p *schedulePatch) convertExclusion(x *schedfile.Exclusion) (out store.Excl
 	return out, err
 }
 
-// applyPolicies sets the overlap, catch-up, run limit and pause fields.
 func (p *schedulePatch) applyPolicies(sc *store.Schedule) error {
 	if p.Has("overlap") {
 		if err := setOverlap(sc, cmp.Or(p.Overlap, overlapNames[store.OverlapSkip])); err != nil {

@@ -31,9 +31,9 @@ type Plan struct {
 	History   forecast.RuntimeStats
 }
 
-// Plan overlays the proposed declarations on the stored schedules. If the node has
-// not started, it uses only the declarations and takes now as the current time. The
-// error joins all problems with the files and sources.
+// Plan computes the schedules that would exist if proposed were applied, without
+// changing anything. If started is false, it ignores the stored schedules and takes now
+// as the current time. The error lists all problems with the schedule files.
 func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
 	var files *DeclaredSchedules // nil without files or sources
 	if proposed.File != "" || len(proposed.Sources) > 0 {
@@ -115,12 +115,11 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 	}
 }
 
-// accept reports whether the plan should show next in place of the stored schedule.
-// If next would not be applied, it adds the reason to p.Rejected.
-//
-// An invalid definition is still shown, so that it is linted. The stored schedule
-// is kept if it has a newer generation, or if it has changed and the declaration has not.
-func (p *Plan) accept(next *unappliedSchedule) bool {
+// accept reports whether the dry run should replace the stored schedule with next, and
+// adds any objections to p.Rejected. It returns false if a newer application version
+// owns the schedule, or if next would only undo a later edit. An invalid definition is
+// accepted, so that it is still linted.
+func (p *Plan) accept(next *proposedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.position()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
@@ -172,8 +171,8 @@ func (p *Plan) TriggerErrors() error {
 	return fmt.Errorf("%d schedules were omitted because of errors: %w", n, errors.Join(errs...))
 }
 
-// An unappliedSchedule is a schedule definition that is checked but not yet stored.
-type unappliedSchedule struct {
+// A proposedSchedule is a schedule that is not stored yet, with any validation errors.
+type proposedSchedule struct {
 	def  *ScheduleDefinition
 	sc   store.Schedule
 	env  trigger.CompileEnv
@@ -182,19 +181,20 @@ type unappliedSchedule struct {
 }
 
 // unchanged reports whether the schedule is the same as when last declared.
-func (u *unappliedSchedule) unchanged() bool {
+func (u *proposedSchedule) unchanged() bool {
 	return u.old != nil && u.old.Declared == declarationSum(u.old, &u.sc, u.def.Canary)
 }
 
-func (u *unappliedSchedule) position() string {
+func (u *proposedSchedule) position() string {
 	if u.def.At.File == "" {
 		return ""
 	}
 	return u.def.At.String()
 }
 
-// toForecast returns the proposed schedule with the runtime state it would have.
-func (u *unappliedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
+// toForecast prepares the proposed schedule for forecasting: it compiles the trigger
+// and sets the next tick. wall and elapsed are the current clock readings.
+func (u *proposedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
 	now := selectClock(u.sc.Trigger.TickClock(), wall, elapsed)
 	if u.old != nil {
 		u.sc.Fired, u.sc.Paused = u.old.Fired, u.old.Paused
@@ -211,10 +211,11 @@ func (u *unappliedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
 	return sc
 }
 
-// checkDefinitions pairs each definition with its stored schedule, and records ownership
-// conflicts, duplicates and unknown tasks.
-func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []unappliedSchedule {
-	list := make([]unappliedSchedule, len(defs))
+// checkDefinitions validates defs against the stored schedules. Each result has an
+// error if the schedule belongs to another application, is declared both in code and in
+// a file, or uses an unknown task.
+func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []proposedSchedule {
+	list := make([]proposedSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against
 	inCode := make(map[string]bool)
 	for _, d := range slices.Concat(r.cfg.Schedules, defs) {
@@ -222,7 +223,7 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 	}
 
 	q := r.node.Triggers.Query(ctx)
-	read := func(st *store.State, list []unappliedSchedule, defs []*ScheduleDefinition) {
+	read := func(st *store.State, list []proposedSchedule, defs []*ScheduleDefinition) {
 		for i, d := range defs {
 			p := &list[i]
 			p.def, p.old = d, st.Schedule(d.Schedule.ID)

@@ -90,7 +90,7 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 // Ledger returns a reader of a schedule's tick history, or [store.ErrNotFound].
 func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader, error) {
 	reader := &ledger.TickReader{
-		Zone: time.UTC, Unflushed: make(ledger.UnflushedRows), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },
+		Zone: time.UTC, Unflushed: make(ledger.UnflushedTicks), TriggerFailure: func() string { return r.node.Peers.StallReason(ctx, id) },
 		Stored: func(number uint64, from, to int64) iter.Seq2[*store.Tick, error] {
 			return withContext(ctx, r.node.Replica.Storage().Ticks(number, from, to, false))
 		},
@@ -147,8 +147,8 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 	}
 }
 
-// Missing returns a backfill for the past ticks in [from, to) that did not run; see
-// [ledger.TickReader.Missing]. The local state must include all acknowledged writes.
+// Missing returns a command that backfills a schedule's past ticks in [from, to) that
+// did not run, and their count. This node must have applied all acknowledged writes.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	sc := r.stored(id)
 	if sc == nil {

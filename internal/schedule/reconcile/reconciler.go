@@ -47,7 +47,7 @@ type Reconciler struct {
 	cancelPrune  context.CancelFunc                       // cancels background pruning
 }
 
-// New returns a Reconciler for the declarations in cfg.
+// New returns a Reconciler for the schedules and calendars declared in cfg.
 func New(cfg *Config, n *node.Node) *Reconciler {
 	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources)}
 }

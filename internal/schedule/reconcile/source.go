@@ -69,7 +69,7 @@ func refreshSources(ctx context.Context, sources []*cachedScheduleFile) error {
 	return errors.Join(errs...)
 }
 
-// await returns the result of the call in progress, or an error once ctx is done.
+// await waits for the pending fetch of the schedule file, or until ctx is done.
 func (f *cachedScheduleFile) await(ctx context.Context) scheduleFileReadResult {
 	done := ctx.Done()
 	if len(f.inFlight) > 0 {
@@ -81,7 +81,7 @@ func (f *cachedScheduleFile) await(ctx context.Context) scheduleFileReadResult {
 		f.inFlight = nil
 		return result
 	case <-done:
-		return scheduleFileReadResult{err: fmt.Errorf("source function did not return in time: %w", ctx.Err())}
+		return scheduleFileReadResult{err: fmt.Errorf("the WithScheduleSource function did not return in time: %w", ctx.Err())}
 	}
 }
 
@@ -93,7 +93,7 @@ func (f *cachedScheduleFile) call(ctx context.Context) (result scheduleFileReadR
 	}()
 	result.data, result.err = f.Read(ctx)
 	if result.err == nil && ctx.Err() != nil {
-		result.err = fmt.Errorf("source function returned after the deadline: %w", ctx.Err())
+		result.err = fmt.Errorf("the WithScheduleSource function returned after the deadline: %w", ctx.Err())
 	}
 	result.data = bytes.Clone(result.data) // the source may reuse its buffer
 	return result

@@ -104,7 +104,6 @@ func addStepDependency(graph *dag.Graph, known map[string]*WorkflowStep, s *sche
 	return nil
 }
 
-// buildStep validates a workflow step and resolves its run options.
 func (c *Config) buildStep(parsed *schedfile.WorkflowStep) (*WorkflowStep, error) {
 	if err := runspec.CheckName("step name", parsed.Name); err != nil {
 		return nil, parsed.FieldError("name", err)

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// defaultCronDialect is the default: five fields, or six with leading seconds.
+// defaultCronDialect accepts five cron fields, or six with leading seconds.
 const defaultCronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
 
 // Cron returns a cron trigger, or an interval for "@every". Other expressions are
@@ -155,8 +155,8 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 	t.Zone = zone
 }
 
-// validationEnv allows compiling a trigger without a scheduler. Every calendar name
-// resolves to an empty calendar, and every custom trigger to one that never fires.
+// validationEnv returns stub dependencies for compiling a trigger just to validate it.
+// Named calendars are empty, and custom triggers never fire.
 func validationEnv(id string) trigger.CompileEnv {
 	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return neverFiringSchedule{}, nil }}
 }

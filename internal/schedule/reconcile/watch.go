@@ -20,15 +20,15 @@ import (
 // would be no faster, since a file must be stable for this long before it is read.
 const filePollInterval = time.Second
 
-// Under virtual time, polling slows down after idlePolls checks without a change.
-// Otherwise each simulated day would cost 86,400 polls.
+// Under testing/synctest, schedule files are polled less often after idlePolls checks
+// without a change. Otherwise each simulated day would cost 86,400 polls.
 const (
 	idlePolls        = 900
 	idlePollInterval = time.Minute
 )
 
-// watchFiles applies file changes until ctx is done. applied is the fingerprint of
-// the last version handled.
+// watchFiles polls the schedule files and applies any changes until ctx is done.
+// applied is the [fingerprint] that the files had when they were last loaded.
 func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 	previous, idle := applied, 0
 	lastRetry, retryDelay := time.Now(), minRetryDelay // for deferred definitions
@@ -113,7 +113,6 @@ func (r *Reconciler) applyFiles(ctx context.Context) (handled string) {
 	return handled
 }
 
-// A scheduleDefinitionFingerprint is used to detect changes to a declared schedule.
 type scheduleDefinitionFingerprint struct {
 	sum    uint64 // see [store.Sum]
 	paused bool   // not covered by sum
@@ -186,8 +185,8 @@ func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) 
 	return set, schedfile.Join(errs...)
 }
 
-// onlyRunsDiffer reports whether the definitions are equal apart from their run
-// options, input and metadata.
+// onlyRunsDiffer reports whether two schedules are equal apart from the task, options,
+// input and metadata of the runs they create.
 func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 	desired.Spec, desired.Input, desired.Meta = current.Spec, current.Input, current.Meta
 	return store.SameDefinition(current, &desired)
@@ -196,7 +195,7 @@ func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 // checkFires returns an error if the trigger of schedule p never fires or cannot be
 // evaluated. A custom trigger is not checked if the schedule's stored next tick
 // remains valid.
-func (r *Reconciler) checkFires(ctx context.Context, p *unappliedSchedule, timeout time.Duration) error {
+func (r *Reconciler) checkFires(ctx context.Context, p *proposedSchedule, timeout time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
 		if p.def.Canary != nil || p.unchanged() || p.old != nil && store.KeepsTick(p.old, &p.sc) {
 			return nil

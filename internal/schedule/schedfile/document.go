@@ -66,7 +66,7 @@ func countYAMLEntries(text []byte) (n int) {
 	return n
 }
 
-// These patterns recognize common mistakes.
+// Patterns that detect common mistakes in schedule files, for better error messages.
 var (
 	jsonStart    = regexp.MustCompile(`^\s*(\{\s*["/]|/[/*])`)
 	jsonComment  = regexp.MustCompile(`^((-?\d[\d.eE+-]*|true|false|null)\s*/[/*]|/[/*].*\s)`)

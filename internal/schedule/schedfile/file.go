@@ -172,7 +172,6 @@ func (p *parser) warn(n *yaml.Node, format string, args ...any) {
 	}
 }
 
-// parseSchedule parses one schedule and checks that its required fields are present.
 func (p *parser) parseSchedule(n *yaml.Node, required ...string) *Schedule {
 	s := new(Schedule)
 	text := func(to *string) func(*yaml.Node) { return func(n *yaml.Node) { *to = p.parseString(n) } }

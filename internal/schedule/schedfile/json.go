@@ -36,7 +36,6 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	return s, nil
 }
 
-// jsonSyntaxError returns the syntax error in data, with its position.
 func (p *parser) jsonSyntaxError(data []byte) *Error {
 	var discard any
 	err := json.Unmarshal(data, &discard)
@@ -84,12 +83,12 @@ func (b *jsonNodeBuilder) moveTo(at int) {
 // rawTag marks a node whose value is encoded JSON.
 const rawTag = "!json"
 
-// rawFields lists the fields that may hold any JSON value. ParseFields preserves
-// their key order, which affects the definition's hash.
+// rawFields lists the schedule fields that may hold any JSON value. ParseFields keeps
+// their key order, since reordering would make the schedule look changed.
 var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
-// maxPath is the length at which field paths are truncated, so that a long key is
-// not copied for every value below it. It exceeds every path in rawFields.
+// maxPath truncates JSON paths such as ".custom.params", to avoid copying huge keys.
+// Paths are only looked up in rawFields, whose entries are all shorter.
 const maxPath = 32
 
 // nextNode converts the next JSON value. path identifies its field.

@@ -12,7 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ErrUnknown means that this process lacks a trigger's calendar, function or kind.
+// ErrUnknown means that a trigger refers to a calendar, custom function or trigger type
+// that this process does not have.
 var ErrUnknown = errors.New("unknown")
 
 // CompileEnv supplies the dependencies for compiling a trigger.
@@ -107,8 +108,8 @@ func Compile(t *store.Trigger, env CompileEnv) (*CompiledTrigger, error) {
 	return ct, nil
 }
 
-// wallToElapsed converts limit, a trigger's start or end time, from wall to elapsed time
-// by subtracting shift. 0 and MaxInt64 mean no limit and are returned unchanged.
+// wallToElapsed converts a trigger's start or end time to the monotonic clock, which is
+// shift ns behind the wall clock. 0 and MaxInt64 mean no limit and are unchanged.
 func wallToElapsed(limit, shift int64) int64 {
 	if limit == 0 || limit == math.MaxInt64 {
 		return limit

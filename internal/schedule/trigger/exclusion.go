@@ -80,7 +80,7 @@ func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, e
 	case len(x.Days) > 0:
 		*sets = append(*sets, daySet(x.Days))
 	default:
-		*sets = append(*sets, spanSet(x.Spans))
+		*sets = append(*sets, timeRangeSet(x.Spans))
 	}
 	return nil
 }
@@ -107,10 +107,10 @@ func DayOf(t time.Time) int32 {
 	return int32(time.Date(y, m, d, 0, 0, 0, 0, time.UTC).Unix() / 86_400)
 }
 
-// A spanSet lists half-open time ranges, sorted by start.
-type spanSet []store.Span
+// A timeRangeSet lists half-open time ranges, sorted by start.
+type timeRangeSet []store.Span
 
-func (s spanSet) Until(t time.Time) time.Time {
+func (s timeRangeSet) Until(t time.Time) time.Time {
 	at := t.UnixNano()
 	end := int64(0)
 	for _, span := range s[:sort.Search(len(s), func(i int) bool { return s[i].From > at })] {
@@ -124,7 +124,7 @@ func (s spanSet) Until(t time.Time) time.Time {
 	return time.Unix(0, end)
 }
 
-func (s spanSet) Overlaps(from, to time.Time) bool {
+func (s timeRangeSet) Overlaps(from, to time.Time) bool {
 	return slices.ContainsFunc(s, func(span store.Span) bool { return span.From < Nanos(to) && span.To > Nanos(from) })
 }
 

@@ -78,9 +78,9 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key trig
 	}
 }
 
-// joinOrStart returns the in-flight trigger call for key, starting f if there is none. If
-// matches is false, that call is for a query other than q, so the caller must wait for
-// it to finish and try again.
+// joinOrStart returns the running custom trigger call for key, or starts f if there is
+// none. matches reports whether that call's result will answer q. If not, the caller
+// must wait for it to finish and retry.
 func (c *inFlightCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (call *triggerCall, matches bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,7 +141,8 @@ func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool 
 	return call != nil && !call.finished() && !canReuseResult(call.query, q)
 }
 
-// canReuseResult reports whether the result of query a can be reused for a later query b.
+// canReuseResult reports whether the result of trigger query a also answers the later
+// query b. That requires that the schedule has not changed in between.
 func canReuseResult(a, b *dispatch.TriggerQuery) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&

@@ -79,8 +79,8 @@ type evaluationQueue struct {
 	workers int // goroutines serving the queue
 }
 
-// maxWorkers limits each queue's concurrency. A node serves at most 1024 concurrent
-// requests per peer.
+// maxWorkers limits the goroutines that serve one [evaluationQueue]. It stays well
+// below the 1024 concurrent requests that a node accepts from a peer.
 const maxWorkers = 128
 
 // Begin evaluates a custom trigger asynchronously; OnResult receives the result.
@@ -222,7 +222,6 @@ func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (di
 	})
 }
 
-// An evalFunc evaluates a custom trigger on one node.
 type evalFunc func(ctx context.Context) (dispatch.TriggerQueryResult, error)
 
 // firstSuccess runs funcs concurrently and returns the first successful result, or

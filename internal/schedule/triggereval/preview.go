@@ -27,7 +27,8 @@ func (e *Evaluator) Preview(ctx context.Context) *PreviewEvaluator {
 
 const minTimeout = 10 * time.Millisecond
 
-// ReduceTimeout returns the timeout to use after a trigger has timed out.
+// ReduceTimeout halves timeout, down to minTimeout. Call it after a custom trigger
+// times out, to spend less time on any others that hang.
 func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, minTimeout) }
 
 // Build creates the named custom trigger for schedule id. It returns
