@@ -80,7 +80,7 @@ func (f *stateFlusher) setDirtyBytes(bytes int64) {
 
 // awaitCapacity blocks the apply goroutine while too many payload bytes are waiting
 // to be flushed. It does not block while Storage is failing, so that the node can
-// still transfer leadership.
+// still transfer leadership; applyPaused limits memory in that case.
 //
 // Throttling API calls would not be enough to limit memory. Entries also come from
 // the leader or from log replay, and one small entry can change many large runs.

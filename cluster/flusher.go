@@ -33,7 +33,8 @@ const (
 //   - At MaxUnflushed dirty records the batcher applies backpressure, which limits
 //     both memory and the size of the next flush.
 //   - A failed flush is retried unchanged until it succeeds. Meanwhile calls are
-//     rejected or, in a cluster, go to a new leader; see autopilot.
+//     rejected or, in a cluster, go to a new leader; see raftAutopilot. A follower
+//     eventually stops applying entries; see applyPaused.
 type stateFlusher struct {
 	node *Node
 
@@ -112,7 +113,22 @@ func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 // being corrected. It is false while Storage is failing, because calls are then
 // rejected rather than delayed.
 func (f *stateFlusher) full() bool {
-	return (f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
+	return (f.overLimit(blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
+}
+
+// applyPaused reports whether a follower must stop applying log entries, because
+// Storage is failing and the unflushed changes have reached their memory limit.
+//
+// The transport enforces this by hiding the leader's commit index from Raft. Blocking
+// the apply goroutine instead would also block shutdown and Raft restarts.
+func (f *stateFlusher) applyPaused() bool {
+	return f.fault.Load() != nil && f.overLimit(blockApplyAt)
+}
+
+// overLimit reports whether the unflushed changes have reached MaxUnflushed rows or
+// exceed the given multiple of the payload cache size.
+func (f *stateFlusher) overLimit(cacheMultiple int64) bool {
+	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), cacheMultiple)
 }
 
 func (f *stateFlusher) run() {

@@ -160,7 +160,7 @@ func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {
 func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 	log, g := newBrokenLog(t)
 	inner := &countingTransport{loopbackTransport: newLoopback("a")}
-	trans := &raftTransport{Transport: inner, guard: g, lease: time.Second}
+	trans := &raftTransport{Transport: inner, guard: g, lease: time.Second, paused: neverPaused}
 	trans.SetHeartbeatHandler(func(raft.RPC) {})
 	if inner.handlers != 0 {
 		t.Error("the heartbeat fast path is on (raft issue 695)")

@@ -38,6 +38,9 @@ func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 				}
 			case *raft.AppendEntriesRequest:
 				t.adjustAppend(req)
+				if t.paused() {
+					req.LeaderCommitIndex = 0 // store the entries without applying them
+				}
 				req.LeaderCommitIndex = t.window.limit(t.guard.inner, t.applied(), req.LeaderCommitIndex)
 			case *raft.RequestPreVoteRequest:
 				acceptPromotedCandidate(&req.RPCHeader, t.members())

@@ -84,7 +84,10 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 		return nil, err
 	}
 
-	trans := &raftTransport{guard: g, lease: n.cfg.Lease, applied: n.Applied, members: n.latestMembers, done: make(chan struct{})}
+	trans := &raftTransport{
+		guard: g, lease: n.cfg.Lease, done: make(chan struct{}),
+		applied: n.Applied, members: n.latestMembers, paused: n.flusher.applyPaused,
+	}
 	defer func() { // Raft panics on I/O errors
 		if r := recover(); r != nil {
 			inst, err = nil, fmt.Errorf("%w: start raft: %v", ErrDamaged, r)

@@ -106,7 +106,8 @@ type Setup struct {
 
 	// MaxUnflushed limits the rows not yet written to Storage (default 262,144),
 	// and thus the memory held by finished runs. At the limit, calls that add work
-	// block until a flush completes or their context is done.
+	// block until a flush completes or their context is done. A follower whose
+	// flushes are failing stops applying entries until one succeeds.
 	MaxUnflushed int
 
 	// Eviction, if set, limits the memory of pending runs. Its Source must read

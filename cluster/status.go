@@ -143,7 +143,7 @@ func (n *Node) Ready(ctx context.Context) error {
 // commit index.
 func (n *Node) caughtUp() bool {
 	inst := n.inst.Load()
-	if inst == nil || inst.raft.State() != raft.Follower {
+	if inst == nil || inst.raft.State() != raft.Follower || n.flusher.applyPaused() {
 		return false
 	}
 	_, leader := inst.raft.LeaderWithID()

@@ -27,6 +27,7 @@ type raftTransport struct {
 	lease   time.Duration
 	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not
+	paused  func() bool               // see stateFlusher.applyPaused
 	done    chan struct{}             // closed by Close
 	window  applyBacklogLimiter       // owned by relay
 
@@ -42,11 +43,15 @@ type leadershipAck struct {
 	sent time.Time // when the request was sent
 }
 
-var errWithheld = errors.New("Raft RPC not sent because the local log or the peer is unavailable")
+var errWithheld = errors.New("Raft RPC not sent because the local disk or the peer is unavailable")
 
 func (t *raftTransport) withheld() bool {
 	return t.guard.latched.Load() || t.guard.stalled(t.lease)
 }
+
+// mayCampaign reports whether this node may request votes. It must not win an
+// election while applying is paused, because a new leader applies its entire log.
+func (t *raftTransport) mayCampaign() bool { return !t.withheld() && !t.paused() }
 
 // SetHeartbeatHandler implements [raft.Transport] and ignores the handler. Raft
 // calls it just before starting its goroutines, so it also marks the end of startup.
@@ -158,7 +163,7 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress,
 }
 
 func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
-	if t.withheld() {
+	if !t.mayCampaign() {
 		return errWithheld
 	}
 	if err := t.Transport.RequestVote(id, to, args, resp); err != nil {
@@ -169,7 +174,7 @@ func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, arg
 
 func (t *raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	inner, ok := t.Transport.(raft.WithPreVote)
-	if !ok || t.withheld() {
+	if !ok || !t.mayCampaign() {
 		return errWithheld
 	}
 	if err := inner.RequestPreVote(id, to, args, resp); err != nil {

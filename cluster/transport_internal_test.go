@@ -30,7 +30,7 @@ func (f *flakyTransport) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, ar
 
 func newFlakyTransport() (*raftTransport, *flakyTransport) {
 	f := &flakyTransport{Transport: newLoopback("a"), down: true}
-	return &raftTransport{Transport: f, guard: new(faultHandlingLogStore), lease: time.Hour, done: make(chan struct{})}, f
+	return &raftTransport{Transport: f, guard: new(faultHandlingLogStore), lease: time.Hour, paused: neverPaused, done: make(chan struct{})}, f
 }
 
 var (
@@ -144,3 +144,5 @@ func TestTransport_RejectsImplausibleResponseTerm(t *testing.T) {
 		t.Errorf("got %v, want %v", err, errRPCRejected)
 	}
 }
+
+func neverPaused() bool { return false }
