@@ -153,7 +153,7 @@ func (s *State) execute(c *Command) Result {
 	case KindRefused:
 		return Result{} // only writes to the audit log
 	}
-	panic("store: unknown command kind passed DecodeBatch")
+	panic("store: Apply called with an unknown command kind")
 }
 
 // prune drops history segments, schedule tombstones and expired unique keys.

@@ -235,8 +235,8 @@ func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	}
 }
 
-// maxFreeInterrupts is how often a run may be interrupted before losing its worker
-// counts as a crash even while the handler is only waiting for another run.
+// maxFreeInterrupts prevents endless restarts. Losing a worker while the handler waits
+// for another run counts as a crash once the run has this many interruptions.
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
@@ -315,7 +315,7 @@ func (h *attemptCommandHandler) setPermit(r *Run, p RunPlace, kind EventKind) {
 // resumeHandlers lets waiting handlers continue when their queue has capacity again. A
 // handler gives up its concurrency permit while it waits, and must get it back first.
 //
-// Permits go to the oldest lease first, even in a paused queue. resume is called
+// Permits go to the oldest lease first, even in a paused queue. It is called
 // after each command, so these handlers take precedence over new runs.
 func (h *attemptCommandHandler) resumeHandlers() {
 	for _, q := range h.queues.freed {

@@ -2,8 +2,8 @@ package store
 
 import "fmt"
 
-// Reverted starts the recorded outcome ([ScheduleVersion].Trial) of a canary that
-// was rolled back.
+// Reverted is the prefix of [ScheduleVersion].Trial when a canary version was
+// rolled back.
 const Reverted = "reverted"
 
 // sameConfig reports whether two canaries have the same configuration, ignoring their

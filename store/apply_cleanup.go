@@ -49,8 +49,8 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 	return false
 }
 
-// mayDeclareCleanup reports whether r's handler could still add cleanup steps after
-// a cancellation: it executes steps inline ([Waits].Inline) and has not returned.
+// mayDeclareCleanup reports whether workflow r could still add cleanup steps if
+// canceled. It can if its handler executes steps itself and has not returned.
 func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
 	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
 }
@@ -230,8 +230,8 @@ func (f *runFinalizer) mayHoldKey(r *Run) bool {
 	return true
 }
 
-// waitsForUnrelated reports whether r's handler is waiting for a run outside its
-// workflow: it has yielded its permit but has no live steps.
+// waitsForUnrelated reports whether r's handler is waiting although r has no
+// unfinished steps, so it must be waiting for a run outside its workflow.
 func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 	group := s.byParent[r.ID]
 	return r.Place == PlaceYielded && (group == nil || group.live == 0)

@@ -223,9 +223,9 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	h.runs.publish(nil, &n, EventRescheduled)
 }
 
-// duplicateChecker detects repeated run IDs and unique keys within a command. It
+// duplicateRunChecker detects repeated run IDs and unique keys within a command. It
 // does not allocate for IDs in ascending order, as generated IDs are.
-type duplicateChecker struct {
+type duplicateRunChecker struct {
 	runs      []NewRun
 	known     map[RunID]struct{}
 	holders   map[string]RunID
@@ -234,7 +234,7 @@ type duplicateChecker struct {
 
 // repeatsID reports whether run i of the enqueue command has the same ID as an earlier one.
 // Calls must be in ascending order of i.
-func (c *duplicateChecker) repeatsID(i int) bool {
+func (c *duplicateRunChecker) repeatsID(i int) bool {
 	if c.known == nil {
 		if i == 0 || c.runs[i-1].ID.Compare(c.runs[i].ID) < 0 {
 			return false
@@ -251,7 +251,7 @@ func (c *duplicateChecker) repeatsID(i int) bool {
 
 // claimKey returns the ID of the first run in the enqueue command that uses the given
 // unique key. If the key is still unused, it assigns the key to id and returns false.
-func (c *duplicateChecker) claimKey(key string, id RunID) (RunID, bool) {
+func (c *duplicateRunChecker) claimKey(key string, id RunID) (RunID, bool) {
 	if first, held := c.holders[key]; held {
 		return first, true
 	}

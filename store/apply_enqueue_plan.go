@@ -18,16 +18,15 @@ func (e *Enqueue) debounces() bool {
 // plan validates all of e.Runs before any is added, so no rollback is needed. On
 // success, [Result].Runs identifies the items that reuse an existing run.
 //
-// Generated IDs never collide with each other. The search for a recently used ID is
-// therefore skipped unless a caller chose IDs, in e or in any command after log
-// index e.AsOf.
+// Only caller-chosen IDs can collide, so recent run IDs are searched only if e, or
+// a command applied after log index e.AsOf, contains one.
 func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < h.meta.Named
 	if named && e.AsOf < h.meta.Forgotten {
 		return Result{Code: CodeOutdated}
 	}
 
-	seen := duplicateChecker{runs: e.Runs}
+	seen := duplicateRunChecker{runs: e.Runs}
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		switch {
@@ -67,7 +66,7 @@ func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 }
 
 // uniqueHolder returns the run, stored or earlier in the command, with n's unique key.
-func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, bool) {
+func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateRunChecker) (RunID, bool) {
 	key := spec.ScopeUnique(n.Unique)
 	if holder, held := h.uniques.UniqueHolder(spec.Task, key, h.meta.Elapsed); held {
 		return holder, true
@@ -87,7 +86,7 @@ type debounceBatchState struct {
 //
 //   - [CodeStale]: applying n could overwrite newer input.
 //   - [CodeConflict]: n was already applied, and all runs with its key have finished.
-func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateChecker) (RunID, Code) {
+func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateRunChecker) (RunID, Code) {
 	hash := h.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[hash]
 	target := earlier.run

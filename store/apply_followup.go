@@ -62,7 +62,6 @@ func (f *runFinalizer) skip(r *Run, reason string) {
 	f.finish(r, &n, 0)
 }
 
-// unblock unblocks a run that was waiting for steps.
 func (f *runFinalizer) unblock(r *Run) {
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {

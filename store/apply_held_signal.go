@@ -51,7 +51,7 @@ func (f *runFinalizer) acceptUnvalidatedSignals(run *Run) {
 
 // receiveSignal delivers a signal to wait, the workflow step that is waiting for it. This
 // normally completes the step. If the workflow's handler must validate the signal
-// first, receive stores the signal and wakes the handler instead.
+// first, it stores the signal and wakes the handler instead.
 func (f *runFinalizer) receiveSignal(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !f.canGetVerdict(wait) {
 		f.completeWait(wait, message)

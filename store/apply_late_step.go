@@ -51,8 +51,8 @@ func (h *stepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
 	return r, OK
 }
 
-// amendFinished replaces a finished run's stored record with n after its canceled handler
-// added steps. It emits no event, because the outcome was already reported.
+// amendFinished updates the history record of the finished run n with steps that
+// arrived after it was canceled. It emits no event: the outcome is unchanged.
 func (h *stepCommandHandler) amendFinished(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {

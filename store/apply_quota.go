@@ -131,7 +131,6 @@ func (t *queueTable) chargeRequests(q *queueState, n int) {
 // requestRateKey returns the key under which a tenant's enqueue rate is tracked.
 func requestRateKey(q *queueState) KeyID { return KeyID{Queue: "\x01" + q.Name[1:]} }
 
-// displayName names a queue or tenant in messages.
 func (q *Queue) displayName() string {
 	if tenant, isTenant := q.OfTenant(); isTenant {
 		return fmt.Sprintf("tenant %q", tenant)

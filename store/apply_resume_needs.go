@@ -2,10 +2,9 @@ package store
 
 import "slices"
 
-// validateResumeAfter validates u.ResumeAfter, which lists the steps that each retried
-// child workflow must wait for. Each dependency must be a non-cleanup step of the
-// parent run. It may be an unfinished step or one that the same command adds or
-// retries; the latter are passed in added.
+// validateResumeAfter validates the dependencies of the child workflows that u
+// retries. Each must be an unfinished, non-cleanup step of the parent run. added
+// holds the steps that the same command adds or retries, which also qualify.
 func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {

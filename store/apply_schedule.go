@@ -199,10 +199,9 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll is used when the schedule definition sc replaces old. It reports
-// whether all of old's overdue ticks are certain to be within sc's catch-up limits.
-// The state machine cannot compute tick times, so the result is false whenever they
-// would be needed.
+// catchesUpAll reports whether the updated schedule sc has catch-up limits that
+// allow every overdue tick of its previous version, old. This package cannot
+// compute tick times, so it returns false when in doubt.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	overdue := old.undecidedSpans(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&

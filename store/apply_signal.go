@@ -87,10 +87,10 @@ func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	return h.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal must be validated on arrival, because it
-// could take effect before the workflow's handler reads it. wait is the step that
-// would receive the signal. In other cases validation is left to the handler, since
-// a deploy may have changed the expected type.
+// bypassesHandler reports whether a signal sent to the step wait could take
+// effect, for example by starting other steps, before the workflow's handler reads
+// it. Such a signal is validated on arrival. Others are left to the handler, since
+// a deploy may change the expected type.
 func (h *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }

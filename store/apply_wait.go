@@ -217,8 +217,8 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 	return next
 }
 
-// startSuccessor stores a continue-as-new run. Its predecessor was already
-// admitted, so no quota applies.
+// startSuccessor enqueues the run that a continue-as-new request creates. It
+// replaces an existing run, so no quota applies.
 func (f *runFinalizer) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
 		f.uniques.acquire(next)

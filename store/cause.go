@@ -116,7 +116,7 @@ func quotedLen(line string) int {
 // not, so an address is one word.
 func isSeparator(c byte) bool { return strings.IndexByte(" \t,;=(){}<>|\"`", c) >= 0 }
 
-// minHex is the length from which a word of only a-f counts as a number.
+// minHex is the minimum length at which a word like "deadbeef" is treated as a hex ID.
 const minHex = 8
 
 // isVariable reports whether a word looks like a number, ID, URL or address.

@@ -45,11 +45,11 @@ type Moment struct {
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 
-// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime. now
-// must come from a wall clock that is known to be correct.
+// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime.
+// now must come from a wall clock that is known to be correct.
 //
-// The error is the drop in [Moment.Ahead] since before the outage. The baseline is
-// m.Known if set, because the last log entry's timestamp may have been wrong too.
+// It compares now with a clock reading from before the outage, preferring the
+// trusted m.Known to the last log entry's timestamp.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -66,9 +66,9 @@ type clockJumpAdjuster struct {
 }
 
 // newAdjuster returns an adjuster that corrects stored times after the cluster's
-// downtime was overestimated by excess ns. If l covers several outages, the error
-// is assigned to the latest first, up to each outage's length. A time within an
-// outage moves by that outage's share plus the shares of all later outages.
+// downtime was overestimated by excess ns. With several outages, it subtracts as
+// much of the excess as possible from the latest, then from the one before it. A
+// time in an outage moves by the total subtracted from that and later outages.
 func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
@@ -116,7 +116,7 @@ type LeapCorrection struct {
 	Last   RunID `msg:"i"` // runs with higher IDs are not yet adjusted
 }
 
-// correctionBatchBytes limits the runs that one entry adjusts, by [Run.storedSize].
+// correctionBatchBytes limits the total size of runs whose times one log entry corrects.
 const correctionBatchBytes = 8 << 20
 
 // CorrectingLeap reports whether run times are being adjusted for overestimated
@@ -169,8 +169,8 @@ func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	}
 }
 
-// correctFinishing corrects the unique key expiry of a run that finishes before a
-// clock jump correction reaches it. It returns the corrected copy, or r.
+// correctFinishing is called when r finishes. If a [LeapCorrection] has yet to
+// process r, it fixes r's unique key expiry now and returns a copy, otherwise r.
 func (t *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	if p := t.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
 		r = cmp.Or(p.Leap.newAdjuster(p.Excess).adjustRun(r, p.At, t.runs), r)
@@ -275,10 +275,10 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 }
 
 // predatesLeap reports whether r's deadline t was certainly set before the clock
-// jump. offset is the length of the timeout in ns, so the deadline was set at t-offset.
+// jumped. offset is the timeout, in ns, from which t was computed.
 //
-// For most runs, the creation time decides. t-offset is used for runs that may get
-// their deadlines later: steps, manually started runs and rescheduled runs.
+// Most runs get their deadlines when created. Steps, manual runs and rescheduled
+// runs may get them later, at t-offset.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step

@@ -126,7 +126,7 @@ type Command struct {
 // configuration and pausing do not overwrite each other.
 type QueuePart uint8
 
-// The parts of a queue.
+// The groups of queue fields that a command can update.
 const (
 	QueueAll     QueuePart = iota
 	QueueConfig            // all settings, such as limits and rates

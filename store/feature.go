@@ -82,9 +82,9 @@ func specCommandFeatures() (all []versionGatedFeature) {
 	return all
 }
 
-// usesSpec returns a function that reports whether a command contains run options
-// ([Spec]) for which matches is true. tag is a string, such as a field tag or label
-// name, that appears in the encoding of every match. Options without it are not decoded.
+// usesSpec returns a predicate that reports whether any run options ([Spec]) in a
+// command satisfy matches. For speed, it skips encoded options that do not contain
+// the string tag, such as a field tag or label name.
 func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	encodedTag := msgp.AppendString(nil, tag)
 	matchesEncoded := func(raw []byte) bool {

@@ -170,7 +170,7 @@ func (s *State) TakeFlush() *Flush {
 // Flushed records that f, the last result of [State.TakeFlush], is on disk.
 func (s *State) Flushed(f *Flush) {
 	if s.flushing != f {
-		panic("store: Flushed called with the wrong flush")
+		panic("store: Flushed must be called with the last result of TakeFlush")
 	}
 	s.flushing = nil
 	s.scheduleTable.installPacked(f)

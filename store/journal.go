@@ -27,7 +27,7 @@ type EventRecord struct {
 	Change   Change // EventChanged
 }
 
-// journalVersion is the first byte of a packed row.
+// journalVersion is the format version and first byte of encoded events.
 const journalVersion = 1
 
 func packEvents(wall int64, events []Event) []byte {
@@ -88,7 +88,7 @@ var ErrJournal = errors.New("cannot decode stored events")
 // data it yields the readable prefix, then [ErrJournal].
 func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	return func(yield func(EventRecord, error) bool) {
-		d := journalDecoder{b: row.Data}
+		d := storedEventDecoder{b: row.Data}
 		if d.byte() != journalVersion {
 			yield(EventRecord{}, ErrJournal)
 			return
@@ -108,14 +108,14 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	}
 }
 
-// journalDecoder reads the fields of stored events and records whether any is malformed.
-type journalDecoder struct {
+// storedEventDecoder reads the fields of stored events and records whether any is malformed.
+type storedEventDecoder struct {
 	b         []byte
 	malformed bool
 	task      string // the previous run's task
 }
 
-func (d *journalDecoder) event(e *EventRecord) {
+func (d *storedEventDecoder) event(e *EventRecord) {
 	e.Kind, e.Outcome = EventKind(d.byte()), Outcome(d.byte())
 	switch e.Kind {
 	case EventEnqueued, EventLeased, EventRescheduled, EventFinished, EventCheckpointed,
@@ -151,7 +151,7 @@ func (d *journalDecoder) event(e *EventRecord) {
 	}
 }
 
-func (d *journalDecoder) take(n int) []byte {
+func (d *storedEventDecoder) take(n int) []byte {
 	if n < 0 || n > len(d.b) {
 		d.malformed, d.b = true, nil
 		return nil
@@ -161,14 +161,14 @@ func (d *journalDecoder) take(n int) []byte {
 	return taken
 }
 
-func (d *journalDecoder) byte() byte {
+func (d *storedEventDecoder) byte() byte {
 	if b := d.take(1); b != nil {
 		return b[0]
 	}
 	return 0
 }
 
-func (d *journalDecoder) uvarint() uint64 {
+func (d *storedEventDecoder) uvarint() uint64 {
 	v, n := binary.Uvarint(d.b)
 	if n <= 0 {
 		d.malformed, d.b = true, nil
@@ -178,7 +178,7 @@ func (d *journalDecoder) uvarint() uint64 {
 	return v
 }
 
-func (d *journalDecoder) varint() int64 {
+func (d *storedEventDecoder) varint() int64 {
 	v, n := binary.Varint(d.b)
 	if n <= 0 {
 		d.malformed, d.b = true, nil
@@ -188,7 +188,7 @@ func (d *journalDecoder) varint() int64 {
 	return v
 }
 
-func (d *journalDecoder) text() string {
+func (d *storedEventDecoder) text() string {
 	n := d.uvarint()
 	if n > uint64(len(d.b)) {
 		d.malformed, d.b = true, nil

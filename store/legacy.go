@@ -29,8 +29,8 @@ type LegacyRevival struct {
 	Index uint64 `msg:"x"`
 }
 
-// FinalEntry returns the log entry that completes the migration of a state with
-// metadata m. Its format level distinguishes it from legacy entries. It is idempotent.
+// FinalEntry returns the log entry that ends the upgrade from the first release:
+// an empty [Level2] batch with m's timestamps. Applying it twice is harmless.
 func (*Legacy) FinalEntry(m Meta) *Batch {
 	return &Batch{Level: Level2, Wall: m.Wall, Elapsed: m.Elapsed}
 }

@@ -126,8 +126,8 @@ func (h legacyCommandHandler) enforceMaxRuns(n *Schedule) {
 	}
 }
 
-// dropWaitingTicks records the outcome of queued and catch-up ticks. Manual
-// starts and backfills keep waiting.
+// dropWaitingTicks removes the queued ticks of schedule n and records them as
+// skipped or missed. Manual starts and backfills stay queued.
 func (h legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 	var requested []Wait
 	for _, w := range n.Waiting {

@@ -64,7 +64,7 @@ const (
 // so that parents cannot starve their children.
 type RunPlace uint8
 
-// The permit states. In a queue without limits, a handler continues in any of them.
+// The states of a run's concurrency permit. They block a handler only if limits apply.
 const (
 	PlaceHeld     RunPlace = iota // counts against concurrency limits
 	PlaceYielded                  // released while the handler waits

@@ -281,7 +281,7 @@ const MaxVersions = 50
 // WaitKind is the reason a schedule has queued a run or tick. Lower kinds start first.
 type WaitKind uint8
 
-// The kinds of waiting starts. They are stored and never renumbered.
+// The reasons a schedule queues a run or tick. They are stored and never renumbered.
 const (
 	WaitManual   WaitKind = iota // a manual start blocked by a live run
 	WaitRetried                  // a retried run blocked by a live run
@@ -487,7 +487,7 @@ type Segment struct {
 // SegmentKind specifies whether a history [Segment] holds runs or schedule ticks.
 type SegmentKind uint8
 
-// The kinds of segments.
+// The kinds of history: finished runs and schedule ticks.
 const (
 	RunSegment SegmentKind = iota
 	TickSegment
@@ -510,7 +510,7 @@ func (k SegmentKey) compare(o SegmentKey) int {
 // Key returns the identifier of this history segment.
 func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }
 
-// tickDay is the duration of a tick segment, in ns.
+// tickDay is one day in ns, the unit in which tick history is stored and deleted.
 const tickDay = int64(86_400e9)
 
 // SegmentRows is the maximum number of rows in a history [Segment]. A busy hour is

@@ -51,7 +51,7 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	return Span{}, false
 }
 
-// maxDecided limits the lengths of [Schedule].Decided and [Schedule].Loose.
+// maxDecided limits a schedule's lists of processed and of missed tick ranges.
 const maxDecided = 16
 
 // startDecidedSpan appends a new range, starting at now, to sc.Decided, the time ranges
@@ -90,12 +90,11 @@ func mergeNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addProvisional adds rows to sc.Loose, the ranges of missed ticks that may still fire if
-// the clock is set back.
+// addProvisional records ranges of missed ticks in sc.Loose. These ticks may still
+// fire if the clock is set back.
 //
-// If the list overflows, the shortest range is marked as permanently processed.
-// Choosing a long range could stall the schedule, because after a clock error it
-// may extend years into the future.
+// If the list overflows, the shortest range is dropped and can never fire. After a
+// clock error, a long range may cover years of future ticks.
 func (sc *Schedule) addProvisional(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -158,9 +157,9 @@ func (sc *Schedule) markPastDecided(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// resumeDecidedSpan makes the last range in sc.Decided one that contains now, by moving or
-// creating it. Each processed tick extends the last range. If that range were far
-// from now, extending it would mark the unprocessed ticks in between as done.
+// resumeDecidedSpan restarts the tracking of processed ticks at now. Each new tick
+// extends the last range in sc.Decided, so it puts a range containing now last.
+// Extending an older range would mark the ticks in between as processed.
 func (sc *Schedule) resumeDecidedSpan(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

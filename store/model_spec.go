@@ -129,8 +129,8 @@ type Use struct {
 // SessionLabel is an implicit worker label whose value is the session ID.
 const SessionLabel = "scheduler.session"
 
-// BroadcastLabel is the worker label that a broadcast run requires. Requiring it
-// needs format level 2.
+// BroadcastLabel marks the workers that support broadcasts, which run a task on
+// every matching worker. Broadcasts need [Level2].
 const BroadcastLabel = "scheduler.broadcast"
 
 // VersionLabel is the worker label that holds the application's version. It defaults
@@ -228,8 +228,8 @@ type Specs struct {
 	byRaw map[string]*Spec
 }
 
-// maxSharedSpecs bounds the cache when every run has a distinct spec, such as a
-// computed timeout.
+// maxSharedSpecs limits the cache of run options, which would grow without bound
+// if every run had, for example, a different timeout.
 const maxSharedSpecs = 1 << 15
 
 // Intern returns the shared Spec for an encoded form, decoding it the first time
@@ -261,7 +261,6 @@ func (c *Specs) internAll(raws [][]byte) ([]*Spec, error) {
 	return specs, nil
 }
 
-// internSpec returns the interned copy of the run options s.
 func (c *Specs) internSpec(s *Spec) *Spec {
 	raw := s.raw
 	if raw == nil {

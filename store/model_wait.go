@@ -149,9 +149,8 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position counts the unnamed calls that a workflow handler has made to wait for
-// the same thing, such as one signal. Because the calls have no names, a replay
-// matches them to their recorded results by call order.
+// A Position counts a workflow's repeated, unnamed waits, such as receiving the
+// same signal in a loop. On replay, the nth wait gets the nth recorded result.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`

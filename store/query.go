@@ -68,9 +68,9 @@ func (q *Query) OfSpec(s *Spec) bool {
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
 
-// OfGroup reports whether the runs counted under g pass the query's state, cause,
-// task, queue and tenant filters. They must have been grouped by every attribute
-// that [Query.Chosen] returns.
+// OfGroup reports whether a group of runs passes the query's state, cause, task,
+// queue and tenant filters. Each attribute that the query filters on must be set
+// in g; see [Query.Chosen].
 func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
@@ -95,9 +95,9 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether evaluating the query requires every run's full record,
-// rather than only its ID, options and [Brief]. A filter on q.Cause does not count,
-// because it requires only the records of failed runs.
+// Records reports whether the query filters on fields, such as metadata, that
+// require decoding every run in full. A filter on q.Cause does not count, because
+// only failed runs are decoded for it.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
@@ -192,7 +192,7 @@ func (b Brief) Phase(wall, elapsed int64) RunState {
 	return b.State
 }
 
-// Phases returns the states that [Brief.Phase] can return before and after the due time.
+// Phases returns the run's states before and after it is due, e.g. Scheduled and Ready.
 func (b Brief) Phases() States {
 	switch b.State {
 	case Scheduled:

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// encodedPrefix starts a value that a codec has encoded.
+// encodedPrefix marks a JSON string that holds the output of a payload codec.
 const encodedPrefix = `"\u0024codec:`
 
 // acceptsSignal reports whether a JSON value matches the signal type that the step

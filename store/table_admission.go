@@ -123,7 +123,7 @@ func (t *runTable) updateAdmission(r, n *Run) {
 	}
 }
 
-// add counts a run and, in an ordered queue, places it last for its concurrency key.
+// add starts tracking a run. In an ordered queue, it goes behind others with its key.
 func (l *activeRunLimiter) add(e *runAdmissionState) {
 	if e.active {
 		e.queue.admission.Active++

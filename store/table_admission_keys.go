@@ -26,8 +26,8 @@ type concurrencyKeySummary struct {
 	active int32
 }
 
-// A concurrencyKeyEntry is a copy of a concurrency key's run counts;
-// [concurrencyKeyIndex.put] stores it.
+// A concurrencyKeyEntry is an editable copy of one concurrency key's run counts.
+// Save changes with [concurrencyKeyIndex.put].
 type concurrencyKeyEntry struct {
 	concurrencyKeySummary
 	hash concurrencyKeyHash

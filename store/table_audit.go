@@ -18,8 +18,8 @@ const (
 	auditDenials
 )
 
-// Audit rows are stored as records, in spaces that [PutRecord] rejects. Their keys
-// are one sequence across all spaces.
+// auditSpaces lists the [Record] namespaces reserved for audit log entries. A
+// single counter numbers the entries in all of them.
 var auditSpaces = [...]string{auditChanges: "\x01audit", auditRoutine: "\x01audit-routine", auditDenials: "\x01audit-denials"}
 
 const (

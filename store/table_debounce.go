@@ -62,9 +62,9 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes run r from the index. It returns the run that was queued behind r
-// for the same debounce key, if any. That run becomes the key's current run, unless
-// successor is nonzero, in which case successor does.
+// remove removes run r from its debounce key and returns the run queued behind it,
+// if any. The key passes to successor, r's continue-as-new run, or to the queued
+// run if successor is zero.
 func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -82,8 +82,8 @@ func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	return runs.followUp
 }
 
-// An outbox can deliver calls out of order, so each debounce key has a watermark: the
-// highest [relayRank] applied to it. It is stored as the holder of an expiring unique key.
+// An outbox can deliver requests out of order. To detect late ones, each debounce
+// key has an expiring watermark, stored as a unique key: its newest [relayRank].
 const (
 	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
 	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry

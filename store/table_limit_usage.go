@@ -39,7 +39,7 @@ func (u *rateAndConcurrencyUsage) refilledAt() int64 { return saturatingAdd(u.ne
 
 func (u *rateAndConcurrencyUsage) row() *Rated { return &Rated{u.Name(), u.next, u.excess} }
 
-// minSweepSize is the size up to which the table is never swept.
+// minSweepSize is the number of concurrency keys above which idle ones are purged.
 const minSweepSize = 4096
 
 func (t *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {

@@ -287,11 +287,11 @@ func (t *queueTable) set(current *queueState, rec Queue) {
 	t.emit(Event{Kind: kind, Queue: &rec})
 }
 
-// affectedLimiters yields the IDs of the rate limiters that reconfiguring q may
-// affect. shared must be true if other tenants inherit q's limits.
+// affectedLimiters yields the rate limiters to update when the limits of queue or
+// tenant q change. shared must be true if other tenants inherit q's limits.
 //
-// For a tenant that is not shared, it yields only that tenant's limiters, so that
-// configuring thousands of tenants is fast. Otherwise it yields every limiter.
+// It yields all limiters, unless q is a tenant that no other inherits from. Then
+// it yields only q's own, which keeps configuring thousands of tenants fast.
 func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, isTenant := q.OfTenant(); isTenant && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, requestRateKey(q)})

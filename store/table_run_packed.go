@@ -24,7 +24,7 @@ type packedRunPage struct {
 	garbage int    // runs removed or overwritten since specs and extra were built
 }
 
-// packedPageRuns makes a full page exactly one of the allocator's size classes.
+// packedPageRuns is the number of runs per page, chosen to fill a Go allocator size class.
 const packedPageRuns = 256
 
 // A packedRun holds the fields that every pending run has. Any others are in its
@@ -182,7 +182,7 @@ func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
 	return ids
 }
 
-// link stores a run's options and uncommon fields in the page, and points c to them.
+// link stores spec and extra in the page, and records their positions in the run c.
 func (p *packedRunPage) link(c *packedRun, spec *Spec, extra []byte) {
 	at := slices.Index(p.specs, spec)
 	if at < 0 {

@@ -16,7 +16,7 @@ type scheduleEntry struct {
 	row  string // a flag byte, then the encoded fields except ID and Spec
 }
 
-// Flags of a packed schedule.
+// Schedule properties that can be read without decoding the schedule.
 const (
 	flagMayRearm = 1 << iota // see [scheduleEntry.mayRearm]
 	flagDeclared             // see [ScheduleRef.Declared]

@@ -122,9 +122,9 @@ func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
 	t.dirtySegments[key] = struct{}{}
 }
 
-// drop deletes the history segment seg. The workflows listed in parents still need
-// their finished steps, so those steps move to a new segment. The steps argument is
-// their total number across all segments of seg's hour.
+// drop deletes a segment of history, except for finished steps that the workflows
+// in parents still need. Those move to a new segment. parents and steps are the
+// results of [stepIndex.stepsToRetain].
 func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {

@@ -197,9 +197,8 @@ func (s *stepIndex) hasDependents(step *Run) bool {
 }
 
 // hasBlanketUndo reports whether a failed or canceled workflow has a compensation
-// step ([StepUndo]) with no dependencies. It also checks the workflow's ancestors,
-// as long as they too have failed or been canceled. Such a step may undo any of the
-// work, so all work must stop before it starts.
+// step that does not specify which steps it undoes. All work must stop before such
+// a step starts. The search continues upward through failed or canceled parents.
 func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 	for ; group != nil; group = group.parent.group {
 		if r := s.runs.LiveRun(group.parent.run); r == nil || r.Steps().Ending <= Succeeded {

@@ -9,7 +9,7 @@ type uniqueKeyTable struct {
 	runs *runTable
 
 	byKey    map[string]*Unique
-	expiries expiryHeap // keys of finished runs
+	expiries uniqueKeyExpiryHeap // keys of finished runs
 
 	debounced debounceIndex
 }
@@ -114,15 +114,15 @@ type uniqueKeyExpiry struct {
 	key   string
 }
 
-type expiryHeap []uniqueKeyExpiry
+type uniqueKeyExpiryHeap []uniqueKeyExpiry
 
-func (h expiryHeap) Len() int           { return len(h) }
-func (h expiryHeap) Less(i, j int) bool { return h[i].until < h[j].until }
-func (h expiryHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h uniqueKeyExpiryHeap) Len() int           { return len(h) }
+func (h uniqueKeyExpiryHeap) Less(i, j int) bool { return h[i].until < h[j].until }
+func (h uniqueKeyExpiryHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
 
-func (h *expiryHeap) Push(x any) { *h = append(*h, x.(uniqueKeyExpiry)) }
+func (h *uniqueKeyExpiryHeap) Push(x any) { *h = append(*h, x.(uniqueKeyExpiry)) }
 
-func (h *expiryHeap) Pop() any {
+func (h *uniqueKeyExpiryHeap) Pop() any {
 	last := (*h)[len(*h)-1]
 	(*h)[len(*h)-1] = uniqueKeyExpiry{}
 	*h = (*h)[:len(*h)-1]

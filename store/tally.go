@@ -39,7 +39,7 @@ func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
 	return g
 }
 
-// Of returns g with the dimensions that are not selected set to zero.
+// Of returns g with only the selected attributes, such as task or queue, set.
 func (by Field) Of(g Group) Group {
 	g.Time = by.Time(g.Time)
 	if by&ByTask == 0 {

@@ -9,7 +9,7 @@ const (
 	RunsAtMostOnce  = "run will not be repeated if it is interrupted"
 )
 
-// Strings that State.Apply produces for those runs. They are listed for translation only.
+// Run errors, rejections and audit actions produced by State.Apply, listed for translation.
 const (
 	Superseded        = "superseded by run %v"
 	RunOutcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"

@@ -19,8 +19,8 @@ func Rejection(stored string) string {
 	return stored
 }
 
-// rejectionForms maps results, which are replicated data, to error text. Like
-// other Go errors, the text is not translated.
+// rejectionForms pairs each rejection text from State.Apply, which must never
+// change, with the wording shown to callers. Neither is translated.
 var rejectionForms = []struct{ stored, display string }{
 	// Quotas.
 	{"%s has %s runs waiting, and may have %s", TickQuotaFull},

@@ -35,7 +35,7 @@ const (
 	TenantUsesAllSlots = "tenant %q is using all %d slots for task %q; limit its concurrency to leave capacity for other tenants"
 )
 
-// The same reasons, for console users who may not see other tenants' runs.
+// Reasons why a run cannot start, without details that would expose other tenants' runs.
 const (
 	RedactedBreaker     = "the queue's circuit breaker has tripped"
 	RedactedQueueLimit  = "the queue is at its concurrency limit"
@@ -97,8 +97,8 @@ const (
 	AlreadyFinished = "run already finished (%v)"
 )
 
-// Outcomes as they read after Explain appends the run's stored error. They are
-// listed for translation only.
+// Outcomes of a finished run with details, such as its error or who canceled it.
+// They are listed for translation only.
 const (
 	RunFailedWith     = "run failed: %s"
 	RunCanceledWith   = "run was canceled: %s"

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The names in use. The last task is never declared.
+// Task and queue names for generated commands. No worker registers the last task.
 var (
 	tasks  = []string{"mail.send", "report.build", "image.scale", "unheard.of"}
 	queues = []string{"default", "slow", "limited"}

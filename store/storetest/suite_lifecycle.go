@@ -38,7 +38,7 @@ func testBackup(t *testing.T, p Place) {
 	checkEqual(t, "restored", dumpBackend(t, b), want)
 	b = reopen(t, p, b)
 	defer closeBackend(t, b)
-	checkEqual(t, "restored and opened again", dumpBackend(t, b), want)
+	checkEqual(t, "backend contents after Restore and a restart", dumpBackend(t, b), want)
 	commit(t, b, later)
 	if got := b.Stats().LiveRuns; got != 2 {
 		t.Errorf("LiveRuns after Restore and Commit = %d, want 2", got)
@@ -71,7 +71,7 @@ func testCorruptBackup(t *testing.T, p Place) {
 		}
 	}
 
-	checkEqual(t, "after failed restores", dumpBackend(t, b), want)
+	checkEqual(t, "backend contents after failed restores", dumpBackend(t, b), want)
 }
 
 func testClosed(t *testing.T, p Place) {

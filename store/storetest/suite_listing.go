@@ -129,8 +129,8 @@ func testTicks(t *testing.T, p Place) {
 		t.Errorf("Ticks() over all time = %v, want 6 rows", got)
 	}
 	all := []string{"50 50", "5 100", "100 100", "150 150"}
-	checkEqual(t, "backfilled and original rows", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
-	checkEqual(t, "backfilled and original rows, newest first", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
+	checkEqual(t, "backfilled and regular ticks", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, false), show), all)
+	checkEqual(t, "backfilled and regular ticks, newest first", collect(t, b.Ticks(6, math.MinInt64, math.MaxInt64, true), show), reversed(all))
 	if got := collect(t, b.Ticks(6, at(0).UnixNano(), at(10).UnixNano(), true), show); !slices.Contains(got, "5 100") {
 		t.Errorf("Ticks() = %v, want the span that follows an out-of-range backfill", got)
 	}
@@ -199,6 +199,6 @@ func testJournalLimit(t *testing.T, p Place) {
 	if st.JournalBytes < limit/2 || st.JournalLast != 199 || len(got) == 0 {
 		t.Fatalf("Stats() = %+v with %d rows, want a journal at least half full and ending at 199", st, len(got))
 	}
-	checkEqual(t, "first and last row", []string{got[0], got[len(got)-1]},
+	checkEqual(t, "oldest and newest retained events", []string{got[0], got[len(got)-1]},
 		[]string{fmt.Sprint(st.JournalFirst, " 2000"), fmt.Sprint(st.JournalLast, " 2000")})
 }

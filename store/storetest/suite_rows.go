@@ -58,9 +58,9 @@ func testRoundTrip(t *testing.T, p Place) {
 	for key, seg := range f.Segments {
 		want.Segments[fmt.Sprint(key)] = encode(seg)
 	}
-	checkEqual(t, "before a restart", dumpBackend(t, b), want)
+	checkEqual(t, "backend contents before a restart", dumpBackend(t, b), want)
 	b = reopen(t, p, b)
-	checkEqual(t, "after a restart", dumpBackend(t, b), want)
+	checkEqual(t, "backend contents after a restart", dumpBackend(t, b), want)
 
 	deleted := flushes.next()
 	deleted.Runs = append(deleted.Runs, store.ChangedRun{ID: runID(start, 1), Gone: true})
@@ -124,10 +124,10 @@ func testRetryFinished(t *testing.T, p Place) {
 	b = reopen(t, p, b)
 	defer closeBackend(t, b)
 	if got := b.Stats(); got.LiveRuns != 0 || got.FinalRuns != 1 {
-		t.Errorf("Stats() = %+v, want only the newer row", got)
+		t.Errorf("Stats() = %+v, want 1 finished run and 0 live runs", got)
 	}
 	if r, _, err := b.FinalRun(id); err != nil || r == nil || string(r.Input) != "second" {
-		t.Errorf("FinalRun = %+v, %v, want the second row", r, err)
+		t.Errorf("FinalRun = %+v, %v, want the retried run", r, err)
 	}
 }
 
@@ -159,10 +159,10 @@ func testParts(t *testing.T, p Place) {
 	show := func(r *store.Run) string { return string('0'+r.ID[15]) + " " + string(r.Input) }
 	checkEqual(t, "runs", collect(t, b.Runs(t.Context(), new(store.Query)), show), reversed(want))
 	if r, at, err := b.FinalRun(runID(start, 3)); err != nil || r == nil || string(r.Input) != "new" || at.Part != 2 {
-		t.Errorf("FinalRun = %+v, %v, %v, want the row of part 2", r, at, err)
+		t.Errorf("FinalRun = %+v, %v, %v, want the retried run in history segment 2", r, at, err)
 	}
 	if r, at, err := b.FinalRun(runID(start, 5)); err != nil || r == nil || at.Part != 1 {
-		t.Errorf("FinalRun = %+v, %v, %v, want the row of part 1", r, at, err)
+		t.Errorf("FinalRun = %+v, %v, %v, want the run in history segment 1", r, at, err)
 	}
 }
 
@@ -264,7 +264,7 @@ func testKeys(t *testing.T, p Place) {
 	checkEqual(t, "tasks", got.Tasks, map[string]bool{"": true, long: true, "long": true})
 	for key := range f.Uniques {
 		if got.Uniques[key] != encode(f.Uniques[key]) || got.Queues[key] != encode(f.Queues[key]) {
-			t.Errorf("key of %d bytes: row differs from the committed one", len(key))
+			t.Errorf("unique key or queue with a %d-byte name changed after a restart", len(key))
 		}
 	}
 	if len(got.Uniques) != len(f.Uniques) {
@@ -279,17 +279,17 @@ func testRepeatedCommit(t *testing.T, p Place) {
 	commit(t, b, f)
 	want := dumpBackend(t, b)
 	commit(t, b, f)
-	checkEqual(t, "repeated at once", dumpBackend(t, b), want)
+	checkEqual(t, "contents after a duplicate commit", dumpBackend(t, b), want)
 	b = reopen(t, p, b)
 	defer closeBackend(t, b)
 	commit(t, b, f)
-	checkEqual(t, "repeated after a restart", dumpBackend(t, b), want)
+	checkEqual(t, "contents after a restart and a duplicate commit", dumpBackend(t, b), want)
 
 	if err := b.Commit(f, []byte("changed")); err != nil {
 		t.Fatalf("Commit: %v", err)
 	}
 	want.Configuration = "changed"
-	checkEqual(t, "repeated with another configuration", dumpBackend(t, b), want)
+	checkEqual(t, "contents after a duplicate commit with a new configuration", dumpBackend(t, b), want)
 
 	f = flushes.next()
 	if err := b.Commit(f, nil); err != nil {
