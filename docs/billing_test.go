@@ -87,7 +87,7 @@ func TestBilling(t *testing.T) {
 		rich = true
 		n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"invoice"}, States: []scheduler.RunState{scheduler.Failed}})
 		if n != 3 || err != nil {
-			t.Errorf("retried %d, %v", n, err)
+			t.Errorf("RetryMany = %d, %v; want 3", n, err)
 		}
 		s.Advance(time.Minute)
 		s.WantRuns(t, "invoice", 3*3)

@@ -86,6 +86,6 @@ func TestConsole_CommandsWork(t *testing.T) {
 		}
 	}
 	if by, err := waiting.Wait(t.Context()); by != "token" || err != nil {
-		t.Errorf("answered by %q, %v", by, err)
+		t.Errorf("approver = %q, %v; want token", by, err)
 	}
 }

@@ -41,7 +41,7 @@ func pages(t *testing.T) []string {
 	top, err := filepath.Glob("*.md")
 	guides, fromErr := filepath.Glob("from/*.md")
 	if err != nil || fromErr != nil || len(top) == 0 || len(guides) == 0 {
-		t.Fatalf("pages: %v, %v", err, fromErr)
+		t.Fatalf("found no guides: %v, %v", err, fromErr)
 	}
 	return append(top, guides...)
 }

@@ -54,7 +54,7 @@ func TestAuditLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		if !strings.HasSuffix(out.String(), " ann pause queue payments the bank is down\n") {
-			t.Errorf("got %q", out.String())
+			t.Errorf("got %q, want the queue pause with its author and note", out.String())
 		}
 	}, scheduler.WithQueue("payments", scheduler.Queue{}))
 }
@@ -84,7 +84,7 @@ func TestFollow(t *testing.T) {
 	}, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
 		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return tell(ctx, s, &out) }))
 	if got := out.String(); !strings.Contains(got, " mail.send ") || !strings.HasSuffix(got, " succeeded succeeded\n") {
-		t.Errorf("got %q", got)
+		t.Errorf("got %q, want a succeeded event for mail.send", got)
 	}
 }
 

@@ -194,11 +194,11 @@ func TestRecovery_DeletedSchedules(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 		if n, err := s.Backfill(t.Context(), "invoices", before, time.Now(), 0); n != 1 || err != nil {
-			t.Errorf("backfill: %d ticks, %v", n, err)
+			t.Errorf("Backfill = %d, %v; want 1", n, err)
 		}
 		time.Sleep(time.Minute)
 		if done := c.all(); !slices.Equal(done, []string{"invoices"}) {
-			t.Errorf("done: %q", done)
+			t.Errorf("side effects = %q, want only invoices", done)
 		}
 	})
 }
@@ -256,13 +256,13 @@ func TestRecovery_EarlierTime(t *testing.T) {
 			t.Fatal(err)
 		}
 		if n, err := cancelMails(t.Context()); n != 1 || err != nil {
-			t.Fatalf("canceled %d mails: %v", n, err)
+			t.Fatalf("canceled %d emails, %v; want 1", n, err)
 		}
 		s, stop = start(t, c.options()...)
 		defer stop()
 		time.Sleep(time.Hour)
 		if got := strings.Join(c.all(), ", "); got != "invoice 1, ann, invoice 1" {
-			t.Errorf("done: %s; want the invoice twice, and the mail once", got)
+			t.Errorf("side effects = %s, want the invoice twice and the email once", got)
 		}
 
 		n := 0

@@ -60,7 +60,7 @@ func TestNight(t *testing.T) {
 func TestSend(t *testing.T) {
 	got, err := send(t.Context(), Email{To: "a@example.com"})
 	if err != nil || got != "sent to a@example.com" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v; want %q", got, err, "sent to a@example.com")
 	}
 }
 

@@ -150,7 +150,7 @@ func TestFulfill(t *testing.T) {
 			t.Fatal(err)
 		}
 		if parcel, err := order.Wait(t.Context()); parcel != "to Main Street" || err != nil {
-			t.Errorf("got %q, %v", parcel, err)
+			t.Errorf("got %q, %v; want %q", parcel, err, "to Main Street")
 		}
 	},
 		scheduler.WithHandler(Fulfill, fulfill),

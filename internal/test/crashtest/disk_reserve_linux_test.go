@@ -67,7 +67,7 @@ func fillAndDrain(t *testing.T, dir string) {
 			t.Errorf("got %d unfinished and %d finished runs, %v; want %d finished", stats.Live, stats.History, err, accepted)
 		}
 		if h := s.Health(ctx); !h.OK || h.Pressure != "" {
-			t.Fatalf("after draining: %q", h.Reasons)
+			t.Fatalf("after draining: %q, want a healthy node without backpressure", h.Reasons)
 		}
 		apitest.Enqueue(t, s, task, "accepted again")
 	})

@@ -137,15 +137,15 @@ func TestShutdown_Idempotent(t *testing.T) {
 	checkLeaks(t)
 	s := startEcho(t, t.TempDir())
 	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Errorf("first: %v", err)
+		t.Errorf("first Shutdown: %v", err)
 	}
 	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Errorf("second: %v", err)
+		t.Errorf("second Shutdown: %v", err)
 	}
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Shutdown(ended); err != nil && !errors.Is(err, context.Canceled) {
-		t.Errorf("third: %v", err)
+		t.Errorf("Shutdown with a canceled context: %v", err)
 	}
 }
 

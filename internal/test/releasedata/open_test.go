@@ -195,7 +195,7 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 		}
 		got, err := order.Future(s, r.ID).Wait(ctx)
 		if lost := strings.Contains(string(r.Input), "lost"); lost != (err != nil) || !lost && got != "[quote consumed delivered unread invoice]" {
-			t.Errorf("order %s: got %q, %v", r.Input, got, err)
+			t.Errorf("order %s: got %q, %v; want %q", r.Input, got, err, "[quote consumed delivered unread invoice]")
 		}
 	}
 	for apitest.Live(t, s) > 0 && ctx.Err() == nil {

@@ -18,7 +18,7 @@ func TestRecover_KeepsReleasedDataWhole(t *testing.T) {
 			report, err := recovery.Recover(t.Context(), recovered, filepath.Join(dir, source), recovery.Options{})
 			noError(t, err)
 			if len(report.Problems) > 0 {
-				t.Errorf("got problems %q", report.Problems)
+				t.Errorf("got problems %q, want none", report.Problems)
 			}
 
 			s := apitest.Start(t, append(a.options(time.Second), scheduler.WithDataDir(recovered))...)

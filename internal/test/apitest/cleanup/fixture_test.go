@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-// slowly is how long the slow task takes. It ignores cancellation.
+// slowDuration is how long the slow task takes. It ignores cancellation.
 const slowly = 10 * time.Second
 
 var (
@@ -35,7 +35,7 @@ type workflow func(ctx context.Context, f *fixture, in string) error
 // A scenario defines the handlers of order and payment.
 type scenario struct {
 	order, payment workflow
-	options        []scheduler.Option // of the node
+	options        []scheduler.Option // applied to the node
 }
 
 type fixture struct {
@@ -43,7 +43,7 @@ type fixture struct {
 	t         *testing.T
 	effects   apitest.LineRecorder
 	repaired  atomic.Bool
-	partition func(bool) // of the remote worker
+	partition func(bool) // disconnects or reconnects the remote worker
 }
 
 // run runs a test with a local worker and again with a remote one.
@@ -93,7 +93,7 @@ func (f *fixture) after(d time.Duration, effect string) error {
 	return nil
 }
 
-// inline is after as an inline step.
+// inline calls after in an inline step.
 func (f *fixture) inline(ctx context.Context, d time.Duration, effect string) error {
 	_, err := scheduler.Step(ctx, effect, func(context.Context) (bool, error) { return true, f.after(d, effect) })
 	return err

@@ -42,7 +42,7 @@ func TestUndoWithParent_FollowsOutcomeOfParent(t *testing.T) {
 		f.do(f.proceed, id)
 		f.want(time.Minute, "voucher", "card")
 		if n := apitest.Live(f.t, f.Scheduler.Scheduler); n != 0 {
-			f.t.Errorf("%d live runs, want none", n)
+			f.t.Errorf("got %d live runs, want none", n)
 		}
 	})
 }
@@ -58,7 +58,7 @@ func TestUndoWithParent_SurvivesRestartAndRetention(t *testing.T) {
 		}
 		f.Advance(4 * time.Hour)
 		_, err = f.Get(f.t.Context(), others[0].ID())
-		apitest.WantErr(f.t, "a run of the same hour", err, scheduler.ErrNotFound)
+		apitest.WantErr(f.t, "unrelated run from the same hour", err, scheduler.ErrNotFound)
 
 		f.Outage(time.Minute)
 		f.effects.Take()
@@ -110,7 +110,7 @@ func TestPublish_DoesNotRegressOnReplay(t *testing.T) {
 		f.do(f.proceed, id)
 		f.want(time.Second, "shipping", "shipping")
 		if run := f.get(id); run.State != scheduler.Succeeded || string(run.Published) != `"shipping"` {
-			f.t.Errorf("run is %v with %s", run.State, run.Published)
+			f.t.Errorf("got state %v and published value %s, want succeeded and shipping", run.State, run.Published)
 		}
 	})
 }

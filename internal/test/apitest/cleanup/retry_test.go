@@ -36,12 +36,12 @@ func TestRetryNow_RetriesFailedCleanup(t *testing.T) {
 				f.repaired.Store(true)
 				f.do(f.RetryNow, id)
 				if got := f.get(id).FailedCleanup; len(got) != 2 || !got[1].Retrying {
-					f.t.Errorf("FailedCleanup during the retry = %+v", got)
+					f.t.Errorf("FailedCleanup during the retry = %+v, want two steps, the second retrying", got)
 				}
 				f.want(1500*time.Millisecond, "refund")
 				f.want(time.Minute, "restock")
 				if got := f.get(id); got.State != scheduler.Failed || got.FailedCleanup != nil {
-					f.t.Errorf("after the retry: %v, %+v", got.State, got.FailedCleanup)
+					f.t.Errorf("after the retry: got state %v and FailedCleanup %+v, want failed and none", got.State, got.FailedCleanup)
 				}
 			})
 		})

@@ -71,7 +71,7 @@ func TestBackup_StopsAtShutdown(t *testing.T) {
 		if !errors.Is(err, scheduler.ErrClosed) || to.writes != 1 {
 			t.Errorf("Backup() = %v after %d writes, want %v after 1", err, to.writes, scheduler.ErrClosed)
 		}
-		apitest.WantErr(t, "another backup", s.Backup(t.Context(), to), scheduler.ErrClosed)
+		apitest.WantErr(t, "Backup after Shutdown", s.Backup(t.Context(), to), scheduler.ErrClosed)
 	})
 }
 
@@ -80,7 +80,7 @@ func clusterDir(t *testing.T, dir string) string {
 	t.Helper()
 	all, err := os.ReadDir(dir)
 	if err != nil || len(all) != 1 {
-		t.Fatalf("cluster directories: %v, %v", all, err)
+		t.Fatalf("cluster directories: %v, %v; want one", all, err)
 	}
 	return filepath.Join(dir, all[0].Name())
 }

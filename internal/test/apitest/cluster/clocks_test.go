@@ -288,7 +288,7 @@ func TestClockSkew_Repeated(t *testing.T) {
 		runs.Store(0)
 		time.Sleep(time.Minute)
 		if n := runs.Load(); n != 30 {
-			t.Errorf("%d runs in a minute, want 30", n)
+			t.Errorf("got %d runs in a minute, want 30", n)
 		}
 	})
 }

@@ -39,7 +39,7 @@ func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 		}
 		for i, f := range futures {
 			if got, err := f.Wait(ctx); err != nil || got != (i+1)*(i+1) {
-				t.Errorf("node %s: run %d: %d, %v", id, i+1, got, err)
+				t.Errorf("node %s: run %d: got %d, %v; want its square", id, i+1, got, err)
 			}
 		}
 	}
@@ -68,7 +68,7 @@ func TestCluster_RoutesRunsByHandler(t *testing.T) {
 				t.Fatalf("node %s: %v", id, err)
 			}
 			if got, err := f.Wait(ctx); got != 49 || err != nil {
-				t.Errorf("node %s: %d, %v", id, got, err)
+				t.Errorf("node %s: got %d, %v; want 49", id, got, err)
 			}
 		}
 	})
@@ -184,7 +184,7 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 		for _, tick := range ticks {
 			at := tick.Nominal.UTC()
 			if !tick.Nominal.Equal(next) {
-				t.Errorf("want tick %v, got %v", next, at)
+				t.Errorf("next tick should be %v, got %v", next, at)
 			}
 			if want := map[bool]int{true: 1}[tick.Outcome == scheduler.TickRan]; ran[at] != want {
 				t.Errorf("tick %v is %v and was executed %d times", at, tick.Outcome, ran[at])
@@ -218,7 +218,7 @@ func TestCluster_AnyNodeExplainsWaitingRun(t *testing.T) {
 			for other, s := range c.Nodes {
 				e, err := s.Explain(scheduler.Linearizable(ctx), f.ID())
 				if err != nil || apitest.ClosedGate(e).Name != "handler" {
-					t.Errorf("node %s, run enqueued on %s: %+v, %v", other, id, e, err)
+					t.Errorf("node %s, run enqueued on %s: %+v, %v; want the handler gate", other, id, e, err)
 				}
 			}
 		}
@@ -267,17 +267,17 @@ func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 		first := start(dir, "first")
 		nodes, err := first.Nodes(ctx)
 		if err != nil || len(nodes) != 1 {
-			t.Fatalf("nodes of the restored cluster: %+v, %v", nodes, err)
+			t.Fatalf("nodes of the restored cluster: %+v, %v; want one", nodes, err)
 		}
 		second := start(t.TempDir(), "second", nodes[0].Address)
 		if run, err := second.Get(scheduler.Linearizable(ctx), done.ID()); err != nil || run.State != scheduler.Succeeded {
-			t.Errorf("finished run: %+v, %v", run, err)
+			t.Errorf("finished run: %+v, %v; want succeeded", run, err)
 		}
 		if err := second.RetryNow(ctx, later.ID()); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := square.Future(second, later.ID()).Wait(ctx); got != 64 || err != nil {
-			t.Errorf("waiting run: %d, %v", got, err)
+			t.Errorf("pending run: got %d, %v; want 64", got, err)
 		}
 	})
 }
@@ -285,11 +285,11 @@ func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 func TestWithCluster_ValidatesOptions(t *testing.T) {
 	_, err := scheduler.New(scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
 	if !errors.Is(err, scheduler.ErrInvalid) {
-		t.Errorf("without a data directory: %v", err)
+		t.Errorf("without a data directory: %v, want ErrInvalid", err)
 	}
 	_, err = scheduler.New(scheduler.WithNodeID("b"), scheduler.WithDataDir(t.TempDir()), scheduler.WithCluster(cluster.Config{ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret}))
 	if !errors.Is(err, scheduler.ErrInvalid) {
-		t.Errorf("with two IDs: %v", err)
+		t.Errorf("with two IDs: %v, want ErrInvalid", err)
 	}
 }
 
@@ -378,7 +378,7 @@ func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 			time.Sleep(time.Millisecond)
 		}
 		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
-			t.Errorf("removed twice: %v", err)
+			t.Errorf("second RemoveNode = %v, want ErrNotFound", err)
 		}
 		c.Stop(id)
 		again := c.NewNode(id)
@@ -422,14 +422,14 @@ func TestCluster_NoLeaderWithoutQuorum(t *testing.T) {
 				continue // sent to a leader that was stepping down
 			}
 			if !errors.Is(err, scheduler.ErrNoLeader) || !errors.Is(err, context.DeadlineExceeded) {
-				t.Errorf("enqueue: %v", err)
+				t.Errorf("enqueue: %v, want ErrNoLeader and DeadlineExceeded", err)
 			}
 			break
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
 		if _, err := s.Stats(scheduler.Linearizable(ctx)); !errors.Is(err, scheduler.ErrNoLeader) {
-			t.Errorf("linearizable read: %v", err)
+			t.Errorf("linearizable read: %v, want ErrNoLeader", err)
 		}
 		if _, err := s.Stats(t.Context()); err != nil {
 			t.Errorf("local read: %v", err)

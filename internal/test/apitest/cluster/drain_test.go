@@ -22,7 +22,7 @@ func wantInterrupts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, wa
 	t.Helper()
 	r, err := s.Await(t.Context(), id)
 	if err != nil || r.State != scheduler.Succeeded || r.Interrupts != want || r.Crashes != 0 {
-		t.Errorf("got %v (%s) after %d interrupts and %d crashes, %v; want it to succeed after %d interrupts",
+		t.Errorf("got %v (%s) after %d interrupts and %d crashes, %v; want success after %d interrupts",
 			r.State, r.Error, r.Interrupts, r.Crashes, err, want)
 	}
 }

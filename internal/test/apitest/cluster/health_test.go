@@ -146,13 +146,13 @@ func TestRestore_WorksWithOriginalConfig(t *testing.T) {
 			c.Nodes[p.ID] = c.Start(p.ID)
 		}
 		if run, err := c.Nodes["c"].Get(scheduler.Linearizable(ctx), f.ID()); err != nil || run.State != scheduler.Succeeded {
-			t.Errorf("earlier run: %+v, %v", run, err)
+			t.Errorf("earlier run: %+v, %v; want succeeded", run, err)
 		}
 		if f, err = square.Enqueue(ctx, c.Nodes["b"], 4); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := f.Wait(ctx); got != 16 || err != nil {
-			t.Errorf("new run: %d, %v", got, err)
+			t.Errorf("new run: %d, %v; want 16", got, err)
 		}
 		if nodes, err := c.Nodes["b"].Nodes(ctx); err != nil || len(nodes) != 3 {
 			t.Errorf("nodes: %+v, %v; want all three", nodes, err)

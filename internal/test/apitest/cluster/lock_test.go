@@ -38,10 +38,10 @@ func TestLock_HolderLost(t *testing.T) {
 		if ended.IsZero() || !ended.Before(time.Now()) {
 			t.Errorf("first holder noticed the loss at %v, second holder acquired the lock at %v", ended, time.Now())
 		}
-		w.T.Log("lost for", time.Since(ended))
+		w.T.Log("time between loss and reacquisition:", time.Since(ended))
 		apitest.WantErr(t, "context cause", context.Cause(lock.Context()), scheduler.ErrLeaseLost)
 		if second.Fence() <= lock.Fence() {
-			t.Errorf("fence %d after %d", second.Fence(), lock.Fence())
+			t.Errorf("fence = %d, want more than %d", second.Fence(), lock.Fence())
 		}
 
 		w.Net.Heal()

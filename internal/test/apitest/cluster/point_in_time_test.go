@@ -256,7 +256,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		run(s, 10)
 		time.Sleep(time.Minute)
 		if got := reasons(s); !strings.Contains(got, "log archiving failed") {
-			t.Errorf("health without the disk = %q", got)
+			t.Errorf("health without the disk = %q, want an archiving failure", got)
 		}
 
 		if err := errors.Join(os.Remove(backups), os.Rename(away, backups)); err != nil {
@@ -265,7 +265,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		back := time.Now()
 		time.Sleep(5 * time.Minute)
 		if got := reasons(s); !strings.Contains(got, "the log archive has a gap from") || strings.Contains(got, "not archived") {
-			t.Errorf("health after the disk returned = %q", got)
+			t.Errorf("health after the disk returned = %q, want a gap and no archiving failure", got)
 		}
 		if b := s.Health(t.Context()).Backup; b.Time.Before(back) || b.Since.Before(back) {
 			t.Errorf("no backup was written after the disk returned: %+v", b)
@@ -387,7 +387,7 @@ func TestRestoreAt_UpToCorruption(t *testing.T) {
 
 		segments, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
 		if err != nil || len(segments) < 2 {
-			t.Fatalf("segments: %v, %v", segments, err)
+			t.Fatalf("segments: %v, %v; want at least 2", segments, err)
 		}
 		data, err := os.ReadFile(segments[0])
 		if err == nil {
@@ -430,12 +430,12 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 		time.Sleep(24 * time.Hour)
 		const failed = "daily archive verification failed"
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
-			t.Errorf("health with an intact archive = %s", got)
+			t.Errorf("health with an intact archive = %s, want no verification failure", got)
 		}
 
 		segments, err := filepath.Glob(filepath.Join(backups, "*", "*.log"))
 		if err != nil || len(segments) != 2 {
-			t.Fatalf("segments: %v, %v", segments, err)
+			t.Fatalf("segments: %v, %v; want 2", segments, err)
 		}
 		old, err := os.ReadFile(segments[0])
 		if err == nil {
@@ -448,7 +448,7 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 		time.Sleep(24*time.Hour + 2*time.Minute)
 		h := s.Health(t.Context())
 		if got := strings.Join(h.Reasons, "; "); !strings.Contains(got, failed) || !strings.Contains(got, segments[0]) {
-			t.Errorf("health with a corrupt archive = %q", got)
+			t.Errorf("health with a corrupt archive = %q, want a verification failure that names the segment", got)
 		}
 		if copies := backupsIn(t, backups); len(copies) != 4 {
 			t.Errorf("backups = %q, want one per day plus one after the failure", copies)
@@ -456,7 +456,7 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 
 		time.Sleep(24 * time.Hour) // prunes the oldest backup and its log
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
-			t.Errorf("health after the corrupt file was pruned = %q", got)
+			t.Errorf("health after the corrupt file was pruned = %q, want no verification failure", got)
 		}
 	})
 }
@@ -487,19 +487,19 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 		}
 		const fault = "data directory was rolled back manually"
 		if got := live(dir, 3); strings.Contains(got, fault) {
-			t.Errorf("health after a restart = %s", got)
+			t.Errorf("health after a restart = %s, want no rollback warning", got)
 		}
 		files := func() []string {
 			all, err := filepath.Glob(filepath.Join(backups, "*", "*.backup"))
 			if err != nil || len(all) == 0 {
-				t.Fatalf("backups: %v, %v", all, err)
+				t.Fatalf("backups: %v, %v; want at least one", all, err)
 			}
 			return all
 		}
 		before := files()
 		time.Sleep(time.Hour) // a backup is due
 		if got := live(copied, 30); !strings.Contains(got, fault) {
-			t.Errorf("health after the rolled-back log overtook the archive = %q", got)
+			t.Errorf("health after the rolled-back log overtook the archive = %q, want a rollback warning", got)
 		}
 		if after := files(); !slices.Equal(after, before) {
 			t.Errorf("backups of both timelines are mixed: %q", after)
@@ -616,7 +616,7 @@ func TestRestoreAt_IgnoresLostAndFound(t *testing.T) {
 		apitest.Shutdown(t, s)
 		all, err := os.ReadDir(backups)
 		if err != nil || len(all) != 1 {
-			t.Fatalf("backups: %v, %v", all, err)
+			t.Fatalf("backups: %v, %v; want one", all, err)
 		}
 
 		// Files recovered by fsck are not an archive, even when running as root

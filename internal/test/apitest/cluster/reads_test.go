@@ -136,7 +136,7 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 					t.Errorf("Get on node %s: progress %v, %q; want %v", id, r.Progress, r.Note, done)
 				}
 				if e, err := s.Explain(t.Context(), run); err != nil || !strings.HasSuffix(e.Reason, "0% done: importing") {
-					t.Errorf("Explain on node %s: %q, %v", id, e.Reason, err)
+					t.Errorf("Explain on node %s: %q, %v; want the progress note", id, e.Reason, err)
 				}
 			}
 			runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Running}}))
@@ -155,7 +155,7 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 		began := time.Now()
 		for run := range ids {
 			if r := apitest.Get(t, w.Nodes["a"], run); r.State != scheduler.Running || r.Note != "" {
-				t.Errorf("Get with an unreachable worker: %v, %q", r.State, r.Note)
+				t.Errorf("Get with an unreachable worker: %v, %q; want running without a note", r.State, r.Note)
 			}
 		}
 		if took := time.Since(began); took > 2*time.Second {

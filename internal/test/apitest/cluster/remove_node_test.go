@@ -131,7 +131,7 @@ func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 		if free == nil {
 			free = make(chan struct{})
 		}
-		ended := make(chan error, 3) // room for every run
+		ended := make(chan error, 3) // one slot per run
 		causes[id] = ended
 		return []scheduler.Option{scheduler.WithConcurrency(1), scheduler.WithHandler(square, func(ctx context.Context, n int) (int, error) {
 			select {

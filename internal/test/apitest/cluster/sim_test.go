@@ -81,14 +81,14 @@ func seeds(t *testing.T) (all []uint64) {
 	return all
 }
 
-// brief limits faults to one minute, which finds most bugs. make sim also runs
+// oneMinute limits faults to one minute, which finds most bugs. make sim also runs
 // longer simulations.
 func brief(o sim.Options) sim.Options {
 	o.Faulty = time.Minute
 	return o
 }
 
-// quick is like brief in CI and shorter under plain go test.
+// quick is like oneMinute in CI and shorter under plain go test.
 func quick(t *testing.T, o sim.Options) sim.Options {
 	t.Helper()
 	if envInt(t, minutesEnv, 0) != 0 {

@@ -58,7 +58,7 @@ func TestWorkflow_StepsChangeDuringRollingDeploy(t *testing.T) {
 		s := w.Nodes[names[0]]
 		for _, id := range ids {
 			if got, err := flow.Future(s, id).Wait(w.Timeout(time.Hour)); got != "visa+" || err != nil {
-				t.Errorf("got %q, %v", got, err)
+				t.Errorf("got %q, %v; want %q", got, err, "visa+")
 			}
 			got := make(map[string]string)
 			for _, r := range apitest.Collect(t, s.Runs(scheduler.Linearizable(t.Context()), scheduler.RunFilter{Parent: id, Tasks: []string{act.Name()}})) {

@@ -50,7 +50,7 @@ func TestWorkflow_StepOnLaggingNode(t *testing.T) {
 		w.Disk("a").SetLatency(300*time.Millisecond, 0)
 		got, err := apitest.Enqueue(t, w.Nodes["b"], both, "x").Wait(w.Timeout(time.Minute))
 		if got != "x" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "x")
 		}
 		w.Disk("a").SetLatency(time.Millisecond, 0)
 	})

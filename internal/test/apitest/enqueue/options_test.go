@@ -53,7 +53,7 @@ func TestOptions_RejectContradictions(t *testing.T) {
 
 		for name, opt := range map[string]scheduler.RunOption{
 			"empty key": scheduler.Debounce("", 0), "negative delay": scheduler.Debounce("doc", -1),
-			"only a maximum": scheduler.DebounceMaxDelay(time.Second), "only a scope": scheduler.UniquePerTenant(),
+			"DebounceMaxDelay without Debounce": scheduler.DebounceMaxDelay(time.Second), "UniquePerTenant without Unique": scheduler.UniquePerTenant(),
 		} {
 			apitest.WantErr(f.t, name, f.try(opt), scheduler.ErrInvalid)
 		}

@@ -45,7 +45,7 @@ func TestReschedule_ReordersReadyRuns(t *testing.T) {
 		f.must(err)
 		for _, q := range demand {
 			if q.Ready+q.Held != 0 {
-				f.t.Errorf("queue still counts moved runs: %+v", q)
+				f.t.Errorf("queue = %+v, want no ready or held runs after the move", q)
 			}
 		}
 	}, scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Limit: 1}), scheduler.WithQueue("other", scheduler.Queue{}))

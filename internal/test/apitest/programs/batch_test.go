@@ -37,8 +37,8 @@ type execution struct {
 	batch *batch
 
 	repaired atomic.Bool
-	flaked   sync.Map // of *op
-	inDoubt  sync.Map // of idempotency keys
+	flaked   sync.Map // keyed by *op
+	inDoubt  sync.Map // keyed by idempotency key
 	sent     int      // messages accepted
 
 	mu    sync.Mutex
@@ -135,7 +135,7 @@ func (x *execution) operate(ctx context.Context, s *scheduler.Scheduler) error {
 	return err
 }
 
-// await sends a run its messages, and records its outcome once all is quiet.
+// await sends a run its messages, and records its outcome after quietTime.
 func (x *execution) await(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID, cancelAfter time.Duration) (scheduler.Run, error) {
 	var wg sync.WaitGroup
 	var canceled bool

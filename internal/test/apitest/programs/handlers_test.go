@@ -16,7 +16,7 @@ const attempts = 3
 type ref struct {
 	Seed   uint64
 	Op     int    // -1 for the root workflow
-	Effect string // of effectTask
+	Effect string // used by effectTask
 }
 
 var (

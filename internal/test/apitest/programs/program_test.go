@@ -23,7 +23,7 @@ const (
 	everything = level2<<1 - 1
 )
 
-// A program is a generated workflow and the faults that it meets.
+// A program is a generated workflow and the faults injected into it.
 type program struct {
 	seed     uint64
 	features features
@@ -75,7 +75,7 @@ type op struct {
 	repeatWithNeeds bool
 	keepDependents  bool
 
-	body           []*op // of a child
+	body           []*op // set for a child workflow
 	undoWithParent bool
 
 	handled  bool // after an error, the program runs fallback and continues
@@ -112,7 +112,7 @@ func generate(seed uint64, f features) *program {
 	return g.program
 }
 
-// randomInstant returns an offset within the life of a typical program.
+// randomInstant returns an offset within the duration of a typical program.
 func randomInstant(rng *rand.Rand) time.Duration {
 	scales := [...]time.Duration{5 * time.Second, 15 * time.Second, 3 * time.Minute}
 	return 1 + time.Duration(rng.Int64N(int64(scales[rng.IntN(len(scales))])))

@@ -13,12 +13,12 @@ import "testing"
 
 // rules maps each rule to the features that exercise it and no other.
 var rules = map[string]features{
-	"0 control":            0,
-	"1 stable outcomes":    failures,
-	"2 one wait a signal":  signals,
-	"3 steps exist":        probes,
-	"4 cleanup after work": cleanups | interrupts,
-	"5 retry budget":       flakiness,
+	"0 control":             0,
+	"1 stable outcomes":     failures,
+	"2 one wait per signal": signals,
+	"3 steps exist":         probes,
+	"4 cleanup after work":  cleanups | interrupts,
+	"5 retry budget":        flakiness,
 }
 
 func TestPrograms_ObeyEachRule(t *testing.T) {

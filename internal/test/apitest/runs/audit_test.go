@@ -43,7 +43,7 @@ func TestAudit_RecordsAuthorAndAction(t *testing.T) {
 			"shop/7: set queue mail", "operator: pause queue mail the bank is down", "operator: cancel " + run.ID().String() + " the bank is down",
 			"operator: set schedule nightly the bank is down", "shop/7: delete schedule nightly",
 		}
-		apitest.WantLines(t, "the audit log", auditLines(t, s), want...)
+		apitest.WantLines(t, "audit log", auditLines(t, s), want...)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		apitest.WantLines(t, "after a restart", auditLines(t, s), want...)
@@ -62,7 +62,7 @@ func TestEvents_FiltersByKind(t *testing.T) {
 			t.Errorf("got %+v, want one finished event", got)
 		}
 		for _, err := range s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finnished"}}) {
-			apitest.WantErr(t, "a kind that does not exist", err, scheduler.ErrInvalid)
+			apitest.WantErr(t, "unknown event kind", err, scheduler.ErrInvalid)
 		}
 		apitest.Shutdown(t, s)
 	})

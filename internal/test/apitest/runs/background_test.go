@@ -47,7 +47,7 @@ func TestEvents_Follow(t *testing.T) {
 			}
 		}()
 		synctest.Wait()
-		apitest.WantLines(t, "what came before the loop", received.Take(), "echo first succeeded")
+		apitest.WantLines(t, "events emitted before iteration", received.Take(), "echo first succeeded")
 
 		time.Sleep(time.Hour)
 		for range 3 {
@@ -60,7 +60,7 @@ func TestEvents_Follow(t *testing.T) {
 		cancel()
 		time.Sleep(time.Second)
 		synctest.Wait()
-		apitest.WantLines(t, "at the end", received.Take(), "echo  succeeded", "true")
+		apitest.WantLines(t, "events drained on cancellation", received.Take(), "echo  succeeded", "true")
 
 		// After resumes the stream, which ends on shutdown.
 		wait("meanwhile")
@@ -74,7 +74,7 @@ func TestEvents_Follow(t *testing.T) {
 		synctest.Wait()
 		apitest.Shutdown(t, s)
 		time.Sleep(time.Second)
-		apitest.WantLines(t, "until the shutdown", received.Take(), "echo false", " true")
+		apitest.WantLines(t, "events until shutdown", received.Take(), "echo false", " true")
 	})
 }
 
@@ -93,7 +93,7 @@ func TestEvents_FollowDrainsWhenCanceledMidLoop(t *testing.T) {
 		n := 0
 		for _, err := range events {
 			if err != nil {
-				apitest.WantErr(t, "the end", err, context.Canceled)
+				apitest.WantErr(t, "final stream error", err, context.Canceled)
 				break
 			}
 			cancel()
@@ -124,7 +124,7 @@ func TestWithBackground(t *testing.T) {
 			scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return nil }))
 		synctest.Wait()
 		apitest.Shutdown(t, s)
-		apitest.WantLines(t, "in their order", received.Take(), "the handler is done", fmt.Sprintf("<nil>, %v, <nil>", scheduler.ErrShutdown))
+		apitest.WantLines(t, "shutdown order", received.Take(), "the handler is done", fmt.Sprintf("<nil>, %v, <nil>", scheduler.ErrShutdown))
 	})
 }
 
@@ -178,7 +178,7 @@ func TestWithBackground_ReportsGoexit(t *testing.T) {
 		began := time.Now()
 		err := s.Run(t.Context())
 		if want := "scheduler: shutdown: background function: called runtime.Goexit"; err == nil || err.Error() != want || !time.Now().Equal(began) {
-			t.Errorf("after %v got %v, want %s at once", time.Since(began), err, want)
+			t.Errorf("after %v: got %v, want %s immediately", time.Since(began), err, want)
 		}
 	})
 }

@@ -72,7 +72,7 @@ func TestBacklog_EvictedPayloadsSurviveEveryTransition(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		flushAndWantEvicted(t, s, id)
 		if r, _ := s.Await(t.Context(), id); string(r.Input) != `"payroll"` || r.State != scheduler.Failed {
-			t.Errorf("Await: got a %v run with input %s", r.State, r.Input)
+			t.Errorf("Await: got a %v run with input %s, want a failed run with input payroll", r.State, r.Input)
 		}
 		time.Sleep(5 * time.Second)
 		apitest.WantLines(t, "calls", seen.Take(), "payroll at 0", "payroll at 1", "payroll at 2", `alert "payroll"`)
@@ -264,7 +264,7 @@ func TestBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
 		wall.SetSynchronised(true)
 		time.Sleep(4 * time.Minute)
 		if live, flushed := apitest.Live(t, s), storage.largestFlush.Load(); live != runs || flushed == 0 || flushed > runs*size/2 {
-			t.Errorf("%d of %d runs are pending, and the largest flush had %d bytes", live, runs, flushed)
+			t.Errorf("got %d of %d runs pending and a largest flush of %d bytes, want all pending and at most half of the inputs per flush", live, runs, flushed)
 		}
 
 		apitest.Enqueue(t, s, apitest.Echo, "new")

@@ -56,7 +56,7 @@ func TestBackpressure(t *testing.T) {
 		takes("yellow", scheduler.Normal, scheduler.Critical)
 		for range 2 { // a sole tenant never exceeds its fair share
 			if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 5), scheduler.In(time.Hour)); err != nil {
-				t.Errorf("the only tenant: %v", err)
+				t.Errorf("sole tenant: %v", err)
 			}
 		}
 
@@ -78,7 +78,7 @@ func TestBackpressure(t *testing.T) {
 			}
 		}
 		s.Health(t.Context())
-		wantOverloaded(t, "a tenant with more than twice its share", later(1, "loud"))
+		wantOverloaded(t, "tenant above twice its share", later(1, "loud"))
 		if err := later(1, "a"); err != nil {
 			t.Errorf("tenant within its share: %v", err)
 		}

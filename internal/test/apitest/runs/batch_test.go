@@ -69,7 +69,7 @@ func TestBatch_FillsWithSingleSlot(t *testing.T) {
 		fs := enqueueEmbeds(t, s, 1, 2, 3, 4, 5, 6)
 		for i, f := range fs {
 			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
-				t.Errorf("result of %d: got %d, %v", i+1, got, err)
+				t.Errorf("result of %d: got %d, %v; want its square", i+1, got, err)
 			}
 		}
 		b.want(t, "0s [1 2 3 4]", "1.1s [5 6]")
@@ -141,7 +141,7 @@ func TestBatch_Cancel(t *testing.T) {
 		time.Sleep(time.Second)
 		cancel(fs[1]) // while the handler runs
 		if got, err := fs[2].Wait(t.Context()); got != 9 || err != nil {
-			t.Errorf("the run that is left: got %d, %v", got, err)
+			t.Errorf("remaining run: got %d, %v; want 9", got, err)
 		}
 		b.want(t, "1s [2 3]")
 
@@ -174,8 +174,8 @@ func TestBatch_HandlerFailure(t *testing.T) {
 		do   func(in []int) ([]int, error)
 		want string
 	}{
-		"an error":                   {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
-		"a panic":                    {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
+		"error":                      {func([]int) ([]int, error) { return nil, errors.New("no GPU") }, "no GPU"},
+		"panic":                      {func([]int) ([]int, error) { panic("no GPU") }, "handler panicked: no GPU"},
 		"too few results":            {func(in []int) ([]int, error) { return in[1:], nil }, "batch has 3 runs, but the handler returned 2 results"},
 		"too many results":           {func(in []int) ([]int, error) { return append(in, 0), nil }, "batch has 3 runs, but the handler returned 4 results"},
 		"too few errors":             {func(in []int) ([]int, error) { return in, scheduler.BatchError{nil} }, "batch has 3 runs, but the handler returned 1 errors"},
@@ -252,7 +252,7 @@ func TestBatch_Drain(t *testing.T) {
 		}
 		for range 2 {
 			if run := <-ended; run.State != scheduler.Succeeded {
-				t.Errorf("a run of the call: got %+v, want success", run)
+				t.Errorf("run in the active batch = %+v, want succeeded", run)
 			}
 		}
 		b.want(t, "0s [1 2]")
@@ -269,7 +269,7 @@ func TestBatch_NotSharedBetweenSchedulers(t *testing.T) {
 		fs = append(fs, enqueueEmbeds(t, second, 2)...)
 		for i, f := range fs {
 			if got, err := f.Wait(t.Context()); got != (i+1)*(i+1) || err != nil {
-				t.Errorf("result of %d: got %d, %v", i+1, got, err)
+				t.Errorf("result of %d: got %d, %v; want its square", i+1, got, err)
 			}
 		}
 		b.want(t, "1m0s [1]", "1m1s [2]")

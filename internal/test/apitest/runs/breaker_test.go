@@ -42,7 +42,7 @@ func TestBreaker_PreservesAttemptsDuringOutage(t *testing.T) {
 
 		time.Sleep(2 * time.Hour)
 		if n := calls.Load(); n > 50 {
-			t.Errorf("the partner was called %d times while it was down", n)
+			t.Errorf("got %d calls during the outage, want at most 50", n)
 		}
 		down.Store(false)
 		time.Sleep(11 * time.Minute)
@@ -52,7 +52,7 @@ func TestBreaker_PreservesAttemptsDuringOutage(t *testing.T) {
 			}
 		}
 		if h := s.Health(t.Context()); !h.OK || strings.Contains(strings.Join(h.Reasons, ""), "partner") {
-			t.Errorf("Health reasons after the outage = %q", h.Reasons)
+			t.Errorf("Health reasons after the outage = %q, want no tripped breaker", h.Reasons)
 		}
 	})
 }

@@ -92,7 +92,7 @@ func TestCancel(t *testing.T) {
 				time.Sleep(2 * time.Hour) // the run must not restart
 				r := apitest.Get(t, s, f.ID())
 				if r.State != want.end || r.Attempt != before {
-					t.Errorf("two hours later: %v, attempt %d of %d", r.State, r.Attempt, before)
+					t.Errorf("after two hours: got %v on attempt %d, want attempt %d and state %v", r.State, r.Attempt, before, want.end)
 				}
 				apitest.WantErr(t, "Cancel again", f.Cancel(t.Context()), scheduler.ErrConflict)
 				if want.end == scheduler.Canceled {
@@ -102,7 +102,7 @@ func TestCancel(t *testing.T) {
 			})
 		})
 	}
-	t.Run("no run", func(t *testing.T) {
+	t.Run("unknown run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t)
 			apitest.WantErr(t, "Cancel", s.Cancel(t.Context(), scheduler.RunID{}), scheduler.ErrNotFound)
@@ -118,7 +118,7 @@ func TestCancel_FreesTheSlot(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := next.Wait(t.Context()); got != "ok" || err != nil {
-			t.Errorf("the next run: got %q, %v", got, err)
+			t.Errorf("next run: got %q, %v; want ok", got, err)
 		}
 	})
 }
@@ -141,10 +141,10 @@ func TestCancel_IgnoredByHandler(t *testing.T) {
 		next := apitest.Enqueue(t, s, apitest.Echo, "next")
 		time.Sleep(time.Minute)
 		if r := apitest.Get(t, s, next.ID()); r.State != scheduler.Ready || r.Fence > 2 { // one lease may precede the pool's report
-			t.Errorf("the next run is %v with fence %d", r.State, r.Fence)
+			t.Errorf("next run: got %v with fence %d, want ready with a fence of at most 2", r.State, r.Fence)
 		}
 		if got, err := next.Wait(t.Context()); got != "next" || err != nil {
-			t.Errorf("the next run: got %q, %v", got, err)
+			t.Errorf("next run: got %q, %v; want next", got, err)
 		}
 	})
 }
@@ -185,13 +185,13 @@ func TestRetryNow(t *testing.T) {
 					}
 				default:
 					if r.Attempt != before.Attempt+1 || r.Fence <= before.Fence {
-						t.Errorf("attempt %d with fence %d after %d with %d", r.Attempt, r.Fence, before.Attempt, before.Fence)
+						t.Errorf("got attempt %d with fence %d, want the attempt after %d and a fence above %d", r.Attempt, r.Fence, before.Attempt, before.Fence)
 					}
 				}
 			})
 		})
 	}
-	t.Run("no run", func(t *testing.T) {
+	t.Run("unknown run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t)
 			apitest.WantErr(t, "RetryNow", s.RetryNow(t.Context(), scheduler.RunID{}), scheduler.ErrNotFound)
@@ -243,7 +243,7 @@ func TestRetryNow_UniqueKeyConflict(t *testing.T) {
 		second := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Unique("k"))
 		var ue *scheduler.UniqueError
 		if err := s.RetryNow(t.Context(), first.ID()); !errors.As(err, &ue) || ue.Holder != second.ID() {
-			t.Errorf("got %v", err)
+			t.Errorf("RetryNow = %v, want a UniqueError that names the second run", err)
 		}
 		apitest.WantState(t, s, first.ID(), scheduler.Canceled)
 		if err := second.Cancel(t.Context()); err != nil {
@@ -253,7 +253,7 @@ func TestRetryNow_UniqueKeyConflict(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.Unique("k"))
-		apitest.WantErr(t, "the key is held again", err, scheduler.ErrConflict)
+		apitest.WantErr(t, "unique key reacquired by the retry", err, scheduler.ErrConflict)
 	})
 }
 
@@ -277,7 +277,7 @@ func TestRetryNow_WhileTheCanceledHandlerStillRuns(t *testing.T) {
 		apitest.WantState(t, s, f.ID(), scheduler.Running)
 		release <- "from the second"
 		if got, err := f.Wait(t.Context()); got != "from the second" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "from the second")
 		}
 	})
 }

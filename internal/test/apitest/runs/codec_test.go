@@ -82,10 +82,10 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 			t.Fatal(err)
 		}
 		if out, err := f.Wait(t.Context()); out.Word != word+" plugh" || err != nil {
-			t.Errorf("got %q, %v", out.Word, err)
+			t.Errorf("got %q, %v; want %q", out.Word, err, word+" plugh")
 		}
 		if len(resumed) == 0 || resumed[0] != word {
-			t.Errorf("resumed from %q", resumed)
+			t.Errorf("checkpoints = %q, want %q first", resumed, word)
 		}
 
 		steps := 0
@@ -95,15 +95,15 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 			}
 			steps++
 			if text := string(r.Input) + string(r.Result); strings.Contains(text, word) || strings.Contains(text, "plugh") {
-				t.Errorf("%s %s is stored as %s", r.Task, r.Step, text)
+				t.Errorf("%s %s: stored payload %s contains plaintext", r.Task, r.Step, text)
 			}
 			plain, err := r.Plain(t.Context(), s)
 			if err != nil || !strings.Contains(string(plain.Result), `"Word"`) {
-				t.Errorf("%s %s is decoded as %s, %v", r.Task, r.Step, plain.Result, err)
+				t.Errorf("%s %s: decoded result = %s, %v; want a Word field", r.Task, r.Step, plain.Result, err)
 			}
 		}
 		if steps != 5 {
-			t.Errorf("there are %d runs, want 5", steps)
+			t.Errorf("got %d runs, want 5", steps)
 		}
 		apitest.Root.Node(s).Replica.View(func(st *store.State) {
 			for r := range st.LiveRuns() {
@@ -122,7 +122,7 @@ func TestWithCodec_InputResemblingEnvelope(t *testing.T) {
 		}))
 		for _, text := range []string{"$codec:", `\u0024codec:`} {
 			if out, err := apitest.Enqueue(t, s, apitest.Echo, text).Wait(t.Context()); out != text || err != nil {
-				t.Errorf("%q became %q, %v", text, out, err)
+				t.Errorf("echo of %q = %q, %v; want it unchanged", text, out, err)
 			}
 		}
 	})
@@ -175,7 +175,7 @@ func TestWithCodec_MissingCodecLeavesRunPending(t *testing.T) {
 		time.Sleep(time.Minute)
 		r := apitest.Get(t, s, f.ID())
 		if r.State.Final() || r.Failures > 0 || !strings.Contains(r.Error, "this process has no codec") {
-			t.Errorf("the run is %v after %d failures: %s", r.State, r.Failures, r.Error)
+			t.Errorf("got %v after %d failures with error %q, want a pending run with a missing codec error", r.State, r.Failures, r.Error)
 		}
 	})
 }
@@ -199,7 +199,7 @@ func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 		time.Sleep(time.Minute)
 		for _, id := range []scheduler.RunID{input.ID(), result.ID()} {
 			if r := apitest.Get(t, s, id); !strings.Contains(r.Error, "number") || strings.Contains(r.Error, "5000") {
-				t.Errorf("the error of %s is %q", r.Task, r.Error)
+				t.Errorf("task %s: error = %q, want the JSON type but not the value", r.Task, r.Error)
 			}
 		}
 	})
@@ -222,7 +222,7 @@ func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		if text := output.String(); !strings.Contains(text, "cannot decode checkpoint") || strings.Contains(text, "5000") {
-			t.Errorf("log = %s", text)
+			t.Errorf("log = %s, want a decode error without the checkpoint value", text)
 		}
 	})
 }
@@ -263,7 +263,7 @@ func TestWithCodec_EncodesCleanupStepAfterTimeout(t *testing.T) {
 			}))...)
 		_, err := apitest.Enqueue(t, s, apitest.Echo, "visa", scheduler.Timeout(time.Second), apitest.ExactBackoff(0, 1)).Wait(t.Context())
 		if shop.log() != "refund visa" || err == nil {
-			t.Errorf("done: %q, %v; want the refund", shop.log(), err)
+			t.Errorf("actions = %q, %v; want a refund and an error", shop.log(), err)
 		}
 	})
 }

@@ -120,16 +120,16 @@ func TestCount_CausesAndDurations(t *testing.T) {
 		}
 		ended, err := s.Count(t.Context(), scheduler.RunFilter{Tasks: []string{"billing.charge"}})
 		if err != nil || len(ended) != 1 {
-			t.Fatalf("got %+v, %v", ended, err)
+			t.Fatalf("got %+v, %v; want one group", ended, err)
 		}
 		if took := ended[0].Took.Quantile(1); took < 18*time.Second || took > 20*time.Second {
-			t.Errorf("the longest took %v, want 19 s", took)
+			t.Errorf("maximum duration = %v, want about 19s", took)
 		}
 		for _, err := range []error{
 			errorOf(s.Count(t.Context(), scheduler.RunFilter{}, "colour")), errorOf(s.Count(t.Context(), scheduler.RunFilter{Cause: "x"})),
 		} {
 			if !errors.Is(err, scheduler.ErrInvalid) {
-				t.Errorf("%v, want ErrInvalid", err)
+				t.Errorf("Count error = %v, want ErrInvalid", err)
 			}
 		}
 	})

@@ -136,7 +136,7 @@ func TestDemand_StableWithMixedTasks(t *testing.T) {
 				first = got
 			}
 			if diff := cmp.Diff(first, got); diff != "" {
-				t.Fatalf("demand has changed (-before +now):\n%s", diff)
+				t.Fatalf("demand changed (-first +later):\n%s", diff)
 			}
 		}
 		for _, d := range first {

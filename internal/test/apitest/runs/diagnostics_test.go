@@ -89,7 +89,7 @@ func TestRunFilter_Retrying(t *testing.T) {
 			t.Errorf("RetryMany: got %d, %v; want 1", n, err)
 		}
 		if got, err := again.Wait(t.Context()); got != "again" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "again")
 		}
 	})
 }
@@ -144,7 +144,7 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 			synctest.Wait()
 			e, err := s.Explain(t.Context(), run.ID())
 			if err != nil || !strings.Contains(e.Reason, `waiting for signal "approve"`) || e.Question.IsZero() {
-				t.Fatalf("got %q and question %v, %v", e.Reason, e.Question, err)
+				t.Fatalf("got reason %q and Question %v, %v; want a step waiting for the signal", e.Reason, e.Question, err)
 			}
 			if of, err := s.Explain(t.Context(), e.Question); err != nil || of.Question != e.Question {
 				t.Errorf("Question of the step = %v, %v; want its own ID", of.Question, err)
@@ -157,16 +157,16 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 			t.Fatal(err)
 		}
 		second := ask()
-		apitest.WantErr(t, "the second click", approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}), scheduler.ErrConflict)
+		apitest.WantErr(t, "duplicate approval", approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}), scheduler.ErrConflict)
 		if again := ask(); again != second || second == first {
-			t.Errorf("the second question is %v and then %v, the first one was %v", second, again, first)
+			t.Errorf("second Question = %v, then %v; want one stable ID other than %v", second, again, first)
 		}
 
 		if err := approve.Send(t.Context(), s, second, scheduler.Approval{By: "reviewer"}); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := run.Wait(t.Context()); got != "operator and reviewer" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "operator and reviewer")
 		}
 		if e, err := s.Explain(t.Context(), run.ID()); err != nil || !e.Question.IsZero() {
 			t.Errorf("Question of a finished run = %v, %v; want zero", e.Question, err)
@@ -194,7 +194,7 @@ func TestRun_StepNumber(t *testing.T) {
 		}
 		for _, step := range steps {
 			if want := fmt.Sprint("step ", step.StepNumber); step.Step != want {
-				t.Errorf("%q has number %d", step.Step, step.StepNumber)
+				t.Errorf("step %q has StepNumber %d, want the number in its name", step.Step, step.StepNumber)
 			}
 		}
 	})
@@ -226,10 +226,10 @@ func TestRunAgain_RestartsCompensatedWorkflow(t *testing.T) {
 			}
 		}
 		if got, err := order.Future(s, id).Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
-			t.Errorf("the new order: got %q, %v", got, err)
+			t.Errorf("new order: got %q, %v; want a parcel with 2 shoes", got, err)
 		}
 		if r := apitest.Get(t, s, id); r.Meta["customer"] != "7" || r.Key != "seven" {
-			t.Errorf("the new order has Meta %v and Key %q, want those of the old one", r.Meta, r.Key)
+			t.Errorf("new order has Meta %v and Key %q, want the original's", r.Meta, r.Key)
 		}
 
 		// A step cannot run without its workflow.

@@ -20,7 +20,7 @@ import (
 )
 
 func TestEnqueue(t *testing.T) {
-	t.Run("a run succeeds and its Future gives the result", func(t *testing.T) {
+	t.Run("Future returns the result", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			got, err := apitest.Enqueue(t, s, apitest.Echo, "hello").Wait(t.Context())
@@ -28,11 +28,11 @@ func TestEnqueue(t *testing.T) {
 				t.Errorf("Wait: got %q, %v; want %q", got, err, "hello")
 			}
 			if !time.Now().Equal(apitest.Epoch) {
-				t.Errorf("an idle scheduler took %v to run it", time.Since(apitest.Epoch))
+				t.Errorf("run took %v on an idle scheduler, want 0", time.Since(apitest.Epoch))
 			}
 		})
 	})
-	t.Run("In starts exactly when it is due", func(t *testing.T) {
+	t.Run("In starts on time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var started time.Time
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
@@ -49,7 +49,7 @@ func TestEnqueue(t *testing.T) {
 				t.Error(err)
 			}
 			if !started.Equal(apitest.Epoch.Add(delay)) {
-				t.Errorf("started %v after it was due", started.Sub(apitest.Epoch.Add(delay)))
+				t.Errorf("start delay = %v, want 0", started.Sub(apitest.Epoch.Add(delay)))
 			}
 		})
 	})
@@ -61,7 +61,7 @@ func TestEnqueue(t *testing.T) {
 				t.Error(err)
 			}
 			if !time.Now().Equal(due) {
-				t.Errorf("done at %v, want %v", time.Now(), due)
+				t.Errorf("finished at %v, want %v", time.Now(), due)
 			}
 			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.At(apitest.Epoch)).Wait(t.Context()); err != nil {
 				t.Error(err)
@@ -97,10 +97,10 @@ func TestEnqueue(t *testing.T) {
 			first := apitest.Enqueue(t, s, task, "", scheduler.Meta("from", "call"), scheduler.Priority(scheduler.Low))
 			second := apitest.Enqueue(t, s, task, "")
 			if r := apitest.Get(t, s, first.ID()); r.Queue != "slow" || r.Meta["from"] != "call" || r.Priority != scheduler.Low {
-				t.Errorf("with options: got %q, %v, %v", r.Queue, r.Meta, r.Priority)
+				t.Errorf("with options: got %q, %v, %v; want slow, from=call, low", r.Queue, r.Meta, r.Priority)
 			}
 			if r := apitest.Get(t, s, second.ID()); r.Queue != "slow" || r.Meta["from"] != "task" || r.Priority != scheduler.Normal {
-				t.Errorf("options of one call have changed the task: got %q, %v, %v", r.Queue, r.Meta, r.Priority)
+				t.Errorf("without options: got %q, %v, %v; want slow, from=task, normal", r.Queue, r.Meta, r.Priority)
 			}
 		})
 	})
@@ -133,16 +133,16 @@ func TestEnqueue_WithID(t *testing.T) {
 		for _, age := range []time.Duration{0, time.Hour} { // in memory, and in the history
 			time.Sleep(age)
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", scheduler.WithID(first.ID()))
-			apitest.WantErr(t, "an ID in use", err, scheduler.ErrConflict)
+			apitest.WantErr(t, "duplicate ID", err, scheduler.ErrConflict)
 		}
 		if r := apitest.Get(t, s, first.ID()); string(r.Input) != `"a"` || r.State != scheduler.Succeeded {
-			t.Errorf("the first run has changed: %+v", r)
+			t.Errorf("first run = %+v, want succeeded with its original input", r)
 		}
 		id := first.ID()
 		id[15] ^= 1
 		calls := []scheduler.Call{apitest.Echo.With("c", scheduler.WithID(id)), apitest.Echo.With("d", scheduler.WithID(id))}
 		_, err := s.EnqueueMany(t.Context(), calls)
-		apitest.WantErr(t, "one ID twice in a call", err, scheduler.ErrConflict)
+		apitest.WantErr(t, "duplicate ID in one call", err, scheduler.ErrConflict)
 		_, err = s.Get(t.Context(), id)
 		apitest.WantErr(t, "Get after rejected call", err, scheduler.ErrNotFound)
 	})
@@ -171,13 +171,13 @@ func TestEnqueue_ConcurrentWithID(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		if got := runs.Load(); got != rounds {
-			t.Errorf("runs of %d IDs: got %d", rounds, got)
+			t.Errorf("%d IDs produced %d runs, want one each", rounds, got)
 		}
 	})
 }
 
 func TestEnqueueMany(t *testing.T) {
-	t.Run("the IDs are in the order of the inputs", func(t *testing.T) {
+	t.Run("returns IDs in input order", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			var in []string
@@ -186,12 +186,12 @@ func TestEnqueueMany(t *testing.T) {
 			}
 			futures, err := apitest.Echo.EnqueueMany(t.Context(), s, in, scheduler.Meta("bulk", "yes"))
 			if err != nil || len(futures) != len(in) {
-				t.Fatalf("got %d futures, %v", len(futures), err)
+				t.Fatalf("got %d futures, %v; want %d", len(futures), err, len(in))
 			}
 			for i, f := range futures {
 				got, err := f.Wait(t.Context())
 				if err != nil || got != in[i] {
-					t.Fatalf("run %d: got %q, %v", i, got, err)
+					t.Fatalf("run %d: got %q, %v; want %q", i, got, err, in[i])
 				}
 			}
 			if r := apitest.Get(t, s, futures[17].ID()); r.Meta["bulk"] != "yes" {
@@ -199,7 +199,7 @@ func TestEnqueueMany(t *testing.T) {
 			}
 		})
 	})
-	t.Run("IDs ascend, within a millisecond too", func(t *testing.T) {
+	t.Run("IDs ascend within a millisecond", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c := apitest.ClockAt(apitest.Epoch)
 			s := apitest.Start(t, scheduler.WithTasks("echo"), apitest.WithClock(c))
@@ -213,20 +213,20 @@ func TestEnqueueMany(t *testing.T) {
 					}
 					for _, f := range futures {
 						if f.ID().Compare(last) <= 0 {
-							t.Fatalf("%s: %v comes after %v", what, f.ID(), last)
+							t.Fatalf("%s: got ID %v, want one greater than %v", what, f.ID(), last)
 						}
 						last = f.ID()
 					}
 				}
 			}
-			mint("at one instant")
+			mint("same instant")
 			c.Step(-500 * time.Millisecond)
-			mint("the clock a little back")
+			mint("clock set back slightly")
 			c.Step(-time.Hour)
 			last = scheduler.RunID{}
-			mint("the clock an hour back")
+			mint("clock set back an hour")
 			if at := last.Time(); at.After(apitest.Epoch.Add(-50 * time.Minute)) {
-				t.Errorf("IDs stay at %v", at)
+				t.Errorf("ID time = %v, want it to follow the clock", at)
 			}
 		})
 	})
@@ -275,7 +275,7 @@ func TestEnqueueMany(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t)
 			if ids, err := s.EnqueueMany(t.Context(), nil); err != nil || ids != nil {
-				t.Errorf("got %v, %v", ids, err)
+				t.Errorf("got %v, %v; want nil, nil", ids, err)
 			}
 		})
 	})
@@ -302,7 +302,7 @@ func TestEnqueueMany(t *testing.T) {
 			_, err := apitest.Echo.EnqueueMany(t.Context(), s, in)
 			apitest.WantErr(t, "5 MB in one call", err, scheduler.ErrPayloadTooLarge)
 			if text := fmt.Sprint(err); !regexp.MustCompile(`5[12]\d{5} bytes in one call, limit is 4194304`).MatchString(text) {
-				t.Errorf("the error: got %s, want the size and the limit", text)
+				t.Errorf("error = %s, want the size and the limit", text)
 			}
 			if n := apitest.Live(t, s); n != 0 {
 				t.Errorf("live runs = %d, want 0", n)
@@ -323,7 +323,7 @@ func TestTask_Future(t *testing.T) {
 		f := apitest.Echo.Future(s, parsed)
 		for _, when := range []string{"before it ended", "after"} {
 			if got, err := f.Wait(t.Context()); got != "x" || err != nil {
-				t.Errorf("%s: got %q, %v", when, got, err)
+				t.Errorf("%s: got %q, %v; want %q", when, got, err, "x")
 			}
 		}
 		id[15] ^= 1
@@ -378,7 +378,7 @@ func TestFuture_Wait(t *testing.T) {
 			apitest.WantState(t, s, f.ID(), scheduler.Ready)
 		})
 	})
-	t.Run("a failure is a RunError", func(t *testing.T) {
+	t.Run("reports failure as a RunError", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 				return "", errors.New("no paper")
@@ -387,7 +387,7 @@ func TestFuture_Wait(t *testing.T) {
 			_, err := f.Wait(t.Context())
 			var re *scheduler.RunError
 			if !errors.As(err, &re) || re.Run != f.ID() || re.Attempt != 2 || re.Err.Error() != "no paper" {
-				t.Errorf("got %#v", err)
+				t.Errorf("got %#v, want a RunError for attempt 2 with the handler's error", err)
 			}
 		})
 	})
@@ -405,7 +405,7 @@ func TestFuture_Wait(t *testing.T) {
 			apitest.WantErr(t, "Wait", <-got, scheduler.ErrClosed)
 		})
 	})
-	t.Run("a result of another type is an error", func(t *testing.T) {
+	t.Run("rejects a mismatched result type", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			id := apitest.Enqueue(t, s, apitest.Echo, "text").ID()
@@ -424,16 +424,16 @@ func TestEnqueue_Unique(t *testing.T) {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", scheduler.Unique("k"))
 			var ue *scheduler.UniqueError
 			if !errors.As(err, &ue) || ue.Key != "k" || ue.Holder != holder.ID() || !errors.Is(err, scheduler.ErrConflict) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want a UniqueError that names the key and its holder", err)
 			}
 			apitest.Enqueue(t, s, apitest.Echo, "c", scheduler.Unique("K"))
 			apitest.Enqueue(t, s, apitest.Block, 1, scheduler.Unique("k"))
 			_, err = apitest.Echo.EnqueueMany(t.Context(), s, []string{"d", "e"}, scheduler.Unique("twice"))
-			apitest.WantErr(t, "a key twice in one call", err, scheduler.ErrConflict)
+			apitest.WantErr(t, "duplicate key in one call", err, scheduler.ErrConflict)
 			apitest.Enqueue(t, s, apitest.Echo, "f", scheduler.Unique("twice"))
 		})
 	})
-	t.Run("UniqueFor holds it longer than the run", func(t *testing.T) {
+	t.Run("UniqueFor outlasts the run", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			opts := []scheduler.RunOption{scheduler.Unique("k"), scheduler.UniqueFor(time.Hour)}
@@ -475,7 +475,7 @@ func TestEnqueue_UnknownTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("declared"))
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "x")
-		apitest.WantErr(t, "never seen", err, scheduler.ErrUnknownTask)
+		apitest.WantErr(t, "unregistered task", err, scheduler.ErrUnknownTask)
 		f := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("declared"), "x")
 		e, err := s.Explain(t.Context(), f.ID())
 		if err != nil || apitest.ClosedGate(e).Name != "handler" || !strings.Contains(e.Reason, `"declared"`) {

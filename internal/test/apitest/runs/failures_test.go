@@ -68,7 +68,7 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 			t.Errorf("log: got  %s\nwant %s…", last, want)
 		}
 		if strings.Contains(out.String(), "secret") {
-			t.Error("the input is in the log")
+			t.Error("log contains the run's input")
 		}
 	})
 }
@@ -280,7 +280,7 @@ func TestWithMiddleware_WrapsEachAttempt(t *testing.T) {
 		}))
 		out, err := apitest.Enqueue(t, s, charge, "done").Wait(t.Context())
 		if out != "done in ab" || err != nil {
-			t.Errorf("got %q, %v", out, err)
+			t.Errorf("got %q, %v; want %q", out, err, "done in ab")
 		}
 		apitest.WantLines(t, "seen", seen.Take(), "a: attempt 1", "b: attempt 1", "b: b caught boom", "a: b caught boom",
 			"a: attempt 2", "b: attempt 2", "b: <nil>", "a: <nil>")

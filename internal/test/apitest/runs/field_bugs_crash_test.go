@@ -37,7 +37,7 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 		time.Sleep(100 * time.Second)
 		got := notes.Take()
 		if len(got) != 2 || !strings.Contains(got[0], "attempt 2 of 10s") || !strings.Contains(got[1], "attempt 1") {
-			t.Errorf("attempts: %q, want the second of the lost run, then a new run", got)
+			t.Errorf("attempts = %q, want attempt 2 of the lost run, then a new run", got)
 		}
 		found := false
 		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}})) {
@@ -48,7 +48,7 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 			}
 		}
 		if !found {
-			t.Error("the lost run has not succeeded")
+			t.Error("lost run did not succeed")
 		}
 	})
 }
@@ -71,7 +71,7 @@ func TestFieldBug10_KilledWhileHoldingLease(t *testing.T) {
 		got, err := apitest.Block.Future(s, f.ID()).Wait(t.Context())
 		r := apitest.Get(t, s, f.ID())
 		if got != 7 || err != nil || r.Attempt != 2 || r.Crashes != 1 || r.Failures != 0 {
-			t.Errorf("got %d, %v: %+v", got, err, r)
+			t.Errorf("got %d, %v: %+v; want 7 on attempt 2 after one crash and no failures", got, err, r)
 		}
 	})
 }
@@ -102,7 +102,7 @@ func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 		}
 		got, err := flow.Future(s, f.ID()).Wait(t.Context())
 		if r := apitest.Get(t, s, f.ID()); got != "done" || err != nil || r.Crashes != 0 {
-			t.Errorf("got %q, %v: %+v", got, err, r)
+			t.Errorf("got %q, %v: %+v; want done with no crashes", got, err, r)
 		}
 	})
 }
@@ -147,10 +147,10 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 				}
 				time.Sleep(time.Minute)
 				_, err := work.Future(s, poison.ID()).Wait(t.Context())
-				apitest.WantErr(t, "Wait for the poison", err, scheduler.ErrWorkerLost)
+				apitest.WantErr(t, "Wait for the poison run", err, scheduler.ErrWorkerLost)
 				r := apitest.Get(t, s, poison.ID())
 				if r.State != scheduler.Failed || !strings.HasPrefix(r.Error, "worker lost: ") || started != starts {
-					t.Errorf("%d starts, want %d: %+v", started, starts, r)
+					t.Errorf("got %d starts, want %d: %+v", started, starts, r)
 				}
 				for _, f := range healthy {
 					apitest.WantState(t, s, f.ID(), scheduler.Succeeded)

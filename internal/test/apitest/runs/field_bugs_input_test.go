@@ -76,16 +76,16 @@ func TestFieldBug19_UnknownZone(t *testing.T) {
 		time.Sleep(2*time.Hour + time.Minute)
 		synctest.Wait()
 		if len(done) != 99 || done["good 0"] != 2 || done["odd"] != 0 {
-			t.Errorf("%d schedules ran, good 0 %d times, odd %d times", len(done), done["good 0"], done["odd"])
+			t.Errorf("got %d schedules with runs, %d runs of good 0 and %d of odd; want 99, 2 and 0", len(done), done["good 0"], done["odd"])
 		}
 		if got := log.String(); !strings.Contains(got, "schedule_id=odd") || !strings.Contains(got, "Mars/Olympus_Mons") {
-			t.Errorf("it is not reported:\n%s", got)
+			t.Errorf("log does not name the schedule and its zone:\n%s", got)
 		}
 		if n := strings.Count(log.String(), "schedule_id=odd"); n > 5 {
-			t.Errorf("it is reported %d times", n)
+			t.Errorf("schedule was logged %d times, want at most 5", n)
 		}
 		if n := len(apitest.Collect(t, s.Schedules(t.Context()))); n != 100 {
-			t.Errorf("%d schedules are listed", n)
+			t.Errorf("got %d schedules, want 100", n)
 		}
 		apitest.MustSchedule(t, s, "odd", scheduler.Cron("0 * * * *")) // fix the zone
 		time.Sleep(time.Hour)
@@ -108,12 +108,12 @@ func TestFieldBug20_HugePayloads(t *testing.T) {
 					return nil
 				}, apitest.ExactBackoff(time.Second, 2))
 				if err != nil || len(starts) != 2 {
-					t.Fatalf("%d attempts, %v", len(starts), err)
+					t.Fatalf("got %d attempts, %v; want 2", len(starts), err)
 				}
 				text := run.Attempts[0].Error
 				const limit = 8 << 10
 				if len(text) > limit || size > limit != strings.HasSuffix(text, fmt.Sprintf("[cut: %d bytes in all]", size)) {
-					t.Errorf("text of %d bytes, ends in %q", len(text), text[max(0, len(text)-40):])
+					t.Errorf("error has %d bytes and ends in %q; want at most %d, with a marker only if truncated", len(text), text[max(0, len(text)-40):], limit)
 				}
 			})
 		})
@@ -123,14 +123,14 @@ func TestFieldBug20_HugePayloads(t *testing.T) {
 		const limit = 256 << 10
 		got, err := apitest.Enqueue(t, s, apitest.Echo, strings.Repeat("x", limit-2)).Wait(t.Context())
 		if err != nil || len(got) != limit-2 {
-			t.Errorf("at the limit: %d bytes, %v", len(got), err)
+			t.Errorf("at the limit: got %d bytes, %v; want %d", len(got), err, limit-2)
 		}
 		for _, n := range []int{limit - 1, 100 * limit} {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, strings.Repeat("x", n))
 			apitest.WantErr(t, fmt.Sprintf("%d bytes", n), err, scheduler.ErrPayloadTooLarge)
 		}
 		if got, err := apitest.Enqueue(t, s, apitest.Echo, "after").Wait(t.Context()); got != "after" || err != nil {
-			t.Errorf("after the rejections: %q, %v", got, err)
+			t.Errorf("after the rejections: %q, %v; want %q", got, err, "after")
 		}
 	})
 }
@@ -161,11 +161,11 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 			f := apitest.Enqueue(t, s, task, "call", scheduler.InQueue(name), scheduler.Unique(name), scheduler.Meta(name, name), scheduler.ForTenant(name), scheduler.Key(name),
 				scheduler.Requires(name, name), scheduler.Uses(name, 1))
 			if got, err := f.Wait(t.Context()); got != name || err != nil {
-				t.Errorf("task %q: got %q, %v", name, got, err)
+				t.Errorf("task %q: got %q, %v; want the task's name", name, got, err)
 			}
 			r := apitest.Get(t, s, f.ID())
 			if r.Task != name || r.Queue != name || r.UniqueKey != name || r.Meta[name] != name || r.Tenant != name {
-				t.Errorf("names of %q: %+v", name, r)
+				t.Errorf("name %q was not preserved: %+v", name, r)
 			}
 			if err := s.Schedule(t.Context(), name, scheduler.Times(apitest.Epoch.Add(time.Hour)), task.With("tick")); err != nil {
 				t.Errorf("schedule %q: %v", name, err)
@@ -177,23 +177,23 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 		synctest.Wait()
 		for _, name := range names {
 			if done[name+"|call"] != 1 || done[name+"|tick"] != 1 {
-				t.Errorf("%q: %d calls and %d ticks", name, done[name+"|call"], done[name+"|tick"])
+				t.Errorf("%q: got %d calls and %d ticks, want 1 each", name, done[name+"|call"], done[name+"|tick"])
 			}
 			if n := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{name}, Queues: []string{name}}))); n != 1 {
-				t.Errorf("%q: %d runs are found", name, n)
+				t.Errorf("%q: got %d runs, want 1", name, n)
 			}
 			if n := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: name}))); n != 1 {
-				t.Errorf("%q: %d runs of the schedule are found", name, n)
+				t.Errorf("%q: got %d scheduled runs, want 1", name, n)
 			}
 			if n := len(apitest.Collect(t, s.Ticks(t.Context(), name, apitest.Epoch, apitest.Epoch.Add(24*time.Hour)))); n != 1 {
-				t.Errorf("%q: %d ticks", name, n)
+				t.Errorf("%q: got %d ticks, want 1", name, n)
 			}
 			before := len(apitest.Collect(t, s.Schedules(t.Context())))
 			if err := s.DeleteSchedule(t.Context(), name); err != nil {
 				t.Errorf("delete %q: %v", name, err)
 			}
 			if n := len(apitest.Collect(t, s.Schedules(t.Context()))); n != before-1 {
-				t.Errorf("deleting %q: %d schedules of %d are left", name, n, before)
+				t.Errorf("after deleting %q: got %d schedules, want one fewer than %d", name, n, before)
 			}
 		}
 		task := scheduler.NewTask[string, string]("all")

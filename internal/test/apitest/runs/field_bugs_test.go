@@ -21,15 +21,15 @@ import (
 // Cancellation is final, whatever the handler returns.
 func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 	for name, answer := range map[string]func(ctx context.Context) error{
-		"the context's error":     func(ctx context.Context) error { return ctx.Err() },
-		"the context's cause":     func(ctx context.Context) error { return context.Cause(ctx) },
-		"a permanent error":       func(context.Context) error { return scheduler.Permanent(errors.New("no")) },
-		"an error to be retried":  func(context.Context) error { return errors.New("no") },
-		"retry after":             func(context.Context) error { return scheduler.RetryAfter(errors.New("no"), time.Second) },
-		"a snooze":                func(context.Context) error { return scheduler.Snooze(time.Second) },
-		"success":                 func(context.Context) error { return nil },
-		"a panic":                 func(context.Context) error { panic("no") },
-		"success, a moment later": func(context.Context) error { time.Sleep(time.Minute); return nil },
+		"context error":   func(ctx context.Context) error { return ctx.Err() },
+		"context cause":   func(ctx context.Context) error { return context.Cause(ctx) },
+		"permanent error": func(context.Context) error { return scheduler.Permanent(errors.New("no")) },
+		"retryable error": func(context.Context) error { return errors.New("no") },
+		"retry after":     func(context.Context) error { return scheduler.RetryAfter(errors.New("no"), time.Second) },
+		"snooze":          func(context.Context) error { return scheduler.Snooze(time.Second) },
+		"success":         func(context.Context) error { return nil },
+		"panic":           func(context.Context) error { panic("no") },
+		"delayed success": func(context.Context) error { time.Sleep(time.Minute); return nil },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -49,7 +49,7 @@ func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 				synctest.Wait()
 				r := apitest.Get(t, s, f.ID())
 				if r.State != scheduler.Canceled || starts != 1 || r.Result != nil || r.Error != "canceled" {
-					t.Errorf("%d starts, run %+v", starts, r)
+					t.Errorf("got %d starts and run %+v, want one start and a canceled run", starts, r)
 				}
 			})
 		})
@@ -88,7 +88,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 				synctest.Wait()
 				if strings.HasPrefix(name, "canceled") {
 					_, err := work.Enqueue(t.Context(), s, "too early")
-					apitest.WantErr(t, "while it is held", err, scheduler.ErrConflict)
+					apitest.WantErr(t, "key held by the first run", err, scheduler.ErrConflict)
 					if err := first.Cancel(t.Context()); err != nil {
 						t.Fatal(err)
 					}
@@ -97,13 +97,13 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 					time.Sleep(2 * time.Minute)
 				}
 				if r := apitest.Get(t, s, first.ID()); !r.State.Final() {
-					t.Fatalf("set up: %+v", r)
+					t.Fatalf("first run = %+v, want a final state", r)
 				}
 				second := apitest.Enqueue(t, s, work, "second", scheduler.In(24*time.Hour))
 				apitest.Shutdown(t, s)
 				s = apitest.Start(t, opts...)
 				_, err := work.Enqueue(t.Context(), s, "third")
-				apitest.WantErr(t, "held by the second, after a restart", err, scheduler.ErrConflict)
+				apitest.WantErr(t, "key held by the second run after a restart", err, scheduler.ErrConflict)
 				if err := s.Cancel(t.Context(), second.ID()); err != nil {
 					t.Fatal(err)
 				}
@@ -113,7 +113,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 			})
 		})
 	}
-	t.Run("held for a window, over a restart", func(t *testing.T) {
+	t.Run("UniqueFor survives a restart", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			work := scheduler.NewTask[string, string]("work", scheduler.Unique("K"), scheduler.UniqueFor(time.Hour))
@@ -178,7 +178,7 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 				for i := 1; i < len(starts); i++ {
 					least := max(time.Duration(float64(b.Initial)*(1-b.Jitter)), time.Millisecond)
 					if wait := starts[i] - starts[i-1]; wait < least || wait > b.Max {
-						t.Fatalf("attempt %d came %v after the one before", i+1, wait)
+						t.Fatalf("delay before attempt %d = %v, want %v to %v", i+1, wait, least, b.Max)
 					}
 				}
 			})
@@ -194,7 +194,7 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 				synctest.Wait()
 				r := apitest.Get(t, s, f.ID())
 				if r.State != scheduler.Scheduled || r.Failures != i+1 || r.Due.Before(time.Now().Add(time.Second)) {
-					t.Fatalf("after %d failures: %v, due %v", r.Failures, r.State, r.Due)
+					t.Fatalf("after %d failures: %v, due %v; want scheduled at least 1s ahead", r.Failures, r.State, r.Due)
 				}
 				if err := s.RetryNow(t.Context(), f.ID()); err != nil {
 					t.Fatal(err)
@@ -207,7 +207,7 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 // Critical runs start even when their parents occupy every slot, and a stream of
 // critical runs does not starve a low-priority one.
 func TestFieldBug17_Starvation(t *testing.T) {
-	t.Run("parents in the low queue", func(t *testing.T) {
+	t.Run("low-priority parents", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			parent := scheduler.NewTask[int, int]("parent", scheduler.InQueue("low"), scheduler.Priority(scheduler.Low))
 			child := scheduler.NewTask[int, int]("child", scheduler.InQueue("critical"), scheduler.Priority(scheduler.Critical))
@@ -237,7 +237,7 @@ func TestFieldBug17_Starvation(t *testing.T) {
 			if _, err := critical.Wait(t.Context()); err != nil {
 				t.Error(err)
 			}
-			t.Logf("a critical run was done after %v", time.Since(began))
+			t.Logf("critical run finished after %v", time.Since(began))
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Hour)
 			defer cancel()
 			for _, f := range parents {
@@ -247,7 +247,7 @@ func TestFieldBug17_Starvation(t *testing.T) {
 			}
 		})
 	})
-	t.Run("a low run in a stream of critical ones", func(t *testing.T) {
+	t.Run("low-priority run among critical runs", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithHandler(apitest.Block, func(_ context.Context, n int) (int, error) {
 				time.Sleep(4 * time.Second) // load is twice the capacity
@@ -262,7 +262,7 @@ func TestFieldBug17_Starvation(t *testing.T) {
 				time.Sleep(time.Second)
 			}
 			if r := apitest.Get(t, s, low.ID()); r.State != scheduler.Succeeded {
-				t.Errorf("the low run is %v after five minutes", r.State)
+				t.Errorf("low-priority run is %v after five minutes, want succeeded", r.State)
 			}
 			for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}})) {
 				if err := s.Cancel(t.Context(), r.ID); err != nil {
@@ -277,11 +277,11 @@ func TestFieldBug17_Starvation(t *testing.T) {
 func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 	var none map[string]int
 	for name, inject := range map[string]func(){
-		"an error":        func() { panic(errors.New("kaput")) },
-		"a string":        func() { panic("kaput") },
-		"nil":             func() { panic(nil) }, //nolint:govet // intentional nil panic
-		"a runtime error": func() { none["x"]++ },
-		"Goexit":          runtime.Goexit,
+		"error":         func() { panic(errors.New("kaput")) },
+		"string":        func() { panic("kaput") },
+		"nil":           func() { panic(nil) }, //nolint:govet // intentional nil panic
+		"runtime error": func() { none["x"]++ },
+		"Goexit":        runtime.Goexit,
 		"propagated from a goroutine": func() {
 			failed := make(chan any)
 			go func() {
@@ -308,14 +308,14 @@ func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 				time.Sleep(5 * time.Second)
 				synctest.Wait()
 				if runs != 5 {
-					t.Errorf("%d runs in 5 s", runs)
+					t.Errorf("got %d runs in 5s, want 5", runs)
 				}
 				failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
 				if len(failed) != 1 || !failed[0].Nominal.Equal(apitest.Epoch.Add(3*time.Second)) || failed[0].Error == "" {
-					t.Errorf("failed runs: %+v", failed)
+					t.Errorf("failed runs: %+v, want only the 3s tick, with an error", failed)
 				}
 				if q := queueStats(t, s, "q"); q.Leased != 0 {
-					t.Errorf("%d leases are left", q.Leased)
+					t.Errorf("Leased = %d, want 0", q.Leased)
 				}
 			})
 		})

@@ -41,7 +41,7 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 		{"C and D fail", "CD", false, "succeeded succeeded failed failed skipped"},
 		{"C fails", "C", false, "succeeded succeeded failed succeeded succeeded"},
 		{"B is canceled in its queue", "", true, "succeeded canceled succeeded skipped skipped"},
-		{"none fails, and the others' history is dropped meanwhile", "", false, "succeeded succeeded succeeded succeeded succeeded"},
+		{"all succeed while history is pruned", "", false, "succeeded succeeded succeeded succeeded succeeded"},
 	} {
 		for _, form := range []scheduler.Task[string, string]{waits, hands} {
 			t.Run(tt.name+", "+form.Name(), func(t *testing.T) {
@@ -89,10 +89,10 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 						t.Errorf("got %s\nwant %s", got, tt.want)
 					}
 					if ok := !strings.Contains(tt.want, "failed") && !tt.cancelB; ok != (err == nil) || ok != (r.State == scheduler.Succeeded) {
-						t.Errorf("the workflow is %v: %v", r.State, err)
+						t.Errorf("workflow state = %v, %v; want success = %v", r.State, err, ok)
 					}
 					if e := steps["E"]; e.State == scheduler.Skipped && !strings.Contains(e.Error, `step "D"`) {
-						t.Errorf("E is skipped without the reason: %q", e.Error)
+						t.Errorf("step E error = %q, want it to name step D", e.Error)
 					}
 				})
 			})

@@ -48,24 +48,24 @@ func TestRunFilter(t *testing.T) {
 			f    scheduler.RunFilter
 			want []string
 		}{
-			"tenants":          {scheduler.RunFilter{Tenants: []string{"x", "y"}}, []string{b, a}},
-			"meta":             {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
-			"all of the meta":  {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
-			"another value":    {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
-			"finished since":   {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
-			"text of an input": {scheduler.RunFilter{Text: "late"}, []string{later}},
-			"unescaped text":   {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
-			"text of a result": {scheduler.RunFilter{Text: "a!"}, []string{a}},
-			"text of an error": {scheduler.RunFilter{Text: "declined"}, []string{c}},
-			"the newest":       {scheduler.RunFilter{Limit: 1}, []string{later}},
-			"before a run":     {scheduler.RunFilter{Before: ids[2]}, []string{b, a}},
-			"a page":           {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
-			"filtered page":    {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
+			"tenants":             {scheduler.RunFilter{Tenants: []string{"x", "y"}}, []string{b, a}},
+			"meta":                {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
+			"multiple meta keys":  {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
+			"meta value mismatch": {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
+			"finished since":      {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
+			"text of an input":    {scheduler.RunFilter{Text: "late"}, []string{later}},
+			"unescaped text":      {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
+			"text of a result":    {scheduler.RunFilter{Text: "a!"}, []string{a}},
+			"text of an error":    {scheduler.RunFilter{Text: "declined"}, []string{c}},
+			"limit":               {scheduler.RunFilter{Limit: 1}, []string{later}},
+			"before a run":        {scheduler.RunFilter{Before: ids[2]}, []string{b, a}},
+			"page":                {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
+			"filtered page":       {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
 		} {
 			apitest.WantLines(t, what, inputs(t, s, look.f), look.want...)
 		}
 		for _, err := range s.Runs(t.Context(), scheduler.RunFilter{Limit: -1}) {
-			apitest.WantErr(t, "a negative limit", err, scheduler.ErrInvalid)
+			apitest.WantErr(t, "negative limit", err, scheduler.ErrInvalid)
 		}
 	})
 }
@@ -115,7 +115,7 @@ func TestRetryMany(t *testing.T) {
 		for what, f := range map[string]scheduler.RunFilter{"no field": {}, "a limit alone": {Limit: 2}, "empty lists": {Tasks: []string{}}} {
 			n, err := s.RetryMany(t.Context(), f)
 			if apitest.WantErr(t, what, err, scheduler.ErrInvalid); n != 0 {
-				t.Errorf("%s: %d runs were retried", what, n)
+				t.Errorf("%s: retried %d runs, want 0", what, n)
 			}
 		}
 
@@ -128,9 +128,9 @@ func TestRetryMany(t *testing.T) {
 			synctest.Wait()
 		}
 		failed := scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Text: "down", Limit: 1}
-		retry("the newest", failed, 1)
+		retry("newest run", failed, 1)
 		retry("by task, skipping succeeded runs", scheduler.RunFilter{Tasks: []string{"echo"}}, 2)
-		retry("none is left", failed, 0)
+		retry("no matching runs", failed, 0)
 		apitest.WantLines(t, "succeeded", inputs(t, s, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}}), `"c"`, `"good"`, `"b"`, `"a"`)
 	})
 }
@@ -142,7 +142,7 @@ func TestRetryMany_CanceledContext(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
 		if n, err := s.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{"echo"}}); n != 0 || !errors.Is(err, context.Canceled) {
-			t.Errorf("got %d, %v", n, err)
+			t.Errorf("got %d, %v; want 0, context.Canceled", n, err)
 		}
 	})
 }

@@ -41,7 +41,7 @@ func TestHandler_Error(t *testing.T) {
 			t.Errorf("attempts (-want +got):\n%s", diff)
 		}
 		if run.State != scheduler.Failed || run.Failures != 4 || run.Attempt != 4 || run.Error != "failure 4" || run.Panicked {
-			t.Errorf("run: %+v", run)
+			t.Errorf("run = %+v, want failed after 4 attempts", run)
 		}
 		var got []string
 		for _, a := range run.Attempts {
@@ -60,7 +60,7 @@ func TestWithID_RejectsCallersOwnID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, _, err := runAttempts(t, func(ctx context.Context, _ int) error {
 			run := scheduler.Current(ctx)
-			for name, id := range map[string]scheduler.RunID{"its ID": run.ID(), "its key": run.IdempotencyKey()} {
+			for name, id := range map[string]scheduler.RunID{"run ID": run.ID(), "idempotency key": run.IdempotencyKey()} {
 				if _, err := apitest.Echo.Enqueue(ctx, run.Client(), "", scheduler.WithID(id)); !errors.Is(err, scheduler.ErrInvalid) {
 					t.Errorf("%s: got %v, want ErrInvalid", name, err)
 				}
@@ -82,7 +82,7 @@ func TestHandler_ErrorThenSuccess(t *testing.T) {
 			return nil
 		})
 		if err != nil || run.State != scheduler.Succeeded || run.Failures != 2 || run.Error != "" || string(run.Result) != `"done"` {
-			t.Errorf("got %+v, %v", run, err)
+			t.Errorf("got %+v, %v; want success after 2 failures", run, err)
 		}
 	})
 }
@@ -101,7 +101,7 @@ func TestHandler_BackoffJitter(t *testing.T) {
 			distinct[wait] = true
 		}
 		if len(starts) != 100 || len(distinct) < 90 {
-			t.Errorf("%d attempts with %d different delays", len(starts), len(distinct))
+			t.Errorf("got %d attempts with %d distinct delays, want 100 with at least 90", len(starts), len(distinct))
 		}
 	})
 }
@@ -112,7 +112,7 @@ func TestHandler_Permanent(t *testing.T) {
 			return fmt.Errorf("wrapped: %w", scheduler.Permanent(errors.New("bad address")))
 		})
 		if len(starts) != 1 || run.State != scheduler.Failed || run.Error != "wrapped: bad address" {
-			t.Errorf("%d attempts, run %+v", len(starts), run)
+			t.Errorf("got %d attempts and run %+v, want one failed attempt with the wrapped error", len(starts), run)
 		}
 	})
 }
@@ -126,7 +126,7 @@ func TestHandler_RetryAfter(t *testing.T) {
 			t.Errorf("attempts (-want +got):\n%s", diff)
 		}
 		if run.State != scheduler.Failed || run.Error != "busy" || run.Attempts[0].Outcome != "retry_after" {
-			t.Errorf("run: %+v", run)
+			t.Errorf("run = %+v, want failed after a retry_after outcome", run)
 		}
 	})
 }
@@ -140,7 +140,7 @@ func TestHandler_Snooze(t *testing.T) {
 			return nil
 		}, scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		if err != nil || run.Snoozes != 50 || run.Failures != 0 || starts[50] != 50*time.Minute {
-			t.Errorf("run %+v, last start %v, %v", run, starts[len(starts)-1], err)
+			t.Errorf("run %+v, last start %v, %v; want 50 snoozes, no failures and a last start at 50m", run, starts[len(starts)-1], err)
 		}
 	})
 }
@@ -152,12 +152,12 @@ func TestHandler_Panic(t *testing.T) {
 		panics func()
 		text   string
 	}{
-		"an error":        {func() { panic(errors.New("kaput")) }, "kaput"},
-		"a string":        {func() { panic("text") }, "text"},
-		"nil":             {func() { panic(nil) }, "nil"}, //nolint:govet // intentional nil panic
-		"a value":         {func() { panic(custom{7}) }, "{7}"},
-		"a runtime error": {func() { m["x"] = 1 }, "nil map"},
-		"Goexit":          {runtime.Goexit, "called runtime.Goexit"},
+		"error":         {func() { panic(errors.New("kaput")) }, "kaput"},
+		"string":        {func() { panic("text") }, "text"},
+		"nil":           {func() { panic(nil) }, "nil"}, //nolint:govet // intentional nil panic
+		"value":         {func() { panic(custom{7}) }, "{7}"},
+		"runtime error": {func() { m["x"] = 1 }, "nil map"},
+		"Goexit":        {runtime.Goexit, "called runtime.Goexit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -172,13 +172,13 @@ func TestHandler_Panic(t *testing.T) {
 				}
 				got := run.Attempts[0]
 				if got.Outcome != "failed" || !strings.Contains(got.Error, c.text) {
-					t.Errorf("first attempt: %+v", got)
+					t.Errorf("first attempt: %+v, want a failure containing %q", got, c.text)
 				}
 				if name != "Goexit" && !strings.Contains(got.Error, "handler_test.go") {
 					t.Errorf("no stack in %q", got.Error)
 				}
 				if run.State != scheduler.Failed || run.Panicked || run.Error != "an ordinary error" {
-					t.Errorf("run: %+v", run)
+					t.Errorf("run = %+v, want failed with the last error and Panicked unset", run)
 				}
 			})
 		})
@@ -189,7 +189,7 @@ func TestHandler_RecordsPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		run, _, err := runAttempts(t, func(context.Context, int) error { panic("kaput") }, apitest.ExactBackoff(time.Minute, 1))
 		if run.State != scheduler.Failed || !run.Panicked || !strings.Contains(run.Error, "kaput") {
-			t.Errorf("run: %+v", run)
+			t.Errorf("run = %+v, want failed with the panic recorded", run)
 		}
 		var re *scheduler.RunError
 		if !errors.As(err, &re) || !strings.Contains(re.Error(), "kaput") {
@@ -223,7 +223,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(oldTransfers, func(context.Context, oldTransfer) error {
-				t.Error("the handler was called")
+				t.Error("handler was called with an undecodable input")
 				return nil
 			}))
 			id, err := s.Enqueue(t.Context(), newTransfers.With(newTransfer{"supplier", "9.50", ""}))
@@ -232,7 +232,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 			}
 			time.Sleep(10*time.Minute + time.Second)
 			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || r.Failures != 0 || r.Error != wrong || r.Attempts[0].Outcome != "unreadable" {
-				t.Errorf("after ten minutes: %+v, want it to wait, with the error %q", r, wrong)
+				t.Errorf("after ten minutes: got %+v, want scheduled with error %q", r, wrong)
 			}
 			apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `no worker can decode the input of task "transfer" (1 pending): `+wrong)
 			apitest.Shutdown(t, s)
@@ -240,10 +240,10 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil }))
 			began := time.Now()
 			if n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"transfer"}, Retrying: true}); err != nil || n != 1 {
-				t.Errorf("%d runs are retried, %v, want one", n, err)
+				t.Errorf("RetryMany = %d, %v; want 1", n, err)
 			}
 			if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded || time.Since(began) > time.Second {
-				t.Errorf("with the right type: got %+v, %v, after %v", r, err, time.Since(began))
+				t.Errorf("with the right type: got %+v, %v, after %v; want success within 1s", r, err, time.Since(began))
 			}
 			apitest.WantLines(t, "reasons after the fix", s.Health(t.Context()).Reasons)
 		})
@@ -256,7 +256,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Failed || r.Error != wrong || r.Attempt != 25 {
-				t.Errorf("got %+v, %v", r, err)
+				t.Errorf("got %+v, %v; want a decode failure on attempt 25", r, err)
 			}
 		})
 	})
@@ -275,7 +275,7 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 			}
 			for _, id := range ids {
 				if r, err := w.Nodes["a"].Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded {
-					t.Fatalf("got %+v, %v", r, err)
+					t.Fatalf("got %+v, %v; want succeeded", r, err)
 				}
 			}
 		})
@@ -301,7 +301,7 @@ func TestHandler_WarnsOnceAboutUnknownFields(t *testing.T) {
 				t.Fatal(err)
 			}
 			if r, err := s.Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded {
-				t.Errorf("got %+v, %v", r, err)
+				t.Errorf("got %+v, %v; want succeeded", r, err)
 			}
 		}
 		synctest.Wait()
@@ -322,11 +322,11 @@ func TestHandler_Result(t *testing.T) {
 				return strings.Repeat("x", n-2), nil // and two quotes
 			}))
 			if got, err := apitest.Enqueue(t, s, sized, 1000).Wait(t.Context()); err != nil || len(got) != 998 {
-				t.Errorf("at the limit: %d bytes, %v", len(got), err)
+				t.Errorf("at the limit: %d bytes, %v; want 998", len(got), err)
 			}
 			_, err := apitest.Enqueue(t, s, sized, 1001).Wait(t.Context())
 			if err == nil || !strings.Contains(err.Error(), "result of 1001 bytes") || calls != 2 {
-				t.Errorf("above the limit: %v after %d calls", err, calls)
+				t.Errorf("above the limit: %v after %d calls, want a size error after 2", err, calls)
 			}
 		})
 	})
@@ -340,7 +340,7 @@ func TestHandler_Result(t *testing.T) {
 			}))
 			run, err := s.Await(t.Context(), apitest.Enqueue(t, s, bad, 1).ID())
 			if err != nil || run.State != scheduler.Failed || calls != 1 || !strings.Contains(run.Error, "encode result") {
-				t.Errorf("got %+v, %v", run, err)
+				t.Errorf("got %+v, %v; want an encoding failure after one call", run, err)
 			}
 		})
 	})
@@ -355,7 +355,7 @@ func TestHandler_Result(t *testing.T) {
 			}
 			run, err := s.Await(t.Context(), apitest.Enqueue(t, s, raw, "done").ID())
 			if err != nil || run.State != scheduler.Failed || !strings.Contains(run.Error, "not JSON") {
-				t.Errorf("no JSON: got %+v, %v", run, err)
+				t.Errorf("got %+v, %v; want a failure for invalid JSON", run, err)
 			}
 			if _, err := json.Marshal(run); err != nil {
 				t.Errorf("Marshal: %v", err)
@@ -379,7 +379,7 @@ func TestHandler_Timeout(t *testing.T) {
 			apitest.WantErr(t, "cause", cause, scheduler.ErrTimeout)
 		}
 		if run.State != scheduler.Failed || !strings.Contains(run.Error, "timed out") {
-			t.Errorf("run: %+v", run)
+			t.Errorf("run = %+v, want failed with a timeout", run)
 		}
 	})
 }
@@ -399,7 +399,7 @@ func TestHandler_TimeoutIgnored(t *testing.T) {
 func TestCurrent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		if x := scheduler.Current(t.Context()); x != nil {
-			t.Errorf("outside of a handler: got %v", x)
+			t.Errorf("Current outside a handler = %v, want nil", x)
 		}
 		var notes apitest.LineRecorder
 		var fences []uint64
@@ -411,7 +411,7 @@ func TestCurrent(t *testing.T) {
 			fences = append(fences, x.Fence())
 			x.Progress(0.5, "half")
 			if r := x.Run(); r.State != scheduler.Running || !r.Due.Equal(x.ScheduledAt()) || r.Failures != x.Attempt()-1 || r.Progress != 0.5 || r.Note != "half" {
-				t.Errorf("the run, as its handler sees it: %+v", r)
+				t.Errorf("Execution.Run = %+v, want running with the current due time, failures and progress", r)
 			}
 			x.Logger().Info("working")
 			if err := x.Checkpoint(done + 10); err != nil {
@@ -424,12 +424,12 @@ func TestCurrent(t *testing.T) {
 		}))
 		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.ExactBackoff(time.Minute, 3))
 		if got, err := f.Wait(t.Context()); err != nil || got != f.ID().String() {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want the run's ID", got, err)
 		}
 		apitest.WantLines(t, "attempts", notes.Take(), "attempt 1 of echo at 0s: resumed false from 0",
 			"attempt 2 of echo at 1m0s: resumed true from 10", "attempt 3 of echo at 3m0s: resumed true from 20")
 		if !(fences[0] < fences[1] && fences[1] < fences[2]) || apitest.Get(t, s, f.ID()).Fence != fences[2] {
-			t.Errorf("fences do not grow: %v, and %d on the run", fences, apitest.Get(t, s, f.ID()).Fence)
+			t.Errorf("fences = %v and Run.Fence = %d, want increasing fences that end at Run.Fence", fences, apitest.Get(t, s, f.ID()).Fence)
 		}
 	})
 }
@@ -442,7 +442,7 @@ func TestCurrent_CheckpointTooLarge(t *testing.T) {
 			return nil
 		})
 		if err != nil || rejected == nil {
-			t.Errorf("checkpoint of 1 MiB: got %v; run %v", rejected, err)
+			t.Errorf("1 MiB checkpoint: got error %v and run error %v, want only the checkpoint to fail", rejected, err)
 		}
 	})
 }
@@ -494,7 +494,7 @@ func TestHandler_Concurrency(t *testing.T) {
 		for range 7 {
 			synctest.Wait()
 			if n := at.Load(); n != 3 {
-				t.Errorf("%d handlers at once, want 3", n)
+				t.Errorf("got %d concurrent handlers, want 3", n)
 			}
 			release <- struct{}{}
 		}

@@ -69,13 +69,13 @@ func TestHealth_ReportsHandlerIgnoringCancellation(t *testing.T) {
 		f := apitest.Enqueue(t, s, apitest.Block, 1, scheduler.Timeout(time.Minute))
 		time.Sleep(time.Minute + time.Second)
 		if got := s.Health(t.Context()).Reasons; len(got) != 0 {
-			t.Errorf("a second after its timeout: %q", got)
+			t.Errorf("reasons 1s after the timeout = %q, want none", got)
 		}
 		time.Sleep(time.Minute)
 		want := fmt.Sprintf(`handler of task "block" is ignoring context cancellation (run %v, since 2000-01-01 00:00 UTC); see the log for its stack trace`, f.ID())
 		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, want)
 		close(release)
 		synctest.Wait()
-		apitest.WantLines(t, "reasons once it has returned", s.Health(t.Context()).Reasons)
+		apitest.WantLines(t, "reasons after the handler returned", s.Health(t.Context()).Reasons)
 	})
 }

@@ -45,7 +45,7 @@ func (c *countingCluster) wantExecutions(ids int) {
 	c.T.Helper()
 	time.Sleep(5 * time.Second)
 	if got := int(c.runs.Load()); got != ids {
-		c.T.Errorf("runs of %d IDs: got %d", ids, got)
+		c.T.Errorf("%d IDs produced %d runs, want one each", ids, got)
 	}
 }
 
@@ -73,7 +73,7 @@ func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(f.ID()))
-		apitest.WantErr(t, "the ID of an earlier call", err, scheduler.ErrConflict)
+		apitest.WantErr(t, "previously generated ID", err, scheduler.ErrConflict)
 		c.wantExecutions(1)
 	})
 }
@@ -99,7 +99,7 @@ func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 			}
 			callers.Wait()
 			if n := accepted.Load(); n != 1 {
-				t.Errorf("%d calls for one ID were accepted", n)
+				t.Errorf("accepted %d calls with one ID, want 1", n)
 			}
 		}
 		c.wantExecutions(rounds)
@@ -114,7 +114,7 @@ func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, err := c.slow.EnqueueMany(t.Context(), []scheduler.Call{apitest.Echo.With(""), apitest.Echo.With("", scheduler.WithID(f.ID()))})
-		apitest.WantErr(t, "a bulk call with a known ID", err, scheduler.ErrConflict)
+		apitest.WantErr(t, "batch with a duplicate ID", err, scheduler.ErrConflict)
 		c.wantExecutions(1)
 	})
 }
@@ -149,13 +149,13 @@ func TestWithID_SurvivesRestart(t *testing.T) {
 			c.Nodes[node] = c.Start(node)
 		}
 		if len(late) > 0 {
-			t.Fatal("the call has arrived before the restarts")
+			t.Fatal("call completed before the restarts")
 		}
 		cut(false)
 		apitest.WantErr(t, "in-flight call", <-late, scheduler.ErrConflict)
 		for node, s := range c.Nodes {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.WithID(id))
-			apitest.WantErr(t, "a later call of "+node, err, scheduler.ErrConflict)
+			apitest.WantErr(t, "later call on "+node, err, scheduler.ErrConflict)
 		}
 		c.wantExecutions(1)
 	})

@@ -107,12 +107,12 @@ func TestEnums_TextRoundTrip(t *testing.T) {
 	wantEnumNames(t, scheduler.Low, scheduler.Critical, "low normal high critical")
 	wantEnumNames(t, scheduler.TickRan, scheduler.TickBlocked, "ran skipped merged missed paused blocked")
 	if got := fmt.Sprint(scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll); got != "latest none all" {
-		t.Errorf("catch-up policies: %s", got)
+		t.Errorf("catch-up policies: %s, want latest none all", got)
 	}
 	var state scheduler.RunState
-	apitest.WantErr(t, "an unknown word", state.UnmarshalText([]byte("lost")), scheduler.ErrInvalid)
+	apitest.WantErr(t, "unknown state name", state.UnmarshalText([]byte("lost")), scheduler.ErrInvalid)
 	var id scheduler.RunID
-	apitest.WantErr(t, "no run ID", id.UnmarshalText([]byte("5")), scheduler.ErrInvalid)
+	apitest.WantErr(t, "invalid run ID", id.UnmarshalText([]byte("5")), scheduler.ErrInvalid)
 }
 
 func wantEnumNames[T interface {
@@ -133,7 +133,7 @@ func wantEnumNames[T interface {
 		}
 		got = append(got, v.String())
 	}
-	apitest.WantLines(t, fmt.Sprintf("words of %T", first), got, strings.Fields(words)...)
+	apitest.WantLines(t, fmt.Sprintf("names of %T", first), got, strings.Fields(words)...)
 }
 
 // wantRoundTrip fails the test unless v round-trips through JSON.
@@ -148,6 +148,6 @@ func wantRoundTrip[T any](t *testing.T, v T) {
 		t.Fatalf("%s: %v", data, err)
 	}
 	if diff := cmp.Diff(v, back); diff != "" {
-		t.Errorf("%T read back (-want +got):\n%s", v, diff)
+		t.Errorf("%T round trip (-want +got):\n%s", v, diff)
 	}
 }

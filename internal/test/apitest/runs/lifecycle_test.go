@@ -51,7 +51,7 @@ func TestNew_ReportsAllInvalidOptions(t *testing.T) {
 	}
 	joined, ok := err.(interface{ Unwrap() []error })
 	if !ok {
-		t.Fatalf("not joined: %v", err)
+		t.Fatalf("got %v, want a joined error", err)
 	}
 	if got := len(joined.Unwrap()); got != 16 {
 		t.Errorf("got %d errors, want 16:\n%v", got, err)
@@ -104,7 +104,7 @@ func badCalls() map[string]scheduler.Call {
 		"negative backoff":      apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Initial: -1})),
 		"shrinking backoff":     apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Factor: 0.5})),
 		"jitter above 1":        apitest.Echo.With("", scheduler.Retry(scheduler.Backoff{Jitter: 1.5})),
-		"default of the task":   scheduler.NewTask[int, int]("t", scheduler.Timeout(-1)).With(1),
+		"invalid task default":  scheduler.NewTask[int, int]("t", scheduler.Timeout(-1)).With(1),
 	}
 }
 
@@ -133,7 +133,7 @@ func TestEnqueue_PayloadLimit(t *testing.T) {
 			_, err := apitest.Echo.Enqueue(t.Context(), s, strings.Repeat("x", n))
 			apitest.WantErr(t, "input above the limit", err, scheduler.ErrPayloadTooLarge)
 			err = s.Schedule(t.Context(), "s", scheduler.Every(time.Hour), apitest.Echo.With(strings.Repeat("x", n)))
-			apitest.WantErr(t, "of a schedule", err, scheduler.ErrPayloadTooLarge)
+			apitest.WantErr(t, "schedule input above the limit", err, scheduler.ErrPayloadTooLarge)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.Meta("a", strings.Repeat("x", 50)), scheduler.Meta("b", strings.Repeat("x", 50)))
 		apitest.WantErr(t, "meta above the limit", err, scheduler.ErrPayloadTooLarge)
@@ -144,12 +144,12 @@ func TestEnqueue_PayloadLimit(t *testing.T) {
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With(strings.Repeat("x", 99))), scheduler.WithMaxPayload(100))
 		apitest.WantErr(t, "WithSchedule before WithMaxPayload", err, scheduler.ErrPayloadTooLarge)
 		if n := apitest.Live(t, s); n != 1 {
-			t.Errorf("%d runs, want 1", n)
+			t.Errorf("got %d runs, want 1", n)
 		}
 	})
 }
 
-// everyCall is a call of each method that needs a running scheduler.
+// everyCall returns a call to each method that requires a running scheduler.
 func everyCall(ctx context.Context, s *scheduler.Scheduler) map[string]func() error {
 	id, _ := scheduler.ParseRunID("018cc251-f400-7000-8000-000000000001")
 	return map[string]func() error{
@@ -224,7 +224,7 @@ func TestShutdown_BeforeStart(t *testing.T) {
 func TestStart_Twice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
-		apitest.WantErr(t, "a second Start", s.Start(t.Context()), scheduler.ErrClosed)
+		apitest.WantErr(t, "second Start", s.Start(t.Context()), scheduler.ErrClosed)
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
 			t.Errorf("Wait after second Start: %v", err)
 		}
@@ -273,7 +273,7 @@ func TestStart_DataDir(t *testing.T) {
 			apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir)))
 		})
 	})
-	t.Run("of another node", func(t *testing.T) {
+	t.Run("belongs to another node", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
 			apitest.Shutdown(t, apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a")))
@@ -291,13 +291,13 @@ func TestStart_DataDir(t *testing.T) {
 			s := apitest.NewScheduler(t, scheduler.WithDataDir(path))
 			var pathErr *os.PathError
 			if err := s.Start(t.Context()); !errors.As(err, &pathErr) {
-				t.Errorf("got %v", err)
+				t.Errorf("Start = %v, want a PathError", err)
 			}
 		})
 	})
 	t.Run("not writable", func(t *testing.T) {
 		if os.Getuid() == 0 {
-			t.Skip("root may write everywhere")
+			t.Skip("root ignores permissions")
 		}
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
@@ -347,14 +347,14 @@ func TestShutdown_Drain(t *testing.T) {
 			began := time.Now()
 			apitest.Shutdown(t, s)
 			if took := time.Since(began); took < 20*time.Second || took > 21*time.Second {
-				t.Errorf("Shutdown took %v", took)
+				t.Errorf("Shutdown took %v, want 20s to 21s", took)
 			}
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
 			if r := apitest.Get(t, s, running.ID()); r.State != scheduler.Succeeded || string(r.Result) != `"running"` {
-				t.Errorf("drained run: %+v", r)
+				t.Errorf("drained run: %+v, want succeeded", r)
 			}
 			if r := apitest.Get(t, s, waiting.ID()); r.State != scheduler.Ready || r.Attempt != 0 {
-				t.Errorf("pending run: %+v", r)
+				t.Errorf("pending run: %+v, want ready with no attempts", r)
 			}
 			apitest.WantState(t, s, child, scheduler.Ready)
 		})
@@ -381,7 +381,7 @@ func TestShutdown_Drain(t *testing.T) {
 				t.Error(err)
 			}
 			if r := apitest.Get(t, s, f.ID()); r.Attempt != 2 || r.Interrupts != 1 || r.Failures != 0 || r.Crashes != 0 {
-				t.Errorf("run: %+v", r)
+				t.Errorf("run = %+v, want attempt 2 after one interrupt, with no failures or crashes", r)
 			}
 		})
 	})
@@ -405,7 +405,7 @@ func TestRun(t *testing.T) {
 			t.Errorf("Run: %v", err)
 		}
 		if took := time.Since(began); took < 5*time.Second || took > 6*time.Second {
-			t.Errorf("Run took %v to end", took)
+			t.Errorf("Run returned after %v, want 5s to 6s", took)
 		}
 	})
 }

@@ -34,7 +34,7 @@ func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 			t.Errorf("Explain: got %+v, %v, want %s", e, err, want)
 		}
 		if g := apitest.ClosedGate(e); g.Have != 1 || g.Most != 1 || g.By != first {
-			t.Errorf("the gate has %d of %d by %v, want 1 of 1 by %v", g.Have, g.Most, g.By, first)
+			t.Errorf("gate has %d of %d permits held by %v, want 1 of 1 held by %v", g.Have, g.Most, g.By, first)
 		}
 
 		if err := s.Cancel(t.Context(), first); err != nil {
@@ -139,7 +139,7 @@ func TestRate(t *testing.T) {
 // An interrupted run must not wait for the next token, which may take a day.
 func TestRate_ExemptsInterruptedRuns(t *testing.T) {
 	daily := scheduler.Rate{N: 1, Per: 24 * time.Hour}
-	for name, queue := range map[string]scheduler.Queue{"of a key": {KeyRate: daily}, "of a queue": {Rate: daily}} {
+	for name, queue := range map[string]scheduler.Queue{"key rate": {KeyRate: daily}, "queue rate": {Rate: daily}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				handle, release := apitest.Blocker()
@@ -188,7 +188,7 @@ func TestRate_ExemptsCrashedRuns(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		apitest.WantState(t, s, run, scheduler.Running)
 		if r, err := s.Get(t.Context(), run); err != nil || len(r.Attempts) != 1 {
-			t.Errorf("got %+v, %v, want one attempt that was lost", r.Attempts, err)
+			t.Errorf("got %+v, %v; want one crashed attempt", r.Attempts, err)
 		}
 	})
 }

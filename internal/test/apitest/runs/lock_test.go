@@ -37,7 +37,7 @@ func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 					return
 				}
 				if lock.Fence() <= last {
-					t.Errorf("fence %d after %d", lock.Fence(), last)
+					t.Errorf("fence = %d, want more than %d", lock.Fence(), last)
 				}
 				last = lock.Fence()
 				time.Sleep(time.Second)
@@ -56,7 +56,7 @@ func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 		}
 		for i := range 3 {
 			if got := <-turns; got != i {
-				t.Errorf("turn %d was that of caller %d", i, got)
+				t.Errorf("acquisition %d went to caller %d, want FIFO order", i, got)
 			}
 		}
 	})
@@ -134,7 +134,7 @@ func TestLock_IsARun(t *testing.T) {
 
 		all := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))
 		if len(all) != 2 || all[0].Key != "reindex" {
-			t.Fatalf("runs: %+v", all)
+			t.Fatalf("runs: %+v, want two with key reindex", all)
 		}
 		why, err := s.Explain(t.Context(), all[0].ID)
 		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || why.Reason != want {
@@ -190,10 +190,10 @@ func TestLock_HeldUntilUnlockAfterCancel(t *testing.T) {
 func TestLock_RejectsInvalidUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, err := apitest.Start(t).Lock(t.Context(), "")
-		apitest.WantErr(t, "a lock without a name", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "empty lock name", err, scheduler.ErrInvalid)
 		_, err = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers)).Lock(t.Context(), "x")
-		apitest.WantErr(t, "a node without a worker", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "node without a worker", err, scheduler.ErrInvalid)
 		_, err = apitest.NewScheduler(t).Lock(t.Context(), "x")
-		apitest.WantErr(t, "a scheduler that has not started", err, scheduler.ErrClosed)
+		apitest.WantErr(t, "Lock before Start", err, scheduler.ErrClosed)
 	})
 }

@@ -63,9 +63,9 @@ func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 		}
 		both = append(both, second...)
 		apitest.WantLines(t, "all", runLogs(t, s, f.ID(), scheduler.LogFilter{}), both...)
-		apitest.WantLines(t, "the second attempt", runLogs(t, s, f.ID(), scheduler.LogFilter{Attempt: 2}), second...)
-		apitest.WantLines(t, "the newest lines", runLogs(t, s, f.ID(), scheduler.LogFilter{Last: 7}), both[3:]...)
-		apitest.WantLines(t, "a log that is followed to its end", runLogs(t, s, f.ID(), scheduler.LogFilter{Follow: true}), both...)
+		apitest.WantLines(t, "second attempt", runLogs(t, s, f.ID(), scheduler.LogFilter{Attempt: 2}), second...)
+		apitest.WantLines(t, "last 7 lines", runLogs(t, s, f.ID(), scheduler.LogFilter{Last: 7}), both[3:]...)
+		apitest.WantLines(t, "Follow on a finished run", runLogs(t, s, f.ID(), scheduler.LogFilter{Follow: true}), both...)
 		if n := len(passed.Take()); n != 6 {
 			t.Errorf("the application's logger got %d lines of output, want 6", n)
 		}
@@ -94,7 +94,7 @@ func TestLogs_Follow(t *testing.T) {
 			}
 		}
 		if late := time.Since(begun) - time.Hour - 4*time.Minute; n != 3 || late > 10*time.Millisecond {
-			t.Errorf("got %d lines; stream ended %v after the run", n, late)
+			t.Errorf("got %d lines; stream ended %v after the run, want 3 lines and at most 10ms", n, late)
 		}
 	})
 }
@@ -125,7 +125,7 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 		for _, err := range s.Logs(t.Context(), short.ID(), scheduler.LogFilter{}) {
-			apitest.WantErr(t, "a scheduler that is shut down", err, scheduler.ErrClosed)
+			apitest.WantErr(t, "Logs after Shutdown", err, scheduler.ErrClosed)
 		}
 		again := apitest.Start(t, opts...)
 		apitest.WantLines(t, "after a restart", runLogs(t, again, short.ID(), scheduler.LogFilter{}), "1.1 output INFO short")
@@ -157,7 +157,7 @@ func testLogsExpire(t *testing.T, others scheduler.Option) {
 	f := apitest.Enqueue(t, s, apitest.Echo, "")
 	time.Sleep(20 * time.Hour)
 	if lines := runLogs(t, s, f.ID(), scheduler.LogFilter{}); len(lines) != 10 {
-		t.Errorf("there are %d lines, want 10", len(lines))
+		t.Errorf("got %d lines, want 10", len(lines))
 	}
 
 	time.Sleep(48 * time.Hour)

@@ -30,7 +30,7 @@ func TestUses_AssignsDistinctUnits(t *testing.T) {
 		}
 		synctest.Wait()
 		if why, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(why.Reason, "has that much available") {
-			t.Errorf("the last one: %q, %v", why.Reason, err)
+			t.Errorf("last run: Explain = %q, %v; want insufficient resources", why.Reason, err)
 		}
 
 		var got [][]int
@@ -51,7 +51,7 @@ func TestUses_AssignsDistinctUnits(t *testing.T) {
 
 		workers, err := s.Workers(t.Context())
 		if err != nil || len(workers) != 1 || workers[0].Labels["kind"] != "h100" || workers[0].Resources["gpu"] != 5 {
-			t.Errorf("workers: %+v, %v", workers, err)
+			t.Errorf("workers: %+v, %v; want one h100 worker with 5 GPUs", workers, err)
 		}
 	})
 }
@@ -63,7 +63,7 @@ func TestUses_FullWorkerCapacity(t *testing.T) {
 			within, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
 			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Uses("memory_mb", mb)).Wait(within); err != nil {
-				t.Errorf("a run that uses %d MB of it: %v", mb, err)
+				t.Errorf("run using %d MB: %v", mb, err)
 			}
 		}
 	})
@@ -121,14 +121,14 @@ func TestRequires_ExplainsUnmetRequirements(t *testing.T) {
 
 func TestPlacement_RejectsInvalidOptions(t *testing.T) {
 	for what, o := range map[string]scheduler.Option{
-		"a label without a name": scheduler.WithLabel("", "x"), "a label without a value": scheduler.WithLabel("zone", ""),
+		"label without a name": scheduler.WithLabel("", "x"), "a label without a value": scheduler.WithLabel("zone", ""),
 		"zero capacity": scheduler.WithResource("gpu", 0), "a resource without a name": scheduler.WithResource("", 1),
 	} {
 		_, err := scheduler.New(o)
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
 	}
 	_, err := scheduler.New(scheduler.WithQueue("mail", scheduler.Queue{Routing: "randomly"}))
-	apitest.WantErr(t, "an unknown routing", err, scheduler.ErrInvalid)
+	apitest.WantErr(t, "unknown routing", err, scheduler.ErrInvalid)
 	_, err = scheduler.New(scheduler.WithLabel("zone", "eu"), scheduler.WithLabel("zone", "us"))
 	apitest.WantErr(t, "two zones", err, scheduler.ErrDuplicate)
 
@@ -169,13 +169,13 @@ func TestPreemptible_YieldsAndResumesFromCheckpoint(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(asked); took > time.Second {
-			t.Errorf("the urgent run has taken %v", took)
+			t.Errorf("urgent run took %v, want at most 1s", took)
 		}
 		if attempts, err := long.Wait(t.Context()); err != nil || attempts != 2 {
-			t.Errorf("the long run: %d attempts, %v", attempts, err)
+			t.Errorf("preempted run: got %d attempts, %v; want 2", attempts, err)
 		}
 		if took := time.Since(began); took > 62*time.Second {
-			t.Errorf("60 seconds of work have taken %v", took)
+			t.Errorf("60s of work took %v, want at most 62s", took)
 		}
 	})
 }

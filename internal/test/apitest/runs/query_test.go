@@ -45,13 +45,13 @@ func TestRuns(t *testing.T) {
 			filter scheduler.RunFilter
 			want   string
 		}{
-			{"all, the newest first", scheduler.RunFilter{}, "recent scheduled failed later old"},
+			{"all, newest first", scheduler.RunFilter{}, "recent scheduled failed later old"},
 			{"by task", scheduler.RunFilter{Tasks: []string{"fails", "none"}}, "failed"},
 			{"by queue", scheduler.RunFilter{Queues: []string{"default"}}, "recent scheduled later old"},
 			{"by state", scheduler.RunFilter{States: states{scheduler.Failed, scheduler.Scheduled}}, "failed later"},
 			{"unfinished", scheduler.RunFilter{States: states{scheduler.Scheduled, scheduler.Ready, scheduler.Running}}, "later"},
 			{"by schedule", scheduler.RunFilter{Schedule: "sched"}, "scheduled"},
-			{"from a time on", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour)}, "recent scheduled failed"},
+			{"from a time", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour)}, "recent scheduled failed"},
 			{"before a time", scheduler.RunFilter{To: apitest.Epoch.Add(time.Hour)}, "later old"},
 			{"in a range", scheduler.RunFilter{From: apitest.Epoch.Add(time.Hour), To: apitest.Epoch.Add(time.Hour + time.Minute)}, "failed"},
 			{"by several fields", scheduler.RunFilter{Tasks: []string{"echo"}, States: states{scheduler.Succeeded}, To: apitest.Epoch.Add(time.Minute)}, "old"},
@@ -89,7 +89,7 @@ func TestGet_FromMemoryAndHistory(t *testing.T) {
 		}
 		want := apitest.Get(t, s, f.ID())
 		if string(want.Result) != `"x"` || want.Meta["k"] != "v" || !want.Finished.Equal(apitest.Epoch) || !want.Started.Equal(apitest.Epoch) {
-			t.Errorf("just ended: %+v", want)
+			t.Errorf("finished run = %+v, want its result, meta and times set", want)
 		}
 		same := func(where string) {
 			t.Helper()
@@ -103,7 +103,7 @@ func TestGet_FromMemoryAndHistory(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		same("after a restart")
 		if got, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); got != "x" || err != nil {
-			t.Errorf("Wait after a restart: got %q, %v", got, err)
+			t.Errorf("Wait after a restart: got %q, %v; want %q", got, err, "x")
 		}
 	})
 }
@@ -263,7 +263,7 @@ func TestStats_RetriedRunLeavesHistory(t *testing.T) {
 			t.Helper()
 			got, err := s.Stats(t.Context())
 			if err != nil || got.Live != live || got.History != history {
-				t.Errorf("Stats: got %d live and %d ended, %v, want %d and %d", got.Live, got.History, err, live, history)
+				t.Errorf("Stats: got %d live and %d finished, %v; want %d and %d", got.Live, got.History, err, live, history)
 			}
 		}
 		for range 3 {
@@ -289,10 +289,10 @@ func TestBackup(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		var whole, cut bytes.Buffer
 		if err := s.Backup(t.Context(), &whole); err != nil || whole.Len() == 0 {
-			t.Errorf("Backup: %d bytes, %v", whole.Len(), err)
+			t.Errorf("Backup: %d bytes, %v; want a non-empty backup", whole.Len(), err)
 		}
 		if err := s.Backup(t.Context(), &failingWriter{w: &cut, left: whole.Len() / 2}); !errors.Is(err, errFull) {
-			t.Errorf("Backup to a writer that fails: %v", err)
+			t.Errorf("Backup to a failing writer = %v, want errFull", err)
 		}
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
 			t.Errorf("after a failed backup: %v", err)
@@ -300,7 +300,7 @@ func TestBackup(t *testing.T) {
 	})
 }
 
-var errFull = errors.New("no room")
+var errFull = errors.New("disk full")
 
 // failingWriter fails after a given number of bytes.
 type failingWriter struct {
@@ -319,18 +319,18 @@ func TestHealth(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithNodeID("one"))
 		if h := s.Health(t.Context()); h.OK || h.Role != "stopped" || h.Node != "one" || len(h.Reasons) != 1 {
-			t.Errorf("before Start: %+v", h)
+			t.Errorf("Health before Start = %+v, want stopped with one reason", h)
 		}
 		if err := s.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		h := s.Health(t.Context())
 		if !h.OK || h.Role != "leader" || h.Leader != "one" || !h.Volatile || h.Applied == 0 || len(h.Reasons) != 0 {
-			t.Errorf("running: %+v", h)
+			t.Errorf("Health while running = %+v, want a healthy in-memory leader", h)
 		}
 		apitest.Shutdown(t, s)
 		if h := s.Health(t.Context()); h.OK || h.Role != "stopped" {
-			t.Errorf("after Shutdown: %+v", h)
+			t.Errorf("Health after Shutdown = %+v, want stopped", h)
 		}
 	})
 }
@@ -356,10 +356,10 @@ func TestRuns_RetriedRunShadowsHistoryRow(t *testing.T) {
 		}
 		synctest.Wait()
 		if got := apitest.Collect(t, s.Runs(t.Context(), failed)); len(got) != 0 {
-			t.Errorf("failed runs after it has succeeded: got %+v", got)
+			t.Errorf("failed runs after a successful retry = %+v, want none", got)
 		}
 		if got := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})); len(got) != 1 || got[0].State != scheduler.Succeeded {
-			t.Errorf("all runs: got %+v", got)
+			t.Errorf("all runs: got %+v, want one succeeded", got)
 		}
 	})
 }

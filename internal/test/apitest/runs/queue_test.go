@@ -57,12 +57,12 @@ func TestQueueLimit(t *testing.T) {
 			release <- struct{}{}
 			synctest.Wait()
 			if got := queueStats(t, s, "narrow"); got.Leased > 2 {
-				t.Errorf("%d at a time after %d", got.Leased, i+1)
+				t.Errorf("Leased = %d after %d runs finished, want at most 2", got.Leased, i+1)
 			}
 		}
 		for i, f := range futures {
 			if got, err := f.Wait(t.Context()); err != nil || got != i {
-				t.Errorf("run %d: got %d, %v", i, got, err)
+				t.Errorf("run %d: got %d, %v; want its input", i, got, err)
 			}
 		}
 	})
@@ -126,7 +126,7 @@ func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 }
 
 func TestPriority(t *testing.T) {
-	t.Run("higher classes first, then by the time they are due", func(t *testing.T) {
+	t.Run("orders by class, then due time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var notes apitest.LineRecorder
 			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
@@ -167,7 +167,7 @@ func TestPriority(t *testing.T) {
 			}
 			r := apitest.Get(t, s, low.ID())
 			if r.State != scheduler.Succeeded || r.Finished.Sub(apitest.Epoch) > 5*time.Minute {
-				t.Errorf("the low run: %v at %v", r.State, r.Finished)
+				t.Errorf("low-priority run: got %v at %v, want succeeded within 5m", r.State, r.Finished)
 			}
 			for range apitest.Live(t, s) {
 				time.Sleep(2 * time.Second)
@@ -193,7 +193,7 @@ func TestWithQueue_AfterRestart(t *testing.T) {
 		s = apitest.Start(t, opts(4)...)
 		want := scheduler.QueueStats{Name: "q", Limit: 4, Paused: true}
 		if diff := cmp.Diff(want, queueStats(t, s, "q")); diff != "" {
-			t.Errorf("the new limit holds and the pause stays (-want +got):\n%s", diff)
+			t.Errorf("queue after a restart with a new limit (-want +got):\n%s", diff)
 		}
 
 		if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: 9}); err != nil {
@@ -222,13 +222,13 @@ func TestSetQueue(t *testing.T) {
 			}
 			synctest.Wait()
 			if got := queueStats(t, s, "q"); got.Limit != c.limit || got.Leased != c.running {
-				t.Errorf("limit %d: got %+v, want %d runs to execute", c.limit, got, c.running)
+				t.Errorf("limit %d: got %+v, want %d leased", c.limit, got, c.running)
 			}
 		}
 		close(release)
 
-		apitest.WantErr(t, "a negative limit", s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: -1}), scheduler.ErrInvalid)
-		apitest.WantErr(t, "a queue without a name", s.SetQueue(t.Context(), "", scheduler.Queue{}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "negative limit", s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: -1}), scheduler.ErrInvalid)
+		apitest.WantErr(t, "empty queue name", s.SetQueue(t.Context(), "", scheduler.Queue{}), scheduler.ErrInvalid)
 	})
 }
 
@@ -255,7 +255,7 @@ func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 				urgent := apitest.Enqueue(t, s, apitest.Block, 0, scheduler.Priority(scheduler.Critical), scheduler.InQueue("urgent"))
 				synctest.Wait()
 				if got := queueStats(t, s, "default").Leased; got != c.want {
-					t.Errorf("%d run, want %d", got, c.want)
+					t.Errorf("Leased = %d, want %d", got, c.want)
 				}
 				apitest.WantState(t, s, urgent.ID(), scheduler.Running)
 				want := `msg="queue concurrency limit exceeds this node's worker concurrency: raise WithConcurrency" queue=default limit=21 slots=20`

@@ -40,10 +40,10 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 		}
 		busy := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
 		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 pending runs, the limit is 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
-			t.Errorf("got %+v, want the quota of acme and about a second", busy)
+			t.Errorf("got %+v, want acme's quota and a RetryAfter of about 1s", busy)
 		}
 		if err := enqueue(1); err != nil {
-			t.Errorf("a run of another tenant: %v", err)
+			t.Errorf("Enqueue for another tenant: %v", err)
 		}
 		release <- struct{}{}
 		synctest.Wait()
@@ -53,7 +53,7 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 
 		for _, ok := range []bool{true, true, false} {
 			if err := enqueue(1, small); (err == nil) != ok {
-				t.Errorf("a run in the small queue: %v, want it accepted: %v", err, ok)
+				t.Errorf("Enqueue in the small queue = %v, want accepted = %v", err, ok)
 			}
 		}
 		if busy := wantOverloaded(t, "over the queue limit", enqueue(1, small)); busy.Tenant != "" {
@@ -111,7 +111,7 @@ func TestMaxWaiting_QueuesCatchUpTick(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if tick, err = s.ExplainTick(t.Context(), "payroll", two); err != nil || tick.Outcome != scheduler.TickRan {
-			t.Errorf("with free capacity: %+v, %v", tick, err)
+			t.Errorf("with free capacity: %+v, %v; want TickRan", tick, err)
 		}
 	})
 }
@@ -131,7 +131,7 @@ func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 			t.Errorf("got %+v, want the tenant's quota", busy)
 		}
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 3 || err != nil {
-			t.Fatalf("backfill: %d ticks, %v", n, err)
+			t.Fatalf("Backfill = %d, %v; want 3", n, err)
 		}
 		time.Sleep(time.Minute)
 		stats, err := s.Stats(t.Context())
@@ -175,7 +175,7 @@ func TestMaxWaiting_LimitsOverlappingBackfill(t *testing.T) {
 		}
 
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 5 || err != nil {
-			t.Fatalf("backfill: %d ticks, %v", n, err)
+			t.Fatalf("Backfill = %d, %v; want 5", n, err)
 		}
 		time.Sleep(time.Minute)
 		if n := apitest.Live(t, s); n != 2 {
@@ -197,7 +197,7 @@ func TestMaxWaiting_ReservesCapacityForHigherPriorities(t *testing.T) {
 		if err := enqueue(7, scheduler.Low); err != nil {
 			t.Fatal(err)
 		}
-		wantOverloaded(t, "a run of class Low beyond 7", enqueue(1, scheduler.Low))
+		wantOverloaded(t, "eighth Low run", enqueue(1, scheduler.Low))
 		apitest.WantErr(t, "batch larger than the Low capacity", enqueue(8, scheduler.Low), scheduler.ErrInvalid)
 		if err := enqueue(3, scheduler.Normal); err != nil {
 			t.Errorf("runs of class Normal: %v", err)
@@ -214,7 +214,7 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 			t.Fatalf("many runs in one call: %v", err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", acme)
-		if busy := wantOverloaded(t, "a call too soon", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "over the call rate", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
 			t.Errorf("got %+v, want RetryAfter 10s", busy)
 		}
 		time.Sleep(10 * time.Second)
@@ -254,7 +254,7 @@ func TestMaxSchedules_AppliesOnTenantChange(t *testing.T) {
 		if busy := wantOverloaded(t, "canary for the tenant", err); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the quota of acme", busy)
 		}
-		if busy := wantOverloaded(t, "a second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
+		if busy := wantOverloaded(t, "second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
 			t.Errorf("got %+v, want the quota of acme", busy)
 		}
 	})
@@ -273,7 +273,7 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		}
 		s := apitest.Start(t, opts...)
 		if h := s.Health(t.Context()); len(h.Reasons) > 0 {
-			t.Errorf("after the start: %q", h.Reasons)
+			t.Errorf("reasons after Start = %q, want none", h.Reasons)
 		}
 
 		set := func(input string) error {
@@ -282,7 +282,7 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		if err := set("one"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := wantOverloaded(t, "a second change", set("two")); busy.RetryAfter != time.Hour {
+		if busy := wantOverloaded(t, "second change", set("two")); busy.RetryAfter != time.Hour {
 			t.Errorf("got %+v, want RetryAfter 1h", busy)
 		}
 		time.Sleep(time.Hour)
@@ -297,7 +297,7 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 			t.Errorf("RunNow an hour later: %v", err)
 		}
 		_, err = apitest.Echo.Enqueue(t.Context(), s, "")
-		wantOverloaded(t, "a call after it", err)
+		wantOverloaded(t, "call after RunNow", err)
 	})
 }
 
@@ -339,7 +339,7 @@ func TestMaxWaiting_BatchLargerThanQuotaIsInvalid(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 3}))
 		_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 4), scheduler.ForTenant("acme"))
-		apitest.WantErr(t, "4 runs where 3 may wait", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "4 runs with MaxWaiting 3", err, scheduler.ErrInvalid)
 		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 3), scheduler.ForTenant("acme")); err != nil {
 			t.Errorf("batch at the quota: %v", err)
 		}
@@ -361,7 +361,7 @@ func TestOverloaded_SnoozesHandler(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r := apitest.Get(t, s, f.ID()); r.Snoozes != 1 || r.Finished.Sub(apitest.Epoch) < time.Minute {
-			t.Errorf("after %d snoozes at %v", r.Snoozes, r.Finished)
+			t.Errorf("got %d snoozes and finish time %v, want one snooze of at least 1m", r.Snoozes, r.Finished)
 		}
 	})
 }
@@ -378,13 +378,13 @@ func TestMaxWaiting_EstimatesRetryAfter(t *testing.T) {
 		time.Sleep(5 * time.Second)
 		enqueue := func(n int) time.Duration {
 			_, err := long.EnqueueMany(t.Context(), s, make([]int, n))
-			return wantOverloaded(t, "too many", err).RetryAfter
+			return wantOverloaded(t, "over MaxWaiting", err).RetryAfter
 		}
 		enqueue(4)
 		time.Sleep(30 * time.Second)
 		for n, want := range map[int]time.Duration{5: 10 * time.Second, 7: 30 * time.Second} { // six pending, limit ten
 			if got := enqueue(n); got < want*8/10 || got > want*12/10 {
-				t.Errorf("%d runs: RetryAfter = %v, want about %v", n, got, want)
+				t.Errorf("got %d runs: RetryAfter = %v, want about %v", n, got, want)
 			}
 		}
 	})

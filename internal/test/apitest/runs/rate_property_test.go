@@ -40,7 +40,7 @@ type rateFixture struct {
 	s      *scheduler.Scheduler
 	starts atomic.Int64
 
-	runTime time.Duration // of each handler
+	runTime time.Duration // duration of each handler call
 }
 
 func (f *rateFixture) start(opts ...scheduler.Option) {
@@ -162,7 +162,7 @@ func checkRateHolds(f *rateFixture, rng *rand.Rand) {
 	f.setRate(60, 1)
 	f.enqueue(3)
 	if got := f.takeStarts(3100 * time.Millisecond); got < 3 {
-		t.Errorf("got %d starts in three seconds at one per second", got)
+		t.Errorf("got %d starts in three seconds at one per second, want at least 3", got)
 	}
 }
 

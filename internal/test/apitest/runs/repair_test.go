@@ -61,7 +61,7 @@ func TestRepair_CorruptInputFailsOnlyItsRun(t *testing.T) {
 					apitest.WantState(t, s, ids[1], scheduler.Failed)
 				case "get":
 					if r := apitest.Get(t, s, ids[1]); r.Input != nil || r.Error != store.PayloadLostReason {
-						t.Errorf("Get: got input %q and error %q", r.Input, r.Error)
+						t.Errorf("Get: got input %q and error %q, want no input and PayloadLostReason", r.Input, r.Error)
 					}
 				case "list":
 					if got := len(apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{}))); got != len(ids) {
@@ -88,7 +88,7 @@ func TestRepair_CorruptInputFailsOnlyItsRun(t *testing.T) {
 				s = apitest.Start(t, opts...)
 				time.Sleep(2 * time.Minute)
 				if r := apitest.Get(t, s, ids[1]); r.State != scheduler.Failed || r.Error != store.PayloadLostReason {
-					t.Errorf("got a %v run with error %q", r.State, r.Error)
+					t.Errorf("got a %v run with error %q, want failed with PayloadLostReason", r.State, r.Error)
 				}
 				_, err := s.RunAgain(ctx, ids[1])
 				apitest.WantErr(t, "RunAgain", err, scheduler.ErrCorrupt)
@@ -141,7 +141,7 @@ func TestRepair_CorruptCheckpointFailsRun(t *testing.T) {
 		overwriteStored(t, dir, "paid 100", "paid 000")
 
 		if r, _ := s.Await(t.Context(), id); r.Error != store.PayloadLostReason || string(r.Input) != `"payroll"` {
-			t.Errorf("got input %s and error %q", r.Input, r.Error)
+			t.Errorf("got input %s and error %q, want payroll and PayloadLostReason", r.Input, r.Error)
 		}
 	})
 }
@@ -159,7 +159,7 @@ func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
 			overwriteStored(t, c.Dirs[id], "pay 100", "pay 900")
 		}
 
-		// A member never gives up an input, since a peer's fault may be temporary.
+		// A cluster member never discards an input, since a peer's fault may be temporary.
 		_, err := c.Nodes[leader].Get(t.Context(), f.ID())
 		apitest.WantErr(t, "Get without an intact copy", err, scheduler.ErrCorrupt)
 		overwriteStored(t, c.Dirs[map[string]string{"a": "b", "b": "c", "c": "a"}[leader]], "pay 900", "pay 100")
@@ -170,7 +170,7 @@ func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
 		}
 		for id, s := range c.Nodes {
 			if h := s.Health(t.Context()); !h.OK || h.Leader != leader {
-				t.Errorf("node %s: %+v", id, h)
+				t.Errorf("node %s: %+v, want healthy under the same leader", id, h)
 			}
 			wantInputVisible(t, s, f.ID(), "pay 100")
 		}
@@ -197,7 +197,7 @@ func TestRepair_UnreachablePeerCostsOneTimeout(t *testing.T) {
 
 		started := time.Now()
 		if r := apitest.Get(t, s, id); string(r.Input) != `"pay 100"` || time.Since(started) > 3*time.Second {
-			t.Errorf("got input %s after %v of virtual time", r.Input, time.Since(started))
+			t.Errorf("got input %s after %v of virtual time, want the intact input within 3s", r.Input, time.Since(started))
 		}
 	})
 }

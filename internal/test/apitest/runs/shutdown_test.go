@@ -53,7 +53,7 @@ func TestShutdown_ConcurrentCallsUseEarliestDeadline(t *testing.T) {
 					want = min(want, first)
 				}
 				if got := time.Since(began); got != want {
-					t.Errorf("the handler was stopped after %v, want %v", got, want)
+					t.Errorf("handler was canceled after %v, want %v", got, want)
 				}
 				calls.Wait()
 			})
@@ -92,7 +92,7 @@ func TestShutdown_InHandler(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		return s, <-errs
 	}
-	t.Run("without a deadline it does nothing", func(t *testing.T) {
+	t.Run("has no effect without a deadline", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error { return s.Shutdown(context.WithoutCancel(ctx)) })
 			apitest.WantErr(t, "Shutdown", err, scheduler.ErrInHandler)
@@ -101,13 +101,13 @@ func TestShutdown_InHandler(t *testing.T) {
 			}
 		})
 	})
-	t.Run("with the handler's own context it does nothing", func(t *testing.T) {
+	t.Run("has no effect with the handler's context", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			_, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error { return s.Shutdown(ctx) })
 			apitest.WantErr(t, "Shutdown", err, scheduler.ErrInHandler)
 		})
 	})
-	t.Run("it returns at its deadline, and loses nothing", func(t *testing.T) {
+	t.Run("returns at the deadline without losing work", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			s, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error {
@@ -117,12 +117,12 @@ func TestShutdown_InHandler(t *testing.T) {
 			})
 			apitest.WantErr(t, "Shutdown", err, context.DeadlineExceeded)
 			if took := time.Since(began); took != 5*time.Second {
-				t.Errorf("it took %v, want 5 s", took)
+				t.Errorf("Shutdown took %v, want 5s", took)
 			}
 			apitest.Shutdown(t, s)
 		})
 	})
-	t.Run("in a goroutine of its own it does not wait", func(t *testing.T) {
+	t.Run("does not wait in a separate goroutine", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			result := make(chan error, 1)
 			_, err := call(t, func(ctx context.Context, s *scheduler.Scheduler) error {

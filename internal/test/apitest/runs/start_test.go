@@ -53,7 +53,7 @@ func TestShutdown_LosesNoLease(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
 		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
 			if r.Crashes > 0 {
-				t.Errorf("run %v has %d crashes", r.ID, r.Crashes)
+				t.Errorf("run %v has %d crashes, want 0", r.ID, r.Crashes)
 			}
 		}
 	})
@@ -76,7 +76,7 @@ func TestStart_WaitsForDataDirLock(t *testing.T) {
 		go func() { started <- third.Start(t.Context()) }()
 		time.Sleep(3 * time.Second)
 		if h := third.Health(t.Context()); h.Role != "starting" {
-			t.Errorf("health while it waits: %+v", h)
+			t.Errorf("Health while waiting for the lock = %+v, want starting", h)
 		}
 		apitest.Shutdown(t, first)
 		if err := <-started; err != nil {

@@ -38,7 +38,7 @@ func TestScheduler_WorksWithSynctest(t *testing.T) {
 		}
 		close(paid)
 		if got := <-paid; got != "Sat 09:00" || len(paid) > 0 {
-			t.Errorf("paid at %q, and %d times more, want it on Saturday at 9", got, len(paid))
+			t.Errorf("paid at %q and %d more times, want only Sat 09:00", got, len(paid))
 		}
 	})
 }

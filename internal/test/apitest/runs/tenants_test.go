@@ -54,14 +54,14 @@ func TestTenants_InheritSettings(t *testing.T) {
 		synctest.Wait()
 		for _, got := range tenantStats(t, s) {
 			if want := map[string]int{"acme": 4, "other": 5}[got.Name]; got.Leased != want {
-				t.Errorf("tenant %s: %d are running, want %d", got.Name, got.Leased, want)
+				t.Errorf("tenant %s: Leased = %d, want %d", got.Name, got.Leased, want)
 			}
 		}
 		apitest.WantErr(t, "unknown tier", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "por"}), scheduler.ErrInvalid)
 		apitest.WantErr(t, "chained inheritance", s.SetTenant(t.Context(), "x", scheduler.Tenant{Like: "acme"}), scheduler.ErrInvalid)
 		apitest.WantErr(t, "AnyTenant inherits", s.SetTenant(t.Context(), scheduler.AnyTenant, scheduler.Tenant{Like: "pro"}), scheduler.ErrInvalid)
-		apitest.WantErr(t, "a pause of an unknown tenant", s.PauseTenant(t.Context(), "x"), scheduler.ErrNotFound)
-		apitest.WantErr(t, "a pause of all tenants", s.PauseTenant(t.Context(), scheduler.AnyTenant), scheduler.ErrInvalid)
+		apitest.WantErr(t, "pause unknown tenant", s.PauseTenant(t.Context(), "x"), scheduler.ErrNotFound)
+		apitest.WantErr(t, "pause AnyTenant", s.PauseTenant(t.Context(), scheduler.AnyTenant), scheduler.ErrInvalid)
 		close(release)
 	})
 }
@@ -81,7 +81,7 @@ func TestTenants_InheritThroughChangedTier(t *testing.T) {
 		synctest.Wait()
 		for _, got := range tenantStats(t, s) {
 			if got.Name == "acme" && (got.Leased != 2 || got.Limit != 2) {
-				t.Errorf("got %+v, want 2 at a time", got)
+				t.Errorf("got %+v, want Leased and Limit of 2", got)
 			}
 		}
 		close(release)

@@ -47,7 +47,7 @@ func TestWorkflow_NamesStepInWrappedError(t *testing.T) {
 					}))
 				_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
 				if err == nil || !strings.HasSuffix(err.Error(), "attempt 1: "+name) {
-					t.Errorf("got %v, want it to end with %q", err, name)
+					t.Errorf("got %v, want suffix %q", err, name)
 				}
 			})
 		})
@@ -75,7 +75,7 @@ func TestWorkflow_NamesAllStepsOfAJoinedError(t *testing.T) {
 			}))
 		_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
 		if want := `: no money for supplier; step "salary": no money for employee; step "rent": no money for landlord`; err == nil || !strings.HasSuffix(err.Error(), want) {
-			t.Errorf("got %v, want it to end with %q", err, want)
+			t.Errorf("got %v, want suffix %q", err, want)
 		}
 	})
 }
@@ -99,7 +99,7 @@ func TestWorkflow_ManyStepsAreSkippedForOneLongError(t *testing.T) {
 			}))
 		_, err := apitest.Enqueue(t, s, order, "visa").Wait(t.Context())
 		if want := `: step "letter 999": skipped: step "salary" failed: no money`; err == nil || !strings.HasSuffix(err.Error(), want) {
-			t.Errorf("got %v, want it to end with %q", err, want)
+			t.Errorf("got %v, want suffix %q", err, want)
 		}
 	})
 }
@@ -123,7 +123,7 @@ func TestWorkflow_ExplainsSkippedStepAndFailedCleanup(t *testing.T) {
 		wantExplanation(t, s, succeeded.ID(), `run succeeded; step "sweep" failed: no broom`)
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: failed.ID(), States: []scheduler.RunState{scheduler.Skipped}}) {
 			if err != nil || r.Step != "refund" {
-				t.Errorf("step %q was skipped, %v", r.Step, err)
+				t.Errorf("skipped step = %q, %v; want refund", r.Step, err)
 			}
 			wantExplanation(t, s, r.ID, `run was skipped: step "charge" failed: no charge`)
 		}

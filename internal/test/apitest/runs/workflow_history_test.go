@@ -38,7 +38,7 @@ func TestWorkflow_RetainsStepsUntilFinished(t *testing.T) {
 		time.Sleep(10 * 24 * time.Hour)
 		for _, id := range others {
 			_, err := s.Get(t.Context(), id)
-			apitest.WantErr(t, "a run of ten days ago", err, scheduler.ErrNotFound)
+			apitest.WantErr(t, "ten-day-old run", err, scheduler.ErrNotFound)
 		}
 		apitest.Shutdown(t, s)
 

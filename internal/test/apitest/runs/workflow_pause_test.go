@@ -41,13 +41,13 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 		s = apitest.Start(t, options...)
 		time.Sleep(time.Hour)
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || !r.Paused || shop.log() != "charge" {
-			t.Errorf("paused %v, %v, after %s; want it paused after one charge", r.Paused, err, shop.log())
+			t.Errorf("got Paused = %v, %v after %s; want paused after one charge", r.Paused, err, shop.log())
 		}
 		if err := s.ResumeRun(t.Context(), run.ID()); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := slow.Future(s, run.ID()).Wait(t.Context()); err != nil || shop.log() != "charge, charge" {
-			t.Errorf("got %q, %v after %s", got, err, shop.log())
+			t.Errorf("got %q, %v after %s; want success after two charges", got, err, shop.log())
 		}
 		apitest.WantErr(t, "PauseRun of a finished run", s.PauseRun(t.Context(), run.ID()), scheduler.ErrConflict)
 	})
@@ -62,14 +62,14 @@ func TestPauseRun_DoesNotBlockOtherRuns(t *testing.T) {
 		}
 		time.Sleep(time.Hour)
 		if got, err := apitest.Enqueue(t, s, apitest.Echo, "b").Wait(t.Context()); got != "b" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "b")
 		}
 		wantExplanation(t, s, late.ID(), "run is paused")
 		if err := s.ResumeRun(t.Context(), late.ID()); err != nil {
 			t.Fatal(err)
 		}
 		if got, err := late.Wait(t.Context()); got != "a" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "a")
 		}
 	})
 }
@@ -102,10 +102,10 @@ func TestTotalTimeout(t *testing.T) {
 			began := time.Now()
 			run := apitest.Enqueue(t, s, task, "visa", scheduler.In(time.Hour), scheduler.TotalTimeout(10*time.Minute))
 			if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrTimeout) {
-				t.Errorf("%s: got %v, want it timed out", name, err)
+				t.Errorf("%s: got %v, want ErrTimeout", name, err)
 			}
 			if took := time.Since(began); took < 70*time.Minute || took > 71*time.Minute {
-				t.Errorf("%s: it took %v, want 1h10m", name, took)
+				t.Errorf("%s: took %v, want 1h10m", name, took)
 			}
 			synctest.Wait() // the handler has returned
 			if name == "hangs" && !errors.Is(cause, scheduler.ErrTimeout) {
@@ -113,10 +113,10 @@ func TestTotalTimeout(t *testing.T) {
 			}
 		}
 		if got, want := shop.log(), "charge, refund payment of visa"; got != want {
-			t.Errorf("done: %s, want %s", got, want)
+			t.Errorf("actions = %s, want %s", got, want)
 		}
 		if got, err := apitest.Enqueue(t, s, bounds, "").Wait(t.Context()); !strings.HasPrefix(got, "true") {
-			t.Errorf("got %q, %v, want the timeout of the step", got, err)
+			t.Errorf("got %q, %v; want the step's timeout", got, err)
 		}
 	})
 }

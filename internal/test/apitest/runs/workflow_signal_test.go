@@ -52,7 +52,7 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 		_, failed := bad.Wait(ctx)
 		_, err := good.Wait(ctx)
 		if failed == nil || err != nil || shop.log() != "charge" {
-			t.Errorf("got %v and %v, and it did %q; want one charge, where the tests have succeeded", failed, err, shop.log())
+			t.Errorf("got errors %v and %v with actions %q; want only the first run to fail, and one charge", failed, err, shop.log())
 		}
 		for _, run := range []scheduler.RunID{question, good.ID()} {
 			want := "already answered by operator at 2000-01-01T00:01:00Z"
@@ -94,7 +94,7 @@ func TestSignal_UnconsumedSurvivesFailure(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := run.Wait(t.Context()); got != "v2 by operator" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "v2 by operator")
 		}
 	})
 }
@@ -134,7 +134,7 @@ func TestWithCodec_StepsAndSignalsInheritOwner(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := run.Wait(t.Context()); got != "v2 reviewer" || err != nil {
-				t.Errorf("got %q, %v", got, err)
+				t.Errorf("got %q, %v; want %q", got, err, "v2 reviewer")
 			}
 		}
 	})
@@ -171,11 +171,11 @@ func TestCancelMany_CompensatesRunningStep(t *testing.T) {
 		}
 		for _, run := range runs {
 			if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
-				t.Errorf("got %v, want it canceled", err)
+				t.Errorf("got %v, want ErrCanceled", err)
 			}
 		}
 		if n := int(refunds.Load()); n != len(runs) {
-			t.Errorf("%d of %d charges were refunded", n, len(runs))
+			t.Errorf("got %d refunds, want %d", n, len(runs))
 		}
 	})
 }
@@ -203,7 +203,7 @@ func TestCancelMany_CancelsNestedStepsThroughRoot(t *testing.T) {
 		run := apitest.Enqueue(t, s, trip, "visa")
 		time.Sleep(time.Second)
 		if n, err := s.CancelMany(t.Context(), scheduler.RunFilter{Tasks: []string{"trip", "charge"}}); n != 1 || err != nil {
-			t.Errorf("canceled %d, %v, want the trip alone", n, err)
+			t.Errorf("CancelMany = %d, %v; want 1 (the root)", n, err)
 		}
 
 		// A compensating run is not listed as retrying.
@@ -212,11 +212,11 @@ func TestCancelMany_CancelsNestedStepsThroughRoot(t *testing.T) {
 			t.Errorf("task %q is retrying after %q, %v", r.Task, r.Error, err)
 		}
 		if r := apitest.Get(t, s, run.ID()); !r.Canceled || r.State != scheduler.Running || r.Cause() != "" {
-			t.Errorf("the trip is %v, canceled %v, for the cause %q", r.State, r.Canceled, r.Cause())
+			t.Errorf("got state %v, Canceled %v and cause %q; want running, true and no cause", r.State, r.Canceled, r.Cause())
 		}
 
 		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
-			t.Errorf("got %v, want it canceled", err)
+			t.Errorf("got %v, want ErrCanceled", err)
 		}
 		if refunded != "visa" {
 			t.Error("charge was not refunded")
@@ -245,11 +245,11 @@ func TestCancelMany_PreservesCompensations(t *testing.T) {
 		}
 		for _, run := range runs {
 			if _, err := run.Wait(t.Context()); err == nil {
-				t.Error("a run has succeeded")
+				t.Error("run succeeded, want an error")
 			}
 		}
 		if n := strings.Count(shop.log(), "refund"); n != len(runs) {
-			t.Errorf("%d of %d charges were refunded", n, len(runs))
+			t.Errorf("got %d refunds, want %d", n, len(runs))
 		}
 	})
 }

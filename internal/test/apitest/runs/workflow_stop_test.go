@@ -64,7 +64,7 @@ func TestStep_HonorsPermanentErrorDuringShutdown(t *testing.T) {
 		s = release()
 		time.Sleep(time.Minute)
 		if r := apitest.Get(t, s, run.ID()); r.State != scheduler.Failed || calls != 1 {
-			t.Errorf("the run is %v after %d calls: %s", r.State, calls, r.Error)
+			t.Errorf("got %v after %d calls (%s), want failed after 1", r.State, calls, r.Error)
 		}
 	})
 }
@@ -81,7 +81,7 @@ func TestWorkflow_CleansUpAfterTimeout(t *testing.T) {
 
 		_, err := apitest.Enqueue(t, s, slow, "visa").Wait(t.Context())
 		if log, want := shop.log(), "refund manual"; log != want || err == nil {
-			t.Errorf("done: %q, %v\nwant: %q", log, err, want)
+			t.Errorf("actions = %q, %v\nwant %q", log, err, want)
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestCancel_DoesNotWaitForStepBackoff(t *testing.T) {
 func TestRetryNow_RetriesPendingSteps(t *testing.T) {
 	send, shop := scheduler.NewJob[flakyInput]("send"), scheduler.NewJob[string]("shop")
 	for why, bug := range map[string]error{
-		"a failure": errors.New("a bug"), "a snooze": scheduler.Snooze(10 * time.Hour), "an undecodable input": errUndecodable,
+		"failure": errors.New("a bug"), "a snooze": scheduler.Snooze(10 * time.Hour), "an undecodable input": errUndecodable,
 	} {
 		for _, later := range []time.Duration{10 * time.Second, time.Hour} {
 			t.Run(why+" after "+later.String(), func(t *testing.T) {

@@ -101,7 +101,7 @@ func TestWorkflow_Saga(t *testing.T) {
 					t.Errorf("got %q, want %q", got, tt.want)
 				}
 				if log := shop.log(); log != tt.log {
-					t.Errorf("done: %s\nwant: %s", log, tt.log)
+					t.Errorf("actions = %s\nwant %s", log, tt.log)
 				}
 			})
 		})
@@ -138,7 +138,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		wantExplanation(t, s, run.ID(), `waiting for signal "go-live"`)
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State != scheduler.Running {
-			t.Errorf("it is %v, %v; want it running", r.State, err)
+			t.Errorf("state = %v, %v; want running", r.State, err)
 		}
 		var waits []string
 		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID(), States: []scheduler.RunState{scheduler.Blocked}}) {
@@ -175,7 +175,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			wantExplanation(t, s, r.ID, `timed out waiting for signal "go-live"`)
 		}
 		if built.Load() != 2 || calls.Load() > 8 {
-			t.Errorf("built %d times in %d calls, want 2 times", built.Load(), calls.Load())
+			t.Errorf("got %d builds in %d handler calls, want 2 in at most 8", built.Load(), calls.Load())
 		}
 	})
 }
@@ -257,10 +257,10 @@ func TestWorkflow_LargeGraphs(t *testing.T) {
 				return add.Step(ctx, "last", above), nil
 			}))
 		if got, err := apitest.Enqueue(t, s, chain, side*side).Wait(t.Context()); got != side*side || err != nil {
-			t.Errorf("a chain of %d: got %d, %v", side*side, got, err)
+			t.Errorf("chain of %d steps: got %d, %v; want its length", side*side, got, err)
 		}
 		if got, err := apitest.Enqueue(t, s, layers, side).Wait(t.Context()); got != side+1 || err != nil {
-			t.Errorf("%d layers of as many: got %d, %v", side, got, err)
+			t.Errorf("square graph of %d layers: got %d, %v; want %d", side, got, err, side+1)
 		}
 	})
 }
@@ -325,7 +325,7 @@ func TestWorkflow_Graph(t *testing.T) {
 		}
 		_, err = apitest.Enqueue(t, s, nightly, "bad").Wait(t.Context())
 		if err == nil || !strings.Contains(err.Error(), `step "a" failed: a bad word`) {
-			t.Errorf("got %v, want it to name the step that has failed", err)
+			t.Errorf("got %v, want an error that names the failed step", err)
 		}
 	})
 }
@@ -373,13 +373,13 @@ func TestWorkflow_CancelCompensates(t *testing.T) {
 			t.Fatal(err)
 		}
 		if err := s.Cancel(t.Context(), run.ID()); !errors.Is(err, scheduler.ErrConflict) { // must not stop the refund
-			t.Errorf("a second cancel: got %v, want ErrConflict", err)
+			t.Errorf("second Cancel = %v, want ErrConflict", err)
 		}
 		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
-			t.Errorf("got %v, want it canceled", err)
+			t.Errorf("got %v, want ErrCanceled", err)
 		}
 		if got, want := shop.log(), "charge, release site, refund payment of visa"; got != want {
-			t.Errorf("done: %s\nwant: %s", got, want)
+			t.Errorf("actions = %s\nwant %s", got, want)
 		}
 	})
 }
@@ -404,10 +404,10 @@ func TestWorkflow_RetrySkipsSucceededSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := run.Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "parcel with 2 shoes")
 		}
 		if got, want := shop.log(), "reserve, ship 2 shoes, ship 2 shoes"; got != want {
-			t.Errorf("done: %s\nwant: %s", got, want)
+			t.Errorf("actions = %s\nwant %s", got, want)
 		}
 	})
 }
@@ -487,11 +487,11 @@ func TestWorkflow_RetryRepeatsCleanedUpSteps(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got, err := run.Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
-				t.Errorf("got %q, %v", got, err)
+				t.Errorf("got %q, %v; want %q", got, err, "parcel with 2 shoes")
 			}
 			again := "reserve, ship 2 shoes, release 2 shoes"
 			if got, want := shop.log(), "charge, "+strings.Join([]string{again, again, again}, ", "); got != want {
-				t.Errorf("waits %v: done: %s\nwant: %s", waits, got, want)
+				t.Errorf("wait first %v: actions = %s\nwant %s", waits, got, want)
 			}
 		})
 	}
@@ -526,7 +526,7 @@ func TestWorkflow_RetryRepeatsDependentsAfterSuspension(t *testing.T) {
 		}
 		all := "lock, charge, ship payment of visa, release site"
 		if got, want := shop.log(), all+", "+all; got != want {
-			t.Errorf("done: %s\nwant: %s", got, want)
+			t.Errorf("actions = %s\nwant %s", got, want)
 		}
 	})
 }
@@ -565,7 +565,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
 		_, err = apitest.Enqueue(t, s, strange, other).Wait(t.Context())
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is not a step of this run", other.ID())) {
-			t.Errorf("dependency on an unrelated run: got %v", err)
+			t.Errorf("dependency on an unrelated run: got %v, want an error that names the step and the run", err)
 		}
 		if _, err := reserve.Step(t.Context(), "outside", 1).Wait(t.Context()); !errors.Is(err, scheduler.ErrInvalid) {
 			t.Errorf("outside of a handler: got %v, want ErrInvalid", err)
@@ -585,10 +585,10 @@ func TestNeeds_AFutureWithoutARun(t *testing.T) {
 			return charge.Step(ctx, "charge", card, scheduler.Needs(stock)).Wait(ctx)
 		}))...)
 		if got, err := apitest.Enqueue(t, s, buy, "visa").Wait(t.Context()); got != "payment of visa" || err != nil {
-			t.Errorf("with a value: got %q, %v", got, err)
+			t.Errorf("with a value: got %q, %v; want %q", got, err, "payment of visa")
 		}
 		if _, err := apitest.Enqueue(t, s, buy, "").Wait(t.Context()); err == nil || !strings.Contains(err.Error(), "step name is empty") {
-			t.Errorf("with a step that has no name: got %v", err)
+			t.Errorf("unnamed step: got %v, want an empty name error", err)
 		}
 	})
 }
@@ -641,7 +641,7 @@ func TestWorkflow_CleansUpAfterError(t *testing.T) {
 				want = "fail, fail, refund manual"
 			}
 			if log := shop.log(); log != want || err == nil || !strings.Contains(err.Error(), "broken") {
-				t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+				t.Errorf("actions = %s, %v\nwant %s", log, err, want)
 			}
 		})
 	}
@@ -665,7 +665,7 @@ func TestWorkflow_RejectedStepPreservesSiblings(t *testing.T) {
 
 		_, err := apitest.Enqueue(t, s, payroll, "").Wait(t.Context())
 		if log, want := shop.log(), "pay, refund manual"; log != want || err == nil {
-			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+			t.Errorf("actions = %s, %v\nwant %s", log, err, want)
 		}
 	})
 }
@@ -689,10 +689,10 @@ func TestStep_CompensatedAfterCancel(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
-			t.Errorf("got %v, want it canceled", err)
+			t.Errorf("got %v, want ErrCanceled", err)
 		}
 		if got, want := shop.log(), "pay, refund manual"; got != want {
-			t.Errorf("done: %s\nwant: %s", got, want)
+			t.Errorf("actions = %s\nwant %s", got, want)
 		}
 	})
 }
@@ -708,7 +708,7 @@ func TestWorkflow_CleansUpAfterPanic(t *testing.T) {
 
 		_, err := apitest.Enqueue(t, s, panics, "", scheduler.Retry(scheduler.Backoff{Attempts: 1})).Wait(t.Context())
 		if log, want := shop.log(), "refund manual"; log != want || err == nil {
-			t.Errorf("done: %s, %v\nwant: %s", log, err, want)
+			t.Errorf("actions = %s, %v\nwant %s", log, err, want)
 		}
 	})
 }
@@ -778,12 +778,12 @@ func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} {
 			err := s.Cancel(scheduler.By(t.Context(), "desk", "customer request"), run)
 			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: customer request" {
-				t.Errorf("got %q, %v, %v", why.Reason, err, lost)
+				t.Errorf("got reason %q, Cancel error %v and Explain error %v; want the author and note", why.Reason, err, lost)
 			}
 		}
 		for e, err := range s.Events(t.Context(), scheduler.EventFilter{Run: plain.ID(), Kinds: []string{"changed"}}) {
 			if err != nil || e.Author != "desk" {
-				t.Errorf("got %+v, %v", e, err)
+				t.Errorf("got %+v, %v; want author desk", e, err)
 			}
 			return
 		}

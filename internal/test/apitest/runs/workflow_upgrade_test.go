@@ -44,7 +44,7 @@ func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 			t.Errorf("Health reasons = %q, want %q", h.Reasons, want)
 		}
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State.Final() || r.Failures != 0 {
-			t.Errorf("it is %v after %d failures, %v", r.State, r.Failures, err)
+			t.Errorf("got %v after %d failures, %v; want pending with none", r.State, r.Failures, err)
 		}
 		apitest.Shutdown(t, s)
 
@@ -54,7 +54,7 @@ func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 		if first.log() != "charge" || second.log()+third.log() != "" {
-			t.Errorf("done: %q, then %q, then %q; want one charge", first.log(), second.log(), third.log())
+			t.Errorf("actions = %q, then %q, then %q; want one charge", first.log(), second.log(), third.log())
 		}
 	})
 }
@@ -80,7 +80,7 @@ func TestWorkflow_UndecodableResultWaitsForCompatibleCode(t *testing.T) {
 
 		s = release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reportHandler(count, time.Hour)))
 		if got, err := report.Future(s, run.ID()).Wait(t.Context()); got != "it is 7" || err != nil {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v; want %q", got, err, "it is 7")
 		}
 	})
 }
@@ -107,10 +107,10 @@ func TestWorkflow_RetryManyResumesUndecodableStep(t *testing.T) {
 		s = release(scheduler.WithHandler(text, apitest.Echoes))
 		began := time.Now()
 		if n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"pay"}, Retrying: true}); n != 1 || err != nil {
-			t.Errorf("%d runs are retried, %v, want the step", n, err)
+			t.Errorf("RetryMany = %d, %v; want 1", n, err)
 		}
 		if got, err := buy.Future(s, run.ID()).Wait(t.Context()); got != "visa" || err != nil || time.Since(began) > time.Minute {
-			t.Errorf("got %q, %v after %v", got, err, time.Since(began))
+			t.Errorf("got %q, %v after %v; want visa within 1m", got, err, time.Since(began))
 		}
 	})
 }

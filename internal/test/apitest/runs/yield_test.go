@@ -100,7 +100,7 @@ func TestYield_FreesSlotForNonPrefetchedRuns(t *testing.T) {
 				ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 				defer cancel()
 				if got, err := apitest.Enqueue(t, s, outer, "deep").Wait(ctx); got != "deep" || err != nil {
-					t.Errorf("got %q, %v, want the result of the run inside", got, err)
+					t.Errorf("got %q, %v; want the inner run's result", got, err)
 				}
 			})
 		})
@@ -154,14 +154,14 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
 			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
-				t.Errorf("events of a wait for a minute and a half: %v", n)
+				t.Errorf("events of a 90s wait = %v, want one yielded and one resumed", n)
 			}
 
 			short := apitest.Enqueue(t, s, apitest.Echo, "short")
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, short.ID(), scheduler.Succeeded)
 			if n := eventCounts(t, s, short.ID()); n["yielded"]+n["resuming"]+n["resumed"] != 0 {
-				t.Errorf("events of a wait for half a second: %v", n)
+				t.Errorf("events of a 500ms wait = %v, want no yield or resume", n)
 			}
 		})
 	})
@@ -176,7 +176,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
 			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
-				t.Errorf("events: %v", n)
+				t.Errorf("events = %v, want one yielded and one resumed", n)
 			}
 		})
 	})
@@ -247,7 +247,7 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		synctest.Wait()
 		apitest.WantState(t, s, parent.ID(), scheduler.Failed)
 		if q := queueStats(t, s, "narrow"); q.Leased != 1 || q.Waiting != 0 {
-			t.Errorf("queue: %+v, want the long run alone", q)
+			t.Errorf("queue = %+v, want 1 leased and none waiting", q)
 		}
 		time.Sleep(time.Hour)
 	})

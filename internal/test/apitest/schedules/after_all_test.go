@@ -38,12 +38,12 @@ func TestAfterAll_RunsOnceTheOthersHaveSucceeded(t *testing.T) {
 		time.Sleep(3 * time.Hour)
 		synctest.Wait()
 		if reports.Load() != 1 {
-			t.Errorf("%d reports after the first day, want 1", reports.Load())
+			t.Errorf("got %d reports after the first day, want 1", reports.Load())
 		}
 		time.Sleep(48 * time.Hour)
 		synctest.Wait()
 		if reports.Load() != 3 {
-			t.Errorf("%d reports after three days, want 3", reports.Load())
+			t.Errorf("got %d reports after three days, want 3", reports.Load())
 		}
 
 		err = s.Schedule(t.Context(), "exports", scheduler.AfterAll("report"), job.With(1))
@@ -64,11 +64,11 @@ func TestLint_ReportsMissingAfterAllDependency(t *testing.T) {
 		apitest.WantLines(t, "Health", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "exports", which does not exist`)
 		apitest.MustSchedule(t, s, "exports", scheduler.Cron("@daily"))
 		apitest.WantLines(t, "both dependencies exist", findings(t, s, ""))
-		apitest.WantLines(t, "Health with both", s.Health(t.Context()).Reasons)
+		apitest.WantLines(t, "Health with both dependencies", s.Health(t.Context()).Reasons)
 
 		if err := s.DeleteSchedule(t.Context(), "rates"); err != nil { // as a rename would
 			t.Fatal(err)
 		}
-		apitest.WantLines(t, "Health without one", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "rates", which does not exist`)
+		apitest.WantLines(t, "Health with a missing dependency", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "rates", which does not exist`)
 	})
 }

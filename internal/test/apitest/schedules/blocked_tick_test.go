@@ -24,7 +24,7 @@ func TestBlockedTick_ShowsInHealthAndWritesNothing(t *testing.T) {
 				s.Advance(10 * time.Minute)
 				h := s.Health(t.Context())
 				if h.Applied != before {
-					t.Errorf("%d log entries while blocked, want none", h.Applied-before)
+					t.Errorf("got %d log entries while blocked, want none", h.Applied-before)
 				}
 				apitest.WantLines(t, "Health", h.Reasons, `schedule "daily" cannot start an overdue tick: `+full+" has reached MaxWaiting (1)")
 

@@ -19,10 +19,10 @@ func TestTimes_WithZone(t *testing.T) {
 		times := scheduler.Times(apitest.Epoch.Add(14*time.Hour), apitest.Epoch.Add(16*time.Hour), apitest.Epoch.Add(40*time.Hour))
 		apitest.MustSchedule(t, s, "s", times.With(tokyo, scheduler.Except(scheduler.Days("2000-01-01"))))
 		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 01:00:00" {
-			t.Errorf("next %s", got)
+			t.Errorf("Next = %s, want 2000-01-02 01:00:00", got)
 		}
 		_, err := times.With(scheduler.Zone("Mars")).Next(apitest.Epoch, 1)
-		apitest.WantErr(t, "a zone that is not known", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "unknown zone", err, scheduler.ErrInvalid)
 	})
 }
 
@@ -38,7 +38,7 @@ func TestWithCalendar(t *testing.T) {
 		}
 		s := apitest.Start(t, opts...)
 		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-01 09:00:00" {
-			t.Errorf("next %s", got)
+			t.Errorf("Next = %s, want 2000-01-01 09:00:00", got)
 		}
 		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-01")); err != nil {
 			t.Fatal(err)
@@ -46,11 +46,11 @@ func TestWithCalendar(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 09:00:00" {
-			t.Errorf("next after a restart: %s", got)
+			t.Errorf("Next after a restart = %s, want 2000-01-02 09:00:00", got)
 		}
 		_, err := scheduler.New(scheduler.WithCalendar("a", newYear), scheduler.WithCalendar("a", scheduler.Days("2000-01-01")))
 		apitest.WantErr(t, "nested named calendar", err, scheduler.ErrInvalid)
-		apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
+		apitest.WantErr(t, "duplicate name", err, scheduler.ErrDuplicate)
 	})
 }
 
@@ -72,7 +72,7 @@ func TestCalendar_MarshalsInFileFormat(t *testing.T) {
 			t.Error(err)
 		}
 		_, err = s.Calendar(t.Context(), "nobody's")
-		apitest.WantErr(t, "a calendar that is not there", err, scheduler.ErrNotFound)
+		apitest.WantErr(t, "unknown calendar", err, scheduler.ErrNotFound)
 		apitest.Shutdown(t, s)
 	})
 }
@@ -95,7 +95,7 @@ func TestSetCalendar_DoesNotReviveExhaustedSchedule(t *testing.T) {
 		s = up()
 		time.Sleep(2 * time.Hour)
 		if got := getSchedule(t, s, "s").Next; !got.IsZero() || len(runs) != 1 {
-			t.Errorf("%d runs, next %v, want one, and none to come", len(runs), got)
+			t.Errorf("got %d runs and Next %v, want 1 and zero", len(runs), got)
 		}
 	})
 }

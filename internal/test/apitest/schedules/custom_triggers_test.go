@@ -44,7 +44,7 @@ func TestCustom(t *testing.T) {
 		time.Sleep(200 * time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")
 		for what, trigger := range map[string]scheduler.Trigger{
-			"another name": scheduler.Custom("none", nil), "bad parameters": scheduler.Custom("each", 1), "no JSON": scheduler.Custom("each", func() {}),
+			"unknown name": scheduler.Custom("none", nil), "bad parameters": scheduler.Custom("each", 1), "unencodable parameters": scheduler.Custom("each", func() {}),
 		} {
 			apitest.WantErr(t, what, s.Schedule(t.Context(), "x", trigger, apitest.Echo.With("")), scheduler.ErrInvalid)
 		}
@@ -54,7 +54,7 @@ func TestCustom(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("* * * * *"))
 		time.Sleep(400*time.Second - time.Since(apitest.Epoch))
-		apitest.WantLines(t, "starts of the other", journal.Take(), "4m0s", "5m0s", "6m0s")
+		apitest.WantLines(t, "starts of the other schedule", journal.Take(), "4m0s", "5m0s", "6m0s")
 		ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch.Add(200*time.Second), apitest.Epoch.Add(time.Hour)))
 		if len(ticks) != 1 || ticks[0].Outcome != scheduler.TickBlocked || ticks[0].Nominal.Sub(apitest.Epoch) != 270*time.Second {
 			t.Errorf("ledger: got %+v, want the tick of 4m30s to be blocked", ticks)
@@ -96,7 +96,7 @@ func wantReason(t *testing.T, s *scheduler.Scheduler, text string) {
 	t.Helper()
 	h := s.Health(t.Context())
 	if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, text) || text == "" && got != "" {
-		t.Errorf("health: %v, %q; want %q", h.OK, got, text)
+		t.Errorf("Health: got OK %v and reasons %q, want OK and %q", h.OK, got, text)
 	}
 }
 
@@ -119,7 +119,7 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 		apitest.MustSchedule(t, s, "other", scheduler.Cron("*/4 * * * *"))
 		err := s.Schedule(t.Context(), "x", scheduler.Custom("at once", nil), apitest.Echo.With(""))
 		if p, ok := errors.AsType[*scheduler.PanicError](err); !ok || p.Value != "no" || !bytes.Contains(p.Stack, []byte("triggers_test.go")) {
-			t.Errorf("panicking constructor: got %v", err)
+			t.Errorf("panicking constructor: got %v, want a PanicError with its value and stack", err)
 		}
 		time.Sleep(90 * time.Second)
 		m.set(func() { panic("on fire") })
@@ -135,7 +135,7 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 		time.Sleep(31 * time.Second)
 		wantReason(t, s, "")
 		if got := journal.Take(); len(got) != 1 {
-			t.Errorf("starts: %v, want the last that was missed", got)
+			t.Errorf("starts = %v, want only the latest missed tick", got)
 		}
 		const why = "the trigger had given no answer"
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 5*time.Minute), "1m0s ran", "2m0s ran", "3m0s merged: "+why, "4m0s merged: "+why)
@@ -159,7 +159,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
 		apitest.WantErr(t, "Forecast", err, scheduler.ErrTriggerUnavailable)
 		if len(loads) != 30 {
-			t.Errorf("Forecast: %d minutes, want the thirty of the other schedule", len(loads))
+			t.Errorf("Forecast: got %d minutes, want 30 from the other schedule", len(loads))
 		}
 		for range 10 { // hung calls must not accumulate
 			err := s.Schedule(t.Context(), "s", scheduler.Custom("moody", 1), apitest.Echo.With(""))
@@ -171,7 +171,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 			wantExplained(t, s, "s", 30*time.Second, "timed out")
 		}
 		if n := m.stuck.Load(); n > 2 {
-			t.Errorf("%d calls of the trigger hang, want one for the schedule and one for queries at most", n)
+			t.Errorf("got %d hung trigger calls, want at most one for the schedule and one for queries", n)
 		}
 		m.set(nil)
 		close(release)
@@ -179,7 +179,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		wantReason(t, s, "")
 		time.Sleep(2 * time.Minute)
 		if got := journal.Take(); len(got) < 3 {
-			t.Errorf("starts after recovery: %v", got)
+			t.Errorf("starts after recovery: %v, want at least 3", got)
 		}
 		release = make(chan struct{}) // hang during shutdown
 		m.set(func() { <-release })
@@ -206,12 +206,12 @@ func TestCustom_SlowTriggerDoesNotDelayTicks(t *testing.T) {
 		time.Sleep(5 * time.Minute)
 		got := journal.Take()
 		if len(got) < 3 {
-			t.Errorf("starts after the outage: %v", got)
+			t.Errorf("starts after the outage: %v, want at least 3", got)
 		}
 		m.set(nil)
 		for at := 5 * time.Minute; at < 12*time.Minute; at += time.Minute {
 			if rows := apitest.Ledger(t, s, "s", at, at+time.Second); len(rows) != 1 {
-				t.Errorf("tick of %v: %v", at, rows)
+				t.Errorf("tick of %v: %v, want one ledger row", at, rows)
 			}
 		}
 	})
@@ -235,7 +235,7 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 		}
 		time.Sleep(70 * time.Second)
 		if got := journal.Take(); len(got) != 2 { // 1m and 7m
-			t.Errorf("starts: %v", got)
+			t.Errorf("starts: %v, want 2", got)
 		}
 		m.set(nil)
 		const why = " paused: the schedule was paused"
@@ -258,12 +258,12 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		has := map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
 		first := c.Nodes[lead]
 		minutely := scheduler.Custom("each", map[string]any{"Every": time.Minute})
-		apitest.WantErr(t, "a trigger that no node has", first.Schedule(t.Context(), "s", minutely, apitest.Echo.With("")), scheduler.ErrInvalid)
+		apitest.WantErr(t, "unregistered trigger", first.Schedule(t.Context(), "s", minutely, apitest.Echo.With("")), scheduler.ErrInvalid)
 		c.Stop(has)
 		with := func() { c.Nodes[has] = c.Start(has, scheduler.WithTrigger("each", newPeriodicTrigger)) }
 		with()
 		if c.Leader() != lead {
-			t.Fatalf("%s leads, want %s", c.Leader(), lead)
+			t.Fatalf("leader = %s, want %s", c.Leader(), lead)
 		}
 		at := func() time.Duration { return time.Since(apitest.Epoch) }
 		wait := func(until time.Duration) { time.Sleep(until - at()) }
@@ -284,13 +284,13 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		for id, s := range c.Nodes {
 			if e, err := s.ExplainTick(t.Context(), "s", apitest.Epoch.Add(6*time.Minute)); err != nil || e.Outcome != scheduler.TickBlocked ||
 				!strings.Contains(e.Reason, "not found on any reachable node") {
-				t.Errorf("node %s: tick of 6m: %+v, %v", id, e, err)
+				t.Errorf("node %s: tick of 6m: %+v, %v; want an unavailable trigger", id, e, err)
 			}
 		}
 		with()
 		time.Sleep(5 * time.Second) // well within the retry backoff
 		if got := journal.Take(); len(got) != 1 {
-			t.Errorf("starts: %v, want the last that was missed", got)
+			t.Errorf("starts = %v, want only the latest missed tick", got)
 		}
 		wantReason(t, first, "")
 
@@ -303,7 +303,7 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		}
 		for id, s := range c.Nodes {
 			if reasons := s.Health(t.Context()).Reasons; strings.Contains(strings.Join(reasons, "; "), `schedule "s"`) {
-				t.Errorf("node %s: the schedule waits: %q", id, reasons)
+				t.Errorf("node %s: schedule is still blocked: %q", id, reasons)
 			}
 			for i, row := range apitest.Ledger(t, s, "s", 2*time.Minute, at()) {
 				if want := fmt.Sprint(2*time.Minute + time.Duration(i)*time.Minute); !strings.HasPrefix(row, want) {
@@ -369,7 +369,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 		began := time.Now()
 		s = apitest.Start(t, opts...)
 		if took := time.Since(began); took > time.Second {
-			t.Errorf("Start with active schedules took %v", took)
+			t.Errorf("Start with active schedules took %v, want at most 1s", took)
 		}
 		m.set(nil)
 		close(release)

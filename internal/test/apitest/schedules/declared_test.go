@@ -31,13 +31,13 @@ func TestWithSchedule(t *testing.T) {
 
 		s = release(1, declared(time.Hour))
 		if sc := getSchedule(t, s, "s"); sc.Version != 1 || !sc.Next.Equal(apitest.Epoch.Add(2*time.Hour)) {
-			t.Errorf("unchanged: version %d, next %v", sc.Version, sc.Next)
+			t.Errorf("unchanged: version %d, next %v; want 1 and 02:00", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
 
 		s = release(2, declared(10*time.Minute))
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 || !sc.Next.Equal(apitest.Epoch.Add(100*time.Minute)) {
-			t.Errorf("a newer generation: version %d, next %v", sc.Version, sc.Next)
+			t.Errorf("newer generation: got version %d, next %v; want 2 and 01:40", sc.Version, sc.Next)
 		}
 		apitest.Shutdown(t, s)
 
@@ -74,7 +74,7 @@ func TestWithApp_NewGenerationOfTheSameSchedule(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", generation),
 				scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("")))
 			if sc := getSchedule(t, s, "s"); sc.Version != 1 {
-				t.Errorf("generation %d: version %d of an unchanged schedule", generation, sc.Version)
+				t.Errorf("generation %d: version = %d, want 1", generation, sc.Version)
 			}
 			apitest.Shutdown(t, s)
 		}
@@ -87,7 +87,7 @@ func TestSchedule_MatchingDeclarationKeepsVersion(t *testing.T) {
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("s")))
 		apitest.MustSchedule(t, s, "s", scheduler.Every(time.Hour)) // identical definition
 		if sc := getSchedule(t, s, "s"); sc.Version != 1 {
-			t.Errorf("version %d of an unchanged schedule", sc.Version)
+			t.Errorf("version = %d, want 1", sc.Version)
 		}
 	})
 }
@@ -108,7 +108,7 @@ func TestWithSchedule_AppliesDeclarationOnce(t *testing.T) {
 				return s.RollbackSchedule(t.Context(), "s", 1)
 			}, 2, 2 * time.Hour},
 			{"a restart", 2 * time.Hour, nil, 3, time.Hour},
-			{"declared as it is", time.Hour, nil, 3, time.Hour},
+			{"declaration matches", time.Hour, nil, 3, time.Hour},
 			{"redeclared, edited manually", 2 * time.Hour, func(s *scheduler.Scheduler) error {
 				return s.Schedule(t.Context(), "s", scheduler.Every(5*time.Hour), apitest.Echo.With(""))
 			}, 4, 2 * time.Hour},
@@ -151,7 +151,7 @@ func TestWithScheduleFile_AppliesDeclarationOnce(t *testing.T) {
 		if err != nil || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool {
 			return f.Schedule == "a" && f.Rule == scheduler.RuleRefused && strings.Contains(f.Text, "version 2 stays active")
 		}) {
-			t.Errorf("lint: %v, %v", findings, err)
+			t.Errorf("Lint = %v, %v; want a finding that version 2 stays active", findings, err)
 		}
 	})
 }
@@ -239,13 +239,13 @@ func TestWithScheduleFile_KeepsManualTriggerChange(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, "")
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 || len(scheduleLines(t, s)) != 2 {
-			t.Errorf("version %d, %v", sc.Version, scheduleLines(t, s))
+			t.Errorf("got version %d and schedules %v, want version 2 and two schedules", sc.Version, scheduleLines(t, s))
 		}
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		wantReason(t, s, "")
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 {
-			t.Errorf("after a restart: version %d", sc.Version)
+			t.Errorf("version after a restart = %d, want 2", sc.Version)
 		}
 	})
 }
@@ -272,7 +272,7 @@ func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 		time.Sleep(3 * time.Second)
 		wantReason(t, s, "")
 		if a, b := getSchedule(t, s, "s"), getSchedule(t, s, "f"); a.Version != 2 || b.Version != 2 || len(scheduleLines(t, s)) != 3 {
-			t.Errorf("versions %d and %d, %v", a.Version, b.Version, scheduleLines(t, s))
+			t.Errorf("got versions %d and %d and schedules %v, want 2, 2 and three schedules", a.Version, b.Version, scheduleLines(t, s))
 		}
 	})
 }
@@ -288,9 +288,9 @@ func TestMaxRuns_Changed(t *testing.T) {
 			want  []string
 		}{
 			{"five", time.Minute, 5, []string{"1m0s", "2m0s", "3m0s"}},
-			{"fewer than there were", time.Minute, 2, nil},
-			{"of another trigger", 2 * time.Minute, 3, nil},
-			{"one more", 2 * time.Minute, 4, []string{"12m0s"}},
+			{"below the run count", time.Minute, 2, nil},
+			{"with a new trigger", 2 * time.Minute, 3, nil},
+			{"above the run count", 2 * time.Minute, 4, []string{"12m0s"}},
 		} {
 			apitest.MustSchedule(t, s, "s", scheduler.Every(c.every), scheduler.MaxRuns(c.most))
 			time.Sleep(200 * time.Second)
@@ -369,7 +369,7 @@ func TestWithSchedule_RestartSkipsUnchangedDeclarations(t *testing.T) {
 			apitest.Shutdown(t, s)
 		}
 		if more := entries[1] - entries[0]; more >= 50 {
-			t.Errorf("the restart has written %d entries", more)
+			t.Errorf("restart wrote %d entries, want fewer than 50", more)
 		}
 	})
 }
@@ -394,13 +394,13 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 		writeFile(t, path, strings.Replace(dailyA, "input: x", "input: x, paused: true", 1))
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		apitest.WantLines(t, "a file", logged.Take(), "a"+reported)
+		apitest.WantLines(t, "warnings after a file edit", logged.Take(), "a"+reported)
 		apitest.Shutdown(t, s)
 
 		declares = append(declares, scheduler.Paused())
 		s = boot()
 		apitest.Shutdown(t, s)
-		apitest.WantLines(t, "a start", logged.Take(), "s"+reported, "a"+reported)
+		apitest.WantLines(t, "warnings after a restart", logged.Take(), "s"+reported, "a"+reported)
 	})
 }
 

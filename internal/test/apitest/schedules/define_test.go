@@ -179,7 +179,7 @@ func TestDefineSchedule_PatchesNamedFields(t *testing.T) {
 			}
 		}
 		if got := string(getSchedule(t, s, "a").Definition()); !strings.Contains(got, `"input":"x"`) || strings.Contains(got, "meta") || strings.Contains(got, "overlap") {
-			t.Errorf("in the end: %s", got)
+			t.Errorf("final definition = %s, want input x without meta or overlap", got)
 		}
 	})
 }
@@ -217,7 +217,7 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			err := s.DefineSchedule(t.Context(), x.id, x.version, json.RawMessage(x.fields))
 			apitest.WantErr(t, x.fields, err, x.err)
 			if err != nil && !strings.Contains(err.Error(), x.text) {
-				t.Errorf("%s: %v; want %q in it", x.fields, err, x.text)
+				t.Errorf("%s: got %v, want an error containing %q", x.fields, err, x.text)
 			}
 			if x.text == "none" || strings.Contains(x.text, "a canary can change only") {
 				continue // detected only when applied
@@ -226,7 +226,7 @@ func TestDefineSchedule_RejectsInvalidFields(t *testing.T) {
 			apitest.WantErr(t, "preview "+x.fields, err, x.err)
 		}
 		if sc := getSchedule(t, s, "a"); sc.Version != 1 {
-			t.Errorf("version %d, want 1: nothing was changed", sc.Version)
+			t.Errorf("version after rejected edits = %d, want 1", sc.Version)
 		}
 	})
 }
@@ -248,7 +248,7 @@ func TestDefineSchedule_MergesConcurrentEdits(t *testing.T) {
 		got := string(getSchedule(t, s, "a").Definition())
 		for _, field := range fields {
 			if !strings.Contains(got, field) {
-				t.Errorf("%s is lost: %s", field, got)
+				t.Errorf("field %s is missing from %s", field, got)
 			}
 		}
 	})
@@ -272,7 +272,7 @@ func TestPreviewSchedule_MatchesAppliedChange(t *testing.T) {
 			t.Errorf("findings = %v, want RuleStarMinute", found)
 		}
 		if sc := getSchedule(t, s, "a"); sc.Version != 1 || string(sc.Definition()) == string(preview.Definition()) {
-			t.Errorf("the preview has changed the schedule: %s", sc.Definition())
+			t.Errorf("preview modified the schedule: %s", sc.Definition())
 		}
 
 		define(t, s, "a", string(fields))

@@ -60,16 +60,16 @@ func TestDialect_Errors(t *testing.T) {
 		trigger scheduler.Trigger
 		typed   func(error) bool
 	}{
-		"five fields in Quartz": {scheduler.Cron("0 9 * * *", scheduler.Dialect(cron.Quartz)), syntax},
-		"six fields in Plain":   {scheduler.Cron("0 0 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
-		"a year by default":     {scheduler.Cron("0 0 9 * * * 2026"), syntax},
-		"H in Plain":            {scheduler.Cron("H 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
-		"no duration":           {scheduler.Cron("@every 5"), syntax},
-		"unknown flag":          {scheduler.Cron("* * * * *", scheduler.Dialect(1<<20)), option},
-		"future version":        {scheduler.Cron("* * * * *", scheduler.Dialect(cron.Standard|99<<24)), option},
-		"@every in Quartz":      {scheduler.Cron("@every 5m", scheduler.Dialect(cron.Quartz)), nil},
-		"times":                 {scheduler.Times(apitest.Epoch).With(scheduler.Dialect(cron.Standard)), nil},
-		"a delay":               {scheduler.After(time.Minute, scheduler.Dialect(cron.Standard)), nil},
+		"five fields in Quartz":       {scheduler.Cron("0 9 * * *", scheduler.Dialect(cron.Quartz)), syntax},
+		"six fields in Plain":         {scheduler.Cron("0 0 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
+		"year in the default dialect": {scheduler.Cron("0 0 9 * * * 2026"), syntax},
+		"H in Plain":                  {scheduler.Cron("H 9 * * *", scheduler.Dialect(cron.Plain)), syntax},
+		"invalid duration":            {scheduler.Cron("@every 5"), syntax},
+		"unknown flag":                {scheduler.Cron("* * * * *", scheduler.Dialect(1<<20)), option},
+		"future version":              {scheduler.Cron("* * * * *", scheduler.Dialect(cron.Standard|99<<24)), option},
+		"@every in Quartz":            {scheduler.Cron("@every 5m", scheduler.Dialect(cron.Quartz)), nil},
+		"times":                       {scheduler.Times(apitest.Epoch).With(scheduler.Dialect(cron.Standard)), nil},
+		"delay":                       {scheduler.After(time.Minute, scheduler.Dialect(cron.Standard)), nil},
 	} {
 		_, err := c.trigger.Next(apitest.Epoch, 1)
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
@@ -78,7 +78,7 @@ func TestDialect_Errors(t *testing.T) {
 		}
 	}
 	if next, err := scheduler.Cron(" @every 5m", scheduler.Dialect(cron.Standard)).Next(apitest.Epoch, 1); err != nil || !next[0].Equal(apitest.Epoch.Add(5*time.Minute)) {
-		t.Errorf("@every in a dialect that has it: %v, %v", next, err)
+		t.Errorf("@every in Standard: got %v, %v; want a tick after 5m", next, err)
 	}
 }
 

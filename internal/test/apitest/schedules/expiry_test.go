@@ -17,7 +17,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 	t.Run("expired ticks are not caught up", func(t *testing.T) {
 		for _, c := range []struct {
 			policy scheduler.CatchUpPolicy
-			back   time.Duration // after the tick of 3h
+			back   time.Duration // restart time, relative to the 3h tick
 			want   []string
 		}{
 			{scheduler.CatchUpLatest, 30 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s" + missed}},
@@ -60,7 +60,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			time.Sleep(2 * time.Minute)
 			run := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))[0]
 			if run.State != scheduler.Ready {
-				t.Errorf("after 9 minutes it is %v", run.State)
+				t.Errorf("state after 9m = %v, want ready", run.State)
 			}
 			time.Sleep(2 * time.Minute)
 			apitest.WantState(t, s, run.ID, scheduler.Expired)

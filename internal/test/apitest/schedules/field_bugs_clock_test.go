@@ -64,7 +64,7 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 				pass(c)
 				apitest.WantLines(t, "firings", journal.Take(), "nightly 2024-03-10T07:00:00Z", "nightly 2024-03-11T06:00:00Z")
 				if n := s.Health(t.Context()).Applied - before; n > 20 {
-					t.Errorf("%d log entries for two firings", n)
+					t.Errorf("got %d log entries for two ticks, want at most 20", n)
 				}
 			})
 		})
@@ -145,7 +145,7 @@ func TestFieldBug03_ClockSetBack(t *testing.T) {
 					last[r.job] = r.after
 				}
 				if first["minute"] > 4*time.Minute {
-					t.Errorf("the minute job was back %v after the step", first["minute"]-2*time.Minute)
+					t.Errorf("minutely schedule resumed %v after the clock step, want at most 2m", first["minute"]-2*time.Minute)
 				}
 				if now := 12 * time.Minute; last["minute"] < now-time.Minute || last["beat"] < now-10*time.Second {
 					t.Errorf("schedules stalled: last starts %v at %v", last, now)
@@ -167,7 +167,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 			"all, at most 100": {
 				scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 100}, catchUpOffsets(100),
 			},
-			"none, the last instant is not missed": {
+			"none, the latest tick still runs": {
 				scheduler.CatchUp{Policy: scheduler.CatchUpNone},
 				[]time.Duration{-500 * time.Millisecond, 500 * time.Millisecond, 1500 * time.Millisecond},
 			},
@@ -195,15 +195,15 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 					}
 					slices.Sort(got) // overlapping catch-up runs start in any order
 					if diff := cmp.Diff(c.made, got); diff != "" {
-						t.Errorf("instants that ran (-want +got):\n%s", diff)
+						t.Errorf("ticks that ran (-want +got):\n%s", diff)
 					}
 					if n := s.Health(t.Context()).Applied - before; n > 20+3*uint64(c.policy.MaxCount) {
-						t.Errorf("%d log entries", n)
+						t.Errorf("got %d log entries, want at most 20 plus 3 per catch-up run", n)
 					}
 					n := 0
 					for tick, err := range s.Ticks(t.Context(), "s", apitest.Epoch.Add(30*time.Minute), jumped) {
 						if err != nil || tick.Outcome == scheduler.TickRan {
-							t.Fatalf("tick %+v, %v", tick, err)
+							t.Fatalf("got %+v, %v; want a tick that did not run", tick, err)
 						}
 						if n++; n == 1000 {
 							break
@@ -243,7 +243,7 @@ func TestFieldBug03_ClockSetBackAndForward(t *testing.T) {
 		seen := make(map[time.Time]bool)
 		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(24*time.Hour))) {
 			if seen[tick.Nominal] {
-				t.Errorf("two outcomes of %v", tick.Nominal)
+				t.Errorf("tick %v has two outcomes", tick.Nominal)
 			}
 			seen[tick.Nominal] = true
 		}
@@ -471,7 +471,7 @@ func TestFieldBug23_ScheduleEdited(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		expect("each minute", next.Add(-10*time.Minute))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("30 11 * * 5"))
-		expect("and back", next.Add(11*time.Hour+30*time.Minute))
+		expect("reverted", next.Add(11*time.Hour+30*time.Minute))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("30 11 * * 5"))
 		expect("unchanged", next.Add(11*time.Hour+30*time.Minute))
 		if err := s.Schedule(t.Context(), "s", scheduler.Cron("30 11 * * 5"), apitest.Echo.With("other")); err != nil {

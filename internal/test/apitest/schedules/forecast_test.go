@@ -30,7 +30,7 @@ func TestForecast(t *testing.T) {
 		}
 		apitest.WantLines(t, "loads", got, "0s: 1 of 1", "1m0s: 3 of 1", "1h0m0s: 1 of 1", "1h30m0s: 1 of 1", "2h0m0s: 1 of 1", "3h0m0s: 1 of 1")
 		if loads, err := s.Forecast(t.Context(), apitest.Epoch.Add(61*time.Minute), apitest.Epoch.Add(119*time.Minute)); err != nil || len(loads) != 1 {
-			t.Errorf("a window in between: %v, %v", loads, err)
+			t.Errorf("partial window: got %v, %v; want one minute", loads, err)
 		}
 		off := apitest.Epoch.Add(39 * time.Second)
 		if _, err := s.Forecast(t.Context(), off, off.Add(35*24*time.Hour)); err != nil {
@@ -131,7 +131,7 @@ func TestLint(t *testing.T) {
 		}
 		for _, id := range []string{"fine", "fine too"} {
 			if got[id] != "" {
-				t.Errorf("%s: got %q", id, got[id])
+				t.Errorf("%s: got %q, want no findings", id, got[id])
 			}
 		}
 	})

@@ -47,7 +47,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 			sc := getSchedule(t, s, id)
 			versions := apitest.Collect(t, s.ScheduleVersions(t.Context(), id))
 			if got := sc.Next.Format("15:04 MST"); got != "02:30 EST" {
-				t.Errorf("%s: the next tick is at %s", id, got)
+				t.Errorf("%s: Next = %s, want 02:30 EST", id, got)
 			}
 			for what, trigger := range map[string]scheduler.Trigger{"schedule": sc.Trigger, "version": versions[0].Trigger} {
 				if next, err := trigger.Next(apitest.Epoch, 1); err != nil || !next[0].Equal(sc.Next) {
@@ -57,11 +57,11 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 					t.Errorf("%s, Describe of the %s: %q, want %q", id, what, got, want)
 				}
 				if found := trigger.Lint(apitest.Epoch); len(found) == 0 || found[0].Rule != cron.RuleGap {
-					t.Errorf("%s, Lint of the %s: %v, want the gap in spring", id, what, found)
+					t.Errorf("%s, Lint of the %s: got %v, want RuleGap", id, what, found)
 				}
 			}
 			if !gaps[id] {
-				t.Errorf("%s: Scheduler.Lint does not mention the gap in spring", id)
+				t.Errorf("%s: Scheduler.Lint did not report RuleGap", id)
 			}
 		}
 		loads, err := s.Forecast(t.Context(), apitest.Epoch, apitest.Epoch.Add(24*time.Hour))
@@ -70,13 +70,13 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 		}
 		apitest.MustSchedule(t, s, own, scheduler.Cron("45 H * * *", zone))
 		if got := versions(t, s, own); !strings.Contains(got[1], "trigger: at 02:30 every day (America/New_York) → at 02:45 every day (America/New_York)") {
-			t.Errorf("versions: %q", got)
+			t.Errorf("versions: %q, want a change from 02:30 to 02:45", got)
 		}
 		if err := s.RollbackSchedule(t.Context(), own, 1); err != nil {
 			t.Fatal(err)
 		}
 		if got := getSchedule(t, s, own).Next.Format("15:04"); got != "02:30" {
-			t.Errorf("rolled back, the next tick is at %s", got)
+			t.Errorf("Next after rollback = %s, want 02:30", got)
 		}
 	})
 }

@@ -65,13 +65,13 @@ func TestLint_BeforeStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		apitest.WantLines(t, "a file", findings(t, s, dir, file), want...)
+		apitest.WantLines(t, "file", findings(t, s, dir, file), want...)
 		found, err := s.Lint(t.Context(), file)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if gap := found[5]; gap.Rule != cron.RuleGap || !strings.Contains(gap.Text, "on 2000-04-02") || len(gap.Times) != 1 {
-			t.Errorf("daylight saving without a date: %+v", gap)
+			t.Errorf("got %+v, want a DST gap on 2000-04-02", gap)
 		}
 		bare, err := scheduler.New()
 		if err != nil {
@@ -100,16 +100,16 @@ func TestLint_ChecksConstructorOptions(t *testing.T) {
 			"nil: fault: blocked: cannot evaluate the trigger", "unknown: fault: blocked: cannot evaluate the trigger",
 			"code: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both",
 		}
-		apitest.WantLines(t, "the options", findings(t, s, dir), append([]string{"a.yaml:2:10: file: fault: never: never fires"}, code...)...)
+		apitest.WantLines(t, "constructor options", findings(t, s, dir), append([]string{"a.yaml:2:10: file: fault: never: never fires"}, code...)...)
 		other := filepath.Join(t.TempDir(), "b.yaml")
 		writeFile(t, other, "schedules: []")
 		apitest.WantLines(t, "another file", findings(t, s, dir, scheduler.WithScheduleFile(other)), code...)
 		more := scheduler.WithSchedule("more", scheduler.Cron("0 0 30 2 *"), apitest.Echo.With(""))
 		if got := findings(t, s, dir, more); len(got) != 5 {
-			t.Errorf("one more: %q", got)
+			t.Errorf("with an extra declaration: got %q, want 5 findings", got)
 		}
 		_, err = s.Lint(t.Context(), scheduler.WithSchedule("code", scheduler.Cron("@daily"), apitest.Echo.With("")))
-		apitest.WantErr(t, "one declared twice", err, scheduler.ErrDuplicate)
+		apitest.WantErr(t, "duplicate declaration", err, scheduler.ErrDuplicate)
 	})
 }
 
@@ -138,14 +138,14 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 					"schedules.yaml:2:10: trap: warning: missing-days: skips some months (no matching day)", fmt.Sprintf(hot, 25),
 				},
 			},
-			"of another owner, and in code too": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
+			"different owner and declared in code": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
 				"schedules.yaml:3:10: code: fault: refused: declaration would be rejected", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
 			}, exist...)},
-			"of no known task":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
+			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
 			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", exist},
 			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
-			"a new one that is paused":          {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
+			"new paused schedule":               {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
 		} {
 			writeFile(t, path, c.file)
 			apitest.WantLines(t, what, findings(t, s, dir, scheduler.WithScheduleFile(path)), c.want...)
@@ -179,11 +179,11 @@ func TestForecast_CombinesFileAndSource(t *testing.T) {
 		next := filepath.Join(dir, "next.yaml")
 		writeFile(t, next, "prune: true\n"+dailyA)
 		if n := count(scheduler.WithScheduleFile(next)); n != 23 {
-			t.Errorf("%d ticks until midnight with another file, want one each hour", n)
+			t.Errorf("got %d ticks until midnight with another file, want one each hour", n)
 		}
 		none := scheduler.WithScheduleSource("table", func(context.Context) ([]byte, error) { return []byte("prune: true\nschedules: []"), nil })
 		if n := count(none); n != 0 {
-			t.Errorf("%d ticks once the source has no schedules, want none", n)
+			t.Errorf("got %d ticks once the source has no schedules, want none", n)
 		}
 	})
 }
@@ -206,7 +206,7 @@ func TestLint_SpreadSchedulesAreNotHot(t *testing.T) {
 			apitest.MustSchedule(t, s, fmt.Sprint("h", i), scheduler.Cron("H 4 * * *"))
 		}
 		if got := findings(t, s, ""); len(got) != 1 || !strings.HasPrefix(got[0], "note: hot-minute: 1") {
-			t.Errorf("of one hash key: %q, want a hot minute", got)
+			t.Errorf("shared hash key: got %q, want a hot minute", got)
 		}
 	})
 }
@@ -223,15 +223,15 @@ func TestLint_AcrossGenerations(t *testing.T) {
 		s = begin(4)
 		exists := findings(t, s, dir)
 		better := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
-		apitest.WantLines(t, "an older one", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", exists[0])
+		apitest.WantLines(t, "older generation", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", exists[0])
 		apitest.Shutdown(t, s)
 		s = begin(6)
-		apitest.WantLines(t, "a newer one", findings(t, s, dir, better))
+		apitest.WantLines(t, "newer generation", findings(t, s, dir, better))
 		path := filepath.Join(dir, "schedules.yaml")
 		writeFile(t, path, "schedules: []")
-		apitest.WantLines(t, "a file without it", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: schedule is no longer declared")...)
+		apitest.WantLines(t, "file omits the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: schedule is no longer declared")...)
 		writeFile(t, path, "prune: true\nschedules: []")
-		apitest.WantLines(t, "a file that deletes it", findings(t, s, dir, scheduler.WithScheduleFile(path)))
+		apitest.WantLines(t, "file prunes the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)))
 	})
 }
 

@@ -26,7 +26,7 @@ func TestRunNow(t *testing.T) {
 			synctest.Wait()
 			r := apitest.Get(t, s, id)
 			if r.State != scheduler.Succeeded || r.Schedule != "s" || !r.Nominal.IsZero() {
-				t.Errorf("got %+v", r)
+				t.Errorf("got %+v, want a succeeded run of s without a nominal time", r)
 			}
 			apitest.WantLines(t, "starts", journal.Take(), "1m30s")
 			apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour))
@@ -36,8 +36,8 @@ func TestRunNow(t *testing.T) {
 	})
 	for _, c := range []struct {
 		policy scheduler.OverlapPolicy
-		runs   int // of three calls
-		live   int // after them
+		runs   int // accepted out of three calls
+		live   int // unfinished runs afterward
 	}{
 		{scheduler.OverlapSkip, 1, 1},
 		{scheduler.OverlapAllow, 3, 3},
@@ -161,7 +161,7 @@ func TestBackfill(t *testing.T) {
 			apitest.WantLines(t, "starts", journal.Take(), "-5m0s", "-4m0s", "-3m0s", "1m0s", "-2m0s", "2m0s")
 			ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(2*minute)))
 			if len(ticks) != 1 || ticks[0].Late.Round(time.Second) != 22*time.Second || ticks[0].Reason != "it waited for an earlier run" {
-				t.Errorf("ledger: got %+v", ticks)
+				t.Errorf("ledger: got %+v, want one tick, delayed 22s by an earlier run", ticks)
 			}
 		})
 	})
@@ -219,7 +219,7 @@ func TestBackfill(t *testing.T) {
 			apitest.MustSchedule(t, s, "interval", scheduler.Every(minute))
 			apitest.MustSchedule(t, s, "seconds", scheduler.Cron("* * * * * *"))
 			_, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch, 0)
-			apitest.WantErr(t, "an empty range", err, scheduler.ErrInvalid)
+			apitest.WantErr(t, "empty range", err, scheduler.ErrInvalid)
 			for what, c := range map[string]struct {
 				id   string
 				from time.Time
@@ -227,7 +227,7 @@ func TestBackfill(t *testing.T) {
 				want error
 			}{
 				"none": {"none", apitest.Epoch, 0, scheduler.ErrNotFound}, "an interval": {"interval", apitest.Epoch, 0, scheduler.ErrInvalid},
-				"too many ticks": {"seconds", apitest.Epoch.AddDate(-10, 0, 0), 0, scheduler.ErrInvalid}, "a pace below zero": {"seconds", apitest.Epoch, -1, scheduler.ErrInvalid},
+				"too many ticks": {"seconds", apitest.Epoch.AddDate(-10, 0, 0), 0, scheduler.ErrInvalid}, "negative pace": {"seconds", apitest.Epoch, -1, scheduler.ErrInvalid},
 			} {
 				_, err := s.Backfill(t.Context(), c.id, c.from, apitest.Epoch.Add(time.Hour), c.pace)
 				apitest.WantErr(t, what, err, c.want)
@@ -267,7 +267,7 @@ func TestSchedule_ChangedWhileTicksWait(t *testing.T) {
 				close(release)
 				time.Sleep(time.Minute)
 				if n := apitest.Live(t, s); n != 0 {
-					t.Errorf("%d live runs", n)
+					t.Errorf("live runs = %d, want 0", n)
 				}
 			})
 		})

@@ -29,7 +29,7 @@ func TestSchedule_PauseAndDeleteWaitForReleasedTick(t *testing.T) {
 						t.Fatal(err)
 					}
 					if now := time.Since(apitest.Epoch); now != c.back {
-						t.Errorf("%s: the call has returned at %v, want %v", c.id, now, c.back)
+						t.Errorf("%s: call returned at %v, want %v", c.id, now, c.back)
 					}
 				}
 			})

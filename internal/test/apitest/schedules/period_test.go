@@ -15,10 +15,10 @@ import (
 func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 	const layout = "2006-01-02 15:04 MST"
 	for name, trigger := range map[string]scheduler.Trigger{
-		"an option":           scheduler.Cron("30 0 * * *", scheduler.Zone("Europe/Berlin")),
-		"a prefix":            scheduler.Cron("TZ=Europe/Berlin 30 0 * * *"),
+		"option":              scheduler.Cron("30 0 * * *", scheduler.Zone("Europe/Berlin")),
+		"prefix":              scheduler.Cron("TZ=Europe/Berlin 30 0 * * *"),
 		"the default zone":    scheduler.Cron("30 0 * * *"),
-		"a list of times":     scheduler.Times(apitest.Epoch.Add(23*time.Hour + 30*time.Minute)).With(scheduler.Zone("Europe/Berlin")),
+		"list of times":       scheduler.Times(apitest.Epoch.Add(23*time.Hour + 30*time.Minute)).With(scheduler.Zone("Europe/Berlin")),
 		"after a zone change": scheduler.Cron("30 0 * * *"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -38,7 +38,7 @@ func TestScheduledAt_IsInTheZoneOfTheTrigger(t *testing.T) {
 				tick := apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{}))[0]
 				for what, at := range map[string]time.Time{"Run.Nominal": run.Nominal, "Tick.Nominal": tick.Nominal} {
 					if got := at.Format(layout); got != "2000-01-02 00:30 CET" {
-						t.Errorf("%s is %s", what, got)
+						t.Errorf("%s = %s, want 2000-01-02 00:30 CET", what, got)
 					}
 				}
 			})
@@ -72,7 +72,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 		time.Sleep(3 * time.Hour) // the 3h run retries at 4h and 5h, then fails permanently
 		down.Store(false)
 		time.Sleep(time.Hour)
-		apitest.WantLines(t, "after a run that has failed", journal.Take(), "2h0m0s to 6h0m0s")
+		apitest.WantLines(t, "after a failed run", journal.Take(), "2h0m0s to 6h0m0s")
 
 		apitest.Shutdown(t, s)
 		time.Sleep(4 * time.Hour)
@@ -91,7 +91,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 		apitest.WantLines(t, "with another trigger", journal.Take(), "11h0m0s to 13h31m0s")
 
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); err == nil {
-			t.Errorf("an interval is backfilled: %d", n)
+			t.Errorf("Backfill of an interval trigger = %d, nil; want an error", n)
 		}
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@daily"))
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); n != 1 || err != nil {
@@ -114,7 +114,7 @@ func TestSince_BeginsOnePeriodBeforeTheFirstTick(t *testing.T) {
 		"with an exclusion":                  {scheduler.Cron("0 6 * * *", berlin, scheduler.Except(scheduler.Days("1999-12-31"))), "12-30 06:00 to 01-03 06:00"},
 		"with a start date":                  {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{})), "01-31 06:00 to 02-01 06:00"},
 		"with a start date and an exclusion": {scheduler.Cron("0 6 * * *", berlin, scheduler.Between(feb, time.Time{}), scheduler.Except(scheduler.Days("2000-01-31"))), "01-30 06:00 to 02-01 06:00"},
-		"an interval":                        {scheduler.Every(24 * time.Hour), "01-01 00:00 to 01-03 00:00"},
+		"interval":                           {scheduler.Every(24 * time.Hour), "01-01 00:00 to 01-03 00:00"},
 		"once":                               {scheduler.Times(apitest.Epoch.Add(24 * time.Hour)), "01-01 00:00 to 01-02 00:00"},
 	} {
 		t.Run(name, func(t *testing.T) {

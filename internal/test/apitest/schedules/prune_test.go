@@ -65,11 +65,11 @@ func TestWithPrune(t *testing.T) {
 		}
 
 		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // cannot prune a newer generation
-		apitest.WantLines(t, "an older generation", scheduleIDs(t, s), "custom", "daily-invoices", "invoices-daily")
+		apitest.WantLines(t, "older generation", scheduleIDs(t, s), "custom", "daily-invoices", "invoices-daily")
 		apitest.Shutdown(t, s)
 
 		s = release(2, daily("invoices-daily"), scheduler.WithPrune())
-		apitest.WantLines(t, "a newer generation", scheduleIDs(t, s), "custom", "invoices-daily")
+		apitest.WantLines(t, "newer generation", scheduleIDs(t, s), "custom", "invoices-daily")
 	})
 
 	_, err := scheduler.New(scheduler.WithPrune())
@@ -98,7 +98,7 @@ func TestWithPrune_ReportsCatchUpTickAsMissed(t *testing.T) {
 		}
 		run, err := s.Get(t.Context(), tick.Run)
 		if want := "canceled: the schedule was deleted before it began"; err != nil || run.State != scheduler.Canceled || run.Error != want {
-			t.Errorf("its run is %v: %q, %v, want %q", run.State, run.Error, err, want)
+			t.Errorf("got run state %v and error %q, %v; want canceled with %q", run.State, run.Error, err, want)
 		}
 	})
 }

@@ -81,7 +81,7 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 		"another clock":          {hourly, set(scheduler.Every(1000 * time.Hour))},
 		"fewer runs":             {hourly, set(hourly, scheduler.MaxRuns(1))},
 		"custom trigger removed": {scheduler.Custom("each", map[string]any{"Every": time.Hour}), set(hourly)},
-		"a rollback": {hourly, func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
+		"rollback": {hourly, func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
 			t.Helper()
 			if err := s.RollbackSchedule(t.Context(), "s", 1); err != nil {
 				t.Fatal(err)
@@ -135,7 +135,7 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 		ids := queueStarts(t, s, scheduler.Cron("@hourly"))
 		for _, id := range ids {
 			if r := apitest.Get(t, s, id); r.State != scheduler.Scheduled || !r.Due.IsZero() || r.Created.Sub(apitest.Epoch) < time.Hour {
-				t.Errorf("queued run: %+v", r)
+				t.Errorf("queued run: %+v, want scheduled without a due time", r)
 			}
 		}
 		if err := s.Cancel(t.Context(), ids[0]); err != nil {
@@ -148,7 +148,7 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		if r := apitest.Get(t, s, ids[1]); r.State != scheduler.Canceled || r.Error != "canceled: the schedule was deleted before its turn came" {
-			t.Errorf("a run whose schedule was deleted: %v, %q", r.State, r.Error)
+			t.Errorf("run of a deleted schedule: got %v, %q; want canceled by the deletion", r.State, r.Error)
 		}
 		var reported []string
 		for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Schedule: "s"})) {
@@ -160,7 +160,7 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 		time.Sleep(45 * time.Minute)
 		apitest.WantLines(t, "starts", journal.Take(), "slow for 1h0m0s")
 		if n := apitest.Live(t, s); n != 0 {
-			t.Errorf("%d runs are live", n)
+			t.Errorf("live runs = %d, want 0", n)
 		}
 	})
 }
@@ -219,7 +219,7 @@ func TestExplain_QueuedRunReportsOverlapGate(t *testing.T) {
 		}
 		for _, id := range ids {
 			if e, err := s.Explain(t.Context(), id); err != nil || apitest.ClosedGate(e).Name != "overlap" {
-				t.Errorf("got %q, %v; want the gate overlap", e.Reason, err)
+				t.Errorf("got %q, %v; want the overlap gate", e.Reason, err)
 			}
 		}
 	})
@@ -279,7 +279,7 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 				if overlap == scheduler.OverlapAllow {
 					time.Sleep(time.Second)
 					if n := running.Load(); n != 4 {
-						t.Errorf("%d concurrent runs, want 4", n)
+						t.Errorf("got %d concurrent runs, want 4", n)
 					}
 					return
 				}

@@ -44,7 +44,7 @@ func TestWithSchedule_CatchUpUsesNewDeclaration(t *testing.T) {
 			[]string{"26h30m0s pay.v2 right for 26h0m0s", "50h0m0s pay.v2 right for 50h0m0s"},
 		},
 		{
-			"another time too", code(daily, pay.With("wrong")), code(scheduler.Cron("0 1 * * *"), pay.With("right")),
+			"another input and time", code(daily, pay.With("wrong")), code(scheduler.Cron("0 1 * * *"), pay.With("right")),
 			[]string{"26h30m0s pay right for 26h0m0s", "49h0m0s pay right for 49h0m0s"},
 		},
 		{

@@ -33,11 +33,11 @@ func TestSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
 
 			first := time.Duration(at.Load())
 			if next := back.Truncate(5*time.Minute) + 5*time.Minute; first == 0 || first > next {
-				t.Errorf("down until %v: the first success is at %v, want it at %v at the latest", back, first, next)
+				t.Errorf("outage until %v: first success at %v, want by %v", back, first, next)
 			}
 			for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{})) {
 				if tick.Outcome != scheduler.TickRan && tick.Outcome != scheduler.TickMerged {
-					t.Errorf("tick %v is %v: %s", tick.Nominal, tick.Outcome, tick.Reason)
+					t.Errorf("tick %v is %v: %s, want ran or merged", tick.Nominal, tick.Outcome, tick.Reason)
 				}
 			}
 		})
@@ -59,7 +59,7 @@ func TestSchedule_UndecodableInputStaysPending(t *testing.T) {
 		time.Sleep(2 * time.Hour)
 		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
 		if len(failed) > 0 {
-			t.Errorf("%d runs have failed, the first by %q", len(failed), failed[0].Error)
+			t.Errorf("got %d failed runs (first error %q), want none", len(failed), failed[0].Error)
 		}
 	})
 }

@@ -51,7 +51,7 @@ func TestWithScheduleFile(t *testing.T) {
 		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&journal), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
 		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
-		apitest.WantLines(t, "at the start", scheduleLines(t, s), a, b)
+		apitest.WantLines(t, "after Start", scheduleLines(t, s), a, b)
 		wantHealth := func(want string) {
 			t.Helper()
 			h := s.Health(t.Context())
@@ -66,7 +66,7 @@ func TestWithScheduleFile(t *testing.T) {
 			time.Sleep(3 * time.Second)
 		}
 		change("schedules:\n  - {id: a, cron: '@daily', task: echo, input: z}\n" + hourlyB)
-		apitest.WantLines(t, "one has changed", scheduleLines(t, s), "a v2 at 00:00 every day", b)
+		apitest.WantLines(t, "after editing one schedule", scheduleLines(t, s), "a v2 at 00:00 every day", b)
 		wantHealth("")
 		for text, want := range map[string]string{
 			"schedules: [": "schedules.yaml:",
@@ -96,11 +96,11 @@ func TestWithScheduleFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "the file is gone", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
+		apitest.WantLines(t, "after deleting the file", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
 		wantHealth("no such file")
 		time.Sleep(25 * time.Hour)
 		if got := journal.Take(); len(got) != 1 { // only a ran; b was deleted before its first tick
-			t.Errorf("starts %q", got)
+			t.Errorf("starts = %q, want one", got)
 		}
 	})
 }
@@ -122,7 +122,7 @@ func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 		writeFile(t, path, dailyA+"  - {id: never, cron: '0 0 30 2 *', task: echo}\n")
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
 		time.Sleep(3 * time.Second)
-		apitest.WantLines(t, "with one that never fires", scheduleLines(t, s))
+		apitest.WantLines(t, "with a schedule that never fires", scheduleLines(t, s))
 		if h := s.Health(t.Context()); !strings.Contains(strings.Join(h.Reasons, ";"), ":3:") {
 			t.Errorf("Health reasons = %q, want the line number", h.Reasons)
 		}
@@ -136,7 +136,7 @@ func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		if got := scheduleLines(t, s); len(got) != 2 {
-			t.Errorf("with its calendar: %q", got)
+			t.Errorf("with its calendar: %q, want 2 schedules", got)
 		}
 	})
 }
@@ -150,7 +150,7 @@ func TestWithScheduleFile_Directory(t *testing.T) {
 		opts := []scheduler.Option{scheduler.WithDataDir(data), scheduler.WithTasks("echo")}
 		s := apitest.Start(t, append(opts, scheduler.WithApp("mailer", 2), scheduler.WithScheduleFile(dir))...)
 		want := []string{"a v1 at 00:00 every day", "b v1 every 1m30s"}
-		apitest.WantLines(t, "of both files", scheduleLines(t, s), want...)
+		apitest.WantLines(t, "both files", scheduleLines(t, s), want...)
 		writeFile(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules:\n  - {id: c, after: 1m, task: echo}\n")
 		if err := os.Remove(filepath.Join(dir, "b.json")); err != nil {
 			t.Fatal(err)
@@ -164,12 +164,12 @@ func TestWithScheduleFile_Directory(t *testing.T) {
 		writeFile(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules: []\n")
 		writeFile(t, filepath.Join(dir, "a.yaml"), "schedules:\n  - {id: a, cron: '@hourly', task: echo}\n")
 		s = apitest.Start(t, append(opts, scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(dir))...)
-		apitest.WantLines(t, "an older release", scheduleLines(t, s), want...)
+		apitest.WantLines(t, "older release", scheduleLines(t, s), want...)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, append(opts, scheduler.WithApp("other", 9), scheduler.WithScheduleFile(dir))...)
 		apitest.WantLines(t, "another owner", scheduleLines(t, s), want...)
 		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": already declared by "mailer"`) {
-			t.Errorf("health: %q", h.Reasons)
+			t.Errorf("Health reasons = %q, want an ownership conflict", h.Reasons)
 		}
 	})
 	_, err := scheduler.New(scheduler.WithScheduleFile(""))
@@ -265,7 +265,7 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		change(entry("better", ""))
 		state("a change", 1, 2)
 		change(entry("better", hourlyB))
-		state("a change elsewhere", 1, 2)
+		state("unrelated change", 1, 2)
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		state("a restart", 1, 2)
@@ -276,7 +276,7 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		change(entry("bad", ""))
 		state("another change", 2, 3)
 		time.Sleep(2 * time.Minute)
-		state("one that fails", 2, 0)
+		state("failing canary", 2, 0)
 		change(entry("bad", hourlyB))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
@@ -332,7 +332,7 @@ func TestWithScheduleFile_Symlinks(t *testing.T) {
 			t.Fatal(err)
 		}
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir))
-		apitest.WantLines(t, "at first", scheduleLines(t, s), "s v1 at 01:00 every day")
+		apitest.WantLines(t, "before the swap", scheduleLines(t, s), "s v1 at 01:00 every day")
 		time.Sleep(5 * time.Second)
 		version("..2", "0 2 * * *")
 		time.Sleep(3 * time.Second)
@@ -353,7 +353,7 @@ func TestWithScheduleFile_EmptyDirectoryPrunesNothing(t *testing.T) {
 		time.Sleep(time.Minute)
 		apitest.WantLines(t, "without files", scheduleLines(t, s), "a v1 at 00:00 every day")
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "has no schedule files") {
-			t.Errorf("health %q", got)
+			t.Errorf("Health reasons = %q, want the empty directory reported", got)
 		}
 
 		writeFile(t, path, "schedules: []")
@@ -390,7 +390,7 @@ func TestWithScheduleSource(t *testing.T) {
 
 		respond("prune: true\nschedules:\n"+hourlyB, nil)
 		s := begin()
-		apitest.WantLines(t, "at the start", scheduleLines(t, s), a, b)
+		apitest.WantLines(t, "after Start", scheduleLines(t, s), a, b)
 		respond("", errors.New("connection refused"))
 		want(s, `schedule source "table": connection refused`, a, b)
 		respond("schedules:\n  - {id: b, cron: '@hourly', task: none}\n", nil)
@@ -422,7 +422,7 @@ func TestWithScheduleSource(t *testing.T) {
 	_, err = scheduler.New(scheduler.WithScheduleSource("table", nil))
 	apitest.WantErr(t, "no function", err, scheduler.ErrInvalid)
 	_, err = scheduler.New(scheduler.WithScheduleSource("table", f), scheduler.WithScheduleSource("table", f))
-	apitest.WantErr(t, "one name twice", err, scheduler.ErrDuplicate)
+	apitest.WantErr(t, "duplicate name", err, scheduler.ErrDuplicate)
 }
 
 // A response after the timeout may be stale and must not revert newer changes.
@@ -476,7 +476,7 @@ func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 			t.Helper()
 			apitest.WantLines(t, "schedules", scheduleLines(t, s), lines...)
 			if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, reason) || reason == "" && got != "" {
-				t.Errorf("health %q, want %q", got, reason)
+				t.Errorf("Health reasons = %q, want %q", got, reason)
 			}
 		}
 

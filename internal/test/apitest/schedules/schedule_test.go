@@ -104,7 +104,7 @@ func TestSchedule_RunsUseCallOptions(t *testing.T) {
 		synctest.Wait()
 		runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))
 		if len(runs) != 1 {
-			t.Fatalf("%d runs", len(runs))
+			t.Fatalf("got %d runs, want 1", len(runs))
 		}
 		r := runs[0]
 		nominal := apitest.Epoch.Add(time.Hour)
@@ -232,12 +232,12 @@ func TestSchedule_Versions(t *testing.T) {
 		}{
 			{"created", set(daily, apitest.Echo.With("a")), 1},
 			{"unchanged", set(daily, apitest.Echo.With("a")), 1},
-			{"built again, the same", set(scheduler.Cron("@daily"), apitest.Echo.With("a")), 1},
+			{"identical definition", set(scheduler.Cron("@daily"), apitest.Echo.With("a")), 1},
 			{"another input", set(daily, apitest.Echo.With("b")), 2},
 			{"another option", set(daily, apitest.Echo.With("b", scheduler.Priority(scheduler.High))), 3},
 			{"another trigger", set(scheduler.Every(time.Hour), apitest.Echo.With("b", scheduler.Priority(scheduler.High))), 4},
 			{"another overlap", set(scheduler.Every(time.Hour), apitest.Echo.With("b", scheduler.Priority(scheduler.High)), scheduler.Overlap(scheduler.OverlapAllow)), 5},
-			{"and again", set(scheduler.Every(time.Hour), apitest.Echo.With("b", scheduler.Priority(scheduler.High)), scheduler.Overlap(scheduler.OverlapAllow)), 5},
+			{"unchanged", set(scheduler.Every(time.Hour), apitest.Echo.With("b", scheduler.Priority(scheduler.High)), scheduler.Overlap(scheduler.OverlapAllow)), 5},
 		} {
 			if c.got != c.want {
 				t.Errorf("step %d, %s: version %d, want %d", i, c.what, c.got, c.want)
@@ -245,7 +245,7 @@ func TestSchedule_Versions(t *testing.T) {
 		}
 		sc := getSchedule(t, s, "s")
 		if !sc.Created.Equal(apitest.Epoch.Add(time.Second)) || !sc.Changed.Equal(apitest.Epoch.Add(7*time.Second)) || sc.Task != "echo" {
-			t.Errorf("got %+v", sc)
+			t.Errorf("got %+v, want task echo, created at 1s and changed at 7s", sc)
 		}
 	})
 }
@@ -279,7 +279,7 @@ func TestPauseSchedule(t *testing.T) {
 			[]string{"2m0s ran late 2m10s: it was made up", "3m0s ran late 1m10s: it was made up", "4m0s ran late 10s: it was made up"},
 		},
 		{
-			"all, at most two, at a pace",
+			"all with MaxCount and Pace",
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: 2, Pace: 10 * time.Second},
 			[]string{"4m10s for 3m0s", "4m20s for 4m0s"},
 			[]string{"2m0s" + paused, "3m0s ran late 1m10s: it was made up", "4m0s ran late 20s: it was made up"},
@@ -297,7 +297,7 @@ func TestPauseSchedule(t *testing.T) {
 					}
 				}
 				if sc := getSchedule(t, s, "s"); !sc.Paused || !sc.Next.IsZero() {
-					t.Errorf("paused: %+v", sc)
+					t.Errorf("after pause: got %+v, want Paused and no next tick", sc)
 				}
 				time.Sleep(160 * time.Second)
 				apitest.WantLines(t, "starts before resume", journal.Take(), "1m0s")
@@ -310,7 +310,7 @@ func TestPauseSchedule(t *testing.T) {
 				}
 				time.Sleep(45 * time.Second)
 				if sc := getSchedule(t, s, "s"); sc.Paused || !sc.Next.Equal(apitest.Epoch.Add(5*time.Minute)) || sc.Version != 1 {
-					t.Errorf("resumed: %+v", sc)
+					t.Errorf("after resume: got %+v, want version 1 with the next tick at 5m", sc)
 				}
 				time.Sleep(30 * time.Second)
 				wantStarts(t, journal.Take(), append(c.starts, "5m0s")...)
@@ -375,7 +375,7 @@ func TestDeleteSchedule(t *testing.T) {
 		time.Sleep(time.Hour)
 		apitest.WantState(t, s, run, scheduler.Running)
 		if n := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))); n != 1 {
-			t.Errorf("%d runs, want 1", n)
+			t.Errorf("got %d runs, want 1", n)
 		}
 		close(release)
 		synctest.Wait()
@@ -467,7 +467,7 @@ func TestCatchUp(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		policy scheduler.CatchUp
-		down   time.Duration // from 1m30s on
+		down   time.Duration // outage length, starting at 1m30s
 		starts []string
 		ledger []string
 	}{
@@ -529,7 +529,7 @@ func TestTicks(t *testing.T) {
 				apitest.WantLines(t, "unaligned", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+20*time.Minute+1), "100h10m0s"+gone, "100h20m0s"+gone)
 				apitest.WantLines(t, "empty", apitest.Ledger(t, s, "s", 100*time.Hour+1, 100*time.Hour+10*time.Minute))
 				if got := len(apitest.Ledger(t, s, "s", 0, 31*24*time.Hour)); got != 30*24*6 {
-					t.Errorf("%d ticks in all, want %d", got, 30*24*6)
+					t.Errorf("got %d ticks, want %d", got, 30*24*6)
 				}
 			}
 		})
@@ -564,7 +564,7 @@ func TestSchedules(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		apitest.MustSchedule(t, s, "b", scheduler.Cron("@daily"))
 		apitest.MustSchedule(t, s, "a", scheduler.Every(time.Hour))
-		apitest.MustSchedule(t, s, "c", scheduler.Times(apitest.Epoch)) // has passed
+		apitest.MustSchedule(t, s, "c", scheduler.Times(apitest.Epoch)) // in the past
 		var got []string
 		for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 			next := "never"
@@ -576,7 +576,7 @@ func TestSchedules(t *testing.T) {
 		apitest.WantLines(t, "schedules", got, "a echo 1h0m0s", "b echo 24h0m0s", "c echo never")
 		ticks, err := getSchedule(t, s, "b").Trigger.Next(apitest.Epoch, 2)
 		if err != nil || len(ticks) != 2 || !ticks[1].Equal(apitest.Epoch.Add(48*time.Hour)) {
-			t.Errorf("Trigger of a schedule that was read: got %v, %v", ticks, err)
+			t.Errorf("Next of a stored trigger = %v, %v; want two ticks, the last at 48h", ticks, err)
 		}
 	})
 }
@@ -599,7 +599,7 @@ func TestSchedule_BadInput(t *testing.T) {
 			"no times":               {"s", scheduler.Times(), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"zero interval":          {"s", scheduler.Every(0), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"negative interval":      {"s", scheduler.Cron("@every -1h"), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
-			"interval not a time":    {"s", scheduler.Cron("@every soon"), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
+			"invalid interval":       {"s", scheduler.Cron("@every soon"), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"delay":                  {"s", hourly, apitest.Echo.With("", scheduler.In(time.Hour)), nil, scheduler.ErrInvalid},
 			"time":                   {"s", hourly, apitest.Echo.With("", scheduler.At(apitest.Epoch)), nil, scheduler.ErrInvalid},
 			"unique key":             {"s", hourly, apitest.Echo.With("", scheduler.Unique("k")), nil, scheduler.ErrInvalid},
@@ -610,7 +610,7 @@ func TestSchedule_BadInput(t *testing.T) {
 			"nil trigger option":     {"s", scheduler.Cron("@daily", nil), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"no such DST policy":     {"s", scheduler.Cron("@daily", scheduler.DST(99)), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"zone of an interval":    {"s", scheduler.Every(time.Hour, scheduler.Zone("Europe/Paris")), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
-			"range that is empty":    {"s", scheduler.Cron("@daily", scheduler.Between(apitest.Epoch, apitest.Epoch)), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
+			"empty range":            {"s", scheduler.Cron("@daily", scheduler.Between(apitest.Epoch, apitest.Epoch)), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 			"time not representable": {"s", scheduler.Times(time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)), apitest.Echo.With(""), nil, scheduler.ErrInvalid},
 		} {
 			func() {
@@ -656,13 +656,13 @@ func TestSchedule_BadCron(t *testing.T) {
 				t.Errorf("%q: got %+v, want position %d", expr, syntax, pos)
 			}
 			if _, err := scheduler.Cron(expr).Next(apitest.Epoch, 1); !errors.As(err, &syntax) {
-				t.Errorf("%q: Next: got %v", expr, err)
+				t.Errorf("%q: Next: got %v, want a SyntaxError", expr, err)
 			}
 		}
 		for _, zone := range []string{"Europe/Atlantis", "../../etc/passwd", "PST8", "UTC+1"} {
 			err := s.Schedule(t.Context(), "s", scheduler.Cron("@daily", scheduler.Zone(zone)), apitest.Echo.With(""))
 			if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), zone) {
-				t.Errorf("zone %q: got %v", zone, err)
+				t.Errorf("zone %q: got %v, want ErrInvalid naming the zone", zone, err)
 			}
 		}
 	})

@@ -104,7 +104,7 @@ func (n *simulation) randomPlan() *schedulePlan {
 		scheduler.Overlap(overlap), late, scheduler.InQueue(pick(n, "default", "money")),
 		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Attempts: pick[uint32](n, 1, 8)}),
 	}
-	n.t.Logf("a plan: %s, overlap %v, %+v", p.when.Describe(), overlap, late)
+	n.t.Logf("plan: %s, overlap %v, %+v", p.when.Describe(), overlap, late)
 	return p
 }
 
@@ -148,7 +148,7 @@ func (n *simulation) activate(id string, p *schedulePlan) {
 	if p != nil {
 		n.spans[id] = append(n.spans[id], planSpan{schedulePlan: p, from: time.Now()})
 	}
-	n.t.Logf("%v: %s has another plan: %v", time.Now().UTC(), id, p != nil)
+	n.t.Logf("%v: plan of %s changed, active: %v", time.Now().UTC(), id, p != nil)
 }
 
 // step performs one random operation.
@@ -238,7 +238,7 @@ func (n *simulation) settle() {
 func (n *simulation) wantReasons() {
 	for _, r := range apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
 		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
-			n.t.Errorf("the run of %s for %v waits: %q, %v", r.Schedule, r.Nominal, e.Reason, err)
+			n.t.Errorf("run of %s for %v: Explain = %q, %v; want a closed gate with a reason", r.Schedule, r.Nominal, e.Reason, err)
 		}
 	}
 }

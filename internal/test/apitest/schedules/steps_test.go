@@ -87,10 +87,10 @@ func TestSteps_RunFromScheduleFile(t *testing.T) {
 
 				run, steps := lastRun(t, s, "nightly")
 				if got := strings.Join(journal.Take(), ", "); got != tt.log {
-					t.Errorf("done: %s\nwant: %s", got, tt.log)
+					t.Errorf("actions = %s\nwant %s", got, tt.log)
 				}
 				if run.State != tt.state || len(steps) != 6 || steps["export"].Queue != "slow" {
-					t.Errorf("%v run with %d steps, export %+v", run.State, len(steps), steps["export"])
+					t.Errorf("%v run with %d steps, export %+v; want %v with 6 steps and export in queue slow", run.State, len(steps), steps["export"], tt.state)
 				}
 				if want := `"xxx"`; run.State == scheduler.Succeeded && string(run.Result) != want {
 					t.Errorf("result %s, want %s", run.Result, want)
@@ -134,11 +134,11 @@ func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 6 {
-			t.Errorf("the existing run is %v, with %d steps", run.State, len(steps))
+			t.Errorf("existing run: got %v with %d steps, want succeeded with 6", run.State, len(steps))
 		}
 		time.Sleep(24 * time.Hour)
 		if run, steps := lastRun(t, s, "nightly"); run.State != scheduler.Succeeded || len(steps) != 1 {
-			t.Errorf("the next run is %v, with %d steps", run.State, len(steps))
+			t.Errorf("next run: got %v with %d steps, want succeeded with 1", run.State, len(steps))
 		}
 	})
 }
@@ -187,7 +187,7 @@ func TestSteps_Definition(t *testing.T) {
 		first := getSchedule(t, s, "a").Definition()
 		for _, want := range []string{`"steps":[{"name":"export","task":"sales.export","input":"Berlin","queue":"slow"`, `"from":"export"`, `"meta":{"k":"v"}`} {
 			if !strings.Contains(string(first), want) {
-				t.Errorf("no %s in %s", want, first)
+				t.Errorf("%s is missing from %s", want, first)
 			}
 		}
 		if strings.Contains(string(first), "schedule.steps") {
@@ -204,14 +204,14 @@ func TestSteps_Definition(t *testing.T) {
 
 		define(t, s, "a", `{"overlap": "allow", "queue": "other"}`)
 		if got := string(getSchedule(t, s, "a").Definition()); !strings.Contains(got, `"steps":[{"name":"export"`) || !strings.Contains(got, `"queue":"other"`) {
-			t.Errorf("with another queue: %s", got)
+			t.Errorf("with another queue: %s, want the steps and the new queue", got)
 		}
 		define(t, s, "a", `{"task": "sales.tidy"}`)
 		if got := string(getSchedule(t, s, "a").Definition()); strings.Contains(got, "steps") || !strings.Contains(got, `"task":"sales.tidy","input":null`) {
-			t.Errorf("with a task: %s", got)
+			t.Errorf("with a task: %s, want the task and no steps", got)
 		}
 		err := s.DefineSchedule(t.Context(), "b", 0, json.RawMessage(`{"steps": [{"name": "x", "task": "none"}]}`))
-		apitest.WantErr(t, "a step of an unknown task", err, scheduler.ErrUnknownTask)
+		apitest.WantErr(t, "step of an unknown task", err, scheduler.ErrUnknownTask)
 		err = s.DefineSchedule(t.Context(), "b", 0, json.RawMessage(`{"steps": null}`))
 		apitest.WantErr(t, "neither steps nor a task", err, scheduler.ErrInvalid)
 	})

@@ -52,7 +52,7 @@ func TestDays(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got, want := simulateDays(t, 3, opts...), 9; got != want {
-				t.Errorf("bills of three days: got %d, want %d", got, want)
+				t.Errorf("bills after three days = %d, want %d", got, want)
 			}
 		})
 	}
@@ -75,10 +75,10 @@ func TestWithDataDir_RestartsInVirtualTime(t *testing.T) {
 		time.Sleep(29 * time.Minute)
 		apitest.WantState(t, s, waits.ID(), scheduler.Scheduled)
 		if got, err := again.Wait(t.Context()); err != nil || got != "later" {
-			t.Errorf("result: got %q, %v", got, err)
+			t.Errorf("result: got %q, %v; want %q", got, err, "later")
 		}
 		if got, want := time.Since(apitest.Epoch), time.Hour; got < want || got > want+time.Second {
-			t.Errorf("it ran after %v, want %v", got, want)
+			t.Errorf("run finished after %v, want %v", got, want)
 		}
 	})
 }

@@ -12,7 +12,7 @@ import (
 
 // Times and durations at and beyond the representable range.
 func TestRangeOfTime(t *testing.T) {
-	t.Run("a run due long ago is due at once", func(t *testing.T) {
+	t.Run("distant past is due immediately", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			for _, year := range []int{1678, 1700, 1969} {
@@ -28,7 +28,7 @@ func TestRangeOfTime(t *testing.T) {
 			f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(math.MaxInt64), scheduler.ExpireAfter(math.MaxInt64))
 			time.Sleep(time.Hour)
 			if r := apitest.Get(t, s, f.ID()); r.State != scheduler.Scheduled || r.Due.Year() != 2262 {
-				t.Errorf("got %v, due %v, want it scheduled for 2262", r.State, r.Due)
+				t.Errorf("got %v, due %v; want scheduled for 2262", r.State, r.Due)
 			}
 		})
 	})

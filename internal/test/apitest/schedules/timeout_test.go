@@ -22,16 +22,16 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 		opts    []scheduler.ScheduleOption
 		want    time.Duration
 	}{
-		"an hour at least":           {scheduler.Cron("*/5 * * * *"), nil, time.Hour},
-		"the third tick":             {scheduler.Cron("0 */2 * * *"), nil, 6 * time.Hour},
-		"ticks that are not regular": {scheduler.Cron("0,5 1 * * *"), nil, 24*time.Hour + 5*time.Minute},
-		"the third tick is far":      {scheduler.Cron("0 0 2 * *"), nil, (31 + 29 + 31) * 24 * time.Hour},
-		"an interval":                {scheduler.Every(2 * time.Hour), nil, 6 * time.Hour},
-		"after the end of a run":     {scheduler.After(10 * time.Minute), nil, time.Hour},
-		"a Go trigger":               {scheduler.Custom("each", map[string]any{"Every": time.Hour}), nil, 24 * time.Hour},
-		"the last tick":              {scheduler.Times(apitest.Epoch.Add(time.Hour)), nil, never},
-		"explicit timeout":           {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(time.Second)}, time.Second},
-		"NoTimeout":                  {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(scheduler.NoTimeout)}, never},
+		"one-hour minimum":   {scheduler.Cron("*/5 * * * *"), nil, time.Hour},
+		"the third tick":     {scheduler.Cron("0 */2 * * *"), nil, 6 * time.Hour},
+		"irregular ticks":    {scheduler.Cron("0,5 1 * * *"), nil, 24*time.Hour + 5*time.Minute},
+		"distant third tick": {scheduler.Cron("0 0 2 * *"), nil, (31 + 29 + 31) * 24 * time.Hour},
+		"interval":           {scheduler.Every(2 * time.Hour), nil, 6 * time.Hour},
+		"After trigger":      {scheduler.After(10 * time.Minute), nil, time.Hour},
+		"custom trigger":     {scheduler.Custom("each", map[string]any{"Every": time.Hour}), nil, 24 * time.Hour},
+		"the last tick":      {scheduler.Times(apitest.Epoch.Add(time.Hour)), nil, never},
+		"explicit timeout":   {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(time.Second)}, time.Second},
+		"NoTimeout":          {scheduler.Cron("*/5 * * * *"), []scheduler.ScheduleOption{scheduler.Timeout(scheduler.NoTimeout)}, never},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Every(11*time.Minute), apitest.ExactBackoff(time.Hour, 1))
 		time.Sleep(35 * time.Minute)
 		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 0 {
-			t.Errorf("after two ticks that were skipped: %+v", h)
+			t.Errorf("Health after two skipped ticks = %+v, want no reasons", h)
 		}
 
 		time.Sleep(21 * time.Minute)
@@ -105,7 +105,7 @@ func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 		apitest.WantLines(t, "starts", journal.Take(), "11m0s", "1h17m0s")
 		failed := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}))
 		if len(failed) != 1 || !strings.Contains(failed[0].Error, "timed out after 1h0m0s, the default for runs of its schedule: set scheduler.Timeout") {
-			t.Errorf("the run that hung: %+v", failed)
+			t.Errorf("failed runs = %+v, want one that hit the default timeout", failed)
 		}
 		apitest.Shutdown(t, s)
 		if n := strings.Count(log.String(), "schedule skipped 3 ticks in a row"); n != 1 {
@@ -133,7 +133,7 @@ func TestSchedule_HealthRecoversWhenOverlapAllowed(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapAllow))
 		time.Sleep(5 * time.Minute)
 		if h := s.Health(t.Context()); len(h.Reasons) != 0 {
-			t.Errorf("Health after a tick that ran: %q", h.Reasons)
+			t.Errorf("Health after a tick that ran: %q, want no reasons", h.Reasons)
 		}
 		close(hang)
 	})

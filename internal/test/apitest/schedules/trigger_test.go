@@ -31,7 +31,7 @@ func TestAfter(t *testing.T) {
 		apitest.WantLines(t, "starts", journal.Take(), "30s", "45s", "1m25s", "1m40s") // each run has two attempts
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "30s ran", "1m25s ran")
 		if sc := getSchedule(t, s, "s"); !sc.Next.Equal(apitest.Epoch.Add(140 * time.Second)) {
-			t.Errorf("next %v", sc.Next)
+			t.Errorf("Next = %v, want 2m20s after Epoch", sc.Next)
 		}
 		apitest.Shutdown(t, s) // outage spanning the tick
 		time.Sleep(10 * time.Minute)
@@ -104,7 +104,7 @@ func TestSchedule_Between(t *testing.T) {
 		time.Sleep(10 * time.Minute)
 		apitest.WantLines(t, "starts", journal.Take(), "3m0s", "4m0s")
 		err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), apitest.Echo.With(""), scheduler.Between(apitest.Epoch.Add(1), apitest.Epoch.Add(1)))
-		apitest.WantErr(t, "an end before the start", err, scheduler.ErrInvalid)
+		apitest.WantErr(t, "end before the start", err, scheduler.ErrInvalid)
 	})
 }
 
@@ -120,7 +120,7 @@ func TestSchedule_OptionsOverrideTriggerAndCall(t *testing.T) {
 
 		sc := getSchedule(t, s, "s")
 		if want := time.Date(2000, 1, 1, 1, 0, 0, 0, time.UTC); !sc.Next.Equal(want) {
-			t.Errorf("the next tick: got %v, want %v", sc.Next, want)
+			t.Errorf("Next = %v, want %v", sc.Next, want)
 		}
 		id, err := s.RunNow(t.Context(), "s")
 		if err != nil {
@@ -128,7 +128,7 @@ func TestSchedule_OptionsOverrideTriggerAndCall(t *testing.T) {
 		}
 		run, err := s.Await(t.Context(), id)
 		if err != nil || run.Queue != "of the schedule" || run.Priority != scheduler.Low || run.Meta["kept"] != "yes" || run.Meta["more"] != "too" {
-			t.Errorf("the run: got %+v", run)
+			t.Errorf("run = %+v, want the call's options overridden by the schedule's", run)
 		}
 
 		for name, o := range map[string]scheduler.ScheduleOption{
@@ -150,7 +150,7 @@ func TestJitter(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, id string) (string, error) {
 				late := time.Since(apitest.Epoch) - scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch)
 				if late < 0 || late >= 30*time.Second {
-					t.Errorf("a start %v after its tick", late)
+					t.Errorf("jitter = %v, want within [0, 30s)", late)
 				}
 				journal.Add("%v %s", late, id)
 				return "", nil
@@ -161,14 +161,14 @@ func TestJitter(t *testing.T) {
 			time.Sleep(3*time.Minute + 31*time.Second)
 			starts = journal.Take()
 			if got := len(apitest.Ledger(t, s, ids[0], 0, 3*time.Minute+time.Second)); got != 3 {
-				t.Errorf("%d ticks, want 3", got)
+				t.Errorf("got %d ticks, want 3", got)
 			}
 		})
 		return starts
 	}
 	all, again := starts(t, "a"), starts(t, "a", "b")
 	if len(all) != 3 || len(again) != 6 {
-		t.Fatalf("starts: %v, %v", all, again)
+		t.Fatalf("starts: %v, %v; want 3 and 6", all, again)
 	}
 	seen := make(map[string]bool)
 	for _, line := range again {
@@ -210,7 +210,7 @@ func TestExcept(t *testing.T) {
 		apitest.WantErr(t, what, err, scheduler.ErrInvalid)
 	}
 	_, err := scheduler.Every(time.Hour, scheduler.Except(scheduler.Days("2000-01-01"))).Next(apitest.Epoch, 1)
-	apitest.WantErr(t, "an interval", err, scheduler.ErrInvalid)
+	apitest.WantErr(t, "interval", err, scheduler.ErrInvalid)
 }
 
 // A named calendar is edited without touching the schedules that exclude it.
@@ -232,7 +232,7 @@ func TestSetCalendar(t *testing.T) {
 		next := func(want string) {
 			t.Helper()
 			if got := getSchedule(t, s, "s").Next.Format("01-02"); got != want {
-				t.Errorf("next %s, want %s", got, want)
+				t.Errorf("Next = %s, want %s", got, want)
 			}
 		}
 		set("2000-01-01")
@@ -250,17 +250,17 @@ func TestSetCalendar(t *testing.T) {
 		time.Sleep(3 * 24 * time.Hour)
 		apitest.WantLines(t, "starts", journal.Take(), "36h0m0s", "60h0m0s")
 		if sc := getSchedule(t, s, "s"); sc.Version != 1 {
-			t.Errorf("version %d", sc.Version)
+			t.Errorf("version = %d, want 1", sc.Version)
 		}
-		apitest.WantErr(t, "DeleteCalendar of one in use", s.DeleteCalendar(t.Context(), "holidays"), scheduler.ErrConflict)
+		apitest.WantErr(t, "delete calendar in use", s.DeleteCalendar(t.Context(), "holidays"), scheduler.ErrConflict)
 		apitest.WantErr(t, "delete unknown calendar", s.DeleteCalendar(t.Context(), "none"), scheduler.ErrNotFound)
-		apitest.WantErr(t, "a calendar of calendars", s.SetCalendar(t.Context(), "x", scheduler.NamedCalendar("holidays")), scheduler.ErrInvalid)
+		apitest.WantErr(t, "nested named calendar", s.SetCalendar(t.Context(), "x", scheduler.NamedCalendar("holidays")), scheduler.ErrInvalid)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("0 12 * * *"))
 		if err := s.DeleteCalendar(t.Context(), "holidays"); err != nil {
 			t.Error(err)
 		}
 		if names, err := s.Calendars(t.Context()); err != nil || len(names) != 0 {
-			t.Errorf("calendars %v, %v", names, err)
+			t.Errorf("Calendars = %v, %v; want none", names, err)
 		}
 	})
 }
@@ -295,7 +295,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour),
 			"1m0s ran", "2m0s ran", "3m0s ran", "3m1s ran", "4m1s ran", "4m1s ran", "5m1s ran", "5m1s ran")
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(2*time.Minute), apitest.Epoch.Add(3*time.Minute), 0); n != 1 || err != nil {
-			t.Errorf("Backfill of 2m1s: %d, %v", n, err) // unaffected by the elapsed-time ledger
+			t.Errorf("Backfill of 2m1s: %d, %v; want 1", n, err) // unaffected by the elapsed-time ledger
 		}
 		time.Sleep(time.Second)
 		apitest.MustSchedule(t, s, "s", every)
@@ -304,7 +304,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 		}
 		apitest.MustSchedule(t, s, "s", minutely) // retains both ledgers
 		if got := len(apitest.Ledger(t, s, "s", 0, 6*time.Minute)); got != 9 {
-			t.Errorf("%d ticks, want 9", got)
+			t.Errorf("got %d ticks, want 9", got)
 		}
 	})
 }

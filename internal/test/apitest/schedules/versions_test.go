@@ -52,10 +52,10 @@ func TestScheduleVersions(t *testing.T) {
 		}
 		sc := getSchedule(t, s, "s")
 		if sc.Version != 4 || !sc.Next.Equal(apitest.Epoch.Add(24*time.Hour)) {
-			t.Errorf("rolled back: %+v", sc)
+			t.Errorf("after rollback: got %+v, want version 4 with the next tick at 24h", sc)
 		}
 		if got := versions(t, s, "s"); len(got) != 4 || !strings.HasPrefix(got[3], "4 at 1m3s by admin: back to version 1; expression: @hourly → @daily; input: \"b\" → \"a\"") {
-			t.Errorf("got %q", got)
+			t.Errorf("versions = %q, want the rollback as version 4", got)
 		}
 		apitest.WantErr(t, "unknown version", s.RollbackSchedule(t.Context(), "s", 9), scheduler.ErrNotFound)
 		apitest.WantErr(t, "unknown schedule", s.RollbackSchedule(t.Context(), "none", 1), scheduler.ErrNotFound)
@@ -65,7 +65,7 @@ func TestScheduleVersions(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		if got := versions(t, s, "s"); len(got) != 50 || !strings.HasPrefix(got[49], "64 ") {
-			t.Errorf("%d versions are kept, the last is %s", len(got), got[len(got)-1])
+			t.Errorf("got %d versions ending with %s, want 50 ending with version 64", len(got), got[len(got)-1])
 		}
 	})
 }
@@ -74,14 +74,14 @@ func TestCanary(t *testing.T) {
 	const ticks = 200
 	for name, c := range map[string]struct {
 		trial   scheduler.Canary
-		handler func(in string) error // of "new"
+		handler func(in string) error // handles the input "new"
 		version int                   // final active version
 		trialed int                   // runs of the new version
 		about   int                   // approximate count, if not exact
 		note    string
 	}{
-		"a fifth of the ticks": {trial: scheduler.Canary{Share: 0.2}, version: 1, about: ticks / 5},
-		"promoted":             {trial: scheduler.Canary{Share: 0.5, Runs: 10}, version: 2, about: ticks - 10, note: "promoted after 10 runs"},
+		"fifth of the ticks": {trial: scheduler.Canary{Share: 0.2}, version: 1, about: ticks / 5},
+		"promoted":           {trial: scheduler.Canary{Share: 0.5, Runs: 10}, version: 2, about: ticks - 10, note: "promoted after 10 runs"},
 		"reverted on errors": {
 			trial: scheduler.Canary{Share: 0.5, Failures: 2}, handler: func(string) error { return scheduler.Permanent(errors.New("no")) },
 			version: 1, trialed: 3, note: "reverted: 3 of 3 runs failed or took too long",
@@ -109,7 +109,7 @@ func TestCanary(t *testing.T) {
 					t.Fatal(err)
 				}
 				if sc := getSchedule(t, s, "s"); sc.Version != 1 || sc.Trial != 2 {
-					t.Errorf("during the canary: %+v", sc)
+					t.Errorf("during the canary: %+v, want version 1 and canary version 2", sc)
 				}
 				time.Sleep(ticks*time.Minute + 10*time.Second)
 				sc := getSchedule(t, s, "s")
@@ -120,7 +120,7 @@ func TestCanary(t *testing.T) {
 				}
 				v := apitest.Collect(t, s.ScheduleVersions(t.Context(), "s"))
 				if len(v) != 2 || v[1].Trial != c.note || (sc.Trial == 0) != (c.note != "") {
-					t.Errorf("versions %+v, canary %d", v, sc.Trial)
+					t.Errorf("versions %+v, canary %d; want two versions and note %q", v, sc.Trial, c.note)
 				}
 			})
 		})
@@ -155,10 +155,10 @@ func TestCanary(t *testing.T) {
 			t.Fatal(err)
 		}
 		if sc := getSchedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
-			t.Errorf("rolled back to the active version: %+v", sc)
+			t.Errorf("rolled back to the active version: %+v, want version 3 and no canary", sc)
 		}
 		if got := versions(t, s, "s"); !strings.Contains(got[3], "(reverted by admin)") {
-			t.Errorf("got %q", got)
+			t.Errorf("versions = %q, want version 4 reverted by admin", got)
 		}
 	})
 }

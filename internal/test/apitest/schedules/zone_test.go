@@ -21,10 +21,10 @@ func TestWithCron(t *testing.T) {
 			return nil
 		}, scheduler.Zone("Asia/Shanghai"), scheduler.ForTenant("a")))
 		time.Sleep(24 * time.Hour)
-		apitest.WantLines(t, "a day", journal.Take(), "sync at 01:30:00")
+		apitest.WantLines(t, "runs in one day", journal.Take(), "sync at 01:30:00")
 		for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{"sync"}})) {
 			if r.Schedule != "sync" || r.State != scheduler.Succeeded || r.Tenant != "a" {
-				t.Errorf("got a run of schedule %q that has %v, tenant %q", r.Schedule, r.State, r.Tenant)
+				t.Errorf("got schedule %q, state %v and tenant %q; want sync, succeeded and a", r.Schedule, r.State, r.Tenant)
 			}
 		}
 	})
@@ -36,11 +36,11 @@ func TestWithCron_RejectsInvalidArguments(t *testing.T) {
 		opts []scheduler.Option
 		want error
 	}{
-		"a nil function":   {[]scheduler.Option{scheduler.WithCron("a", "@daily", nil)}, scheduler.ErrInvalid},
-		"no name":          {[]scheduler.Option{scheduler.WithCron("", "@daily", work)}, scheduler.ErrInvalid},
-		"a bad expression": {[]scheduler.Option{scheduler.WithCron("a", "0 25 * * *", work)}, scheduler.ErrInvalid},
-		"a nil option":     {[]scheduler.Option{scheduler.WithCron("a", "@daily", work, nil)}, scheduler.ErrInvalid},
-		"a name twice":     {[]scheduler.Option{scheduler.WithCron("a", "@daily", work), scheduler.WithCron("a", "@hourly", work)}, scheduler.ErrDuplicate},
+		"nil function":   {[]scheduler.Option{scheduler.WithCron("a", "@daily", nil)}, scheduler.ErrInvalid},
+		"no name":        {[]scheduler.Option{scheduler.WithCron("", "@daily", work)}, scheduler.ErrInvalid},
+		"bad expression": {[]scheduler.Option{scheduler.WithCron("a", "0 25 * * *", work)}, scheduler.ErrInvalid},
+		"nil option":     {[]scheduler.Option{scheduler.WithCron("a", "@daily", work, nil)}, scheduler.ErrInvalid},
+		"duplicate name": {[]scheduler.Option{scheduler.WithCron("a", "@daily", work), scheduler.WithCron("a", "@hourly", work)}, scheduler.ErrDuplicate},
 	} {
 		_, err := scheduler.New(c.opts...)
 		apitest.WantErr(t, what, err, c.want)
@@ -94,7 +94,7 @@ func TestWithZone_RejectsUnknownZone(t *testing.T) {
 	for _, zone := range []string{"Atlantis/Town", "Local"} {
 		_, err := scheduler.New(scheduler.WithZone(zone))
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), zone) {
-			t.Errorf("zone %q: got error %v", zone, err)
+			t.Errorf("zone %q: got error %v, want ErrInvalid naming the zone", zone, err)
 		}
 	}
 }
