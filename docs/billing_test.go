@@ -45,9 +45,9 @@ func (p inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 // One of three customers cannot pay at first. The billing handler runs twice a day
 // and once manually.
 func TestBilling(t *testing.T) {
-	rich := false
+	funded := false
 	service := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/bob" && !rich {
+		if r.URL.Path == "/bob" && !funded {
 			w.WriteHeader(http.StatusPaymentRequired)
 		}
 	})
@@ -57,13 +57,13 @@ func TestBilling(t *testing.T) {
 		if err != nil {
 			return "", err
 		}
-		answer, err := client.Do(r)
+		resp, err := client.Do(r)
 		if err != nil {
 			return "", err
 		}
-		defer answer.Body.Close()
-		if answer.StatusCode != http.StatusOK {
-			return "", scheduler.Permanent(errors.New(answer.Status))
+		defer resp.Body.Close()
+		if resp.StatusCode != http.StatusOK {
+			return "", scheduler.Permanent(errors.New(resp.Status))
 		}
 		return "paid", nil
 	}
@@ -84,7 +84,7 @@ func TestBilling(t *testing.T) {
 		s.WantRuns(t, "billing", 4)
 		s.WantRuns(t, "invoice", 3*2)
 
-		rich = true
+		funded = true
 		n, err := s.RetryMany(t.Context(), scheduler.RunFilter{Tasks: []string{"invoice"}, States: []scheduler.RunState{scheduler.Failed}})
 		if n != 3 || err != nil {
 			t.Errorf("RetryMany = %d, %v; want 3", n, err)

@@ -13,11 +13,11 @@ import (
 // Sync updates a repository mirror.
 var Sync = scheduler.NewJob[string]("repo.sync")
 
-var began, goOn = make(chan string), make(chan struct{})
+var syncStarted, syncRelease = make(chan string), make(chan struct{})
 
 func syncRepo(_ context.Context, repo string) error {
-	began <- repo
-	<-goOn
+	syncStarted <- repo
+	<-syncRelease
 	return nil
 }
 
@@ -72,7 +72,7 @@ func Example_limits() {
 	if busy := new(scheduler.OverloadedError); errors.As(err, &busy) {
 		time.Sleep(busy.RetryAfter)
 	}
-	fmt.Println(<-began, err)
+	fmt.Println(<-syncStarted, err)
 
 	run, err := Sync.Enqueue(ctx, s, "a/b", scheduler.InQueue("sync"), scheduler.Key("a/b"))
 	if err != nil {
@@ -91,9 +91,9 @@ func Example_limits() {
 		log.Fatal(err)
 	}
 
-	goOn <- struct{}{}
-	fmt.Println(<-began)
-	goOn <- struct{}{}
+	syncRelease <- struct{}{}
+	fmt.Println(<-syncStarted)
+	syncRelease <- struct{}{}
 	// Output:
 	// a/b <nil>
 	// key "a/b" in queue "sync" is at its concurrency limit of 1 (held by run 01890a5d-ac96-774b-bcce-b302099a8057)

@@ -32,7 +32,7 @@ func TestBackupsAndCluster(t *testing.T) {
 	}
 }
 
-func pauseAndTell(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
+func pauseAndPrintAudit(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
 	ctx = scheduler.By(ctx, "ann", "the bank is down")
 	err := s.PauseQueue(ctx, "payments")
 	if err != nil {
@@ -50,7 +50,7 @@ func pauseAndTell(ctx context.Context, s *scheduler.Scheduler, w io.Writer) erro
 func TestAuditLog(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		var out strings.Builder
-		if err := pauseAndTell(t.Context(), s.Scheduler, &out); err != nil {
+		if err := pauseAndPrintAudit(t.Context(), s.Scheduler, &out); err != nil {
 			t.Fatal(err)
 		}
 		if !strings.HasSuffix(out.String(), " ann pause queue payments the bank is down\n") {
@@ -59,7 +59,7 @@ func TestAuditLog(t *testing.T) {
 	}, scheduler.WithQueue("payments", scheduler.Queue{}))
 }
 
-func tell(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
+func printEvents(ctx context.Context, s *scheduler.Scheduler, w io.Writer) error {
 	for e, err := range s.Events(ctx, scheduler.EventFilter{Follow: true, Kinds: []string{"finished", "rescheduled"}}) {
 		if err != nil {
 			return err
@@ -82,7 +82,7 @@ func TestFollow(t *testing.T) {
 			t.Fatal(err)
 		}
 	}, scheduler.WithFunc(mail, func(context.Context, string) error { return nil }),
-		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return tell(ctx, s, &out) }))
+		scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return printEvents(ctx, s, &out) }))
 	if got := out.String(); !strings.Contains(got, " mail.send ") || !strings.HasSuffix(got, " succeeded succeeded\n") {
 		t.Errorf("got %q, want a succeeded event for mail.send", got)
 	}

@@ -26,7 +26,7 @@ type company struct {
 	done []string
 }
 
-func (c *company) have(what string) {
+func (c *company) record(what string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.done = append(c.done, what)
@@ -40,7 +40,7 @@ func (c *company) all() []string {
 
 func (c *company) options() []scheduler.Option {
 	do := func(ctx context.Context, in string) (string, error) {
-		c.have(in)
+		c.record(in)
 		return in, nil
 	}
 	return []scheduler.Option{
@@ -77,7 +77,7 @@ func recovery(t *testing.T, f func(t *testing.T, c *company)) {
 	})
 }
 
-func bringBack(ctx context.Context, s *scheduler.Scheduler, before time.Time) error {
+func restoreSchedules(ctx context.Context, s *scheduler.Scheduler, before time.Time) error {
 	then, err := s.At(ctx, before) // a minute before the deploy
 	if err != nil {
 		return err
@@ -93,7 +93,7 @@ func bringBack(ctx context.Context, s *scheduler.Scheduler, before time.Time) er
 	return nil
 }
 
-func bringMoreBack(ctx context.Context, s, then *scheduler.Scheduler) error {
+func restoreCalendarAndQueue(ctx context.Context, s, then *scheduler.Scheduler) error {
 	holidays, err := then.Calendar(ctx, "holidays")
 	if err != nil {
 		return err
@@ -139,7 +139,7 @@ func TestRecovery_ChangedCalendarsAndQueues(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := bringMoreBack(t.Context(), s, then); err != nil {
+		if err := restoreCalendarAndQueue(t.Context(), s, then); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(48 * time.Hour)
@@ -187,7 +187,7 @@ func TestRecovery_DeletedSchedules(t *testing.T) {
 			}
 		}
 		time.Sleep(4 * time.Hour) // miss the 02:00 tick
-		if err := bringBack(t.Context(), s, before); err != nil {
+		if err := restoreSchedules(t.Context(), s, before); err != nil {
 			t.Fatal(err)
 		}
 		if got := definitions(); !slices.Equal(got, want) {
@@ -237,13 +237,13 @@ func TestRecovery_LostDisks(t *testing.T) {
 func TestRecovery_EarlierTime(t *testing.T) {
 	recovery(t, func(t *testing.T, c *company) {
 		s, stop := start(t, c.options()...)
-		ask := func(task scheduler.Task[string, string], in string) {
+		enqueue := func(task scheduler.Task[string, string], in string) {
 			if _, err := task.Enqueue(t.Context(), s, in, scheduler.In(10*time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
-		ask(invoice, "invoice 1")
-		ask(mail, "ann")
+		enqueue(invoice, "invoice 1")
+		enqueue(mail, "ann")
 		time.Sleep(time.Minute)
 		back := time.Now()
 		time.Sleep(20 * time.Minute)

@@ -25,7 +25,7 @@ func chmodReadOnly(t *testing.T, dir string) func() {
 		}
 	}
 	set(0o400, 0o500)
-	back := func() { set(0o600, 0o700) }
-	t.Cleanup(back)
-	return back
+	restore := func() { set(0o600, 0o700) }
+	t.Cleanup(restore)
+	return restore
 }

@@ -71,15 +71,15 @@ func (l *load) inspect(h *crashtest.History) (o openResult) {
 		o.Documented = errors.Is(err, scheduler.ErrCorrupt) || errors.Is(err, scheduler.ErrNewer)
 		return o
 	}
-	wrong := func(format string, args ...any) { o.Mismatches = append(o.Mismatches, fmt.Sprintf(format, args...)) }
+	addMismatch := func(format string, args ...any) { o.Mismatches = append(o.Mismatches, fmt.Sprintf(format, args...)) }
 	get := func(id scheduler.RunID, what string, good func(r *scheduler.Run) bool) {
 		switch r, err := l.s.Get(ctx, id); {
 		case errors.Is(err, scheduler.ErrCorrupt):
 			o.Corrupt++
 		case err != nil:
-			wrong("run %v, %s: %v", id, what, err)
+			addMismatch("run %v, %s: %v", id, what, err)
 		case !good(&r):
-			wrong("run %v, %s: got state %v, fence %d, result %s", id, what, r.State, r.Fence, r.Result)
+			addMismatch("run %v, %s: got state %v, fence %d, result %s", id, what, r.State, r.Fence, r.Result)
 		default:
 			o.Intact++
 		}
@@ -150,7 +150,7 @@ func captureImage(t *testing.T, bolt, drained bool) *dirImage {
 	}
 	err = fs.WalkDir(os.DirFS(args.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && d.Type().IsRegular() {
-			f.files[name] = read(t, filepath.Join(args.Dir, name))
+			f.files[name] = readFile(t, filepath.Join(args.Dir, name))
 		}
 		return err
 	})
@@ -164,14 +164,14 @@ const page = 4096
 
 // writeTo writes the image to dir, replacing one file. A nil replacement omits the
 // file. Zero pages become holes.
-func (f *dirImage) writeTo(t *testing.T, dir, replaced string, by []byte) {
+func (img *dirImage) writeTo(t *testing.T, dir, replaced string, replacement []byte) {
 	t.Helper()
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	for name, content := range f.files {
+	for name, content := range img.files {
 		if name == replaced {
-			if content = by; by == nil {
+			if content = replacement; replacement == nil {
 				continue
 			}
 		}
@@ -206,11 +206,11 @@ type opener struct {
 }
 
 // open opens the image with one file replaced and checks the outcome.
-func (o *opener) open(what, name string, by []byte) {
+func (o *opener) open(what, name string, replacement []byte) {
 	o.t.Helper()
 	o.n++
 	dir := filepath.Join(o.t.TempDir(), fmt.Sprint(o.n))
-	o.f.writeTo(o.t, dir, name, by)
+	o.f.writeTo(o.t, dir, name, replacement)
 	defer os.RemoveAll(dir)
 	if o.p == nil {
 		o.p = spawn(o.t, "open", openArgs{o.f.history})
@@ -381,7 +381,7 @@ func TestCorruption_EntryTypeRejected(t *testing.T) {
 		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
 		}
-		o.open(fmt.Sprintf("last entry with type %d", kind), "raft.db", read(t, path))
+		o.open(fmt.Sprintf("last entry with type %d", kind), "raft.db", readFile(t, path))
 	}
 	if o.rejected != 8 {
 		t.Errorf("rejected = %d, want 8", o.rejected)

@@ -197,16 +197,16 @@ func TestDataDir_NewerVersionRejectedAndUntouched(t *testing.T) {
 			if err := errors.Join(err, db.Close()); err != nil {
 				t.Fatal(err)
 			}
-			before := read(t, path)
+			before := readFile(t, path)
 			_ = wantStartError(t, dir, scheduler.ErrNewer)
-			if !bytes.Equal(read(t, path), before) {
+			if !bytes.Equal(readFile(t, path), before) {
 				t.Error("file was modified")
 			}
 		})
 	}
 }
 
-func read(t *testing.T, path string) []byte {
+func readFile(t *testing.T, path string) []byte {
 	t.Helper()
 	b, err := os.ReadFile(path)
 	if err != nil {
@@ -240,7 +240,7 @@ func TestDataDir_RegularFileRejected(t *testing.T) {
 	}
 	_ = wantStartError(t, path, syscall.ENOTDIR)
 	_ = wantStartError(t, filepath.Join(path, "below"), syscall.ENOTDIR)
-	if got := read(t, path); string(got) != "mine" {
+	if got := readFile(t, path); string(got) != "mine" {
 		t.Errorf("file content = %q, want it unchanged", got)
 	}
 }

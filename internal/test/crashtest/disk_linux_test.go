@@ -64,13 +64,13 @@ func smallDisk(t *testing.T) *disk {
 // limitedFiles simulates a full disk with RLIMIT_FSIZE.
 func limitedFiles(t *testing.T) *disk {
 	t.Helper()
-	var was syscall.Rlimit
-	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &was); err != nil {
+	var original syscall.Rlimit
+	if err := syscall.Getrlimit(syscall.RLIMIT_FSIZE, &original); err != nil {
 		t.Skipf("cannot read the file size limit: %v", err)
 	}
 	signal.Ignore(syscall.SIGXFSZ)
 	free := func() {
-		if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &was); err != nil {
+		if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &original); err != nil {
 			t.Errorf("restore the file size limit: %v", err)
 		}
 	}
@@ -83,7 +83,7 @@ func limitedFiles(t *testing.T) *disk {
 		full: syscall.EFBIG,
 		free: free,
 		fill: func() {
-			if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 256 << 10, Max: was.Max}); err != nil {
+			if err := syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Cur: 256 << 10, Max: original.Max}); err != nil {
 				t.Skipf("cannot lower the file size limit: %v", err)
 			}
 		},

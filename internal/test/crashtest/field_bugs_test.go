@@ -232,7 +232,7 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 	for _, c := range []struct {
 		name, die string
 		kind      crashtest.HandlerBehavior
-		begun     int // total handler starts
+		starts    int // total handler starts
 	}{
 		{"in_the_middle", "", crashtest.Held, 2},
 		{"before_the_first_line", "before", crashtest.Plain, 1},
@@ -258,8 +258,8 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 				t.Errorf("run: got %v on attempt %d after %d crashes, %v, want %v on attempt 2 after 1 crash",
 					r.State, r.Attempt, r.Crashes, err, scheduler.Succeeded)
 			}
-			if got := countStarts(t, a, id); got != c.begun {
-				t.Errorf("handler starts = %d, want %d", got, c.begun)
+			if got := countStarts(t, a, id); got != c.starts {
+				t.Errorf("handler starts = %d, want %d", got, c.starts)
 			}
 			want := string(mustJSON(crashtest.RunResult{Fence: r.Fence}))
 			if string(r.Result) != want {
@@ -318,19 +318,19 @@ func TestFieldBug09_LostOnRestart(t *testing.T) {
 // tick that ran.
 func checkCaughtUp(t *testing.T, all []scheduler.Tick) {
 	t.Helper()
-	owed := false
+	awaitingRun := false
 	for _, tick := range all {
 		switch tick.Outcome {
 		case scheduler.TickMerged:
-			owed = true
+			awaitingRun = true
 		case scheduler.TickRan:
-			owed = false
+			awaitingRun = false
 		case scheduler.TickPaused:
 		default:
 			t.Errorf("tick %v: got %v, want it to run, or to be merged or paused", tick.Nominal, tick.Outcome)
 		}
 	}
-	if owed {
+	if awaitingRun {
 		t.Error("ticks were merged, but no later tick ran")
 	}
 }
@@ -349,13 +349,13 @@ func checkLedger(ctx context.Context, t *testing.T, l *load) {
 }
 
 func finishedRuns(runs map[scheduler.RunID]scheduler.Run) map[scheduler.RunID]scheduler.Run {
-	some := make(map[scheduler.RunID]scheduler.Run)
+	finished := make(map[scheduler.RunID]scheduler.Run)
 	for id, r := range runs {
 		if r.State.Final() {
-			some[id] = r
+			finished[id] = r
 		}
 	}
-	return some
+	return finished
 }
 
 // The cluster is down at the only time a job is scheduled for.

@@ -25,10 +25,10 @@ func checkLeaks(t *testing.T) {
 func TestStart_CanceledContextReleasesDataDir(t *testing.T) {
 	checkLeaks(t)
 	dir := t.TempDir()
-	ended, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	s := newEcho(t, dir)
-	if err := s.Start(ended); !errors.Is(err, context.Canceled) {
+	if err := s.Start(canceled); !errors.Is(err, context.Canceled) {
 		t.Errorf("start: got %v, want %v", err, context.Canceled)
 	}
 	if err := s.Start(testContext(t)); !errors.Is(err, scheduler.ErrClosed) {
@@ -142,9 +142,9 @@ func TestShutdown_Idempotent(t *testing.T) {
 	if err := s.Shutdown(testContext(t)); err != nil {
 		t.Errorf("second Shutdown: %v", err)
 	}
-	ended, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := s.Shutdown(ended); err != nil && !errors.Is(err, context.Canceled) {
+	if err := s.Shutdown(canceled); err != nil && !errors.Is(err, context.Canceled) {
 		t.Errorf("Shutdown with a canceled context: %v", err)
 	}
 }
@@ -154,11 +154,11 @@ func TestShutdown_Idempotent(t *testing.T) {
 func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	begun, release, gone := make(chan struct{}), make(chan struct{}), make(chan struct{})
+	started, release, returned := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	stubborn := scheduler.NewTask[string, string]("stubborn")
 	s := startEcho(t, dir, scheduler.WithHandler(stubborn, func(context.Context, string) (string, error) {
-		defer close(gone)
-		close(begun)
+		defer close(returned)
+		close(started)
 		<-release
 		return "too late", nil
 	}))
@@ -167,7 +167,7 @@ func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-begun
+	<-started
 	stop, cancel := context.WithCancel(ctx)
 	cancel()
 	if err := s.Shutdown(stop); err == nil {
@@ -182,7 +182,7 @@ func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 		t.Errorf("run: got %q, %v, want %q", got, err, "second")
 	}
 	close(release)
-	<-gone
+	<-returned
 	if r, err := s.Get(ctx, f.ID()); err != nil || string(r.Result) != `"second"` {
 		t.Errorf("result after the first handler returned = %s, %v, want the second handler's", r.Result, err)
 	}

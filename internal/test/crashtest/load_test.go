@@ -32,10 +32,10 @@ func openEventLog(path string) (*eventLog, error) {
 	return &eventLog{f}, err
 }
 
-func (w *eventLog) add(f crashtest.HandlerEvent) {
+func (l *eventLog) add(f crashtest.HandlerEvent) {
 	line, err := json.Marshal(f)
 	if err == nil {
-		_, err = w.f.Write(append(line, '\n'))
+		_, err = l.f.Write(append(line, '\n'))
 	}
 	if err != nil {
 		panic(err)
@@ -243,7 +243,7 @@ func (l *load) reportRun(r *scheduler.Run) {
 func (l *load) drive(ctx context.Context) {
 	var callers sync.WaitGroup
 	for i, call := range []func(context.Context, *rand.Rand, int){
-		l.single, l.single, l.many, l.unique, l.canceled, l.narrow, l.pausing, l.editing,
+		l.enqueueOne, l.enqueueOne, l.enqueueMany, l.enqueueUnique, l.enqueueAndCancel, l.enqueueLimited, l.pauseAndResume, l.editSchedule,
 	} {
 		rnd := rand.New(rand.NewPCG(l.Seed, uint64(l.Generation*100+i)))
 		callers.Go(func() {
@@ -267,13 +267,13 @@ func (l *load) enqueue(ctx context.Context, w crashtest.RunInput, delay time.Dur
 	if queue != "" {
 		opts = append(opts, scheduler.InQueue(queue))
 	}
-	begun := time.Now().UnixNano()
+	calledAt := time.Now().UnixNano()
 	f, err := job.Enqueue(ctx, l.s, w, opts...)
 	if err != nil {
 		l.expect(ctx, err)
 		return f.ID(), false
 	}
-	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, CalledAt: begun, Delay: delay, Key: key, Queue: queue})
+	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, CalledAt: calledAt, Delay: delay, Key: key, Queue: queue})
 	return f.ID(), true
 }
 
@@ -293,7 +293,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 	panic(err)
 }
 
-func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) enqueueOne(ctx context.Context, rnd *rand.Rand, n int) {
 	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
@@ -311,7 +311,7 @@ func (l *load) single(ctx context.Context, rnd *rand.Rand, n int) {
 	}
 }
 
-func (l *load) many(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) enqueueMany(ctx context.Context, rnd *rand.Rand, n int) {
 	calls := make([]scheduler.Call, 5+rnd.IntN(20))
 	for i := range calls {
 		calls[i] = job.With(crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain})
@@ -327,16 +327,16 @@ func (l *load) many(ctx context.Context, rnd *rand.Rand, n int) {
 	_ = pause(ctx, 20*time.Millisecond)
 }
 
-func (l *load) unique(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) enqueueUnique(ctx context.Context, rnd *rand.Rand, n int) {
 	l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Slow}, 0, fmt.Sprint("key", rnd.IntN(3)), "")
 }
 
-func (l *load) narrow(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) enqueueLimited(ctx context.Context, rnd *rand.Rand, n int) {
 	l.enqueue(ctx, crashtest.RunInput{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
 	_ = pause(ctx, 40*time.Millisecond)
 }
 
-func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) enqueueAndCancel(ctx context.Context, rnd *rand.Rand, n int) {
 	var delay time.Duration
 	if rnd.IntN(2) == 0 {
 		delay = time.Second
@@ -353,7 +353,7 @@ func (l *load) canceled(ctx context.Context, rnd *rand.Rand, n int) {
 	l.report(crashtest.AckedCall{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
 }
 
-func (l *load) pausing(ctx context.Context, rnd *rand.Rand, _ int) {
+func (l *load) pauseAndResume(ctx context.Context, rnd *rand.Rand, _ int) {
 	if err := l.s.PauseSchedule(ctx, "paused"); err != nil {
 		l.expect(ctx, err)
 	}
@@ -364,7 +364,7 @@ func (l *load) pausing(ctx context.Context, rnd *rand.Rand, _ int) {
 	_ = pause(ctx, time.Duration(rnd.IntN(1500))*time.Millisecond)
 }
 
-func (l *load) editing(ctx context.Context, rnd *rand.Rand, n int) {
+func (l *load) editSchedule(ctx context.Context, rnd *rand.Rand, n int) {
 	if err := l.s.Schedule(ctx, "edited", scheduler.Every(300*time.Millisecond), tickOf(crashtest.Plain, n)); err != nil {
 		l.expect(ctx, err)
 	}

@@ -94,24 +94,24 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 	for _, f := range readEvents(t, a.EventLog) {
 		began[f.Run]++
 	}
-	all, lost, never, twice := 0, 0, 0, 0
+	all, failed, unstarted, repeated := 0, 0, 0, 0
 	for r, err := range s.Runs(testContext(t), scheduler.RunFilter{}) {
 		if err != nil {
 			t.Fatal(err)
 		}
 		all++
 		if began[r.ID] > 1 {
-			twice++
+			repeated++
 		}
 		if r.State == scheduler.Failed {
-			lost++
+			failed++
 			if !slices.ContainsFunc(journals, func(p *node.PriorAttempts) bool { return p.Started(r.Fence) }) {
-				never++
+				unstarted++
 			}
 		}
 	}
-	t.Logf("%d kills, %d payments, %d failed", kills, all, lost)
-	if never+twice > 0 {
-		t.Errorf("%d payments failed without starting, %d started twice", never, twice)
+	t.Logf("%d kills, %d payments, %d failed", kills, all, failed)
+	if unstarted+repeated > 0 {
+		t.Errorf("%d payments failed without starting, %d started twice", unstarted, repeated)
 	}
 }

@@ -84,7 +84,7 @@ func nodeRole(c *harness.ParentProcessConn) (err error) {
 	}
 	cfg := n.Config()
 	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
-	does := func(k crashtest.HandlerBehavior, n int) scheduler.Call {
+	newCall := func(k crashtest.HandlerBehavior, n int) scheduler.Call {
 		return job.With(crashtest.RunInput{N: n, Kind: k})
 	}
 	n.s, err = scheduler.New(
@@ -94,9 +94,9 @@ func nodeRole(c *harness.ParentProcessConn) (err error) {
 		scheduler.WithLogger(slog.New(slog.NewTextHandler(os.Stderr, nil))),
 		scheduler.WithConcurrency(8),
 		scheduler.WithHandler(job, n.handle),
-		scheduler.WithSchedule("fast", scheduler.Every(schedulePeriods["fast"]), does(crashtest.Plain, 1), scheduler.Overlap(scheduler.OverlapAllow)),
-		scheduler.WithSchedule("slow", scheduler.Every(schedulePeriods["slow"]), does(crashtest.Slow, 2)),
-		scheduler.WithSchedule("second", scheduler.Cron("* * * * * *"), does(crashtest.Flaky, 3), scheduler.Overlap(scheduler.OverlapAllow)),
+		scheduler.WithSchedule("fast", scheduler.Every(schedulePeriods["fast"]), newCall(crashtest.Plain, 1), scheduler.Overlap(scheduler.OverlapAllow)),
+		scheduler.WithSchedule("slow", scheduler.Every(schedulePeriods["slow"]), newCall(crashtest.Slow, 2)),
+		scheduler.WithSchedule("second", scheduler.Cron("* * * * * *"), newCall(crashtest.Flaky, 3), scheduler.Overlap(scheduler.OverlapAllow)),
 	)
 	if err != nil {
 		return err
@@ -128,8 +128,8 @@ func (n *node) watch(ctx context.Context) {
 // serveCommands runs until it receives "stop" or the parent exits.
 func (n *node) serveCommands(ctx context.Context) error {
 	var load sync.WaitGroup
-	rest := func() {}
-	defer func() { rest() }()
+	stopLoad := func() {}
+	defer func() { stopLoad() }()
 	for {
 		var o command
 		if !n.child.Receive(&o) {
@@ -139,10 +139,10 @@ func (n *node) serveCommands(ctx context.Context) error {
 		switch o.Do {
 		case "load":
 			calls, cancel := context.WithCancel(ctx)
-			rest = cancel
+			stopLoad = cancel
 			n.load(calls, &load)
 		case "rest":
-			rest()
+			stopLoad()
 			load.Wait()
 		case "settle":
 			err = n.settle(ctx)
@@ -154,7 +154,7 @@ func (n *node) serveCommands(ctx context.Context) error {
 			err = n.dump(scheduler.Linearizable(ctx), &o)
 		case "stop":
 			n.stopping.Store(true)
-			rest()
+			stopLoad()
 			return n.s.Shutdown(ctx)
 		}
 		if err != nil {
@@ -294,9 +294,9 @@ func (n *node) load(ctx context.Context, callers *sync.WaitGroup) {
 			for c := 0; pause(ctx, time.Duration(rnd.IntN(120))*time.Millisecond) == nil; c++ {
 				number := (n.Generation*10+i)*1_000_000 + 100*c
 				if i == 0 {
-					n.many(context.WithoutCancel(ctx), rnd, number)
+					n.enqueueMany(context.WithoutCancel(ctx), rnd, number)
 				} else {
-					n.single(context.WithoutCancel(ctx), rnd, number)
+					n.enqueueOne(context.WithoutCancel(ctx), rnd, number)
 				}
 			}
 		})
@@ -312,11 +312,11 @@ func (n *node) reportError(call string, err error) {
 	n.child.Report(nodeReport{Fault: fmt.Sprintf("node %s, %s: %v", n.ID, call, err)})
 }
 
-func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, begun int64, delay time.Duration) {
-	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: begun, Delay: delay}})
+func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, calledAt int64, delay time.Duration) {
+	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: calledAt, Delay: delay}})
 }
 
-func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
+func (n *node) enqueueOne(ctx context.Context, rnd *rand.Rand, number int) {
 	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
 	w := crashtest.RunInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
@@ -325,13 +325,13 @@ func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 		delay = time.Duration(rnd.IntN(int(500 * time.Millisecond)))
 		opts = append(opts, scheduler.In(delay))
 	}
-	begun := time.Now().UnixNano()
+	calledAt := time.Now().UnixNano()
 	f, err := job.Enqueue(ctx, n.s, w, opts...)
 	if err != nil {
 		n.reportError("enqueue", err)
 		return
 	}
-	n.reportEnqueue(f.ID(), w, begun, delay)
+	n.reportEnqueue(f.ID(), w, calledAt, delay)
 	if rnd.IntN(2) == 0 {
 		return
 	}
@@ -344,7 +344,7 @@ func (n *node) single(ctx context.Context, rnd *rand.Rand, number int) {
 	}
 }
 
-func (n *node) many(ctx context.Context, rnd *rand.Rand, number int) {
+func (n *node) enqueueMany(ctx context.Context, rnd *rand.Rand, number int) {
 	calls := make([]scheduler.Call, 2+rnd.IntN(6))
 	for i := range calls {
 		calls[i] = job.With(crashtest.RunInput{N: number + i, Kind: crashtest.Plain})

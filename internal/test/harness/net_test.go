@@ -64,23 +64,23 @@ func dial(t *testing.T, n *harness.ProxyNetwork) *echoClient {
 	return &echoClient{t, conn, bufio.NewReader(conn)}
 }
 
-func (k *echoClient) send() {
-	k.t.Helper()
-	if _, err := k.conn.Write([]byte("hello\n")); err != nil {
-		k.t.Fatal(err)
+func (c *echoClient) send() {
+	c.t.Helper()
+	if _, err := c.conn.Write([]byte("hello\n")); err != nil {
+		c.t.Fatal(err)
 	}
 }
 
 // receives reports whether a line arrives within d, or within testTimeout if d is 0.
-func (k *echoClient) receives(d time.Duration) bool {
-	k.t.Helper()
+func (c *echoClient) receives(d time.Duration) bool {
+	c.t.Helper()
 	if d == 0 {
 		d = testTimeout
 	}
-	if err := k.conn.SetReadDeadline(time.Now().Add(d)); err != nil {
-		k.t.Fatal(err)
+	if err := c.conn.SetReadDeadline(time.Now().Add(d)); err != nil {
+		c.t.Fatal(err)
 	}
-	_, err := k.in.ReadBytes('\n')
+	_, err := c.in.ReadBytes('\n')
 	return err == nil
 }
 

@@ -190,7 +190,7 @@ type testCluster struct {
 	mu        sync.Mutex // guards the fields in this block
 	changed   chan struct{}
 	completed map[string]map[string]int // count by node and command
-	leads     map[string]string         // leader as seen by each node
+	leaders   map[string]string         // leader as seen by each node
 	acks      []crashtest.AckedCall
 	seen      []scheduler.Run
 	errs      map[string][]string // unexpected errors by node
@@ -212,7 +212,7 @@ func newTestCluster(t *testing.T, randSeed uint64) *testCluster {
 	c := &testCluster{
 		t: t, dir: t.TempDir(), ids: []string{"a", "b", "c"}, changed: make(chan struct{}),
 		errs:      make(map[string][]string),
-		completed: make(map[string]map[string]int), requested: make(map[string]map[string]int), leads: make(map[string]string),
+		completed: make(map[string]map[string]int), requested: make(map[string]map[string]int), leaders: make(map[string]string),
 		known: make(map[scheduler.RunID]scheduler.Run), read: make(map[string]int64), last: make(map[string]time.Time),
 	}
 	for _, id := range c.ids {
@@ -237,7 +237,7 @@ func newTestCluster(t *testing.T, randSeed uint64) *testCluster {
 	for _, id := range c.ids {
 		c.launch(id)
 	}
-	c.done("start", c.ids...)
+	c.awaitCommand("start", c.ids...)
 	return c
 }
 
@@ -275,7 +275,7 @@ func (c *testCluster) handleReport(id string, _ int, line []byte) {
 	case w.Did != "":
 		c.completed[id][w.Did]++
 	case w.Leader != "":
-		c.leads[id] = w.Leader
+		c.leaders[id] = w.Leader
 	case w.Ack.Op == crashtest.OpEnded:
 		c.seen = append(c.seen, *w.Ack.Ended)
 	default:
@@ -287,18 +287,18 @@ func (c *testCluster) handleReport(id string, _ int, line []byte) {
 
 // await waits for a condition, evaluated under mu, and fails if one of the given
 // nodes exits.
-func (c *testCluster) await(what string, of []string, is func() bool) {
+func (c *testCluster) await(what string, ids []string, cond func() bool) {
 	c.t.Helper()
 	timer := time.NewTimer(testTimeout)
 	defer timer.Stop()
 	for {
 		c.mu.Lock()
-		ok, more := is(), c.changed
+		ok, more := cond(), c.changed
 		c.mu.Unlock()
 		if ok {
 			return
 		}
-		for _, id := range of {
+		for _, id := range ids {
 			select {
 			case <-c.Process(id).Done():
 				c.t.Fatalf("%s: node %s exited: %v", what, id, c.Process(id).Err())
@@ -327,11 +327,11 @@ func (c *testCluster) send(o command, ids ...string) {
 			c.t.Fatalf("%s: send to node %s: %v", o.Do, id, err)
 		}
 	}
-	c.done(o.Do, ids...)
+	c.awaitCommand(o.Do, ids...)
 }
 
-// done waits for nodes to complete a command.
-func (c *testCluster) done(what string, ids ...string) {
+// awaitCommand waits for nodes to complete a command.
+func (c *testCluster) awaitCommand(what string, ids ...string) {
 	c.t.Helper()
 	for _, id := range ids {
 		c.requested[id][what]++
@@ -355,7 +355,7 @@ func (c *testCluster) leader() (id string) {
 		for _, id = range c.ids {
 			votes := 0
 			for _, by := range c.ids {
-				if c.leads[by] == id && (c.leads[id] == id || by == id) {
+				if c.leaders[by] == id && (c.leaders[id] == id || by == id) {
 					votes++
 				}
 			}
@@ -378,13 +378,13 @@ func (c *testCluster) follower(rnd *rand.Rand) string {
 	c.t.Helper()
 	var list []string
 	c.await("a follower", nil, func() bool {
-		list = slices.DeleteFunc(slices.Clone(c.ids), func(id string) bool { return c.leads[id] == id || !c.runs(id) })
+		list = slices.DeleteFunc(slices.Clone(c.ids), func(id string) bool { return c.leaders[id] == id || !c.isRunning(id) })
 		return len(list) > 0
 	})
 	return list[rnd.IntN(len(list))]
 }
 
-func (c *testCluster) runs(id string) bool {
+func (c *testCluster) isRunning(id string) bool {
 	select {
 	case <-c.Process(id).Done():
 		return false
@@ -401,12 +401,12 @@ func (c *testCluster) kill(id string) {
 	if p.Panicked() {
 		c.t.Fatalf("node %s panicked before it was killed", id)
 	}
-	c.gone(id)
+	c.markStopped(id)
 }
 
-func (c *testCluster) gone(id string) {
+func (c *testCluster) markStopped(id string) {
 	c.mu.Lock()
-	c.leads[id] = ""
+	c.leaders[id] = ""
 	c.mu.Unlock()
 }
 
@@ -417,11 +417,11 @@ func (c *testCluster) stop(id string) {
 	if err := p.Send(command{Do: "stop"}); err != nil {
 		c.t.Fatal(err)
 	}
-	c.await("stop", nil, func() bool { return !c.runs(id) })
+	c.await("stop", nil, func() bool { return !c.isRunning(id) })
 	if err := p.Err(); err != nil {
 		c.t.Errorf("stop node %s: %v", id, err)
 	}
-	c.gone(id)
+	c.markStopped(id)
 }
 
 func (c *testCluster) launch(id string) {
@@ -436,7 +436,7 @@ func (c *testCluster) launch(id string) {
 func (c *testCluster) start(id string) {
 	c.t.Helper()
 	c.launch(id)
-	c.done("start", id)
+	c.awaitCommand("start", id)
 	c.send(command{Do: "load"}, id)
 }
 
@@ -445,15 +445,15 @@ func (c *testCluster) recover() {
 	c.t.Helper()
 	c.note("heal")
 	c.Heal()
-	var back []string
+	var restarted []string
 	for _, id := range c.ids {
-		if !c.runs(id) {
+		if !c.isRunning(id) {
 			if p := c.Process(id); p.Panicked() {
 				c.t.Fatalf("node %s panicked", id)
 			}
 			c.launch(id)
-			back = append(back, id)
+			restarted = append(restarted, id)
 		}
 	}
-	c.done("start", back...)
+	c.awaitCommand("start", restarted...)
 }

@@ -70,9 +70,9 @@ func (c *testCluster) readDump(path string) *nodeDump {
 		c.t.Fatal(err)
 	}
 	p.Runs = slices.DeleteFunc(p.Runs, func(r scheduler.Run) bool {
-		was, old := c.known[r.ID]
-		if old && (was.State != r.State || was.Fence != r.Fence || !bytes.Equal(was.Result, r.Result)) {
-			c.t.Errorf("run %v changed from %v under fence %d to %v under %d", r.ID, was.State, was.Fence, r.State, r.Fence)
+		previous, old := c.known[r.ID]
+		if old && (previous.State != r.State || previous.Fence != r.Fence || !bytes.Equal(previous.Result, r.Result)) {
+			c.t.Errorf("run %v changed from %v under fence %d to %v under %d", r.ID, previous.State, previous.Fence, r.State, r.Fence)
 		}
 		return old
 	})
@@ -97,10 +97,10 @@ func compareDumps(t *testing.T, a string, one *nodeDump, b string, other *nodeDu
 		runs[r.ID] = r
 	}
 	for _, r := range other.Runs {
-		if was, ok := runs[r.ID]; !ok {
+		if previous, ok := runs[r.ID]; !ok {
 			t.Errorf("run %v exists on %s but not on %s", r.ID, b, a)
-		} else if !equalJSON(was, r) {
-			t.Errorf("run %v differs: %s has %+v, %s has %+v", r.ID, a, was, b, r)
+		} else if !equalJSON(previous, r) {
+			t.Errorf("run %v differs: %s has %+v, %s has %+v", r.ID, a, previous, b, r)
 		}
 		delete(runs, r.ID)
 	}
@@ -153,9 +153,9 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 	}
 	h.Events = slices.DeleteFunc(h.Events, func(f crashtest.HandlerEvent) bool {
 		// A thawed node may briefly continue an attempt whose lease it lost.
-		was, old := c.known[f.Run]
-		if old && f.Fence > was.Fence {
-			c.t.Errorf("run %v started under fence %d after finishing under fence %d", f.Run, f.Fence, was.Fence)
+		previous, old := c.known[f.Run]
+		if old && f.Fence > previous.Fence {
+			c.t.Errorf("run %v started under fence %d after finishing under fence %d", f.Run, f.Fence, previous.Fence)
 		}
 		return old
 	})

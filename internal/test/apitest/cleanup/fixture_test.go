@@ -14,7 +14,7 @@ import (
 )
 
 // slowDuration is how long the slow task takes. It ignores cancellation.
-const slowly = 10 * time.Second
+const slowDuration = 10 * time.Second
 
 var (
 	order   = scheduler.NewTask[string, string]("order")
@@ -76,7 +76,7 @@ func (sc scenario) handlers(f *fixture) []scheduler.Option {
 	return []scheduler.Option{
 		apitest.Quiet, handle(order, sc.order), handle(payment, sc.payment),
 		handle(quick, func(_ context.Context, f *fixture, in string) error { return f.after(0, in) }),
-		handle(slow, func(_ context.Context, f *fixture, in string) error { return f.after(slowly, in) }),
+		handle(slow, func(_ context.Context, f *fixture, in string) error { return f.after(slowDuration, in) }),
 		handle(fragile, func(_ context.Context, f *fixture, in string) error {
 			if !f.repaired.Load() {
 				return errDeclined

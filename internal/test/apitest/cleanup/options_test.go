@@ -33,9 +33,9 @@ func (f *fixture) proceed(ctx context.Context, id scheduler.RunID) error {
 func TestUndoWithParent_FollowsOutcomeOfParent(t *testing.T) {
 	twoPayments.run(t, func(f *fixture) {
 		id := f.start("")
-		f.want(slowly, "voucher", "card")
+		f.want(slowDuration, "voucher", "card")
 		f.do(f.Cancel, id)
-		f.want(slowly, "voucher", "restock", "card")
+		f.want(slowDuration, "voucher", "restock", "card")
 		apitest.WantErr(f.t, "RetryNow", f.RetryNow(f.t.Context(), id), scheduler.ErrConflict)
 
 		id = f.start("")
@@ -63,7 +63,7 @@ func TestUndoWithParent_SurvivesRestartAndRetention(t *testing.T) {
 		f.Outage(time.Minute)
 		f.effects.Take()
 		f.do(f.Cancel, id)
-		f.want(slowly, "voucher", "restock", "card")
+		f.want(slowDuration, "voucher", "restock", "card")
 	})
 }
 

@@ -14,18 +14,18 @@ import (
 
 func TestCleanup_WaitsForInterruptedWork(t *testing.T) {
 	works := map[string]workflow{
-		"inline step": func(ctx context.Context, f *fixture, _ string) error { return f.inline(ctx, slowly, "work") },
+		"inline step": func(ctx context.Context, f *fixture, _ string) error { return f.inline(ctx, slowDuration, "work") },
 		"step":        func(ctx context.Context, _ *fixture, _ string) error { return wait(ctx, declare(ctx, slow, "work")) },
 		"grandchild": func(ctx context.Context, _ *fixture, _ string) error {
 			return wait(ctx, declare(ctx, payment, "child"))
 		},
-		"plain code": func(_ context.Context, f *fixture, _ string) error { return f.after(slowly, "work") },
+		"plain code": func(_ context.Context, f *fixture, _ string) error { return f.after(slowDuration, "work") },
 		"checkpoint": func(ctx context.Context, f *fixture, _ string) error {
-			_ = f.after(slowly, "work")
+			_ = f.after(slowDuration, "work")
 			return scheduler.Current(ctx).Checkpoint(1)
 		},
 		"goroutine": func(ctx context.Context, f *fixture, _ string) error {
-			go func() { _ = f.inline(ctx, slowly, "work") }()
+			go func() { _ = f.inline(ctx, slowDuration, "work") }()
 			time.Sleep(time.Second / 2) // virtual time stops while a goroutine waits for a mutex
 			return scheduler.Sleep(ctx, "nap", time.Minute)
 		},
@@ -39,11 +39,11 @@ func TestCleanup_WaitsForInterruptedWork(t *testing.T) {
 				}}.run(t, func(f *fixture) {
 					id := f.start("")
 					f.do(f.Cancel, id)
-					f.want(slowly, "work", "cleanup")
+					f.want(slowDuration, "work", "cleanup")
 					f.wantState(id, scheduler.Canceled)
 
 					id = f.start("", scheduler.TotalTimeout(time.Second))
-					f.want(slowly, "work", "cleanup")
+					f.want(slowDuration, "work", "cleanup")
 					f.wantState(id, scheduler.Failed)
 				})
 			})
@@ -58,20 +58,20 @@ func TestCleanup_WaitsForStepThatTimedOutEarlier(t *testing.T) {
 		return f.inline(ctx, 0, "gave up")
 	}}.run(t, func(f *fixture) {
 		f.start("")
-		f.want(slowly, "gave up", "work", "cleanup")
+		f.want(slowDuration, "gave up", "work", "cleanup")
 	})
 }
 
 func TestCleanup_DeclaredAfterCancelRuns(t *testing.T) {
 	scenario{order: func(ctx context.Context, f *fixture, _ string) error {
 		declare(ctx, quick, "unlock", scheduler.Finally())
-		_ = f.after(slowly, "charge")
+		_ = f.after(slowDuration, "charge")
 		declare(ctx, quick, "refund", scheduler.Undo())
 		declare(ctx, quick, "ship")
 		return nil
 	}}.run(t, func(f *fixture) {
 		f.do(f.Cancel, f.start(""))
-		f.want(slowly, "charge", "refund", "unlock")
+		f.want(slowDuration, "charge", "refund", "unlock")
 	})
 }
 
@@ -82,7 +82,7 @@ func TestFinally_ReceivesResultOfInterruptedStep(t *testing.T) {
 		return wait(ctx, volume)
 	}}.run(t, func(f *fixture) {
 		f.do(f.Cancel, f.start(""))
-		f.want(slowly, "volume", "volume")
+		f.want(slowDuration, "volume", "volume")
 	})
 }
 
@@ -98,8 +98,8 @@ func TestCleanup_GivesUpOnHungHandler(t *testing.T) {
 		id := f.start("")
 		f.do(f.Cancel, id)
 		f.want(store.StopTimeout - time.Second)
-		if why, err := f.Explain(f.t.Context(), id); err != nil || why.Reason != fmt.Sprintf(message.CleanupWaitsForHandler, id) {
-			f.t.Errorf("Explain = %q, %v", why.Reason, err)
+		if explanation, err := f.Explain(f.t.Context(), id); err != nil || explanation.Reason != fmt.Sprintf(message.CleanupWaitsForHandler, id) {
+			f.t.Errorf("Explain = %q, %v; want cleanup waiting for the handler", explanation.Reason, err)
 		}
 		f.want(2*time.Minute, "cleanup", "work")
 	})

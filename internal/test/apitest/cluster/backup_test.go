@@ -21,9 +21,9 @@ type cancelingWriter struct {
 	writes int
 }
 
-func (e *cancelingWriter) Write(b []byte) (int, error) {
-	e.cancel()
-	e.writes++
+func (w *cancelingWriter) Write(b []byte) (int, error) {
+	w.cancel()
+	w.writes++
 	return len(b), nil
 }
 
@@ -103,12 +103,12 @@ func backupsIn(t *testing.T, dir string) (names []string) {
 func TestWithBackups_KeepsNewest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
-		const gone = "20000101T000000Z-1-b.backup" // from a former member
+		const orphaned = "20000101T000000Z-1-b.backup" // from a former member
 		foreign := []string{"notes-1-a.backup", "a.txt"}
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(dir, time.Hour, 3))
 		time.Sleep(time.Minute)
-		for _, name := range append(foreign, gone, "a.unfinished") { // the last is left over from a crash
+		for _, name := range append(foreign, orphaned, "a.unfinished") { // the last is left over from a crash
 			if err := os.WriteFile(filepath.Join(clusterDir(t, dir), name), []byte("old"), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -152,7 +152,7 @@ func TestWithBackups_KeepsNewest(t *testing.T) {
 				t.Errorf("unrelated file: %v", err)
 			}
 		}
-		for _, name := range []string{"a.unfinished", gone} {
+		for _, name := range []string{"a.unfinished", orphaned} {
 			if _, err := os.Stat(filepath.Join(clusterDir(t, dir), name)); err == nil {
 				t.Errorf("%s was not removed", name)
 			}
@@ -190,7 +190,7 @@ func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 		opts := []scheduler.Option{
 			scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(dir, time.Hour, 10), apitest.WithClock(c),
 		}
-		count := func(when string, want int) {
+		wantBackups := func(when string, want int) {
 			t.Helper()
 			if got := backupsIn(t, dir); len(got) != want {
 				t.Errorf("%s: got %d backups, want %d", when, len(got), want)
@@ -201,10 +201,10 @@ func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 			time.Sleep(15 * time.Minute)
 			apitest.Shutdown(t, s)
 		}
-		count("three starts within the interval", 1)
+		wantBackups("three starts within the interval", 1)
 		s := apitest.Start(t, opts...)
 		time.Sleep(16 * time.Minute)
-		count("after the interval", 2)
+		wantBackups("after the interval", 2)
 		apitest.Shutdown(t, s)
 
 		// The clock was a year ahead, so the age of the last backup is unknown.
@@ -218,7 +218,7 @@ func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 			}
 			apitest.Shutdown(t, s)
 		}
-		count("three starts after the clock was corrected", 3)
+		wantBackups("three starts after the clock was corrected", 3)
 		if names := backupsIn(t, dir); !slices.Equal(names[:2], before) {
 			t.Errorf("newest backup does not sort last: %q", names)
 		}

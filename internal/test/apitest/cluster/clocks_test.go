@@ -41,12 +41,12 @@ func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 	for i, id := range c.ids {
 		c.clocks[id] = clock.NewSkewedClock(clock.System, time.Hour-30*time.Second)
 		mount := sim.NewDisk(uint64(i), time.Millisecond, time.Millisecond).Mount()
-		own := append([]scheduler.Option{
+		nodeOpts := append([]scheduler.Option{
 			apitest.WithClock(c.clocks[id]),
 			apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(func(uint64, uint64, bool) {}), nil }),
 			scheduler.WithCluster(cluster.Config{ID: id, Bind: id + ":1", Peers: peers, Network: c.net.Host(id), Secret: apitest.Secret}),
 		}, opts...)
-		s := apitest.NewScheduler(t, own...)
+		s := apitest.NewScheduler(t, nodeOpts...)
 		c.nodes[id] = s
 		all.Go(func() {
 			if err := s.Start(t.Context()); err != nil {
@@ -65,11 +65,11 @@ func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 }
 
 // leader waits for a leader other than the given node.
-func (c *skewedCluster) leader(t *testing.T, not string) string {
+func (c *skewedCluster) leader(t *testing.T, excluded string) string {
 	t.Helper()
 	for range 1000 {
 		for _, id := range c.ids {
-			if id != not && c.nodes[id].Health(t.Context()).Role == "leader" {
+			if id != excluded && c.nodes[id].Health(t.Context()).Role == "leader" {
 				return id
 			}
 		}
@@ -97,28 +97,28 @@ func TestClockSkew_DuringElection(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := startSkewedCluster(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
-				lead := c.leader(t, "")
-				s := c.nodes[lead]
-				ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
+				leader := c.leader(t, "")
+				s := c.nodes[leader]
+				finished := apitest.Enqueue(t, s, apitest.Echo, "ended")
 				time.Sleep(40 * time.Second)
 				in := apitest.Enqueue(t, s, apitest.Echo, "in", scheduler.In(time.Minute))
-				at := apitest.Enqueue(t, s, apitest.Echo, "at", scheduler.At(c.clocks[lead].Now().Add(time.Minute)))
+				at := apitest.Enqueue(t, s, apitest.Echo, "at", scheduler.At(c.clocks[leader].Now().Add(time.Minute)))
 				time.Sleep(3 * time.Second)
 
 				next := c.ids[2] // the follower with the higher ID wins, because the other has already timed out
-				if next == lead {
+				if next == leader {
 					next = c.ids[1]
 				}
 				c.clocks[next].Step(step)
-				c.partition(lead, true)
-				c.leader(t, lead)
+				c.partition(leader, true)
+				c.leader(t, leader)
 				time.Sleep(200 * time.Millisecond)
 				c.clocks[next].Step(-step)
-				c.partition(lead, false)
+				c.partition(leader, false)
 
 				time.Sleep(30 * time.Second)
 				now := c.leader(t, "")
-				apitest.WantState(t, c.nodes[now], ended.ID(), scheduler.Succeeded)
+				apitest.WantState(t, c.nodes[now], finished.ID(), scheduler.Succeeded)
 				apitest.WantState(t, c.nodes[now], in.ID(), scheduler.Scheduled)
 				apitest.WantState(t, c.nodes[now], at.ID(), scheduler.Scheduled)
 				time.Sleep(30 * time.Second)
@@ -154,12 +154,12 @@ func TestClockSkew_AtBoot(t *testing.T) {
 				if err := s.Start(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				ended := apitest.Enqueue(t, s, apitest.Echo, "ended", scheduler.Unique("key"), scheduler.UniqueFor(24*time.Hour))
+				finished := apitest.Enqueue(t, s, apitest.Echo, "ended", scheduler.Unique("key"), scheduler.UniqueFor(24*time.Hour))
 				time.Sleep(time.Minute)
 				if err := s.PauseQueue(t.Context(), "default"); err != nil {
 					t.Fatal(err)
 				}
-				waits := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(24*time.Hour))
+				pending := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(24*time.Hour))
 				far := apitest.Enqueue(t, s, apitest.Echo, "far", scheduler.In(9*24*time.Hour))
 				due := apitest.Get(t, s, far.ID()).Due
 				apitest.Shutdown(t, s)
@@ -170,22 +170,22 @@ func TestClockSkew_AtBoot(t *testing.T) {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Minute)
-				lost := func(when string, want bool) {
+				wantDropped := func(when string, want bool) {
 					t.Helper()
-					if _, err := s.Get(t.Context(), ended.ID()); (err != nil) != want {
+					if _, err := s.Get(t.Context(), finished.ID()); (err != nil) != want {
 						t.Errorf("%s: Get: %v, want dropped = %v", when, err, want)
 					}
-					if got := apitest.Get(t, s, waits.ID()).State == scheduler.Expired; got != want {
-						t.Errorf("%s: waiting run is %v, want expired = %v", when, apitest.Get(t, s, waits.ID()).State, want)
+					if got := apitest.Get(t, s, pending.ID()).State == scheduler.Expired; got != want {
+						t.Errorf("%s: waiting run is %v, want expired = %v", when, apitest.Get(t, s, pending.ID()).State, want)
 					}
 				}
 				if tt.synchronized {
-					lost("immediately", true)
+					wantDropped("immediately", true)
 					return
 				}
-				lost("unverified", false)
-				apitest.WantState(t, s, waits.ID(), scheduler.Ready)
-				if e, err := s.Explain(t.Context(), waits.ID()); err != nil || apitest.ClosedGate(e).Name != "clock" {
+				wantDropped("unverified", false)
+				apitest.WantState(t, s, pending.ID(), scheduler.Ready)
+				if e, err := s.Explain(t.Context(), pending.ID()); err != nil || apitest.ClosedGate(e).Name != "clock" {
 					t.Errorf("Explain: got gate %q, %s (%v), want clock", apitest.ClosedGate(e).Name, e.Reason, err)
 				}
 				if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 {
@@ -202,7 +202,7 @@ func TestClockSkew_AtBoot(t *testing.T) {
 					apitest.Shutdown(t, s)
 					time.Sleep(5 * time.Second)
 					s = apitest.Start(t, opts...)
-					lost("unverified, after another start", false)
+					wantDropped("unverified, after another start", false)
 				}
 				if tt.correctAfter > 0 {
 					time.Sleep(tt.correctAfter - time.Minute)
@@ -211,12 +211,12 @@ func TestClockSkew_AtBoot(t *testing.T) {
 				later := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(20*time.Minute))
 				time.Sleep(11 * time.Minute)
 				apitest.WantState(t, s, later.ID(), scheduler.Scheduled)
-				lost("settled", tt.correctAfter == 0)
+				wantDropped("settled", tt.correctAfter == 0)
 				if off := apitest.Get(t, s, far.ID()).Due.Sub(due).Abs(); off > time.Second {
 					t.Errorf("due time of a future run is off by %v", off)
 				}
 				if tt.correctAfter > 0 {
-					apitest.WantState(t, s, waits.ID(), scheduler.Succeeded)
+					apitest.WantState(t, s, pending.ID(), scheduler.Succeeded)
 					_, err := apitest.Echo.Enqueue(t.Context(), s, "again", scheduler.Unique("key"))
 					apitest.WantErr(t, "unique key after verification", err, scheduler.ErrConflict)
 				}
@@ -237,7 +237,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 				c := apitest.ClockAt(apitest.Epoch.Add(apitest.Year))
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 				s := apitest.Start(t, opts...)
-				ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
+				finished := apitest.Enqueue(t, s, apitest.Echo, "ended")
 				time.Sleep(time.Minute)
 				apitest.Shutdown(t, s)
 
@@ -247,7 +247,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 				if err := s.PauseQueue(t.Context(), "default"); err != nil {
 					t.Fatal(err)
 				}
-				waits := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(3*time.Hour))
+				pending := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(3*time.Hour))
 				time.Sleep(time.Minute)
 				apitest.Shutdown(t, s)
 
@@ -255,10 +255,10 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 				c.SetSynchronised(synchronized)
 				s = apitest.Start(t, opts...)
 				time.Sleep(time.Hour)
-				apitest.WantState(t, s, waits.ID(), scheduler.Ready)
-				apitest.WantState(t, s, ended.ID(), scheduler.Succeeded)
+				apitest.WantState(t, s, pending.ID(), scheduler.Ready)
+				apitest.WantState(t, s, finished.ID(), scheduler.Succeeded)
 				time.Sleep(2 * time.Hour)
-				apitest.WantState(t, s, waits.ID(), scheduler.Expired)
+				apitest.WantState(t, s, pending.ID(), scheduler.Expired)
 			})
 		})
 	}

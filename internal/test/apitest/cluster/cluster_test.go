@@ -32,7 +32,7 @@ func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 		})}
 	})
 	ctx := apitest.Context(t)
-	ask := func(id string, s *scheduler.Scheduler) {
+	runSquares := func(id string, s *scheduler.Scheduler) {
 		futures, err := square.EnqueueMany(ctx, s, []int{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})
 		if err != nil {
 			t.Fatalf("node %s: %v; done: %v %v %v", id, err, done[0].Load(), done[1].Load(), done[2].Load())
@@ -44,11 +44,11 @@ func TestCluster_EveryNodeExecutesRuns(t *testing.T) {
 		}
 	}
 	for id, s := range c.Nodes {
-		ask(id, s)
+		runSquares(id, s)
 	}
 	for i := range done {
 		for done[i].Load() == 0 { // its worker may connect after the others have finished everything
-			ask("a", c.Nodes["a"])
+			runSquares("a", c.Nodes["a"])
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestCluster_RollingRestartUnderLoad(t *testing.T) {
 	var starts sync.Map // runs by input
 	c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 		return []scheduler.Option{scheduler.WithConcurrency(8), scheduler.WithHandler(square, func(_ context.Context, n int) (int, error) {
-			if _, twice := starts.LoadOrStore(n, true); twice {
+			if _, duplicate := starts.LoadOrStore(n, true); duplicate {
 				return 0, scheduler.Permanent(fmt.Errorf("run %d executed twice", n))
 			}
 			return n * n, nil
@@ -184,7 +184,7 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 		for _, tick := range ticks {
 			at := tick.Nominal.UTC()
 			if !tick.Nominal.Equal(next) {
-				t.Errorf("next tick should be %v, got %v", next, at)
+				t.Errorf("tick = %v, want %v", at, next)
 			}
 			if want := map[bool]int{true: 1}[tick.Outcome == scheduler.TickRan]; ran[at] != want {
 				t.Errorf("tick %v is %v and was executed %d times", at, tick.Outcome, ran[at])

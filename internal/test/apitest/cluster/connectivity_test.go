@@ -21,28 +21,28 @@ type firewall struct {
 	conns []net.Conn
 }
 
-func (w *firewall) Dial(ctx context.Context, address string) (net.Conn, error) {
-	w.mu.Lock()
-	closed := w.to == address
-	w.mu.Unlock()
+func (f *firewall) Dial(ctx context.Context, address string) (net.Conn, error) {
+	f.mu.Lock()
+	closed := f.to == address
+	f.mu.Unlock()
 	if closed {
 		return nil, syscall.EHOSTUNREACH
 	}
-	conn, err := w.Network.Dial(ctx, address)
+	conn, err := f.Network.Dial(ctx, address)
 	if err == nil {
-		w.mu.Lock()
-		w.conns = append(w.conns, conn)
-		w.mu.Unlock()
+		f.mu.Lock()
+		f.conns = append(f.conns, conn)
+		f.mu.Unlock()
 	}
 	return conn, err
 }
 
 // block closes all connections and rejects new ones to the address.
-func (w *firewall) block(to string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.to = to
-	for _, conn := range w.conns {
+func (f *firewall) block(to string) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.to = to
+	for _, conn := range f.conns {
 		_ = conn.Close()
 	}
 }

@@ -19,15 +19,15 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 		}
 	}, func(w *apitest.SimCluster) {
 		t := w.T
-		again := func(id string) {
+		restart := func(id string) {
 			w.Stop(id)
 			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		release["a"] = 1
-		again("a")
-		again("b") // still on the old release
+		restart("a")
+		restart("b") // still on the old release
 		st, err := w.Nodes["b"].Stats(scheduler.Linearizable(t.Context()))
 		if err != nil || len(st.Queues) != 1 || st.Queues[0].Limit != 1 {
 			t.Errorf("queues = %+v, %v, want the new release's limit of 1", st.Queues, err)
@@ -38,13 +38,13 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 // All nodes miss a tick and restart on a new release. The tick must not run before
 // the new declaration is applied.
 func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
-	var notes apitest.LineRecorder
+	var recorded apitest.LineRecorder
 	release, inputs := uint64(1), []string{1: "wrong", 2: "right"}
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithApp("pay", release), scheduler.WithSchedule("payroll", scheduler.Cron("@hourly"), apitest.Echo.With(inputs[release])),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
-				notes.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
+				recorded.Add("%s for %v", in, scheduler.Current(ctx).ScheduledAt().Sub(apitest.Epoch))
 				return "", nil
 			}),
 		}
@@ -67,6 +67,6 @@ func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 			}
 		}
 		time.Sleep(10 * time.Second)
-		apitest.WantLines(t, "runs", notes.Take(), "right for 1h0m0s")
+		apitest.WantLines(t, "runs", recorded.Take(), "right for 1h0m0s")
 	})
 }

@@ -54,11 +54,11 @@ func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 					defer close(stopped)
 					_ = s.Shutdown(ctx) // the process counts as killed
 				}()
-				left := apitest.CrashCopy(t, dir)
+				crashedDir := apitest.CrashCopy(t, dir)
 				cancel()
 				<-stopped
 
-				dir = left
+				dir = crashedDir
 				s = apitest.Start(t, scheduler.WithDataDir(dir), handler)
 			}
 			wantInterrupts(t, s, id, times)

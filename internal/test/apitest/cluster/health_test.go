@@ -104,15 +104,15 @@ func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 func TestHealth_NamesUnreachableNode(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t, lost := w.T, w.Followers()[0]
-		leads := w.Nodes[w.Leader()]
+		leader := w.Nodes[w.Leader()]
 		time.Sleep(time.Minute)
-		if h := leads.Health(t.Context()); len(h.Reasons) != 0 {
+		if h := leader.Health(t.Context()); len(h.Reasons) != 0 {
 			t.Errorf("reasons with all nodes up = %q, want none", h.Reasons)
 		}
 
 		w.Kill(lost)
 		time.Sleep(15 * time.Second)
-		h := leads.Health(t.Context())
+		h := leader.Health(t.Context())
 		if !h.OK || len(h.Reasons) != 1 || !strings.HasPrefix(h.Reasons[0], `node "`+lost+`" has been unreachable since`) || !strings.HasSuffix(h.Reasons[0], "will lose quorum") {
 			t.Errorf("Health() = %+v, want OK with a reason naming node %s", h, lost)
 		}
@@ -141,7 +141,7 @@ func TestRestore_WorksWithOriginalConfig(t *testing.T) {
 			c.Stop(p.ID)
 			c.Dirs[p.ID] = t.TempDir()
 		}
-		c.Dirs["a"] = restored(t, backup.Bytes(), "a")
+		c.Dirs["a"] = restoreToTempDir(t, backup.Bytes(), "a")
 		for _, p := range c.Peers {
 			c.Nodes[p.ID] = c.Start(p.ID)
 		}

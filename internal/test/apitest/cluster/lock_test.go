@@ -16,16 +16,16 @@ import (
 func TestLock_HolderLost(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		others := w.Followers()
-		lost, next := w.Nodes[others[0]], w.Nodes[others[1]]
-		lock, err := lost.Lock(w.Timeout(time.Minute), "reindex")
+		isolated, next := w.Nodes[others[0]], w.Nodes[others[1]]
+		lock, err := isolated.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer lock.Unlock()
-		var ended time.Time
+		var lostAt time.Time
 		go func() {
 			<-lock.Context().Done()
-			ended = time.Now()
+			lostAt = time.Now()
 		}()
 
 		w.Isolate(others[0])
@@ -35,10 +35,10 @@ func TestLock_HolderLost(t *testing.T) {
 		}
 		defer second.Unlock()
 		synctest.Wait()
-		if ended.IsZero() || !ended.Before(time.Now()) {
-			t.Errorf("first holder noticed the loss at %v, second holder acquired the lock at %v", ended, time.Now())
+		if lostAt.IsZero() || !lostAt.Before(time.Now()) {
+			t.Errorf("first holder noticed the loss at %v, second holder acquired the lock at %v", lostAt, time.Now())
 		}
-		w.T.Log("time between loss and reacquisition:", time.Since(ended))
+		w.T.Log("time between loss and reacquisition:", time.Since(lostAt))
 		apitest.WantErr(t, "context cause", context.Cause(lock.Context()), scheduler.ErrLeaseLost)
 		if second.Fence() <= lock.Fence() {
 			t.Errorf("fence = %d, want more than %d", second.Fence(), lock.Fence())
@@ -58,8 +58,8 @@ func TestLock_HolderLost(t *testing.T) {
 func TestLock_HolderShutsDown(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(w *apitest.SimCluster) {
 		t, others := w.T, w.Followers()
-		stops, next := w.Nodes[others[0]], w.Nodes[others[1]]
-		lock, err := stops.Lock(w.Timeout(time.Minute), "reindex")
+		stopping, next := w.Nodes[others[0]], w.Nodes[others[1]]
+		lock, err := stopping.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -76,7 +76,7 @@ func TestLock_HolderShutsDown(t *testing.T) {
 		closed := make(chan struct{})
 		go func() {
 			defer close(closed)
-			_ = stops.Shutdown(now) // may fail because the context is canceled
+			_ = stopping.Shutdown(now) // may fail because the context is canceled
 		}()
 		second, err := next.Lock(w.Timeout(time.Minute), "reindex")
 		if err != nil {

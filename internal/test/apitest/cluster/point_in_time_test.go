@@ -24,11 +24,11 @@ func dumpState(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	t.Helper()
 	add := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})) {
-		why, err := s.Explain(t.Context(), r.ID)
+		explanation, err := s.Explain(t.Context(), r.ID)
 		if err != nil {
 			t.Fatal(err)
 		}
-		add("run %v %v attempt %d result %s: %s", r.ID, r.State, r.Attempt, r.Result, why.Reason)
+		add("run %v %v attempt %d result %s: %s", r.ID, r.State, r.Attempt, r.Result, explanation.Reason)
 	}
 	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 		add("schedule %s version %d next %v %s", sc.ID, sc.Version, sc.Next, sc.Definition())
@@ -72,10 +72,10 @@ func TestAt_MatchesEarlierQueries(t *testing.T) {
 		apitest.MustSchedule(t, s, "hourly", scheduler.Cron("@hourly"))
 
 		type moment struct {
-			at   time.Time
-			told []string
+			at    time.Time
+			state []string
 		}
-		var moments []moment
+		var samples []moment
 		for i := range 12 {
 			apitest.Enqueue(t, s, apitest.Echo, fmt.Sprintf("flaky %d", i))
 			apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Duration(i)*time.Hour+time.Second))
@@ -89,16 +89,16 @@ func TestAt_MatchesEarlierQueries(t *testing.T) {
 			}
 			time.Sleep(17 * time.Minute)
 			synctest.Wait()
-			moments = append(moments, moment{time.Now(), dumpState(t, s)})
+			samples = append(samples, moment{time.Now(), dumpState(t, s)})
 			time.Sleep(time.Minute)
 		}
 
-		for _, m := range moments {
+		for _, m := range samples {
 			then, err := s.At(t.Context(), m.at)
 			if err != nil {
 				t.Fatal(err)
 			}
-			apitest.WantLines(t, "state at "+m.at.Format(time.TimeOnly), dumpState(t, then), m.told...)
+			apitest.WantLines(t, "state at "+m.at.Format(time.TimeOnly), dumpState(t, then), m.state...)
 		}
 	})
 }
@@ -191,8 +191,8 @@ func TestRestoreAt_AcceptsAdvertisedRange(t *testing.T) {
 		if !errors.Is(err, scheduler.ErrNotFound) {
 			t.Fatalf("yesterday: got %v, want %v", err, scheduler.ErrNotFound)
 		}
-		if offer := since.Format(time.RFC3339); !strings.Contains(err.Error(), "the archive can be restored from "+offer) {
-			t.Errorf("error does not mention %s: %v", offer, err)
+		if advertised := since.Format(time.RFC3339); !strings.Contains(err.Error(), "the archive can be restored from "+advertised) {
+			t.Errorf("error does not mention %s: %v", advertised, err)
 		}
 		if err := scheduler.RestoreAt(dir, backups, since, ""); err != nil {
 			t.Errorf("restore to the advertised time: %v", err)
@@ -209,12 +209,12 @@ func (oversizedLog) Bytes() int64 { return 2 << 30 }
 // being archived.
 func TestWithBackups_ArchiveGap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		data, backups, away := t.TempDir(), filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "away")
+		data, backups, movedDir := t.TempDir(), filepath.Join(t.TempDir(), "backups"), filepath.Join(t.TempDir(), "away")
 		disk := sim.NewDisk(1, 0, 0)
-		start := func(weigh func(cluster.LogStore) cluster.LogStore) *scheduler.Scheduler {
+		start := func(wrapLog func(cluster.LogStore) cluster.LogStore) *scheduler.Scheduler {
 			log := func(string) (cluster.LogStore, error) {
 				l, err := disk.Mount().OpenLog()
-				return weigh(l), err
+				return wrapLog(l), err
 			}
 			return apitest.Start(t, scheduler.WithDataDir(data), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 				scheduler.WithBackups(backups, 24*time.Hour, 3), scheduler.WithLog(log))
@@ -235,15 +235,15 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		time.Sleep(time.Minute)
 		apitest.Shutdown(t, s)
 
-		own, _ := filepath.Glob(filepath.Join(backups, "*", "*-a.log"))
-		if len(own) != 1 {
-			t.Fatalf("segments = %q, want one", own)
+		segments, _ := filepath.Glob(filepath.Join(backups, "*", "*-a.log"))
+		if len(segments) != 1 {
+			t.Fatalf("segments = %q, want one", segments)
 		}
-		if err := os.Link(own[0], strings.TrimSuffix(own[0], "a.log")+"lost.log"); err != nil { // a former member's segment must not hide the gap
+		if err := os.Link(segments[0], strings.TrimSuffix(segments[0], "a.log")+"lost.log"); err != nil { // a former member's segment must not hide the gap
 			t.Fatal(err)
 		}
 
-		if err := errors.Join(os.Rename(backups, away), os.WriteFile(backups, nil, 0o600)); err != nil {
+		if err := errors.Join(os.Rename(backups, movedDir), os.WriteFile(backups, nil, 0o600)); err != nil {
 			t.Fatal(err)
 		}
 		s = start(func(l cluster.LogStore) cluster.LogStore { return oversizedLog{l} })
@@ -259,15 +259,15 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 			t.Errorf("health without the disk = %q, want an archiving failure", got)
 		}
 
-		if err := errors.Join(os.Remove(backups), os.Rename(away, backups)); err != nil {
+		if err := errors.Join(os.Remove(backups), os.Rename(movedDir, backups)); err != nil {
 			t.Fatal(err)
 		}
-		back := time.Now()
+		remountedAt := time.Now()
 		time.Sleep(5 * time.Minute)
 		if got := reasons(s); !strings.Contains(got, "the log archive has a gap from") || strings.Contains(got, "not archived") {
 			t.Errorf("health after the disk returned = %q, want a gap and no archiving failure", got)
 		}
-		if b := s.Health(t.Context()).Backup; b.Time.Before(back) || b.Since.Before(back) {
+		if b := s.Health(t.Context()).Backup; b.Time.Before(remountedAt) || b.Since.Before(remountedAt) {
 			t.Errorf("no backup was written after the disk returned: %+v", b)
 		}
 		_, err := s.At(t.Context(), within)
@@ -309,22 +309,22 @@ func TestRestoreAt_AnyTime(t *testing.T) {
 			if err := scheduler.RestoreAt(dir, backups, at, ""); err != nil {
 				t.Fatalf("restore to %v: %v", at, err)
 			}
-			back := apitest.Start(t, scheduler.WithDataDir(dir), issued.handler())
+			recovered := apitest.Start(t, scheduler.WithDataDir(dir), issued.handler())
 			var got []scheduler.RunID
-			for _, r := range apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{})) {
+			for _, r := range apitest.Collect(t, recovered.Runs(t.Context(), scheduler.RunFilter{})) {
 				got = append(got, r.ID)
 			}
 			slices.Reverse(got)
 			if want := ids[:min(i+1, len(ids))]; !slices.Equal(got, want) {
 				t.Errorf("runs at %v: got %v, want %v", at, got, want)
 			}
-			runTen(t, back)
+			runTen(t, recovered)
 			lowest, last := issued.takeRange()
 			if lowest <= highest {
 				t.Errorf("fences start at %d, but %d was already issued", lowest, highest)
 			}
 			highest = last
-			apitest.Shutdown(t, back)
+			apitest.Shutdown(t, recovered)
 			time.Sleep(time.Second) // virtual time does not advance otherwise
 		}
 	})
@@ -354,8 +354,8 @@ func TestRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
 		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
 			t.Fatal(err)
 		}
-		back := apitest.Start(t, scheduler.WithDataDir(dir))
-		if got := len(apitest.Collect(t, back.Runs(t.Context(), scheduler.RunFilter{}))); got != runs {
+		recovered := apitest.Start(t, scheduler.WithDataDir(dir))
+		if got := len(apitest.Collect(t, recovered.Runs(t.Context(), scheduler.RunFilter{}))); got != runs {
 			t.Errorf("restored %d runs, want %d", got, runs)
 		}
 	})
@@ -402,11 +402,11 @@ func TestRestoreAt_UpToCorruption(t *testing.T) {
 		corruptErr := scheduler.RestoreAt(dir, backups, late, "")
 		_, named, _ := strings.Cut(fmt.Sprint(corruptErr), "changes after ")
 		named, _, _ = strings.Cut(named, " ")
-		whole, err := time.Parse(time.RFC3339Nano, named)
+		lastIntact, err := time.Parse(time.RFC3339Nano, named)
 		if err != nil {
 			t.Fatalf("error names no restorable time: %v", corruptErr)
 		}
-		if err := scheduler.RestoreAt(dir, backups, whole, ""); err != nil {
+		if err := scheduler.RestoreAt(dir, backups, lastIntact, ""); err != nil {
 			t.Fatalf("restore to the time in the error: %v", err)
 		}
 		got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{})))
@@ -450,8 +450,8 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 		if got := strings.Join(h.Reasons, "; "); !strings.Contains(got, failed) || !strings.Contains(got, segments[0]) {
 			t.Errorf("health with a corrupt archive = %q, want a verification failure that names the segment", got)
 		}
-		if copies := backupsIn(t, backups); len(copies) != 4 {
-			t.Errorf("backups = %q, want one per day plus one after the failure", copies)
+		if names := backupsIn(t, backups); len(names) != 4 {
+			t.Errorf("backups = %q, want one per day plus one after the failure", names)
 		}
 
 		time.Sleep(24 * time.Hour) // prunes the oldest backup and its log
@@ -466,7 +466,7 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		backups, dir, copied := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "copied")
-		live := func(dir string, runs int) (reasons string) {
+		runNode := func(dir string, runs int) (reasons string) {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 				scheduler.WithBackups(backups, time.Hour, 5))
 			for range runs {
@@ -481,12 +481,12 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 			return reasons
 		}
 
-		live(dir, 1)
+		runNode(dir, 1)
 		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 			t.Fatal(err)
 		}
-		const fault = "data directory was rolled back manually"
-		if got := live(dir, 3); strings.Contains(got, fault) {
+		const warning = "data directory was rolled back manually"
+		if got := runNode(dir, 3); strings.Contains(got, warning) {
 			t.Errorf("health after a restart = %s, want no rollback warning", got)
 		}
 		files := func() []string {
@@ -498,7 +498,7 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 		}
 		before := files()
 		time.Sleep(time.Hour) // a backup is due
-		if got := live(copied, 30); !strings.Contains(got, fault) {
+		if got := runNode(copied, 30); !strings.Contains(got, warning) {
 			t.Errorf("health after the rolled-back log overtook the archive = %q, want a rollback warning", got)
 		}
 		if after := files(); !slices.Equal(after, before) {
@@ -531,15 +531,15 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 
 		s := start(t.TempDir())
 		run(s, "kept")
-		back := time.Now()
+		restorePoint := time.Now()
 		time.Sleep(time.Minute)
 		run(s, "given up")
-		lost := time.Now()
+		abandonedAt := time.Now()
 		apitest.Shutdown(t, s)
 		time.Sleep(time.Hour)
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.RestoreAt(dir, backups, back, ""); err != nil {
+		if err := scheduler.RestoreAt(dir, backups, restorePoint, ""); err != nil {
 			t.Fatal(err)
 		}
 		s = start(dir)
@@ -547,7 +547,7 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 		for _, test := range []struct {
 			at   time.Time
 			want string
-		}{{back, `"kept"`}, {lost, `"kept" "given up"`}, {time.Now(), `"kept" "after"`}} {
+		}{{restorePoint, `"kept"`}, {abandonedAt, `"kept" "given up"`}, {time.Now(), `"kept" "after"`}} {
 			then, err := s.At(t.Context(), test.at)
 			if err != nil {
 				t.Fatal(err)
@@ -558,8 +558,8 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 		}
 
 		// A recording covers one timeline.
-		apitest.WantErr(t, "export across timelines", s.Export(t.Context(), io.Discard, back, time.Time{}), scheduler.ErrInvalid)
-		if err := s.Export(t.Context(), io.Discard, back, lost); err != nil {
+		apitest.WantErr(t, "export across timelines", s.Export(t.Context(), io.Discard, restorePoint, time.Time{}), scheduler.ErrInvalid)
+		if err := s.Export(t.Context(), io.Discard, restorePoint, abandonedAt); err != nil {
 			t.Errorf("export the abandoned timeline: %v", err)
 		}
 

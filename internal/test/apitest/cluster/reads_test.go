@@ -75,7 +75,7 @@ func TestEvents_FollowEndsOnCancel(t *testing.T) {
 		t := w.T
 		follower := w.Followers()[0]
 		s := w.Nodes[follower]
-		for _, alone := range []bool{false, true} {
+		for _, partitioned := range []bool{false, true} {
 			ctx, cancel := context.WithCancel(scheduler.Linearizable(t.Context()))
 			events := s.Events(ctx, scheduler.EventFilter{Follow: true, Kinds: []string{"enqueued"}})
 			n, ended := 0, make(chan error, 1)
@@ -90,7 +90,7 @@ func TestEvents_FollowEndsOnCancel(t *testing.T) {
 			}()
 			time.Sleep(time.Second)
 			apitest.Enqueue(t, s, apitest.Echo, "")
-			if alone {
+			if partitioned {
 				time.Sleep(time.Second)
 				w.Isolate(follower)
 				time.Sleep(time.Minute)
@@ -100,10 +100,10 @@ func TestEvents_FollowEndsOnCancel(t *testing.T) {
 			select {
 			case err := <-ended:
 				if !errors.Is(err, context.Canceled) || n != 1 {
-					t.Errorf("partitioned %t: got %d events and %v, want 1 and context.Canceled", alone, n, err)
+					t.Errorf("partitioned %t: got %d events and %v, want 1 and context.Canceled", partitioned, n, err)
 				}
 			case <-time.After(time.Minute):
-				t.Errorf("partitioned %t: stream did not end", alone)
+				t.Errorf("partitioned %t: stream did not end", partitioned)
 			}
 		}
 	})
@@ -158,8 +158,8 @@ func TestProgress_VisibleOnEveryNode(t *testing.T) {
 				t.Errorf("Get with an unreachable worker: %v, %q; want running without a note", r.State, r.Note)
 			}
 		}
-		if took := time.Since(began); took > 2*time.Second {
-			t.Errorf("Get took %v, want at most 2s", took)
+		if elapsed := time.Since(began); elapsed > 2*time.Second {
+			t.Errorf("Get took %v, want at most 2s", elapsed)
 		}
 		w.Net.Heal()
 		for run := range ids {

@@ -53,7 +53,7 @@ func runTen(t *testing.T, s *scheduler.Scheduler) {
 	}
 }
 
-func restored(t *testing.T, backup []byte, nodeID string) (dir string) {
+func restoreToTempDir(t *testing.T, backup []byte, nodeID string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "restored")
 	if err := scheduler.Restore(dir, bytes.NewReader(backup), nodeID); err != nil {
@@ -78,7 +78,7 @@ func TestRestore_FencesKeepIncreasing(t *testing.T) {
 
 		for _, timeline := range []string{"first restore", "second restore of the same backup"} {
 			time.Sleep(time.Second) // virtual time does not advance otherwise
-			s := apitest.Start(t, scheduler.WithDataDir(restored(t, backup.Bytes(), "")), issued.handler())
+			s := apitest.Start(t, scheduler.WithDataDir(restoreToTempDir(t, backup.Bytes(), "")), issued.handler())
 			runTen(t, s)
 			lowest, last := issued.takeRange()
 			if lowest <= highest {
@@ -111,7 +111,7 @@ func TestRestore_ReleasesPermits(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		s = apitest.Start(t, append(opts, scheduler.WithDataDir(restored(t, backup.Bytes(), "")))...)
+		s = apitest.Start(t, append(opts, scheduler.WithDataDir(restoreToTempDir(t, backup.Bytes(), "")))...)
 		for _, run := range []scheduler.Future[string]{apitest.Enqueue(t, s, apitest.Echo, "after it", wants...), apitest.Echo.Future(s, first.ID())} {
 			if _, err := run.Wait(t.Context()); err != nil {
 				t.Error(err)
@@ -151,7 +151,7 @@ func TestRestore_PreservesStepIdempotencyKeys(t *testing.T) {
 				t.Fatalf("%s: %v", timeline, err)
 			}
 			if timeline == "original" {
-				s = apitest.Start(t, append(handlers, scheduler.WithDataDir(restored(t, backup.Bytes(), "")))...)
+				s = apitest.Start(t, append(handlers, scheduler.WithDataDir(restoreToTempDir(t, backup.Bytes(), "")))...)
 			}
 		}
 		if len(keys) != 2 || keys[0] != keys[1] {
@@ -176,14 +176,14 @@ func TestRestore_CreatesNewCluster(t *testing.T) {
 		if err := s.Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
-		was := meta(s)
-		if was.Cluster == "" || was.Origin != nil {
-			t.Errorf("original cluster: ID %q, origin %v; want an ID and no origin", was.Cluster, was.Origin)
+		original := meta(s)
+		if original.Cluster == "" || original.Origin != nil {
+			t.Errorf("original cluster: ID %q, origin %v; want an ID and no origin", original.Cluster, original.Origin)
 		}
 
-		seen := []string{was.Cluster}
+		seen := []string{original.Cluster}
 		for nodeID, want := range map[string]string{"": "old", "new": "new"} {
-			dir := restored(t, backup.Bytes(), nodeID)
+			dir := restoreToTempDir(t, backup.Bytes(), nodeID)
 			for range 2 { // also after a restart
 				s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 				if got := s.Health(t.Context()).Node; got != want {
@@ -193,8 +193,8 @@ func TestRestore_CreatesNewCluster(t *testing.T) {
 					t.Errorf("restored as %q: earlier run: %+v, %v", nodeID, run, err)
 				}
 				now := meta(s)
-				if now.Origin == nil || now.Origin.Cluster != was.Cluster || now.Origin.Index == 0 || now.Origin.Index > was.Index {
-					t.Errorf("restored as %q: origin %+v, want cluster %s and an index of at most %d", nodeID, now.Origin, was.Cluster, was.Index)
+				if now.Origin == nil || now.Origin.Cluster != original.Cluster || now.Origin.Index == 0 || now.Origin.Index > original.Index {
+					t.Errorf("restored as %q: origin %+v, want cluster %s and an index of at most %d", nodeID, now.Origin, original.Cluster, original.Index)
 				}
 				if last := seen[len(seen)-1]; now.Cluster != last {
 					if slices.Contains(seen, now.Cluster) {
@@ -240,7 +240,7 @@ func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 		config.Peers = append(config.Peers, cluster.Peer{ID: "a", Address: "nowhere:1"})
 
 		// The restored node has a member's ID and the other members' addresses.
-		s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(restored(t, backup.Bytes(), "a")), scheduler.WithCluster(config))
+		s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(restoreToTempDir(t, backup.Bytes(), "a")), scheduler.WithCluster(config))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -267,11 +267,11 @@ func TestRestore_IncompleteDirectoryCannotBeOpened(t *testing.T) {
 		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
-		dir, whole := t.TempDir(), backup.Bytes()
-		apitest.WantErr(t, "restore from a truncated backup", scheduler.Restore(dir, bytes.NewReader(whole[:len(whole)/2]), ""), scheduler.ErrCorrupt)
+		dir, data := t.TempDir(), backup.Bytes()
+		apitest.WantErr(t, "restore from a truncated backup", scheduler.Restore(dir, bytes.NewReader(data[:len(data)/2]), ""), scheduler.ErrCorrupt)
 		apitest.WantErr(t, "start", apitest.NewScheduler(t, scheduler.WithDataDir(dir)).Start(t.Context()), scheduler.ErrCorrupt)
 
-		if err := scheduler.Restore(dir, bytes.NewReader(whole), ""); err != nil {
+		if err := scheduler.Restore(dir, bytes.NewReader(data), ""); err != nil {
 			t.Fatalf("second restore: %v", err)
 		}
 		apitest.Start(t, scheduler.WithDataDir(dir))
@@ -292,11 +292,11 @@ func TestRestore_RetryRemovesOnlyItsOwnFiles(t *testing.T) {
 		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
 		}
-		dir, whole := t.TempDir(), backup.Bytes()
-		again := func() error { return scheduler.Restore(dir, bytes.NewReader(whole), "") }
+		dir, data := t.TempDir(), backup.Bytes()
+		again := func() error { return scheduler.Restore(dir, bytes.NewReader(data), "") }
 
 		var second error
-		first := io.MultiReader(hookReader(func() { second = again() }), bytes.NewReader(whole))
+		first := io.MultiReader(hookReader(func() { second = again() }), bytes.NewReader(data))
 		if err := scheduler.Restore(dir, first, ""); err != nil {
 			t.Fatal(err)
 		}

@@ -19,11 +19,11 @@ type source struct {
 }
 
 // set queues responses for the given nodes.
-func (s *source) set(nodes string, answers ...string) {
+func (s *source) set(nodes string, responses ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, id := range nodes {
-		s.responses[string(id)] = answers
+		s.responses[string(id)] = responses
 	}
 }
 

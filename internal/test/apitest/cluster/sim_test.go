@@ -83,7 +83,7 @@ func seeds(t *testing.T) (all []uint64) {
 
 // oneMinute limits faults to one minute, which finds most bugs. make sim also runs
 // longer simulations.
-func brief(o sim.Options) sim.Options {
+func oneMinute(o sim.Options) sim.Options {
 	o.Faulty = time.Minute
 	return o
 }
@@ -98,16 +98,16 @@ func quick(t *testing.T, o sim.Options) sim.Options {
 	return o
 }
 
-// inCI skips the test outside CI unless a seed is set.
-func inCI(t *testing.T) {
+// skipOutsideCI skips the test outside CI unless a seed is set.
+func skipOutsideCI(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ESCAPEMENT_SEED") == "" {
 		thorough.Only(t)
 	}
 }
 
-// notInShortLoop skips the test outside make sim unless a seed is set.
-func notInShortLoop(t *testing.T) {
+// skipOutsideMakeSim skips the test outside make sim unless a seed is set.
+func skipOutsideMakeSim(t *testing.T) {
 	t.Helper()
 	if os.Getenv("ESCAPEMENT_SEED") == "" && envInt(t, minutesEnv, 0) == 0 {
 		t.Skip("run make sim, or set ESCAPEMENT_SEED=1")
@@ -115,7 +115,7 @@ func notInShortLoop(t *testing.T) {
 }
 
 func TestSim_SingleNode(t *testing.T) {
-	inCI(t)
+	skipOutsideCI(t)
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, sim.Options{Seed: seed}))
 	}
@@ -128,42 +128,42 @@ func TestSim_ThreeNodes(t *testing.T) {
 }
 
 func TestSim_Admission(t *testing.T) {
-	inCI(t)
+	skipOutsideCI(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Admission: true, NoSchedules: true}))
+		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Admission: true, NoSchedules: true}))
 	}
 }
 
 // Despite faults, every point since archiving began can be opened and matches the
 // state at that time.
 func TestSim_HistoricalViews(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
+		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}))
 	}
 }
 
 // Retention drops an hour in which live workflows started. Their step results must be kept.
 func TestSim_Retention(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
+		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Keep: 20, NoSchedules: true}))
 	}
 }
 
 func TestSim_FiveNodes(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
+		simulate(t, oneMinute(sim.Options{Seed: seed, Nodes: 5, Pace: 4 * time.Second}))
 	}
 }
 
 // Nodes partitioned for longer than the worker timeout return with results for
 // leases they no longer hold.
 func TestSim_LostWorkers(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(lostWorkers(seed)))
+		simulate(t, oneMinute(lostWorkers(seed)))
 	}
 }
 
@@ -179,16 +179,16 @@ func lostWorkers(seed uint64) sim.Options {
 
 // Clocks are hours or years ahead when the leader is lost.
 func TestSim_SkewAtElection(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(skewAtElection(seed)))
+		simulate(t, oneMinute(skewAtElection(seed)))
 	}
 }
 
 func TestSim_SkewAtBoot(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(skewAtBoot(seed)))
+		simulate(t, oneMinute(skewAtBoot(seed)))
 	}
 }
 
@@ -205,7 +205,7 @@ func skewAtBoot(seed uint64) sim.Options {
 
 // Under load and faults, nodes leave, are removed or lose their disks, and rejoin empty.
 func TestSim_MembershipChanges(t *testing.T) {
-	inCI(t)
+	skipOutsideCI(t)
 	for _, seed := range seeds(t) {
 		simulate(t, quick(t, membershipChanges(seed)))
 	}
@@ -223,9 +223,9 @@ func membershipChanges(seed uint64) sim.Options {
 // Responses to committed calls are lost, and delayed requests arrive after a retry
 // and a leader change.
 func TestSim_LostResponses(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(lostResponses(seed)))
+		simulate(t, oneMinute(lostResponses(seed)))
 	}
 }
 
@@ -241,7 +241,7 @@ func lostResponses(seed uint64) sim.Options {
 
 // Under load and faults, nodes fall behind the retained log and catch up from snapshots.
 func TestSim_Snapshots(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, longOutages(seed))
 	}
@@ -258,10 +258,10 @@ func longOutages(seed uint64) sim.Options {
 
 // Back-to-back leader failures neither lose nor duplicate ticks.
 func TestSim_RepeatedFailover(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		const want = 5
-		if r := simulate(t, brief(repeatedFailover(seed))); r.Leaders < want {
+		if r := simulate(t, oneMinute(repeatedFailover(seed))); r.Leaders < want {
 			t.Errorf("leader changes = %d, want at least %d", r.Leaders, want)
 		}
 	}
@@ -280,9 +280,9 @@ func repeatedFailover(seed uint64) sim.Options {
 // Under overload and leader changes, tenants get their shares and urgent runs
 // preempt long ones.
 func TestSim_TenantOverload(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
-		simulate(t, brief(tenantOverload(seed)))
+		simulate(t, oneMinute(tenantOverload(seed)))
 	}
 }
 
@@ -294,7 +294,7 @@ func tenantOverload(seed uint64) sim.Options {
 }
 
 func TestSim_RollingReplacement(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for _, seed := range seeds(t) {
 		simulate(t, rollingReplacement(seed))
 	}
@@ -313,11 +313,11 @@ func rollingReplacement(seed uint64) sim.Options {
 // Add every seed that finds a bug here, with its scenario. A seed fixes faults
 // and load but not goroutine scheduling, so the bug also needs its own test.
 func TestSim_RegressionSeeds(t *testing.T) {
-	notInShortLoop(t)
+	skipOutsideMakeSim(t)
 	for name, o := range map[string]sim.Options{
 		"stale snapshot truncates the log":           membershipChanges(1795990880),
 		"unique key expiry diverges after a restart": skewAtBoot(1799400006),
-		"historical view ends at a no-op entry":      brief(sim.Options{Seed: 4, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}),
+		"historical view ends at a no-op entry":      oneMinute(sim.Options{Seed: 4, Nodes: 3, Pace: time.Second, Backups: t.TempDir()}),
 	} {
 		t.Run(name, func(t *testing.T) { simulate(t, o) })
 	}

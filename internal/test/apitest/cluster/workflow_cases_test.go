@@ -134,11 +134,11 @@ func publish(ctx context.Context, _ string) (string, error) {
 
 // agent loops on the results of earlier steps.
 func agent(ctx context.Context, _ string) (string, error) {
-	var talk []string
+	var transcript []string
 	for turn := 2; ; turn-- {
 		reply, err := scheduler.Step(ctx, fmt.Sprint("think ", turn), func(context.Context) (string, error) { return fmt.Sprint("think ", turn), nil })
-		if talk = append(talk, reply); err != nil || turn == 0 {
-			return strings.Join(talk, ", "), err
+		if transcript = append(transcript, reply); err != nil || turn == 0 {
+			return strings.Join(transcript, ", "), err
 		}
 		tools, err := scheduler.WaitAll(ctx, []scheduler.Future[string]{
 			act.Step(ctx, fmt.Sprint("a ", turn), "a"), act.Step(ctx, fmt.Sprint("b ", turn), "b"),
@@ -146,7 +146,7 @@ func agent(ctx context.Context, _ string) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		talk = append(talk, "use "+strings.Join(tools, " and "))
+		transcript = append(transcript, "use "+strings.Join(tools, " and "))
 	}
 }
 

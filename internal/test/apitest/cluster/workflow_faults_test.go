@@ -114,23 +114,23 @@ func TestWorkflow_FaultAtEveryEntry(t *testing.T) {
 func runScenario(t *testing.T, c *workflowCase, b *fault, at int) (entries int) {
 	t.Helper()
 	p := &scenario{workflowCase: c, fault: b, at: int32(at)}
-	stage := p.onCluster
+	withNodes := p.onCluster
 	if b.single {
-		stage = p.onSingleNode
+		withNodes = p.onSingleNode
 	}
-	stage(t, func() {
+	withNodes(t, func() {
 		p.triggered = make(chan struct{}) // create it in the bubble, or waiting on it would stop virtual time
 		p.disk.OnAppend(p.appended)
-		over := make(chan struct{})
+		finished := make(chan struct{})
 		var run scheduler.Run
 		var steps []scheduler.Run
 		go func() {
-			defer close(over)
+			defer close(finished)
 			run, steps = p.execute()
 		}()
 		select {
 		case <-p.triggered:
-		case <-over:
+		case <-finished:
 			p.disk.OnAppend(nil) // later entries are not part of the workflow
 		}
 		select {
@@ -138,81 +138,81 @@ func runScenario(t *testing.T, c *workflowCase, b *fault, at int) (entries int) 
 			b.inject(p)
 		default:
 		}
-		<-over
+		<-finished
 		entries = int(p.entries.Load())
 		p.check(run, steps)
 	})
 	return entries
 }
 
-func (p *scenario) appended() {
-	if p.entries.Add(1) != p.at {
+func (sc *scenario) appended() {
+	if sc.entries.Add(1) != sc.at {
 		return
 	}
-	if p.crashes {
-		p.disk.Crash()
+	if sc.crashes {
+		sc.disk.Crash()
 	}
-	close(p.triggered)
+	close(sc.triggered)
 }
 
-func (p *scenario) onSingleNode(t *testing.T, body func()) {
+func (sc *scenario) onSingleNode(t *testing.T, body func()) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		p.t, p.disk = t, sim.NewDisk(1, time.Millisecond, 0)
-		p.startNode()
+		sc.t, sc.disk = t, sim.NewDisk(1, time.Millisecond, 0)
+		sc.startNode()
 		body()
-		apitest.Shutdown(t, p.s)
+		apitest.Shutdown(t, sc.s)
 		time.Sleep(time.Hour) // let background goroutines exit
 	})
 }
 
 // startNode starts the single node.
-func (p *scenario) startNode() {
-	mount := p.disk.Mount()
-	s, err := scheduler.New(append(p.options(&p.done), apitest.Quiet, scheduler.WithNodeID("a"),
+func (sc *scenario) startNode() {
+	mount := sc.disk.Mount()
+	s, err := scheduler.New(append(sc.options(&sc.done), apitest.Quiet, scheduler.WithNodeID("a"),
 		apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }))...)
 	if err == nil {
-		err = s.Start(p.t.Context())
+		err = s.Start(sc.t.Context())
 	}
 	if err != nil {
-		p.t.Fatal(err)
+		sc.t.Fatal(err)
 	}
-	p.s = s
-	p.client.Store(s)
+	sc.s = s
+	sc.client.Store(s)
 }
 
-func (p *scenario) onCluster(t *testing.T, body func()) {
+func (sc *scenario) onCluster(t *testing.T, body func()) {
 	t.Helper()
-	apitest.RunSimCluster(t, func(string) []scheduler.Option { return p.options(&p.done) }, func(w *apitest.SimCluster) {
-		p.t, p.w = w.T, w
-		p.names = append([]string{w.Leader()}, w.Followers()...)
-		p.disk = w.Disk(p.names[0])
-		p.client.Store(w.Nodes[p.names[2]])
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return sc.options(&sc.done) }, func(w *apitest.SimCluster) {
+		sc.t, sc.w = w.T, w
+		sc.names = append([]string{w.Leader()}, w.Followers()...)
+		sc.disk = w.Disk(sc.names[0])
+		sc.client.Store(w.Nodes[sc.names[2]])
 		time.Sleep(time.Second)
 		body()
 	})
 }
 
 // restart starts a cluster node that was stopped or killed.
-func (p *scenario) restart(id string) {
-	if err := p.w.NewNode(id, cluster.Config{Peers: p.w.Peers()}).Start(p.w.Timeout(time.Minute)); err != nil {
-		p.t.Errorf("start %s: %v", id, err)
+func (sc *scenario) restart(id string) {
+	if err := sc.w.NewNode(id, cluster.Config{Peers: sc.w.Peers()}).Start(sc.w.Timeout(time.Minute)); err != nil {
+		sc.t.Errorf("start %s: %v", id, err)
 	}
 }
 
 // execute runs the workflow and returns its final state.
-func (p *scenario) execute() (run scheduler.Run, steps []scheduler.Run) {
+func (sc *scenario) execute() (run scheduler.Run, steps []scheduler.Run) {
 	id := scheduler.NewRunID()
-	p.retry("enqueue", func(ctx context.Context, s *scheduler.Scheduler) error {
+	sc.retry("enqueue", func(ctx context.Context, s *scheduler.Scheduler) error {
 		_, err := flow.Enqueue(ctx, s, "", scheduler.WithID(id))
 		if errors.Is(err, scheduler.ErrConflict) {
 			return nil // an earlier try succeeded
 		}
 		return err
 	})
-	if p.want == "live, says ann" {
+	if sc.want == "live, says ann" {
 		time.Sleep(5 * time.Second) // short, because idle heartbeats are expensive to simulate
-		p.retry("signal", func(ctx context.Context, s *scheduler.Scheduler) error {
+		sc.retry("signal", func(ctx context.Context, s *scheduler.Scheduler) error {
 			err := goLive.Send(scheduler.Linearizable(ctx), s, id, scheduler.Approval{Approved: true, By: "ann"})
 			if errors.Is(err, scheduler.ErrNotFound) || errors.Is(err, scheduler.ErrConflict) {
 				return nil // an earlier try completed the workflow
@@ -221,11 +221,11 @@ func (p *scenario) execute() (run scheduler.Run, steps []scheduler.Run) {
 		})
 	}
 
-	p.retry("await", func(ctx context.Context, s *scheduler.Scheduler) (err error) {
+	sc.retry("await", func(ctx context.Context, s *scheduler.Scheduler) (err error) {
 		run, err = s.Await(scheduler.Linearizable(ctx), id)
 		return err
 	})
-	p.retry("steps", func(ctx context.Context, s *scheduler.Scheduler) error {
+	sc.retry("steps", func(ctx context.Context, s *scheduler.Scheduler) error {
 		steps = nil
 		for r, err := range s.Runs(scheduler.Linearizable(ctx), scheduler.RunFilter{Parent: id}) {
 			if err != nil {
@@ -239,41 +239,41 @@ func (p *scenario) execute() (run scheduler.Run, steps []scheduler.Run) {
 }
 
 // retry repeats a call until it succeeds.
-func (p *scenario) retry(what string, call func(ctx context.Context, s *scheduler.Scheduler) error) {
+func (sc *scenario) retry(what string, call func(ctx context.Context, s *scheduler.Scheduler) error) {
 	var err error
 	for range 1000 {
-		ctx, cancel := context.WithTimeout(p.t.Context(), 10*time.Hour)
-		err = call(ctx, p.client.Load())
+		ctx, cancel := context.WithTimeout(sc.t.Context(), 10*time.Hour)
+		err = call(ctx, sc.client.Load())
 		cancel()
 		if err == nil {
 			return
 		}
 		time.Sleep(100 * time.Millisecond)
 	}
-	p.t.Errorf("%s: %v", what, err)
+	sc.t.Errorf("%s: %v", what, err)
 }
 
-func (p *scenario) check(run scheduler.Run, steps []scheduler.Run) {
-	p.t.Helper()
-	if got := fmt.Sprintf("%s%s", run.Result, run.Error); !strings.Contains(got, p.want) {
-		p.t.Errorf("workflow finished as %v: %s, want %s", run.State, got, p.want)
+func (sc *scenario) check(run scheduler.Run, steps []scheduler.Run) {
+	sc.t.Helper()
+	if got := fmt.Sprintf("%s%s", run.Result, run.Error); !strings.Contains(got, sc.want) {
+		sc.t.Errorf("workflow finished as %v: %s, want %s", run.State, got, sc.want)
 	}
-	if got := p.done.cleanupSteps(); !slices.Equal(got, p.cleanup) {
-		p.t.Errorf("cleanup steps = %q, want %q", got, p.cleanup)
+	if got := sc.done.cleanupSteps(); !slices.Equal(got, sc.cleanup) {
+		sc.t.Errorf("cleanup steps = %q, want %q", got, sc.cleanup)
 	}
 
 	names := make(map[string]bool)
 	for _, r := range steps {
-		done := p.done.count(r.ID)
+		done := sc.done.count(r.ID)
 		switch {
 		case names[r.Step]:
-			p.t.Errorf("duplicate step %q", r.Step)
+			sc.t.Errorf("duplicate step %q", r.Step)
 		case !r.State.Final():
-			p.t.Errorf("step %q is %v after the workflow finished", r.Step, r.State)
+			sc.t.Errorf("step %q is %v after the workflow finished", r.Step, r.State)
 		case r.Task == act.Name() && r.State == scheduler.Succeeded && done == 0, done > r.Attempt:
-			p.t.Errorf("step %q is %v after %d attempts but executed %d times", r.Step, r.State, r.Attempt, done)
+			sc.t.Errorf("step %q is %v after %d attempts but executed %d times", r.Step, r.State, r.Attempt, done)
 		case r.Failures > 0 && r.State == scheduler.Succeeded:
-			p.t.Errorf("step %q has %d failures, want 0", r.Step, r.Failures)
+			sc.t.Errorf("step %q has %d failures, want 0", r.Step, r.Failures)
 		}
 		names[r.Step] = true
 	}

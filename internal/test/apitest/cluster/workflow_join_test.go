@@ -33,7 +33,7 @@ type joinRecorder struct {
 	joins map[scheduler.RunID]int
 }
 
-func (e *joinRecorder) options(id string) []scheduler.Option {
+func (r *joinRecorder) options(id string) []scheduler.Option {
 	parts := func(ctx context.Context, group part) []scheduler.Future[int] {
 		all := make([]scheduler.Future[int], group.N)
 		for i := range all {
@@ -51,15 +51,15 @@ func (e *joinRecorder) options(id string) []scheduler.Option {
 			if scheduler.Current(ctx).Attempt() == 1 {
 				return 0, errors.New("not yet")
 			}
-			e.mu.Lock()
-			defer e.mu.Unlock()
-			e.last[p.Round] = append(e.last[p.Round], id)
+			r.mu.Lock()
+			defer r.mu.Unlock()
+			r.last[p.Round] = append(r.last[p.Round], id)
 			return p.N, nil
 		}),
 		scheduler.WithHandler(join, func(ctx context.Context, parts []scheduler.Future[int]) (int, error) {
-			e.mu.Lock()
-			e.joins[scheduler.Current(ctx).ID()]++
-			e.mu.Unlock()
+			r.mu.Lock()
+			r.joins[scheduler.Current(ctx).ID()]++
+			r.mu.Unlock()
 			results, err := scheduler.WaitAll(ctx, parts)
 			slices.Sort(results)
 			return len(slices.Compact(results)), err
@@ -82,7 +82,7 @@ func (e *joinRecorder) options(id string) []scheduler.Option {
 func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 	e := &joinRecorder{last: make(map[int][]string), joins: make(map[scheduler.RunID]int)}
 	rounds := thorough.Rounds(t, 6, 200)
-	apart := 0
+	splitRounds := 0
 	apitest.RunSimCluster(t, e.options, func(w *apitest.SimCluster) {
 		t := w.T
 		time.Sleep(3 * time.Second) // let all nodes connect
@@ -112,7 +112,7 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 			}
 			e.mu.Lock()
 			if last := e.last[round]; len(last) >= 2 && last[0] != last[1] {
-				apart++
+				splitRounds++
 			}
 			for id, times := range e.joins {
 				if times != 1 {
@@ -123,7 +123,7 @@ func TestFieldBug24_JoinOfAGroup(t *testing.T) {
 			e.mu.Unlock()
 		}
 	})
-	if apart == 0 && rounds > 100 { // a few rounds may never hit this case
+	if splitRounds == 0 && rounds > 100 { // a few rounds may never hit this case
 		t.Error("the last two parts never finished on different nodes")
 	}
 }

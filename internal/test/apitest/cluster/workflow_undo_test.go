@@ -15,14 +15,14 @@ import (
 // undoes its completed steps in reverse order.
 func TestWorkflow_UndoesCompletedSteps(t *testing.T) {
 	const entries, millis = 12, 40 // more than the workflow needs
-	cuts := thorough.Rounds(t, 3, entries)
-	for i := range cuts {
-		at := 1 + i*entries/cuts
+	cancelRounds := thorough.Rounds(t, 3, entries)
+	for i := range cancelRounds {
+		at := 1 + i*entries/cancelRounds
 		endEarly(t, fmt.Sprint("canceled at entry ", at), at)
 	}
-	moments := thorough.Rounds(t, 4, millis/2)
-	for i := range moments {
-		total := time.Duration(1+i*millis/moments) * time.Millisecond
+	timeoutRounds := thorough.Rounds(t, 4, millis/2)
+	for i := range timeoutRounds {
+		total := time.Duration(1+i*millis/timeoutRounds) * time.Millisecond
 		endEarly(t, fmt.Sprint("timed out after ", total), 0, scheduler.TotalTimeout(total))
 	}
 }

@@ -193,8 +193,8 @@ func TestWithBackground_ShutdownAbandonsStuckFunc(t *testing.T) {
 		if err := s.Shutdown(ctx); err != nil {
 			t.Error(err)
 		}
-		if took := time.Since(began); took < time.Minute || took > 2*time.Minute {
-			t.Errorf("Shutdown took %v, want 1m to 2m", took)
+		if elapsed := time.Since(began); elapsed < time.Minute || elapsed > 2*time.Minute {
+			t.Errorf("Shutdown took %v, want 1m to 2m", elapsed)
 		}
 		close(release)
 	})

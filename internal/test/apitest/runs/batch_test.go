@@ -146,14 +146,14 @@ func TestBatch_Cancel(t *testing.T) {
 		b.want(t, "1s [2 3]")
 
 		// Canceling every run cancels the handler.
-		begun := time.Now()
+		start := time.Now()
 		fs = enqueueEmbeds(t, s, 4, 5)
 		time.Sleep(1500 * time.Millisecond)
 		cancel(fs...)
 		synctest.Wait()
 		enqueueEmbeds(t, s, 6)
 		time.Sleep(time.Minute)
-		b.want(t, "1s [2 3]", fmt.Sprintf("%v [4 5]", begun.Sub(apitest.Epoch)+time.Second), fmt.Sprintf("%v [6]", begun.Sub(apitest.Epoch)+2500*time.Millisecond))
+		b.want(t, "1s [2 3]", fmt.Sprintf("%v [4 5]", start.Sub(apitest.Epoch)+time.Second), fmt.Sprintf("%v [6]", start.Sub(apitest.Epoch)+2500*time.Millisecond))
 
 		// A fully canceled batch never starts.
 		fs = enqueueEmbeds(t, s, 7, 8)

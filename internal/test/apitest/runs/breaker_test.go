@@ -35,9 +35,9 @@ func TestBreaker_PreservesAttemptsDuringOutage(t *testing.T) {
 		if got := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(got, `circuit breaker of queue "partner" tripped`) {
 			t.Errorf("Health reasons = %q, want a tripped breaker", got)
 		}
-		why, err := s.Explain(t.Context(), runs[499].ID())
-		if err != nil || !strings.HasPrefix(why.Reason, `circuit breaker of queue "partner" tripped after 10 of 10 attempts failed: next probe run in `) {
-			t.Errorf("Explain = %q, %v", why.Reason, err)
+		explanation, err := s.Explain(t.Context(), runs[499].ID())
+		if err != nil || !strings.HasPrefix(explanation.Reason, `circuit breaker of queue "partner" tripped after 10 of 10 attempts failed: next probe run in `) {
+			t.Errorf("Explain = %q, %v; want a tripped breaker", explanation.Reason, err)
 		}
 
 		time.Sleep(2 * time.Hour)

@@ -220,7 +220,7 @@ func TestRetryNow_FromTheHistory(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); got != "x" || err != nil {
-			t.Errorf("Wait: got %q, %v", got, err)
+			t.Errorf("Wait: got %q, %v; want x", got, err)
 		}
 		time.Sleep(time.Hour)
 		apitest.Shutdown(t, s)

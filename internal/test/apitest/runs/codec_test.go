@@ -19,15 +19,15 @@ import (
 // reverseCodec reverses and inverts bytes, and reports the run that owns them.
 type reverseCodec struct{ owners chan string }
 
-func (m reverseCodec) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+func (c reverseCodec) Encode(_ context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	select {
-	case m.owners <- r.Task + "/" + r.Tenant + "/" + r.Meta["customer"]:
+	case c.owners <- r.Task + "/" + r.Tenant + "/" + r.Meta["customer"]:
 	default:
 	}
 	return reverseBytes(plain), nil
 }
 
-func (m reverseCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
+func (c reverseCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
 	return reverseBytes(data), nil
 }
 
@@ -60,11 +60,11 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 					return in, err
 				}
 
-				here, err := scheduler.Step(ctx, "here", func(context.Context) (secret, error) { return in, nil })
+				inline, err := scheduler.Step(ctx, "here", func(context.Context) (secret, error) { return in, nil })
 				if err != nil {
 					return in, err
 				}
-				first := inner.Step(ctx, "first", here)
+				first := inner.Step(ctx, "first", inline)
 				second, err := inner.From(ctx, "second", first).Wait(ctx)
 				if err != nil {
 					return in, err
@@ -134,9 +134,9 @@ type flakyCodec struct {
 	failed atomic.Bool
 }
 
-func (a *flakyCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
-	plain, err := a.reverseCodec.Decode(ctx, r, data)
-	if string(plain) == `"half"` && !a.failed.Swap(true) {
+func (c *flakyCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) ([]byte, error) {
+	plain, err := c.reverseCodec.Decode(ctx, r, data)
+	if string(plain) == `"half"` && !c.failed.Swap(true) {
 		return nil, errors.New("the keys cannot be reached")
 	}
 	return plain, err
@@ -144,19 +144,19 @@ func (a *flakyCodec) Decode(ctx context.Context, r scheduler.Run, data []byte) (
 
 func TestWithCodec_DecodeErrorPreservesCheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		begun := 0
+		freshStarts := 0
 		s := apitest.Start(t, scheduler.WithCodec(new(flakyCodec)), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			var done string
 			if x := scheduler.Current(ctx); !x.Resume(&done) {
-				begun++
+				freshStarts++
 				return "", errors.Join(x.Checkpoint("half"), errors.New("transient failure"))
 			}
 			return done, nil
 		}))
 		out, err := apitest.Enqueue(t, s, apitest.Echo, "hello").Wait(t.Context())
 		synctest.Wait()
-		if out != "half" || err != nil || begun != 1 {
-			t.Errorf("got %q, %v after %d fresh starts, want 1", out, err, begun)
+		if out != "half" || err != nil || freshStarts != 1 {
+			t.Errorf("got %q, %v after %d fresh starts, want 1", out, err, freshStarts)
 		}
 	})
 }
@@ -164,12 +164,12 @@ func TestWithCodec_DecodeErrorPreservesCheckpoint(t *testing.T) {
 func TestWithCodec_MissingCodecLeavesRunPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		with := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(reverseCodec{}), scheduler.WithTasks("echo"))
-		if err := with.Start(t.Context()); err != nil {
+		withCodec := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(reverseCodec{}), scheduler.WithTasks("echo"))
+		if err := withCodec.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		f := apitest.Enqueue(t, with, apitest.Echo, "hello")
-		apitest.Shutdown(t, with)
+		f := apitest.Enqueue(t, withCodec, apitest.Echo, "hello")
+		apitest.Shutdown(t, withCodec)
 
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		time.Sleep(time.Minute)
@@ -230,11 +230,11 @@ func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
 // remoteCodec fails once its context is done, like a remote key service.
 type remoteCodec struct{ reverseCodec }
 
-func (d remoteCodec) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
+func (c remoteCodec) Encode(ctx context.Context, r scheduler.Run, plain []byte) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	return d.reverseCodec.Encode(ctx, r, plain)
+	return c.reverseCodec.Encode(ctx, r, plain)
 }
 
 func TestWithCodec_EncodesCheckpointAndResultAfterTimeout(t *testing.T) {

@@ -46,7 +46,7 @@ func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 
 func TestCount_MatchesListing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for place, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
+		for storage, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
 			s := startMixed(t, opts...)
 			synctest.Wait() // no run may finish between the queries
 			for _, f := range []scheduler.RunFilter{
@@ -71,12 +71,12 @@ func TestCount_MatchesListing(t *testing.T) {
 						}
 						key := strings.Join([]string{c.Time.Format(time.TimeOnly), c.Task, state, c.Queue, c.Tenant, c.Cause}, "|")
 						if want[key] != c.N {
-							t.Errorf("%s, %+v by %v: %d runs of %q, want %d", place, f, by, c.N, key, want[key])
+							t.Errorf("%s, %+v by %v: %d runs of %q, want %d", storage, f, by, c.N, key, want[key])
 						}
 						delete(want, key)
 					}
 					if len(want) > 0 {
-						t.Errorf("%s, %+v by %v: not counted: %v", place, f, by, want)
+						t.Errorf("%s, %+v by %v: not counted: %v", storage, f, by, want)
 					}
 				}
 			}
@@ -89,7 +89,7 @@ func TestCount_MatchesListing(t *testing.T) {
 
 // groupKey returns the run's key when grouping by the given fields.
 func groupKey(r *scheduler.Run, by []string) string {
-	has := func(name, value string) string {
+	ifGrouped := func(name, value string) string {
 		if slices.Contains(by, name) {
 			return value
 		}
@@ -102,7 +102,7 @@ func groupKey(r *scheduler.Run, by []string) string {
 		at = r.ID.Time().UTC().Truncate(time.Hour)
 	}
 	return strings.Join([]string{
-		at.Format(time.TimeOnly), has("task", r.Task), has("state", r.State.String()), has("queue", r.Queue), has("tenant", r.Tenant), has("cause", r.Cause()),
+		at.Format(time.TimeOnly), ifGrouped("task", r.Task), ifGrouped("state", r.State.String()), ifGrouped("queue", r.Queue), ifGrouped("tenant", r.Tenant), ifGrouped("cause", r.Cause()),
 	}, "|")
 }
 
@@ -122,8 +122,8 @@ func TestCount_CausesAndDurations(t *testing.T) {
 		if err != nil || len(ended) != 1 {
 			t.Fatalf("got %+v, %v; want one group", ended, err)
 		}
-		if took := ended[0].Took.Quantile(1); took < 18*time.Second || took > 20*time.Second {
-			t.Errorf("maximum duration = %v, want about 19s", took)
+		if elapsed := ended[0].Took.Quantile(1); elapsed < 18*time.Second || elapsed > 20*time.Second {
+			t.Errorf("maximum duration = %v, want about 19s", elapsed)
 		}
 		for _, err := range []error{
 			errorOf(s.Count(t.Context(), scheduler.RunFilter{}, "colour")), errorOf(s.Count(t.Context(), scheduler.RunFilter{Cause: "x"})),
@@ -150,7 +150,7 @@ func TestCount_RelaxedSkipsFlush(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		count := func(ctx context.Context) (n, unwritten int) {
+		count := func(ctx context.Context) (n, unflushed int) {
 			t.Helper()
 			counts, err := s.Count(ctx, scheduler.RunFilter{})
 			if err != nil {
@@ -165,11 +165,11 @@ func TestCount_RelaxedSkipsFlush(t *testing.T) {
 			}
 			return n, stats.Unflushed
 		}
-		if n, left := count(scheduler.Relaxed(t.Context())); n != 0 || left < runs {
-			t.Errorf("relaxed Count = %d with %d unflushed, want 0 and %d", n, left, runs)
+		if n, unflushed := count(scheduler.Relaxed(t.Context())); n != 0 || unflushed < runs {
+			t.Errorf("relaxed Count = %d with %d unflushed, want 0 and %d", n, unflushed, runs)
 		}
-		if n, left := count(t.Context()); n != runs || left >= runs {
-			t.Errorf("Count = %d with %d unflushed, want %d and almost none", n, left, runs)
+		if n, unflushed := count(t.Context()); n != runs || unflushed >= runs {
+			t.Errorf("Count = %d with %d unflushed, want %d and almost none", n, unflushed, runs)
 		}
 		time.Sleep(10 * time.Second) // wait for the periodic flush
 		if n, _ := count(scheduler.Relaxed(t.Context())); n != runs {

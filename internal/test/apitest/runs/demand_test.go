@@ -100,7 +100,7 @@ func TestDemand_StableUnderRateLimit(t *testing.T) {
 // The estimate must not depend on the order in which tasks are scanned.
 func TestDemand_StableWithMixedTasks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		lasts := func(d time.Duration) func(context.Context, int) error {
+		sleepFor := func(d time.Duration) func(context.Context, int) error {
 			return func(ctx context.Context, _ int) error {
 				select {
 				case <-time.After(d):
@@ -112,7 +112,7 @@ func TestDemand_StableWithMixedTasks(t *testing.T) {
 		long, short := scheduler.NewJob[int]("long"), scheduler.NewJob[int]("short")
 		s := apitest.Start(t, scheduler.WithConcurrency(2), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 3}),
 			scheduler.WithQueue("slow", scheduler.Queue{Rate: scheduler.Rate{N: 10, Per: time.Minute}}),
-			scheduler.WithFunc(long, lasts(time.Minute)), scheduler.WithFunc(short, lasts(time.Second)))
+			scheduler.WithFunc(long, sleepFor(time.Minute)), scheduler.WithFunc(short, sleepFor(time.Second)))
 		apitest.Enqueue(t, s, long, 0) // seed the duration estimate
 		apitest.Enqueue(t, s, short, 0)
 		time.Sleep(2 * time.Minute)

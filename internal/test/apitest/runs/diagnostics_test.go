@@ -139,7 +139,7 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 			return first.By + " and " + second.By, err
 		}))
 		run := apitest.Enqueue(t, s, publish, "v1")
-		ask := func() scheduler.RunID {
+		signalStep := func() scheduler.RunID {
 			t.Helper()
 			synctest.Wait()
 			e, err := s.Explain(t.Context(), run.ID())
@@ -152,13 +152,13 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 			return e.Question
 		}
 
-		first := ask()
+		first := signalStep()
 		if err := approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}); err != nil {
 			t.Fatal(err)
 		}
-		second := ask()
+		second := signalStep()
 		apitest.WantErr(t, "duplicate approval", approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}), scheduler.ErrConflict)
-		if again := ask(); again != second || second == first {
+		if again := signalStep(); again != second || second == first {
 			t.Errorf("second Question = %v, then %v; want one stable ID other than %v", second, again, first)
 		}
 

@@ -204,7 +204,7 @@ func TestEnqueueMany(t *testing.T) {
 			c := apitest.ClockAt(apitest.Epoch)
 			s := apitest.Start(t, scheduler.WithTasks("echo"), apitest.WithClock(c))
 			var last scheduler.RunID
-			mint := func(what string) {
+			wantAscendingIDs := func(what string) {
 				t.Helper()
 				for range 10 { // virtual time does not advance
 					futures, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 1000))
@@ -219,12 +219,12 @@ func TestEnqueueMany(t *testing.T) {
 					}
 				}
 			}
-			mint("same instant")
+			wantAscendingIDs("same instant")
 			c.Step(-500 * time.Millisecond)
-			mint("clock set back slightly")
+			wantAscendingIDs("clock set back slightly")
 			c.Step(-time.Hour)
 			last = scheduler.RunID{}
-			mint("clock set back an hour")
+			wantAscendingIDs("clock set back an hour")
 			if at := last.Time(); at.After(apitest.Epoch.Add(-50 * time.Minute)) {
 				t.Errorf("ID time = %v, want it to follow the clock", at)
 			}
@@ -342,7 +342,7 @@ func TestFuture_CancelingManyWaitersIsCheap(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
-		ctx, leave := context.WithCancel(t.Context())
+		ctx, cancel := context.WithCancel(t.Context())
 		var all sync.WaitGroup
 		for range 10_000 {
 			all.Go(func() { _, _ = f.Wait(ctx) })
@@ -350,7 +350,7 @@ func TestFuture_CancelingManyWaitersIsCheap(t *testing.T) {
 		synctest.Wait()
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		leave()
+		cancel()
 		all.Wait()
 		runtime.ReadMemStats(&after)
 		if got := (after.TotalAlloc - before.TotalAlloc) >> 20; got > 50 {
@@ -479,7 +479,7 @@ func TestEnqueue_UnknownTask(t *testing.T) {
 		f := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("declared"), "x")
 		e, err := s.Explain(t.Context(), f.ID())
 		if err != nil || apitest.ClosedGate(e).Name != "handler" || !strings.Contains(e.Reason, `"declared"`) {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want the handler gate", e, err)
 		}
 	})
 }

@@ -144,10 +144,10 @@ func TestWithOnFailed_SurvivesGoexit(t *testing.T) {
 func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var received, logged apitest.LineRecorder
-		hangs := make(chan struct{})
+		unblock := make(chan struct{})
 		s := apitest.Start(t, scheduler.WithHandler(failingTask, alwaysFail),
 			scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
-				<-hangs
+				<-unblock
 				received.Add("%v", r.ID)
 				if len(received.Lines) == 1 {
 					panic("no mail server")
@@ -168,7 +168,7 @@ func TestWithOnFailed_DoesNotBlockRuns(t *testing.T) {
 		if n := apitest.Live(t, s); n != 0 {
 			t.Errorf("%d runs are blocked by the callback", n)
 		}
-		close(hangs)
+		close(unblock)
 		synctest.Wait()
 		if n := len(received.Take()); n != 1001 {
 			t.Errorf("got %d alerts, want 1001", n)
@@ -211,7 +211,7 @@ func TestWithOnMissed_ReportsSkippedAndMissedTicks(t *testing.T) {
 }
 
 func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
-	for name, c := range map[string]struct{ takes, want time.Duration }{
+	for name, c := range map[string]struct{ duration, want time.Duration }{
 		"in time":             {3 * time.Second, 3 * time.Second},
 		"honors its context":  {time.Hour, 10 * time.Second},
 		"ignores its context": {-time.Hour, 11 * time.Second},
@@ -222,12 +222,12 @@ func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 				var cause, call error
 				s = apitest.NewScheduler(t, scheduler.WithHandler(charge, declineCard), scheduler.WithTasks("alert"),
 					scheduler.WithOnFailed(func(ctx context.Context, r scheduler.Run) {
-						if c.takes < 0 {
-							time.Sleep(-c.takes)
+						if c.duration < 0 {
+							time.Sleep(-c.duration)
 							return
 						}
 						select {
-						case <-time.After(c.takes):
+						case <-time.After(c.duration):
 						case <-ctx.Done():
 							cause = context.Cause(ctx)
 						}
@@ -244,10 +244,10 @@ func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 				if err := s.Shutdown(ctx); err != nil {
 					t.Errorf("Shutdown: %v", err)
 				}
-				if took := time.Since(began); took != c.want {
-					t.Errorf("Shutdown took %v, want %v", took, c.want)
+				if elapsed := time.Since(began); elapsed != c.want {
+					t.Errorf("Shutdown took %v, want %v", elapsed, c.want)
 				}
-				if cut := c.takes > c.want; cut != errors.Is(cause, scheduler.ErrShutdown) || call != nil {
+				if interrupted := c.duration > c.want; interrupted != errors.Is(cause, scheduler.ErrShutdown) || call != nil {
 					t.Errorf("context cause = %v, Get error = %v", cause, call)
 				}
 			})

@@ -12,12 +12,12 @@ import (
 
 // One tenant's backlog must not delay another tenant, regardless of run duration.
 func TestForTenant_FairUnderRateLimit(t *testing.T) {
-	for _, takes := range []time.Duration{0, 100 * time.Millisecond, 700 * time.Millisecond} {
-		t.Run(takes.String(), func(t *testing.T) {
+	for _, runTime := range []time.Duration{0, 100 * time.Millisecond, 700 * time.Millisecond} {
+		t.Run(runTime.String(), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				mail := scheduler.NewJob[string]("mail", scheduler.InQueue("mail"))
 				s := apitest.Start(t, scheduler.WithQueue("mail", scheduler.Queue{Limit: 5, Rate: scheduler.Rate{N: 10, Per: time.Second}}),
-					scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithFunc(mail, func(context.Context, string) error { time.Sleep(takes); return nil }))
+					scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithFunc(mail, func(context.Context, string) error { time.Sleep(runTime); return nil }))
 				// The tenant first occupies every slot with short runs.
 				if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
 					t.Fatal(err)
@@ -39,7 +39,7 @@ func TestForTenant_FairUnderRateLimit(t *testing.T) {
 					if _, err := id.Wait(t.Context()); err != nil {
 						t.Fatal(err)
 					}
-					if waited := time.Since(began) - takes; waited > time.Second {
+					if waited := time.Since(began) - runTime; waited > time.Second {
 						t.Errorf("run waited %v, want at most 1s", waited)
 					}
 				}

@@ -17,11 +17,11 @@ import (
 func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var notes apitest.LineRecorder
+		var recorded apitest.LineRecorder
 		opts := func(dir string) []scheduler.Option {
 			return []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				x := scheduler.Current(ctx)
-				notes.Add("%v: attempt %d of %v", time.Since(apitest.Epoch), x.Attempt(), x.ScheduledAt().Sub(apitest.Epoch))
+				recorded.Add("%v: attempt %d of %v", time.Since(apitest.Epoch), x.Attempt(), x.ScheduledAt().Sub(apitest.Epoch))
 				time.Sleep(50 * time.Second)
 				return "", nil
 			})}
@@ -29,13 +29,13 @@ func TestFieldBug05_KilledInTheMiddleOfARun(t *testing.T) {
 		s := apitest.Start(t, opts(dir)...)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/10 * * * * *"))
 		time.Sleep(15 * time.Second)
-		left := apitest.CrashCopy(t, dir)
+		crashedDir := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, s) // takes until 60 s
-		notes.Take()
+		recorded.Take()
 		time.Sleep(5 * time.Second)
-		s = apitest.Start(t, opts(left)...)
+		s = apitest.Start(t, opts(crashedDir)...)
 		time.Sleep(100 * time.Second)
-		got := notes.Take()
+		got := recorded.Take()
 		if len(got) != 2 || !strings.Contains(got[0], "attempt 2 of 10s") || !strings.Contains(got[1], "attempt 1") {
 			t.Errorf("attempts = %q, want attempt 2 of the lost run, then a new run", got)
 		}
@@ -61,13 +61,13 @@ func TestFieldBug10_KilledWhileHoldingLease(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Block, handle))
 		f := apitest.Enqueue(t, s, apitest.Block, 7)
-		left := apitest.CrashCopy(t, dir)
+		crashedDir := apitest.CrashCopy(t, dir)
 		close(release)
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Error(err)
 		}
 		apitest.Shutdown(t, s)
-		s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithHandler(apitest.Block, handle))
+		s = apitest.Start(t, scheduler.WithDataDir(crashedDir), scheduler.WithHandler(apitest.Block, handle))
 		got, err := apitest.Block.Future(s, f.ID()).Wait(t.Context())
 		r := apitest.Get(t, s, f.ID())
 		if got != 7 || err != nil || r.Attempt != 2 || r.Crashes != 1 || r.Failures != 0 {
@@ -93,11 +93,11 @@ func TestCrash_NotCountedAgainstWaitingHandler(t *testing.T) {
 		f := apitest.Enqueue(t, s, flow, "done", apitest.ExactBackoff(time.Second, 1))
 		for range 4 {
 			time.Sleep(10 * time.Second)
-			left := apitest.CrashCopy(t, dir)
+			crashedDir := apitest.CrashCopy(t, dir)
 			ctx, cancel := context.WithCancel(t.Context())
 			cancel()
 			s.Shutdown(ctx) // discard the crashed instance
-			dir = left
+			dir = crashedDir
 			s = apitest.Start(t, opts(dir)...)
 		}
 		got, err := flow.Future(s, f.ID()).Wait(t.Context())
@@ -137,12 +137,12 @@ func TestFieldBug16_PoisonRun(t *testing.T) {
 				for range 5 {
 					synctest.Wait()
 					time.Sleep(time.Minute)
-					left := apitest.CrashCopy(t, dir)
+					crashedDir := apitest.CrashCopy(t, dir)
 					ctx, cancel := context.WithCancel(t.Context())
 					cancel()
 					s.Shutdown(ctx) // discard the crashed instance
 					time.Sleep(time.Minute)
-					dir = left
+					dir = crashedDir
 					s = apitest.Start(t, opts(dir)...)
 				}
 				time.Sleep(time.Minute)

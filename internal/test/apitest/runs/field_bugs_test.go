@@ -137,15 +137,15 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 			work := scheduler.NewTask[string, string]("work", scheduler.Unique("K"))
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("work"))
 			f := apitest.Enqueue(t, s, work, "")
-			left := apitest.CrashCopy(t, dir)
-			s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithTasks("work"))
+			crashedDir := apitest.CrashCopy(t, dir)
+			s = apitest.Start(t, scheduler.WithDataDir(crashedDir), scheduler.WithTasks("work"))
 			_, err := work.Enqueue(t.Context(), s, "")
 			apitest.WantErr(t, "after the kill", err, scheduler.ErrConflict)
 			if err := s.Cancel(t.Context(), f.ID()); err != nil {
 				t.Fatal(err)
 			}
-			left = apitest.CrashCopy(t, left)
-			s = apitest.Start(t, scheduler.WithDataDir(left), scheduler.WithTasks("work"))
+			crashedDir = apitest.CrashCopy(t, crashedDir)
+			s = apitest.Start(t, scheduler.WithDataDir(crashedDir), scheduler.WithTasks("work"))
 			apitest.Enqueue(t, s, work, "")
 		})
 	})
@@ -176,9 +176,9 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 					t.Fatal(err)
 				}
 				for i := 1; i < len(starts); i++ {
-					least := max(time.Duration(float64(b.Initial)*(1-b.Jitter)), time.Millisecond)
-					if wait := starts[i] - starts[i-1]; wait < least || wait > b.Max {
-						t.Fatalf("delay before attempt %d = %v, want %v to %v", i+1, wait, least, b.Max)
+					minDelay := max(time.Duration(float64(b.Initial)*(1-b.Jitter)), time.Millisecond)
+					if wait := starts[i] - starts[i-1]; wait < minDelay || wait > b.Max {
+						t.Fatalf("delay before attempt %d = %v, want %v to %v", i+1, wait, minDelay, b.Max)
 					}
 				}
 			})

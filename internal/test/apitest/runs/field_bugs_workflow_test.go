@@ -17,22 +17,22 @@ var branch = scheduler.NewTask[string, string]("branch", apitest.ExactBackoff(ti
 
 // branches declares the graph A → B → D → E and A → C.
 func branches(ctx context.Context, fails string) []scheduler.Future[string] {
-	give := func(name string, opts ...scheduler.StepOption) scheduler.Future[string] {
+	declare := func(name string, opts ...scheduler.StepOption) scheduler.Future[string] {
 		if strings.Contains(fails, name) {
 			name += " fails"
 		}
 		return branch.Step(ctx, name[:1], name, opts...)
 	}
-	a := give("A")
+	a := declare("A")
 	b := branch.From(ctx, "B", a, scheduler.InQueue("of B"))
-	c := give("C", scheduler.Needs(a))
-	d := give("D", scheduler.Needs(b), scheduler.In(3*time.Hour))
+	c := declare("C", scheduler.Needs(a))
+	d := declare("D", scheduler.Needs(b), scheduler.In(3*time.Hour))
 	return []scheduler.Future[string]{a, b, c, d, branch.From(ctx, "E", d)}
 }
 
 // A workflow finishes once no step can run, and leaves none pending.
 func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
-	waits, hands := scheduler.NewTask[string, string]("waits"), scheduler.NewTask[string, string]("hands over")
+	waiting, declarative := scheduler.NewTask[string, string]("waits"), scheduler.NewTask[string, string]("hands over")
 	for _, tt := range []struct {
 		name, fails string
 		cancelB     bool
@@ -43,7 +43,7 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 		{"B is canceled in its queue", "", true, "succeeded canceled succeeded skipped skipped"},
 		{"all succeed while history is pruned", "", false, "succeeded succeeded succeeded succeeded succeeded"},
 	} {
-		for _, form := range []scheduler.Task[string, string]{waits, hands} {
+		for _, form := range []scheduler.Task[string, string]{waiting, declarative} {
 			t.Run(tt.name+", "+form.Name(), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					s := apitest.Start(t, apitest.Quiet, scheduler.WithRetention(scheduler.Retention{MaxAge: time.Minute}), scheduler.WithQueue("of B", scheduler.Queue{}),
@@ -53,10 +53,10 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 							}
 							return in, nil
 						}),
-						scheduler.WithWorkflow(hands, func(ctx context.Context, fails string) (scheduler.Future[string], error) {
+						scheduler.WithWorkflow(declarative, func(ctx context.Context, fails string) (scheduler.Future[string], error) {
 							return branches(ctx, fails)[4], nil
 						}),
-						scheduler.WithHandler(waits, func(ctx context.Context, fails string) (last string, err error) {
+						scheduler.WithHandler(waiting, func(ctx context.Context, fails string) (last string, err error) {
 							for _, step := range branches(ctx, fails) {
 								var wrong error
 								if last, wrong = step.Wait(ctx); wrong != nil {

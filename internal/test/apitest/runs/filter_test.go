@@ -44,7 +44,7 @@ func TestRunFilter(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		const a, b, c, later = `"a"`, `"b \"\u003cü\u003e\""`, `"c"`, `"later"`
-		for what, look := range map[string]struct {
+		for what, tt := range map[string]struct {
 			f    scheduler.RunFilter
 			want []string
 		}{
@@ -62,7 +62,7 @@ func TestRunFilter(t *testing.T) {
 			"page":                {scheduler.RunFilter{Before: ids[3], Limit: 2}, []string{c, b}},
 			"filtered page":       {scheduler.RunFilter{Before: ids[3], Limit: 1, Tenants: []string{"x"}}, []string{a}},
 		} {
-			apitest.WantLines(t, what, inputs(t, s, look.f), look.want...)
+			apitest.WantLines(t, what, inputs(t, s, tt.f), tt.want...)
 		}
 		for _, err := range s.Runs(t.Context(), scheduler.RunFilter{Limit: -1}) {
 			apitest.WantErr(t, "negative limit", err, scheduler.ErrInvalid)
@@ -101,9 +101,9 @@ func TestRunFilter_Pagination(t *testing.T) {
 
 func TestRetryMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		works := false
+		fixed := false
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
-			if !works && in != "good" {
+			if !fixed && in != "good" {
 				return "", scheduler.Permanent(errors.New("down"))
 			}
 			return in, nil
@@ -119,7 +119,7 @@ func TestRetryMany(t *testing.T) {
 			}
 		}
 
-		works = true
+		fixed = true
 		retry := func(what string, f scheduler.RunFilter, want int) {
 			t.Helper()
 			if n, err := s.RetryMany(t.Context(), f); n != want || err != nil {

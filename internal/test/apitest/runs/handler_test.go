@@ -401,13 +401,13 @@ func TestCurrent(t *testing.T) {
 		if x := scheduler.Current(t.Context()); x != nil {
 			t.Errorf("Current outside a handler = %v, want nil", x)
 		}
-		var notes apitest.LineRecorder
+		var recorded apitest.LineRecorder
 		var fences []uint64
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 			x := scheduler.Current(ctx)
 			var done int
 			resumed := x.Resume(&done)
-			notes.Add("attempt %d of %s at %v: resumed %v from %d", x.Attempt(), x.Task(), x.ScheduledAt().Sub(apitest.Epoch), resumed, done)
+			recorded.Add("attempt %d of %s at %v: resumed %v from %d", x.Attempt(), x.Task(), x.ScheduledAt().Sub(apitest.Epoch), resumed, done)
 			fences = append(fences, x.Fence())
 			x.Progress(0.5, "half")
 			if r := x.Run(); r.State != scheduler.Running || !r.Due.Equal(x.ScheduledAt()) || r.Failures != x.Attempt()-1 || r.Progress != 0.5 || r.Note != "half" {
@@ -426,7 +426,7 @@ func TestCurrent(t *testing.T) {
 		if got, err := f.Wait(t.Context()); err != nil || got != f.ID().String() {
 			t.Errorf("got %q, %v; want the run's ID", got, err)
 		}
-		apitest.WantLines(t, "attempts", notes.Take(), "attempt 1 of echo at 0s: resumed false from 0",
+		apitest.WantLines(t, "attempts", recorded.Take(), "attempt 1 of echo at 0s: resumed false from 0",
 			"attempt 2 of echo at 1m0s: resumed true from 10", "attempt 3 of echo at 3m0s: resumed true from 20")
 		if !(fences[0] < fences[1] && fences[1] < fences[2]) || apitest.Get(t, s, f.ID()).Fence != fences[2] {
 			t.Errorf("fences = %v and Run.Fence = %d, want increasing fences that end at Run.Fence", fences, apitest.Get(t, s, f.ID()).Fence)

@@ -19,7 +19,7 @@ import (
 type countingCluster struct {
 	*apitest.DiskCluster
 	runs     atomic.Int64
-	lead     *scheduler.Scheduler
+	leader   *scheduler.Scheduler
 	slow     *scheduler.Scheduler // lagging follower
 	slowNode string
 }
@@ -33,10 +33,10 @@ func startCountingCluster(t *testing.T) *countingCluster {
 			return in, nil
 		})}
 	})
-	lead := c.Leader()
-	c.slowNode = map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
-	c.lead, c.slow = c.Nodes[lead], c.Nodes[c.slowNode]
-	c.Net.SetPath(lead, c.slowNode, sim.LinkConfig{Latency: 40 * time.Millisecond})
+	leader := c.Leader()
+	c.slowNode = map[string]string{"a": "b", "b": "c", "c": "a"}[leader]
+	c.leader, c.slow = c.Nodes[leader], c.Nodes[c.slowNode]
+	c.Net.SetPath(leader, c.slowNode, sim.LinkConfig{Latency: 40 * time.Millisecond})
 	return c
 }
 
@@ -55,7 +55,7 @@ func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 		const rounds = 50
 		for range rounds {
 			id := scheduler.NewRunID()
-			if _, err := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
+			if _, err := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
 				t.Fatal(err)
 			}
 			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
@@ -68,7 +68,7 @@ func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
-		f := apitest.Enqueue(t, c.lead, apitest.Echo, "")
+		f := apitest.Enqueue(t, c.leader, apitest.Echo, "")
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -109,7 +109,7 @@ func TestWithID_AcceptedOnceAcrossNodes(t *testing.T) {
 func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
-		f := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
+		f := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
 		if _, err := f.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -138,7 +138,7 @@ func TestWithID_SurvivesRestart(t *testing.T) {
 			late <- err
 		}()
 		time.Sleep(time.Millisecond) // let the local duplicate check pass
-		if _, err := apitest.Enqueue(t, c.lead, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
+		if _, err := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		for node := range c.Dirs {
@@ -166,9 +166,9 @@ func TestEnqueue_RetriesStaleRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks(apitest.Echo.Name()))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
-		inside, runs := apitest.Root.Node(s), 1
+		internals, runs := apitest.Root.Node(s), 1
 		forgotten := func() (index uint64) {
-			inside.Replica.View(func(st *store.State) { index = st.Meta().Forgotten })
+			internals.Replica.View(func(st *store.State) { index = st.Meta().Forgotten })
 			return index
 		}
 		for bulk := make([]string, 1<<14); forgotten() == 0; runs += len(bulk) {
@@ -181,7 +181,7 @@ func TestEnqueue_RetriesStaleRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		late.AsOf = 1
-		if err := inside.Runs.Enqueue(t.Context(), "echo", late); err != nil {
+		if err := internals.Runs.Enqueue(t.Context(), "echo", late); err != nil {
 			t.Fatal(err)
 		}
 		if got := apitest.Live(t, s); got != runs+1 {

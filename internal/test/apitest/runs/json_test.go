@@ -122,18 +122,18 @@ func wantEnumNames[T interface {
 }, P interface {
 	*T
 	encoding.TextUnmarshaler
-}](t *testing.T, first, last T, words string) {
+}](t *testing.T, first, last T, names string) {
 	t.Helper()
 	var got []string
 	for v := first; v <= last; v++ {
 		text, err := v.MarshalText()
-		var back T
-		if err = errors.Join(err, P(&back).UnmarshalText(text)); err != nil || back != v || string(text) != v.String() {
-			t.Errorf("%T %v: text %q, read back as %v, error %v", v, v, text, back, err)
+		var decoded T
+		if err = errors.Join(err, P(&decoded).UnmarshalText(text)); err != nil || decoded != v || string(text) != v.String() {
+			t.Errorf("%T %v: text %q, read back as %v, error %v", v, v, text, decoded, err)
 		}
 		got = append(got, v.String())
 	}
-	apitest.WantLines(t, fmt.Sprintf("names of %T", first), got, strings.Fields(words)...)
+	apitest.WantLines(t, fmt.Sprintf("names of %T", first), got, strings.Fields(names)...)
 }
 
 // wantRoundTrip fails the test unless v round-trips through JSON.
@@ -143,11 +143,11 @@ func wantRoundTrip[T any](t *testing.T, v T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var back T
-	if err := json.Unmarshal(data, &back); err != nil {
+	var decoded T
+	if err := json.Unmarshal(data, &decoded); err != nil {
 		t.Fatalf("%s: %v", data, err)
 	}
-	if diff := cmp.Diff(v, back); diff != "" {
+	if diff := cmp.Diff(v, decoded); diff != "" {
 		t.Errorf("%T round trip (-want +got):\n%s", v, diff)
 	}
 }

@@ -346,8 +346,8 @@ func TestShutdown_Drain(t *testing.T) {
 			synctest.Wait()
 			began := time.Now()
 			apitest.Shutdown(t, s)
-			if took := time.Since(began); took < 20*time.Second || took > 21*time.Second {
-				t.Errorf("Shutdown took %v, want 20s to 21s", took)
+			if elapsed := time.Since(began); elapsed < 20*time.Second || elapsed > 21*time.Second {
+				t.Errorf("Shutdown took %v, want 20s to 21s", elapsed)
 			}
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
 			if r := apitest.Get(t, s, running.ID()); r.State != scheduler.Succeeded || string(r.Result) != `"running"` {
@@ -404,8 +404,8 @@ func TestRun(t *testing.T) {
 		if err := <-done; err != nil {
 			t.Errorf("Run: %v", err)
 		}
-		if took := time.Since(began); took < 5*time.Second || took > 6*time.Second {
-			t.Errorf("Run returned after %v, want 5s to 6s", took)
+		if elapsed := time.Since(began); elapsed < 5*time.Second || elapsed > 6*time.Second {
+			t.Errorf("Run returned after %v, want 5s to 6s", elapsed)
 		}
 	})
 }

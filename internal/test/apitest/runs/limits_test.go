@@ -110,14 +110,14 @@ func TestRate(t *testing.T) {
 				}))
 		}
 		s := start()
-		var waits scheduler.RunID
+		var pending scheduler.RunID
 		for _, to := range []string{"a", "b", "c", "d"} {
-			waits = apitest.Enqueue(t, s, mail, to).ID()
+			pending = apitest.Enqueue(t, s, mail, to).ID()
 		}
 		synctest.Wait()
-		e, err := s.Explain(t.Context(), waits)
+		e, err := s.Explain(t.Context(), pending)
 		if err != nil || apitest.ClosedGate(e).Name != "queue_rate" || e.Reason != `queue "mail" is rate limited to 6 per 1m0s (next start in 10s)` {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want the queue_rate gate for 10s", e, err)
 		}
 		time.Sleep(15 * time.Second)
 
@@ -196,16 +196,16 @@ func TestRate_ExemptsCrashedRuns(t *testing.T) {
 func TestKey_SharedByScheduledAndEnqueuedRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handle, release := apitest.Blocker()
-		about := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key("a")}
+		opts := []scheduler.RunOption{scheduler.InQueue("sync"), scheduler.Key("a")}
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithQueue("sync", scheduler.Queue{KeyLimit: 1}),
-			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Block.With(1, about...)))
+			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Block.With(1, opts...)))
 		time.Sleep(time.Hour)
-		asked := apitest.Enqueue(t, s, apitest.Block, 2, about...).ID()
+		enqueued := apitest.Enqueue(t, s, apitest.Block, 2, opts...).ID()
 		synctest.Wait()
-		apitest.WantState(t, s, asked, scheduler.Ready)
+		apitest.WantState(t, s, enqueued, scheduler.Ready)
 		release <- struct{}{}
 		synctest.Wait()
-		apitest.WantState(t, s, asked, scheduler.Running)
+		apitest.WantState(t, s, enqueued, scheduler.Running)
 		close(release)
 	})
 }

@@ -28,7 +28,7 @@ func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 		_, err = s.Lock(short, "reindex")
 		apitest.WantErr(t, "held lock", err, context.DeadlineExceeded)
 
-		turns, last := make(chan int), first.Fence()
+		acquired, last := make(chan int), first.Fence()
 		for i := range 3 {
 			go func() {
 				lock, err := s.Lock(t.Context(), "reindex")
@@ -42,7 +42,7 @@ func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 				last = lock.Fence()
 				time.Sleep(time.Second)
 				lock.Unlock()
-				turns <- i
+				acquired <- i
 			}()
 			synctest.Wait()
 		}
@@ -55,7 +55,7 @@ func TestLock_FIFOWithIncreasingFences(t *testing.T) {
 			t.Error("context is not done after Unlock")
 		}
 		for i := range 3 {
-			if got := <-turns; got != i {
+			if got := <-acquired; got != i {
 				t.Errorf("acquisition %d went to caller %d, want FIFO order", i, got)
 			}
 		}
@@ -109,9 +109,9 @@ func TestLock_OccupiesNoSlot(t *testing.T) {
 		}
 		defer lock.Unlock()
 
-		within, cancel := context.WithTimeout(lock.Context(), time.Hour)
+		waitCtx, cancel := context.WithTimeout(lock.Context(), time.Hour)
 		defer cancel()
-		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(within); err != nil {
+		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(waitCtx); err != nil {
 			t.Errorf("Wait while holding a lock: %v", err)
 		}
 	})
@@ -136,9 +136,9 @@ func TestLock_IsARun(t *testing.T) {
 		if len(all) != 2 || all[0].Key != "reindex" {
 			t.Fatalf("runs: %+v, want two with key reindex", all)
 		}
-		why, err := s.Explain(t.Context(), all[0].ID)
-		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || why.Reason != want {
-			t.Errorf("Explain = %q, %v; want %q", why.Reason, err, want)
+		explanation, err := s.Explain(t.Context(), all[0].ID)
+		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || explanation.Reason != want {
+			t.Errorf("Explain = %q, %v; want %q", explanation.Reason, err, want)
 		}
 		if err := s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}); err != nil {
 			t.Fatal(err)

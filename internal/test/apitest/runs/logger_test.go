@@ -22,12 +22,12 @@ type chanMutex chan struct{}
 
 func newChanMutex() chanMutex { return make(chanMutex, 1) }
 
-func (s chanMutex) lock()   { s <- struct{}{} }
-func (s chanMutex) unlock() { <-s }
+func (m chanMutex) lock()   { m <- struct{}{} }
+func (m chanMutex) unlock() { <-m }
 
-func (s chanMutex) wait() {
-	s.lock()
-	defer s.unlock()
+func (m chanMutex) wait() {
+	m.lock()
+	defer m.unlock()
 }
 
 // blockingLogHandler blocks on a chanMutex, optionally in Enabled too.
@@ -36,24 +36,24 @@ type blockingLogHandler struct {
 	blockEnabled bool
 }
 
-func (p blockingLogHandler) Enabled(context.Context, slog.Level) bool {
-	if p.blockEnabled {
-		p.wait()
+func (h blockingLogHandler) Enabled(context.Context, slog.Level) bool {
+	if h.blockEnabled {
+		h.wait()
 	}
 	return true
 }
 
-func (p blockingLogHandler) Handle(context.Context, slog.Record) error {
-	p.wait()
+func (h blockingLogHandler) Handle(context.Context, slog.Record) error {
+	h.wait()
 	return nil
 }
 
-func (p blockingLogHandler) WithAttrs([]slog.Attr) slog.Handler {
-	p.wait()
-	return p
+func (h blockingLogHandler) WithAttrs([]slog.Attr) slog.Handler {
+	h.wait()
+	return h
 }
 
-func (p blockingLogHandler) WithGroup(string) slog.Handler { return p }
+func (h blockingLogHandler) WithGroup(string) slog.Handler { return h }
 
 // stuckMeters provides histograms that block on a chanMutex.
 type (
@@ -101,7 +101,7 @@ func mustFail(t *testing.T, s *scheduler.Scheduler) {
 func alwaysFail(context.Context, string) (string, error) { return "", errors.New("expected failure") }
 
 func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
-	for name, with := range map[string]func(chanMutex) scheduler.Option{
+	for name, option := range map[string]func(chanMutex) scheduler.Option{
 		"logger": func(s chanMutex) scheduler.Option {
 			return scheduler.WithLogger(slog.New(blockingLogHandler{s, false}))
 		},
@@ -109,13 +109,13 @@ func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
 		"meters":         func(s chanMutex) scheduler.Option { return scheduler.WithMeterProvider(stuckMeters{chanMutex: s}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			hangs := newChanMutex()
-			s, err := scheduler.New(scheduler.WithHandler(failingTask, alwaysFail), with(hangs))
+			blocker := newChanMutex()
+			s, err := scheduler.New(scheduler.WithHandler(failingTask, alwaysFail), option(blocker))
 			if err != nil {
 				t.Fatal(err)
 			}
-			hangs.lock()
-			release := sync.OnceFunc(hangs.unlock)
+			blocker.lock()
+			release := sync.OnceFunc(blocker.unlock)
 			defer release()
 			if err := s.Start(apitest.Context(t)); err != nil {
 				t.Fatal(err)
@@ -144,14 +144,14 @@ func TestCluster_ToleratesBlockedLeaderLogger(t *testing.T) {
 
 func TestShutdown_WaitsASecondForTheLogger(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reads := make(chan struct{})
-		s := apitest.Start(t, scheduler.WithLogger(slog.New(apitest.LogHandler(func(slog.Record) { <-reads }))))
+		unblock := make(chan struct{})
+		s := apitest.Start(t, scheduler.WithLogger(slog.New(apitest.LogHandler(func(slog.Record) { <-unblock }))))
 		began := time.Now()
 		apitest.Shutdown(t, s)
 		if got := time.Since(began); got != time.Second {
 			t.Errorf("Shutdown took %v, want 1s", got)
 		}
-		close(reads)
+		close(unblock)
 	})
 }
 

@@ -83,17 +83,17 @@ func TestLogs_Follow(t *testing.T) {
 			return in, nil
 		}))
 		f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
-		begun, n := time.Now(), 0
+		start, n := time.Now(), 0
 		for l, err := range s.Logs(t.Context(), f.ID(), scheduler.LogFilter{Follow: true}) {
 			if err != nil {
 				t.Fatal(err)
 			}
 			n++
-			if late := time.Since(begun) - time.Hour - time.Duration(n)*time.Minute; l.Text != fmt.Sprint(n-1) || late > 300*time.Millisecond {
+			if late := time.Since(start) - time.Hour - time.Duration(n)*time.Minute; l.Text != fmt.Sprint(n-1) || late > 300*time.Millisecond {
 				t.Errorf("line %d = %q, delayed by %v", n, l.Text, late)
 			}
 		}
-		if late := time.Since(begun) - time.Hour - 4*time.Minute; n != 3 || late > 10*time.Millisecond {
+		if late := time.Since(start) - time.Hour - 4*time.Minute; n != 3 || late > 10*time.Millisecond {
 			t.Errorf("got %d lines; stream ended %v after the run, want 3 lines and at most 10ms", n, late)
 		}
 	})
@@ -170,11 +170,11 @@ func testLogsExpire(t *testing.T, others scheduler.Option) {
 
 func wantLogsPruned(t *testing.T, dir string, id scheduler.RunID) {
 	t.Helper()
-	kept := runlog.NewStore(filepath.Join(dir, "logs.db"), slog.New(slog.DiscardHandler))
-	if p, err := kept.Read(runlog.Query{Run: store.RunID(id)}); err != nil || len(p.Chunks) > 0 {
+	logStore := runlog.NewStore(filepath.Join(dir, "logs.db"), slog.New(slog.DiscardHandler))
+	if p, err := logStore.Read(runlog.Query{Run: store.RunID(id)}); err != nil || len(p.Chunks) > 0 {
 		t.Errorf("logs of pruned run = %+v, %v; want none", p, err)
 	}
-	if err := kept.Close(); err != nil {
+	if err := logStore.Close(); err != nil {
 		t.Error(err)
 	}
 }

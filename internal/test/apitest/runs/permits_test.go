@@ -16,8 +16,8 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t,
 			scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1, KeyLimit: 1}),
-			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, how string) (string, error) {
-				switch how {
+			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, outcome string) (string, error) {
+				switch outcome {
 				case "panic":
 					panic("as asked")
 				case "permanent":
@@ -30,28 +30,28 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 					<-ctx.Done()
 					return "", context.Cause(ctx)
 				}
-				return how, nil
+				return outcome, nil
 			}))
-		enqueue := func(how string, opts ...scheduler.RunOption) scheduler.Future[string] {
-			return apitest.Enqueue(t, s, apitest.Echo, how, append(opts, scheduler.InQueue("narrow"), scheduler.ForTenant("acme"), scheduler.Key("a"),
+		enqueue := func(outcome string, opts ...scheduler.RunOption) scheduler.Future[string] {
+			return apitest.Enqueue(t, s, apitest.Echo, outcome, append(opts, scheduler.InQueue("narrow"), scheduler.ForTenant("acme"), scheduler.Key("a"),
 				apitest.ExactBackoff(time.Second, 1))...)
 		}
 
-		for _, how := range []string{"panic", "permanent", "snooze", "cancel", "timeout", "expire"} {
-			first := enqueue(how, scheduler.Timeout(10*time.Second))
-			if how == "expire" { // while the first one runs
+		for _, outcome := range []string{"panic", "permanent", "snooze", "cancel", "timeout", "expire"} {
+			first := enqueue(outcome, scheduler.Timeout(10*time.Second))
+			if outcome == "expire" { // while the first one runs
 				enqueue("late", scheduler.ExpireAfter(time.Second))
 			}
 			synctest.Wait()
-			if how == "cancel" {
+			if outcome == "cancel" {
 				if err := first.Cancel(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 			}
 
-			within, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-			if got, err := enqueue("next").Wait(within); got != "next" || err != nil {
-				t.Errorf("after %q: got %q, %v, want the next run to succeed", how, got, err)
+			waitCtx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+			if got, err := enqueue("next").Wait(waitCtx); got != "next" || err != nil {
+				t.Errorf("after %q: got %q, %v, want the next run to succeed", outcome, got, err)
 			}
 			cancel()
 		}

@@ -29,8 +29,8 @@ func TestUses_AssignsDistinctUnits(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		if why, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(why.Reason, "has that much available") {
-			t.Errorf("last run: Explain = %q, %v; want insufficient resources", why.Reason, err)
+		if explanation, err := s.Explain(t.Context(), runs[3].ID()); err != nil || !strings.Contains(explanation.Reason, "has that much available") {
+			t.Errorf("last run: Explain = %q, %v; want insufficient resources", explanation.Reason, err)
 		}
 
 		var got [][]int
@@ -45,8 +45,8 @@ func TestUses_AssignsDistinctUnits(t *testing.T) {
 		if diff := cmp.Diff([][]int{{0, 1}, {0, 1}, {2, 3}, {2, 3}}, got); diff != "" {
 			t.Errorf("units (-want +got):\n%s", diff)
 		}
-		if took := time.Since(began); took < 2*time.Second {
-			t.Errorf("runs took %v, want at least 2s", took)
+		if elapsed := time.Since(began); elapsed < 2*time.Second {
+			t.Errorf("runs took %v, want at least 2s", elapsed)
 		}
 
 		workers, err := s.Workers(t.Context())
@@ -60,9 +60,9 @@ func TestUses_FullWorkerCapacity(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithResource("memory_mb", 16384))
 		for _, mb := range []int{16384, 16383, 16001} {
-			within, cancel := context.WithTimeout(t.Context(), time.Minute)
+			waitCtx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Uses("memory_mb", mb)).Wait(within); err != nil {
+			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Uses("memory_mb", mb)).Wait(waitCtx); err != nil {
 				t.Errorf("run using %d MB: %v", mb, err)
 			}
 		}
@@ -102,9 +102,9 @@ func TestRequires_ExplainsUnmetRequirements(t *testing.T) {
 			"run requires 4321 memory_mb, but no live worker for this task has more than 0": {scheduler.Uses("memory_mb", 4321)},
 		} {
 			f := apitest.Enqueue(t, s, apitest.Echo, "", opts...)
-			why, err := s.Explain(t.Context(), f.ID())
-			if err != nil || why.Reason != want {
-				t.Errorf("got %q, %v; want %q", why.Reason, err, want)
+			explanation, err := s.Explain(t.Context(), f.ID())
+			if err != nil || explanation.Reason != want {
+				t.Errorf("got %q, %v; want %q", explanation.Reason, err, want)
 			}
 			if all := strings.Join(s.Health(t.Context()).Reasons, "\n"); !strings.Contains(all, `task "echo" cannot run (1 pending): `+want) {
 				t.Errorf("Health reasons = %q, want %q", all, want)
@@ -164,18 +164,18 @@ func TestPreemptible_YieldsAndResumesFromCheckpoint(t *testing.T) {
 		began := time.Now()
 		long := apitest.Enqueue(t, s, render, 60)
 		time.Sleep(20 * time.Second)
-		asked := time.Now()
+		enqueuedAt := time.Now()
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Priority(scheduler.Critical)).Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if took := time.Since(asked); took > time.Second {
-			t.Errorf("urgent run took %v, want at most 1s", took)
+		if elapsed := time.Since(enqueuedAt); elapsed > time.Second {
+			t.Errorf("urgent run took %v, want at most 1s", elapsed)
 		}
 		if attempts, err := long.Wait(t.Context()); err != nil || attempts != 2 {
 			t.Errorf("preempted run: got %d attempts, %v; want 2", attempts, err)
 		}
-		if took := time.Since(began); took > 62*time.Second {
-			t.Errorf("60s of work took %v, want at most 62s", took)
+		if elapsed := time.Since(began); elapsed > 62*time.Second {
+			t.Errorf("60s of work took %v, want at most 62s", elapsed)
 		}
 	})
 }

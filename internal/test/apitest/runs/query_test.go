@@ -91,17 +91,17 @@ func TestGet_FromMemoryAndHistory(t *testing.T) {
 		if string(want.Result) != `"x"` || want.Meta["k"] != "v" || !want.Finished.Equal(apitest.Epoch) || !want.Started.Equal(apitest.Epoch) {
 			t.Errorf("finished run = %+v, want its result, meta and times set", want)
 		}
-		same := func(where string) {
+		wantUnchanged := func(where string) {
 			t.Helper()
 			if diff := cmp.Diff(want, apitest.Get(t, s, f.ID()), cmp.AllowUnexported(scheduler.Run{})); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", where, diff)
 			}
 		}
 		time.Sleep(time.Hour)
-		same("in the history")
+		wantUnchanged("in the history")
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		same("after a restart")
+		wantUnchanged("after a restart")
 		if got, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); got != "x" || err != nil {
 			t.Errorf("Wait after a restart: got %q, %v; want %q", got, err, "x")
 		}
@@ -287,11 +287,11 @@ func TestBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.Enqueue(t, s, apitest.Echo, "")
-		var whole, cut bytes.Buffer
-		if err := s.Backup(t.Context(), &whole); err != nil || whole.Len() == 0 {
-			t.Errorf("Backup: %d bytes, %v; want a non-empty backup", whole.Len(), err)
+		var complete, truncated bytes.Buffer
+		if err := s.Backup(t.Context(), &complete); err != nil || complete.Len() == 0 {
+			t.Errorf("Backup: %d bytes, %v; want a non-empty backup", complete.Len(), err)
 		}
-		if err := s.Backup(t.Context(), &failingWriter{w: &cut, left: whole.Len() / 2}); !errors.Is(err, errFull) {
+		if err := s.Backup(t.Context(), &failingWriter{w: &truncated, remaining: complete.Len() / 2}); !errors.Is(err, errFull) {
 			t.Errorf("Backup to a failing writer = %v, want errFull", err)
 		}
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
@@ -304,12 +304,12 @@ var errFull = errors.New("disk full")
 
 // failingWriter fails after a given number of bytes.
 type failingWriter struct {
-	w    *bytes.Buffer
-	left int
+	w         *bytes.Buffer
+	remaining int
 }
 
 func (f *failingWriter) Write(b []byte) (int, error) {
-	if f.left -= len(b); f.left < 0 {
+	if f.remaining -= len(b); f.remaining < 0 {
 		return 0, errFull
 	}
 	return f.w.Write(b)

@@ -51,7 +51,7 @@ func TestQueueLimit(t *testing.T) {
 		apitest.WantState(t, s, other.ID(), scheduler.Running)
 		e, err := s.Explain(t.Context(), futures[4].ID())
 		if err != nil || apitest.ClosedGate(e).Name != "queue_limit" || e.Reason != `queue "narrow" is at its concurrency limit of 2 (2 running)` || e.Ahead != 2 {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want the queue_limit gate with 2 runs ahead", e, err)
 		}
 		for i := range 6 {
 			release <- struct{}{}
@@ -97,7 +97,7 @@ func TestPauseQueue(t *testing.T) {
 		apitest.WantState(t, s, second.ID(), scheduler.Ready)
 		apitest.WantState(t, s, delayed.ID(), scheduler.Ready)
 		if e, err := s.Explain(t.Context(), second.ID()); err != nil || apitest.ClosedGate(e).Name != "paused" || e.Reason != `queue "q" is paused` {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want the paused gate", e, err)
 		}
 		if err := s.ResumeQueue(t.Context(), "q"); err != nil {
 			t.Fatal(err)
@@ -117,7 +117,7 @@ func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 		time.Sleep(time.Minute - 5*time.Millisecond) // already leased
 		apitest.WantState(t, s, f.ID(), scheduler.Assigned)
 		if e, err := s.Explain(t.Context(), f.ID()); err != nil || apitest.ClosedGate(e).Name != "due" || !apitest.ClosedGate(e).Until.Equal(apitest.Epoch.Add(time.Minute)) {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want the due gate until 1m", e, err)
 		}
 		time.Sleep(5 * time.Millisecond)
 		synctest.Wait()
@@ -128,9 +128,9 @@ func TestExplain_AssignedRunWaitsUntilDue(t *testing.T) {
 func TestPriority(t *testing.T) {
 	t.Run("orders by class, then due time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			var notes apitest.LineRecorder
+			var recorded apitest.LineRecorder
 			s := apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
-				notes.Add("%s", in)
+				recorded.Add("%s", in)
 				return "", nil
 			}))
 			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
@@ -147,7 +147,7 @@ func TestPriority(t *testing.T) {
 				t.Fatal(err)
 			}
 			time.Sleep(time.Second)
-			apitest.WantLines(t, "order", notes.Take(), "3.0", "3.1", "2.0", "2.1", "1.0", "1.1", "0.0", "0.1")
+			apitest.WantLines(t, "order", recorded.Take(), "3.0", "3.1", "2.0", "2.1", "1.0", "1.1", "0.0", "0.1")
 		})
 	})
 	t.Run("aging prevents starvation", func(t *testing.T) {

@@ -15,11 +15,11 @@ import (
 // wantOverloaded asserts that err is an OverloadedError and returns it.
 func wantOverloaded(t *testing.T, what string, err error) scheduler.OverloadedError {
 	t.Helper()
-	busy := new(scheduler.OverloadedError)
-	if !errors.As(err, &busy) {
+	overloaded := new(scheduler.OverloadedError)
+	if !errors.As(err, &overloaded) {
 		t.Fatalf("%s: got %v, want an OverloadedError", what, err)
 	}
-	return *busy
+	return *overloaded
 }
 
 func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
@@ -38,9 +38,9 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		busy := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
-		if busy.Tenant != "acme" || busy.What != `tenant "acme" has 3 pending runs, the limit is 3` || busy.RetryAfter < 800*time.Millisecond || busy.RetryAfter > 1200*time.Millisecond {
-			t.Errorf("got %+v, want acme's quota and a RetryAfter of about 1s", busy)
+		overloaded := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
+		if overloaded.Tenant != "acme" || overloaded.What != `tenant "acme" has 3 pending runs, the limit is 3` || overloaded.RetryAfter < 800*time.Millisecond || overloaded.RetryAfter > 1200*time.Millisecond {
+			t.Errorf("got %+v, want acme's quota and a RetryAfter of about 1s", overloaded)
 		}
 		if err := enqueue(1); err != nil {
 			t.Errorf("Enqueue for another tenant: %v", err)
@@ -56,8 +56,8 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 				t.Errorf("Enqueue in the small queue = %v, want accepted = %v", err, ok)
 			}
 		}
-		if busy := wantOverloaded(t, "over the queue limit", enqueue(1, small)); busy.Tenant != "" {
-			t.Errorf("Tenant = %q, want empty for a full queue", busy.Tenant)
+		if overloaded := wantOverloaded(t, "over the queue limit", enqueue(1, small)); overloaded.Tenant != "" {
+			t.Errorf("Tenant = %q, want empty for a full queue", overloaded.Tenant)
 		}
 		close(release)
 	})
@@ -127,8 +127,8 @@ func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
 		time.Sleep(3*time.Hour + time.Minute)
 		_, err := s.RunNow(t.Context(), "hourly")
-		if busy := wantOverloaded(t, "RunNow", err); busy.Tenant != "acme" {
-			t.Errorf("got %+v, want the tenant's quota", busy)
+		if overloaded := wantOverloaded(t, "RunNow", err); overloaded.Tenant != "acme" {
+			t.Errorf("got %+v, want the tenant's quota", overloaded)
 		}
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 3 || err != nil {
 			t.Fatalf("Backfill = %d, %v; want 3", n, err)
@@ -214,8 +214,8 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 			t.Fatalf("many runs in one call: %v", err)
 		}
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", acme)
-		if busy := wantOverloaded(t, "over the call rate", err); busy.RetryAfter != 10*time.Second || busy.Tenant != "acme" {
-			t.Errorf("got %+v, want RetryAfter 10s", busy)
+		if overloaded := wantOverloaded(t, "over the call rate", err); overloaded.RetryAfter != 10*time.Second || overloaded.Tenant != "acme" {
+			t.Errorf("got %+v, want RetryAfter 10s", overloaded)
 		}
 		time.Sleep(10 * time.Second)
 
@@ -225,8 +225,8 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 		if err := hourly("first"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := wantOverloaded(t, "over the schedule quota", hourly("second")); busy.RetryAfter != 0 {
-			t.Errorf("got %+v, want zero RetryAfter", busy)
+		if overloaded := wantOverloaded(t, "over the schedule quota", hourly("second")); overloaded.RetryAfter != 0 {
+			t.Errorf("got %+v, want zero RetryAfter", overloaded)
 		}
 		if err := s.DeleteSchedule(t.Context(), "first"); err != nil {
 			t.Fatal(err)
@@ -251,11 +251,11 @@ func TestMaxSchedules_AppliesOnTenantChange(t *testing.T) {
 			}
 		}
 		err := s.Schedule(t.Context(), "second", scheduler.Every(time.Hour), apitest.Echo.With("", acme), scheduler.Canary{Share: 1})
-		if busy := wantOverloaded(t, "canary for the tenant", err); busy.Tenant != "acme" {
-			t.Errorf("got %+v, want the quota of acme", busy)
+		if overloaded := wantOverloaded(t, "canary for the tenant", err); overloaded.Tenant != "acme" {
+			t.Errorf("got %+v, want the quota of acme", overloaded)
 		}
-		if busy := wantOverloaded(t, "second schedule for the tenant", set("second", "", acme)); busy.Tenant != "acme" {
-			t.Errorf("got %+v, want the quota of acme", busy)
+		if overloaded := wantOverloaded(t, "second schedule for the tenant", set("second", "", acme)); overloaded.Tenant != "acme" {
+			t.Errorf("got %+v, want the quota of acme", overloaded)
 		}
 	})
 }
@@ -282,8 +282,8 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		if err := set("one"); err != nil {
 			t.Fatal(err)
 		}
-		if busy := wantOverloaded(t, "second change", set("two")); busy.RetryAfter != time.Hour {
-			t.Errorf("got %+v, want RetryAfter 1h", busy)
+		if overloaded := wantOverloaded(t, "second change", set("two")); overloaded.RetryAfter != time.Hour {
+			t.Errorf("got %+v, want RetryAfter 1h", overloaded)
 		}
 		time.Sleep(time.Hour)
 		if err := set("two"); err != nil {

@@ -166,7 +166,7 @@ func TestRepair_ClusterFetchesIntactCopy(t *testing.T) {
 
 		time.Sleep(4 * time.Second)
 		if got, err := f.Wait(apitest.Context(t)); got != "pay 100" || err != nil {
-			t.Errorf("Wait: got %q, %v", got, err)
+			t.Errorf("Wait: got %q, %v; want pay 100", got, err)
 		}
 		for id, s := range c.Nodes {
 			if h := s.Health(t.Context()); !h.OK || h.Leader != leader {

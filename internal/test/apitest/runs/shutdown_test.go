@@ -116,8 +116,8 @@ func TestShutdown_InHandler(t *testing.T) {
 				return s.Shutdown(ctx)
 			})
 			apitest.WantErr(t, "Shutdown", err, context.DeadlineExceeded)
-			if took := time.Since(began); took != 5*time.Second {
-				t.Errorf("Shutdown took %v, want 5s", took)
+			if elapsed := time.Since(began); elapsed != 5*time.Second {
+				t.Errorf("Shutdown took %v, want 5s", elapsed)
 			}
 			apitest.Shutdown(t, s)
 		})

@@ -93,12 +93,12 @@ func TestTenants_ParentsAndChildrenShareLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		family := scheduler.NewTask[int, int]("family")
 		var s *scheduler.Scheduler
-		s = apitest.Start(t, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 2}), scheduler.WithHandler(family, func(ctx context.Context, below int) (int, error) {
+		s = apitest.Start(t, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 2}), scheduler.WithHandler(family, func(ctx context.Context, fanOut int) (int, error) {
 			time.Sleep(time.Second)
 			sum := 1
 			var children []scheduler.Future[int]
-			for range below { // children inherit the tenant
-				child, err := family.Enqueue(ctx, s, below-1)
+			for range fanOut { // children inherit the tenant
+				child, err := family.Enqueue(ctx, s, fanOut-1)
 				if err != nil {
 					return 0, err
 				}

@@ -104,8 +104,8 @@ func TestTotalTimeout(t *testing.T) {
 			if _, err := run.Wait(t.Context()); !errors.Is(err, scheduler.ErrTimeout) {
 				t.Errorf("%s: got %v, want ErrTimeout", name, err)
 			}
-			if took := time.Since(began); took < 70*time.Minute || took > 71*time.Minute {
-				t.Errorf("%s: took %v, want 1h10m", name, took)
+			if elapsed := time.Since(began); elapsed < 70*time.Minute || elapsed > 71*time.Minute {
+				t.Errorf("%s: took %v, want 1h10m", name, elapsed)
 			}
 			synctest.Wait() // the handler has returned
 			if name == "hangs" && !errors.Is(cause, scheduler.ErrTimeout) {

@@ -15,11 +15,11 @@ import (
 func TestStep_ShutdownIsNotAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ask, dir := scheduler.NewTask[string, string]("ask"), t.TempDir()
-		release := func(answers bool) *scheduler.Scheduler {
+		release := func(responds bool) *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"),
 				scheduler.WithHandler(ask, func(ctx context.Context, _ string) (string, error) {
 					reply, err := scheduler.Step(ctx, "model", func(ctx context.Context) (string, error) {
-						if !answers {
+						if !responds {
 							<-ctx.Done()
 						}
 						return "yes", ctx.Err()
@@ -134,9 +134,9 @@ func TestCancel_DoesNotWaitForStepBackoff(t *testing.T) {
 				return err
 			}),
 			scheduler.WithFunc(onboard, func(ctx context.Context, name string) error {
-				made := account.Step(ctx, "account", name)
-				remove.Step(ctx, "remove", name, scheduler.Needs(made), scheduler.Undo())
-				_, err := made.Wait(ctx)
+				created := account.Step(ctx, "account", name)
+				remove.Step(ctx, "remove", name, scheduler.Needs(created), scheduler.Undo())
+				_, err := created.Wait(ctx)
 				return err
 			}))
 		run := apitest.Enqueue(t, s, onboard, "employee")

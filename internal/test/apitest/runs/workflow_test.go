@@ -124,8 +124,8 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 				}
 				answer, err := approval.Next(ctx, scheduler.ExpireAfter(6*time.Hour)).Wait(ctx)
 				if errors.Is(err, scheduler.ErrExpired) {
-					why := err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
-					return why, nil
+					explanation := err.Error()[strings.LastIndex(err.Error(), ": ")+2:]
+					return explanation, nil
 				}
 				if err := scheduler.Sleep(ctx, "cooldown", time.Hour); err != nil {
 					return "", err
@@ -134,7 +134,7 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 			}),
 		}
 		s := apitest.Start(t, options...)
-		run, silent := apitest.Enqueue(t, s, publish, "v2"), apitest.Enqueue(t, s, publish, "v3")
+		run, unapproved := apitest.Enqueue(t, s, publish, "v2"), apitest.Enqueue(t, s, publish, "v3")
 		time.Sleep(2 * time.Hour)
 		wantExplanation(t, s, run.ID(), `waiting for signal "go-live"`)
 		if r, err := s.Get(t.Context(), run.ID()); err != nil || r.State != scheduler.Running {
@@ -164,11 +164,11 @@ func TestWorkflow_WaitsForHours(t *testing.T) {
 		if want := "v2 is live, approved by operator"; got != want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
-		got, err = publish.Future(s, silent.ID()).Wait(t.Context())
+		got, err = publish.Future(s, unapproved.ID()).Wait(t.Context())
 		if want := `signal "go-live" did not come in time`; got != want || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
-		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: silent.ID(), States: []scheduler.RunState{scheduler.Expired}}) {
+		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{Parent: unapproved.ID(), States: []scheduler.RunState{scheduler.Expired}}) {
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -535,8 +535,8 @@ func TestWorkflow_Misuse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		misuse := scheduler.NewTask[string, []string]("misuse")
 		shop := new(shop)
-		strange := scheduler.NewTask[scheduler.Future[string], scheduler.None]("strange", apitest.ExactBackoff(0, 1))
-		s := apitest.Start(t, append(shop.options(), scheduler.WithFunc(strange, func(ctx context.Context, f scheduler.Future[string]) error {
+		foreignDependency := scheduler.NewTask[scheduler.Future[string], scheduler.None]("strange", apitest.ExactBackoff(0, 1))
+		s := apitest.Start(t, append(shop.options(), scheduler.WithFunc(foreignDependency, func(ctx context.Context, f scheduler.Future[string]) error {
 			_, err := release.From(ctx, "release", f).Wait(ctx)
 			return err
 		}), scheduler.WithHandler(misuse, func(ctx context.Context, _ string) (errs []string, _ error) {
@@ -563,7 +563,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 		}
 
 		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
-		_, err = apitest.Enqueue(t, s, strange, other).Wait(t.Context())
+		_, err = apitest.Enqueue(t, s, foreignDependency, other).Wait(t.Context())
 		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is not a step of this run", other.ID())) {
 			t.Errorf("dependency on an unrelated run: got %v, want an error that names the step and the run", err)
 		}
@@ -715,11 +715,11 @@ func TestWorkflow_CleansUpAfterPanic(t *testing.T) {
 
 func TestStep_StartsInDeclarationOrderUnderLimit(t *testing.T) {
 	letter, spell := scheduler.NewJob[string]("letter"), scheduler.NewJob[string]("spell")
-	var spelt strings.Builder
+	var spelled strings.Builder
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithQueue("slow", scheduler.Queue{Limit: 1}),
 			scheduler.WithFunc(letter, func(_ context.Context, l string) error {
-				spelt.WriteString(l)
+				spelled.WriteString(l)
 				time.Sleep(time.Second)
 				return nil
 			}),
@@ -732,8 +732,8 @@ func TestStep_StartsInDeclarationOrderUnderLimit(t *testing.T) {
 				return err
 			}))
 		const word = "ABCDEFGHIJKLMNOPQRST"
-		if _, err := apitest.Enqueue(t, s, spell, word).Wait(t.Context()); err != nil || spelt.String() != word {
-			t.Errorf("got %q, %v; want %q", spelt.String(), err, word)
+		if _, err := apitest.Enqueue(t, s, spell, word).Wait(t.Context()); err != nil || spelled.String() != word {
+			t.Errorf("got %q, %v; want %q", spelled.String(), err, word)
 		}
 	})
 }
@@ -769,16 +769,16 @@ func TestExplain_ReportsCompensationAndCancelAuthor(t *testing.T) {
 			{time.Minute, `run was canceled by desk: customer request`},
 		} {
 			time.Sleep(c.after)
-			if why, err := s.Explain(t.Context(), run.ID()); err != nil || why.Reason != c.want || !why.Run.Canceled {
-				t.Errorf("got %q, canceled %v, %v; want %q", why.Reason, why.Run.Canceled, err, c.want)
+			if explanation, err := s.Explain(t.Context(), run.ID()); err != nil || explanation.Reason != c.want || !explanation.Run.Canceled {
+				t.Errorf("got %q, canceled %v, %v; want %q", explanation.Reason, explanation.Run.Canceled, err, c.want)
 			}
 		}
 
 		plain, next := apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour)), apitest.Enqueue(t, s, act, "", scheduler.In(time.Hour))
 		for _, run := range []scheduler.RunID{plain.ID(), next.ID()} {
 			err := s.Cancel(scheduler.By(t.Context(), "desk", "customer request"), run)
-			if why, lost := s.Explain(t.Context(), run); err != nil || lost != nil || why.Reason != "run was canceled by desk: customer request" {
-				t.Errorf("got reason %q, Cancel error %v and Explain error %v; want the author and note", why.Reason, err, lost)
+			if explanation, explainErr := s.Explain(t.Context(), run); err != nil || explainErr != nil || explanation.Reason != "run was canceled by desk: customer request" {
+				t.Errorf("got reason %q, Cancel error %v and Explain error %v; want the author and note", explanation.Reason, err, explainErr)
 			}
 		}
 		for e, err := range s.Events(t.Context(), scheduler.EventFilter{Run: plain.ID(), Kinds: []string{"changed"}}) {

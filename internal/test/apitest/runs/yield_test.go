@@ -23,20 +23,20 @@ type treeWorker struct {
 	peak    atomic.Int32
 }
 
-func (f *treeWorker) work(d time.Duration) {
-	n := f.working.Add(1)
-	for peak := f.peak.Load(); n > peak && !f.peak.CompareAndSwap(peak, n); peak = f.peak.Load() {
+func (w *treeWorker) work(d time.Duration) {
+	n := w.working.Add(1)
+	for peak := w.peak.Load(); n > peak && !w.peak.CompareAndSwap(peak, n); peak = w.peak.Load() {
 	}
 	time.Sleep(d)
-	f.working.Add(-1)
+	w.working.Add(-1)
 }
 
-func (f *treeWorker) handle(ctx context.Context, below int) (int, error) {
-	f.work(10 * time.Millisecond)
+func (w *treeWorker) handle(ctx context.Context, fanOut int) (int, error) {
+	w.work(10 * time.Millisecond)
 	sum := 1
 	var children []scheduler.Future[int]
-	for range below {
-		childRun, err := tree.Enqueue(ctx, f.s, below-1)
+	for range fanOut {
+		childRun, err := tree.Enqueue(ctx, w.s, fanOut-1)
 		if err != nil {
 			return 0, err
 		}
@@ -48,7 +48,7 @@ func (f *treeWorker) handle(ctx context.Context, below int) (int, error) {
 			return 0, err
 		}
 		sum += n
-		f.work(time.Millisecond)
+		w.work(time.Millisecond)
 	}
 	return sum, nil
 }
@@ -80,7 +80,7 @@ func TestYield_AvoidsDeadlockInFullQueue(t *testing.T) {
 // Single-attempt and rate-limited runs are not prefetched. A yielded slot must
 // count as free for them.
 func TestYield_FreesSlotForNonPrefetchedRuns(t *testing.T) {
-	for name, like := range map[string]scheduler.RunOption{
+	for name, opt := range map[string]scheduler.RunOption{
 		"one attempt":  scheduler.Retry(scheduler.Backoff{Attempts: 1}),
 		"rate limited": scheduler.InQueue("mail"),
 	} {
@@ -91,7 +91,7 @@ func TestYield_FreesSlotForNonPrefetchedRuns(t *testing.T) {
 				s = apitest.Start(t, scheduler.WithConcurrency(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 					scheduler.WithQueue("mail", scheduler.Queue{Rate: scheduler.Rate{N: 1, Per: time.Second}}),
 					scheduler.WithHandler(outer, func(ctx context.Context, in string) (string, error) {
-						inner, err := apitest.Echo.Enqueue(ctx, s, in, like)
+						inner, err := apitest.Echo.Enqueue(ctx, s, in, opt)
 						if err != nil {
 							return "", err
 						}
@@ -119,7 +119,7 @@ func eventCounts(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[s
 
 func TestYield_DependsOnQueueLimit(t *testing.T) {
 	// The parent waits 90s for a child (500ms if short), then works for 1m.
-	begin := func(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, parent scheduler.Future[string]) {
+	start := func(t *testing.T, opts ...scheduler.Option) (s *scheduler.Scheduler, parent scheduler.Future[string]) {
 		t.Helper()
 		child := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
 		s = apitest.Start(t, append(opts, scheduler.WithHandler(child, func(_ context.Context, in string) (string, error) {
@@ -150,7 +150,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 
 	t.Run("without a limit only long waits are recorded", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s, parent := begin(t)
+			s, parent := start(t)
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
 			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
@@ -168,7 +168,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 
 	t.Run("limit set during the wait", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s, parent := begin(t, scheduler.WithConcurrency(2))
+			s, parent := start(t, scheduler.WithConcurrency(2))
 			time.Sleep(10 * time.Second)
 			if err := s.SetQueue(t.Context(), "narrow", scheduler.Queue{Limit: 1}); err != nil {
 				t.Fatal(err)
@@ -183,7 +183,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 
 	t.Run("Explain reports the wait", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s, parent := begin(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
+			s, parent := start(t, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
 			explain := func(id scheduler.RunID, gate, reason string) {
 				t.Helper()
 				if e, err := s.Explain(t.Context(), id); err != nil || apitest.ClosedGate(e).Name != gate || !strings.HasSuffix(e.Reason, reason) {
@@ -231,12 +231,12 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		time.Sleep(30 * time.Second)
 		if e, err := s.Explain(t.Context(), parent.ID()); err != nil || apitest.ClosedGate(e).Name != "queue_limit" ||
 			!strings.HasSuffix(e.Reason, `waiting to resume: queue "narrow" is at its concurrency limit of 1 (1 running)`) {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want a wait to resume at the queue_limit gate", e, err)
 		}
 		next := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
 		if e, err := s.Explain(t.Context(), next.ID()); err != nil ||
 			!strings.HasSuffix(e.Reason, "(1 running); resuming runs take priority (1 waiting)") {
-			t.Errorf("Explain: got %+v, %v", e, err)
+			t.Errorf("Explain: got %+v, %v; want resuming runs to take priority", e, err)
 		}
 		if err := s.Cancel(t.Context(), next.ID()); err != nil {
 			t.Fatal(err)

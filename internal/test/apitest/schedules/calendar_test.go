@@ -80,19 +80,19 @@ func TestCalendar_MarshalsInFileFormat(t *testing.T) {
 func TestSetCalendar_DoesNotReviveExhaustedSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, runs := t.TempDir(), make(chan struct{}, 10)
-		up := func() *scheduler.Scheduler {
+		start := func() *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithCalendar("h", scheduler.Days("2031-01-01")),
 				scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) { runs <- struct{}{}; return in, nil }),
 				scheduler.WithSchedule("s", scheduler.Cron("@hourly", scheduler.Except(scheduler.NamedCalendar("h"))), apitest.Echo.With(""), scheduler.MaxRuns(1)))
 		}
-		s := up()
+		s := start()
 		time.Sleep(2 * time.Hour)
 		if err := s.SetCalendar(t.Context(), "h", scheduler.Days("2032-01-01")); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(2 * time.Hour)
 		apitest.Shutdown(t, s)
-		s = up()
+		s = start()
 		time.Sleep(2 * time.Hour)
 		if got := getSchedule(t, s, "s").Next; !got.IsZero() || len(runs) != 1 {
 			t.Errorf("got %d runs and Next %v, want 1 and zero", len(runs), got)

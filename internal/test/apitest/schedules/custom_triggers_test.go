@@ -29,16 +29,16 @@ func newPeriodicTrigger(params json.RawMessage) (cron.Schedule, error) {
 
 type periodicTrigger time.Duration
 
-func (b periodicTrigger) Next(after time.Time) time.Time {
-	return after.Truncate(time.Duration(b)).Add(time.Duration(b))
+func (p periodicTrigger) Next(after time.Time) time.Time {
+	return after.Truncate(time.Duration(p)).Add(time.Duration(p))
 }
 
 func TestCustom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
-		with := append(opts, scheduler.WithTrigger("each", newPeriodicTrigger))
-		s := apitest.Start(t, with...)
+		triggerOpts := append(opts, scheduler.WithTrigger("each", newPeriodicTrigger))
+		s := apitest.Start(t, triggerOpts...)
 		custom := scheduler.Custom("each", map[string]any{"Every": 90 * time.Second})
 		apitest.MustSchedule(t, s, "s", custom, scheduler.CatchUp{Policy: scheduler.CatchUpAll})
 		time.Sleep(200 * time.Second)
@@ -61,7 +61,7 @@ func TestCustom(t *testing.T) {
 		}
 		apitest.Shutdown(t, s)
 
-		apitest.Start(t, with...)
+		apitest.Start(t, triggerOpts...)
 		time.Sleep(time.Second)
 		if got := journal.Take(); len(got) != 2 {
 			t.Errorf("starts = %v, want catch-up runs for 4m30s and 6m0s", got)
@@ -75,24 +75,24 @@ type fakeTrigger struct {
 	stuck atomic.Int64           // calls that have not returned
 }
 
-func (m *fakeTrigger) set(f func()) { m.hook.Store(&f) }
+func (ft *fakeTrigger) set(f func()) { ft.hook.Store(&f) }
 
-func (m *fakeTrigger) trigger(name string) scheduler.Option {
-	return scheduler.WithTrigger(name, func(json.RawMessage) (cron.Schedule, error) { return m, nil })
+func (ft *fakeTrigger) trigger(name string) scheduler.Option {
+	return scheduler.WithTrigger(name, func(json.RawMessage) (cron.Schedule, error) { return ft, nil })
 }
 
-func (m *fakeTrigger) Next(after time.Time) time.Time {
-	if f := m.hook.Load(); f != nil && *f != nil {
-		m.stuck.Add(1)
-		defer m.stuck.Add(-1)
+func (ft *fakeTrigger) Next(after time.Time) time.Time {
+	if f := ft.hook.Load(); f != nil && *f != nil {
+		ft.stuck.Add(1)
+		defer ft.stuck.Add(-1)
 		(*f)()
 	}
 	return after.Truncate(time.Minute).Add(time.Minute)
 }
 
-// wantReason checks that a Health reason contains text, or that there are none if
+// wantHealthReason checks that a Health reason contains text, or that there are none if
 // text is empty.
-func wantReason(t *testing.T, s *scheduler.Scheduler, text string) {
+func wantHealthReason(t *testing.T, s *scheduler.Scheduler, text string) {
 	t.Helper()
 	h := s.Health(t.Context())
 	if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, text) || text == "" && got != "" {
@@ -128,12 +128,12 @@ func TestCustom_PanicBlocksOnlyItsSchedule(t *testing.T) {
 		time.Sleep(2*time.Minute + 21*time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s") // the 2m tick was already evaluated
 		const reported = `trigger "moody" has not responded for `
-		wantReason(t, s, `schedule "s" is blocked: `+reported)
-		wantReason(t, s, "panic: on fire")
+		wantHealthReason(t, s, `schedule "s" is blocked: `+reported)
+		wantHealthReason(t, s, "panic: on fire")
 		wantExplained(t, s, "s", 3*time.Minute, "(blocked): "+reported)
 		m.set(nil)
 		time.Sleep(31 * time.Second)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		if got := journal.Take(); len(got) != 1 {
 			t.Errorf("starts = %v, want only the latest missed tick", got)
 		}
@@ -154,7 +154,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		m.set(func() { <-release })
 		time.Sleep(10*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "1m0s", "2m0s", "4m0s", "6m0s", "8m0s", "10m0s")
-		wantReason(t, s, "timed out")
+		wantHealthReason(t, s, "timed out")
 		wantExplained(t, s, "s", 2*time.Minute, "(blocked): ")
 		loads, err := s.Forecast(t.Context(), time.Now(), time.Now().Add(time.Hour))
 		apitest.WantErr(t, "Forecast", err, scheduler.ErrTriggerUnavailable)
@@ -176,7 +176,7 @@ func TestCustom_HangBlocksOnlyItsSchedule(t *testing.T) {
 		m.set(nil)
 		close(release)
 		time.Sleep(31 * time.Second)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		time.Sleep(2 * time.Minute)
 		if got := journal.Take(); len(got) < 3 {
 			t.Errorf("starts after recovery: %v, want at least 3", got)
@@ -254,16 +254,16 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		var journal apitest.LineRecorder
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{recordStarts(&journal)} })
 		// One of the followers is replaced by a build that has the trigger.
-		lead := c.Leader()
-		has := map[string]string{"a": "b", "b": "c", "c": "a"}[lead]
-		first := c.Nodes[lead]
+		leader := c.Leader()
+		triggerNode := map[string]string{"a": "b", "b": "c", "c": "a"}[leader]
+		first := c.Nodes[leader]
 		minutely := scheduler.Custom("each", map[string]any{"Every": time.Minute})
 		apitest.WantErr(t, "unregistered trigger", first.Schedule(t.Context(), "s", minutely, apitest.Echo.With("")), scheduler.ErrInvalid)
-		c.Stop(has)
-		with := func() { c.Nodes[has] = c.Start(has, scheduler.WithTrigger("each", newPeriodicTrigger)) }
-		with()
-		if c.Leader() != lead {
-			t.Fatalf("leader = %s, want %s", c.Leader(), lead)
+		c.Stop(triggerNode)
+		startTriggerNode := func() { c.Nodes[triggerNode] = c.Start(triggerNode, scheduler.WithTrigger("each", newPeriodicTrigger)) }
+		startTriggerNode()
+		if c.Leader() != leader {
+			t.Fatalf("leader = %s, want %s", c.Leader(), leader)
 		}
 		at := func() time.Duration { return time.Since(apitest.Epoch) }
 		wait := func(until time.Duration) { time.Sleep(until - at()) }
@@ -271,13 +271,13 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 		apitest.MustSchedule(t, first, "s", minutely) // by a node that lacks it
 		wait(4*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "2m0s", "3m0s", "4m0s")
-		wantReason(t, first, "")
+		wantHealthReason(t, first, "")
 
 		// Stop and restart that follower.
-		c.Stop(has)
+		c.Stop(triggerNode)
 		wait(7*time.Minute + time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "5m0s")
-		wantReason(t, first, "not found on any reachable node")
+		wantHealthReason(t, first, "not found on any reachable node")
 		apitest.WantErr(t, "trigger only on a stopped node", first.Schedule(t.Context(), "x", minutely, apitest.Echo.With("")), scheduler.ErrTriggerUnavailable)
 		apitest.MustSchedule(t, first, "s", minutely) // unchanged
 		apitest.MustSchedule(t, first, "s", minutely, scheduler.Overlap(scheduler.OverlapAllow))
@@ -287,15 +287,15 @@ func TestCustom_EvaluatedOnNodeThatRegistersIt(t *testing.T) {
 				t.Errorf("node %s: tick of 6m: %+v, %v; want an unavailable trigger", id, e, err)
 			}
 		}
-		with()
+		startTriggerNode()
 		time.Sleep(5 * time.Second) // well within the retry backoff
 		if got := journal.Take(); len(got) != 1 {
 			t.Errorf("starts = %v, want only the latest missed tick", got)
 		}
-		wantReason(t, first, "")
+		wantHealthReason(t, first, "")
 
 		// Fail over to a leader that may or may not have the trigger.
-		c.Stop(lead)
+		c.Stop(leader)
 		time.Sleep(5 * time.Second)
 		wait(at().Truncate(time.Minute) + 3*time.Minute + time.Second)
 		if got := journal.Take(); len(got) != 3 {
@@ -320,9 +320,9 @@ func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
 			return []scheduler.Option{recordStarts(&journal), scheduler.WithTrigger("each", newPeriodicTrigger)}
 		})
-		lead := c.Leader()
+		leader := c.Leader()
 		for id, s := range c.Nodes {
-			if id == lead {
+			if id == leader {
 				continue
 			}
 			name := "holidays of " + id
@@ -356,8 +356,8 @@ func TestWithSchedule_Custom(t *testing.T) {
 			return ids
 		}
 		apitest.WantLines(t, "schedules", ids(), "well")
-		wantReason(t, s, `schedule declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
-		wantReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
+		wantHealthReason(t, s, `schedule declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
+		wantHealthReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)
 		time.Sleep(40 * time.Second)
@@ -368,8 +368,8 @@ func TestWithSchedule_Custom(t *testing.T) {
 		m.set(func() { <-release })
 		began := time.Now()
 		s = apitest.Start(t, opts...)
-		if took := time.Since(began); took > time.Second {
-			t.Errorf("Start with active schedules took %v, want at most 1s", took)
+		if elapsed := time.Since(began); elapsed > time.Second {
+			t.Errorf("Start with active schedules took %v, want at most 1s", elapsed)
 		}
 		m.set(nil)
 		close(release)
@@ -388,11 +388,11 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		head := "owner: mail\nprune: true\nschedules:\n" + hourlyB
 		writeFile(t, path, head+custom("hangs", "moody")+custom("missing", "none")+custom("panics", "fire")+custom("well", "each"))
 		var journal apitest.LineRecorder
-		var m, fire fakeTrigger
+		var m, panicking fakeTrigger
 		release := make(chan struct{})
 		m.set(func() { <-release })
-		fire.set(func() { panic("on fire") })
-		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"), fire.trigger("fire"), scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithScheduleFile(path))
+		panicking.set(func() { panic("on fire") })
+		s := apitest.Start(t, recordStarts(&journal), m.trigger("moody"), panicking.trigger("fire"), scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithScheduleFile(path))
 		ids := func() (ids []string) {
 			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 				ids = append(ids, fmt.Sprint(sc.ID, " v", sc.Version))
@@ -405,9 +405,9 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 			`schedules.yaml:6:10: schedule "missing": invalid: trigger "none": not found on any reachable node`,
 			`schedules.yaml:7:10: schedule "panics": trigger "fire": custom trigger unavailable: panic: on fire`,
 		} {
-			wantReason(t, s, why)
+			wantHealthReason(t, s, why)
 		}
-		fire.set(nil)
+		panicking.set(nil)
 		m.set(nil)
 		close(release)
 		time.Sleep(10 * time.Second)
@@ -418,7 +418,7 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		m.set(func() { <-release })
 		writeFile(t, path, head+custom("hangs", "moody")+custom("new", "each"))
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
 		m.set(nil)
 		close(release)
@@ -427,6 +427,6 @@ func TestWithScheduleFile_TriggerBlocksOnlyItsSchedule(t *testing.T) {
 		writeFile(t, path, head+"  - {id: bad, custom: {name: each, params: 1}, task: echo}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "schedules", ids(), "b v1", "hangs v1", "new v1")
-		wantReason(t, s, "schedule files were not applied: ")
+		wantHealthReason(t, s, "schedule files were not applied: ")
 	})
 }

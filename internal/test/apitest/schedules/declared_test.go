@@ -162,15 +162,15 @@ func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 		dir := t.TempDir()
 		trial := scheduler.Canary{Share: 0.5}
 		var s *scheduler.Scheduler
-		boot := func(what, input string, version, trialed int, opts ...scheduler.ScheduleOption) {
+		boot := func(what, input string, version, canaryVersion int, opts ...scheduler.ScheduleOption) {
 			t.Helper()
 			if s != nil {
 				apitest.Shutdown(t, s)
 			}
 			s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"),
 				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(input), opts...))
-			if sc := getSchedule(t, s, "s"); sc.Version != version || sc.Trial != trialed {
-				t.Errorf("%s: version %d, trial %d; want %d and %d", what, sc.Version, sc.Trial, version, trialed)
+			if sc := getSchedule(t, s, "s"); sc.Version != version || sc.Trial != canaryVersion {
+				t.Errorf("%s: version %d, trial %d; want %d and %d", what, sc.Version, sc.Trial, version, canaryVersion)
 			}
 		}
 		startCanary := func(input string) {
@@ -230,20 +230,20 @@ func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 func TestWithScheduleFile_KeepsManualTriggerChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
-		const tried = "schedules:\n  - {id: s, cron: '@daily', task: echo, input: new, canary: {share: 1, runs: 3}}\n"
-		writeFile(t, path, tried)
+		const withCanary = "schedules:\n  - {id: s, cron: '@daily', task: echo, input: new, canary: {share: 1, runs: 3}}\n"
+		writeFile(t, path, withCanary)
 		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path)}
 		s := apitest.Start(t, opts...)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
-		writeFile(t, path, tried+hourlyB)
+		writeFile(t, path, withCanary+hourlyB)
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 || len(scheduleLines(t, s)) != 2 {
 			t.Errorf("got version %d and schedules %v, want version 2 and two schedules", sc.Version, scheduleLines(t, s))
 		}
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 {
 			t.Errorf("version after a restart = %d, want 2", sc.Version)
 		}
@@ -270,7 +270,7 @@ func TestCustom_NotCalledForOverriddenDeclaration(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		writeFile(t, path, custom+hourlyB)
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		if a, b := getSchedule(t, s, "s"), getSchedule(t, s, "f"); a.Version != 2 || b.Version != 2 || len(scheduleLines(t, s)) != 3 {
 			t.Errorf("got versions %d and %d and schedules %v, want 2, 2 and three schedules", a.Version, b.Version, scheduleLines(t, s))
 		}
@@ -379,10 +379,10 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 		var logged apitest.LineRecorder
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, dailyA)
-		declares := []scheduler.ScheduleOption{}
+		scheduleOpts := []scheduler.ScheduleOption{}
 		boot := func() *scheduler.Scheduler {
 			return apitest.Start(t, scheduler.WithDataDir(filepath.Join(filepath.Dir(path), "data")), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path),
-				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(""), declares...),
+				scheduler.WithSchedule("s", scheduler.Cron("@daily"), apitest.Echo.With(""), scheduleOpts...),
 				scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 					if r.Level == slog.LevelWarn {
 						r.Attrs(func(a slog.Attr) bool { logged.Add("%s: %s", a.Value, r.Message); return true })
@@ -397,7 +397,7 @@ func TestPaused_WarnsForExistingSchedule(t *testing.T) {
 		apitest.WantLines(t, "warnings after a file edit", logged.Take(), "a"+reported)
 		apitest.Shutdown(t, s)
 
-		declares = append(declares, scheduler.Paused())
+		scheduleOpts = append(scheduleOpts, scheduler.Paused())
 		s = boot()
 		apitest.Shutdown(t, s)
 		apitest.WantLines(t, "warnings after a restart", logged.Take(), "s"+reported, "a"+reported)
@@ -411,7 +411,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 		for _, boot := range []struct {
 			generation uint64
 			input      string
-			told       []string
+			warnings   []string
 		}{
 			{1, "right", nil},
 			{2, "wrong", nil},
@@ -427,7 +427,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 					}
 				}))))
 			apitest.Shutdown(t, s)
-			apitest.WantLines(t, fmt.Sprintf("generation %d, %s", boot.generation, boot.input), logged.Take(), boot.told...)
+			apitest.WantLines(t, fmt.Sprintf("generation %d, %s", boot.generation, boot.input), logged.Take(), boot.warnings...)
 		}
 	})
 }

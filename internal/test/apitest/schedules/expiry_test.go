@@ -16,9 +16,9 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 	inTime := apitest.Echo.With("", scheduler.ExpireAfter(10*time.Minute))
 	t.Run("expired ticks are not caught up", func(t *testing.T) {
 		for _, c := range []struct {
-			policy scheduler.CatchUpPolicy
-			back   time.Duration // restart time, relative to the 3h tick
-			want   []string
+			policy    scheduler.CatchUpPolicy
+			restartAt time.Duration // restart time, relative to the 3h tick
+			want      []string
 		}{
 			{scheduler.CatchUpLatest, 30 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s" + missed}},
 			{scheduler.CatchUpAll, 30 * time.Minute, []string{"1h0m0s" + missed, "2h0m0s" + missed, "3h0m0s" + missed}},
@@ -32,7 +32,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 					t.Fatal(err)
 				}
 				apitest.Shutdown(t, s)
-				time.Sleep(3*time.Hour + c.back)
+				time.Sleep(3*time.Hour + c.restartAt)
 				s = apitest.Start(t, opts...)
 				time.Sleep(time.Second)
 				apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, 4*time.Hour), c.want...)
@@ -40,10 +40,10 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 				// A backfilled tick's expiry starts when it is dequeued.
 				journal.Take()
 				if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(time.Hour), apitest.Epoch.Add(2*time.Hour), 0); n != 1 || err != nil {
-					t.Fatalf("Backfill: %d, %v", n, err)
+					t.Fatalf("Backfill: %d, %v; want 1", n, err)
 				}
 				time.Sleep(time.Second)
-				wantStarts(t, journal.Take(), (3*time.Hour+c.back+time.Second).String()+" for 1h0m0s")
+				wantStarts(t, journal.Take(), (3*time.Hour+c.restartAt+time.Second).String()+" for 1h0m0s")
 			})
 		}
 	})

@@ -50,7 +50,7 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 	}
 	from := time.Date(2024, 3, 9, 12, 0, 0, 0, zone)
 	to := from.Add(47 * time.Hour) // noon of the 11th, after a day of 23 hours
-	for name, pass := range map[string]func(c *clock.SkewedClock){
+	for name, advance := range map[string]func(c *clock.SkewedClock){
 		"second by second": func(c *clock.SkewedClock) { time.Sleep(to.Sub(c.Now())) },
 		"in jumps":         func(c *clock.SkewedClock) { advanceClock(c, to, 10*time.Minute) },
 	} {
@@ -61,7 +61,7 @@ func TestFieldBug01_SpringForward(t *testing.T) {
 				s := apitest.Start(t, apitest.WithClock(c), recordTicks(&journal, c))
 				apitest.MustSchedule(t, s, "nightly", scheduler.Cron("0 2 * * *", scheduler.Zone("America/New_York")))
 				before := s.Health(t.Context()).Applied
-				pass(c)
+				advance(c)
 				apitest.WantLines(t, "firings", journal.Take(), "nightly 2024-03-10T07:00:00Z", "nightly 2024-03-11T06:00:00Z")
 				if n := s.Health(t.Context()).Applied - before; n > 20 {
 					t.Errorf("got %d log entries for two ticks, want at most 20", n)
@@ -160,8 +160,8 @@ func TestFieldBug03_ClockSetBack(t *testing.T) {
 func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 	for _, by := range []time.Duration{time.Hour, 10 * 365 * 24 * time.Hour, 50 * 365 * 24 * time.Hour} {
 		for name, c := range map[string]struct {
-			policy scheduler.CatchUp
-			made   []time.Duration // nominal times since the jump, which is half a second after a tick
+			policy    scheduler.CatchUp
+			wantTicks []time.Duration // nominal times since the jump, which is half a second after a tick
 		}{
 			"latest": {scheduler.CatchUp{}, []time.Duration{-500 * time.Millisecond, 500 * time.Millisecond, 1500 * time.Millisecond}},
 			"all, at most 100": {
@@ -194,7 +194,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 						got = append(got, (<-ran).Sub(jumped))
 					}
 					slices.Sort(got) // overlapping catch-up runs start in any order
-					if diff := cmp.Diff(c.made, got); diff != "" {
+					if diff := cmp.Diff(c.wantTicks, got); diff != "" {
 						t.Errorf("ticks that ran (-want +got):\n%s", diff)
 					}
 					if n := s.Health(t.Context()).Applied - before; n > 20+3*uint64(c.policy.MaxCount) {
@@ -219,11 +219,11 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 }
 
 // catchUpOffsets returns the last n ticks before the jump and the two after it.
-func catchUpOffsets(n int) (made []time.Duration) {
+func catchUpOffsets(n int) (wantTicks []time.Duration) {
 	for i := range n + 2 {
-		made = append(made, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
+		wantTicks = append(wantTicks, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
 	}
-	return made
+	return wantTicks
 }
 
 // Recorded ticks are not repeated, and do not block ticks after the correction.
@@ -417,7 +417,7 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 }
 
 func TestFieldBug22_DownFor36Hours(t *testing.T) {
-	for policy, made := range map[scheduler.CatchUpPolicy][]string{
+	for policy, wantTicks := range map[scheduler.CatchUpPolicy][]string{
 		scheduler.CatchUpLatest: {"s 2000-01-02T12:00:00Z", "s 2000-01-02T12:01:00Z", "s 2000-01-02T12:02:00Z"},
 		scheduler.CatchUpNone:   {"s 2000-01-02T12:01:00Z", "s 2000-01-02T12:02:00Z"},
 	} {
@@ -438,7 +438,7 @@ func TestFieldBug22_DownFor36Hours(t *testing.T) {
 					}
 					apitest.Start(t, opts...)
 					time.Sleep(2 * time.Minute)
-					apitest.WantLines(t, "firings", journal.Take(), made...)
+					apitest.WantLines(t, "firings", journal.Take(), wantTicks...)
 				})
 			})
 		}

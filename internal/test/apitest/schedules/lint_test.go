@@ -127,8 +127,8 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 		}
 		const trap = "trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both"
 		const hot = "note: hot-minute: %d schedules start in the same minute at 2000-01-01 04"
-		exist := []string{trap, fmt.Sprintf(hot, 15)}
-		apitest.WantLines(t, "stored", findings(t, s, dir), exist...)
+		stored := []string{trap, fmt.Sprintf(hot, 15)}
+		apitest.WantLines(t, "stored", findings(t, s, dir), stored...)
 		for what, c := range map[string]struct {
 			file string
 			want []string
@@ -140,19 +140,19 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 			},
 			"different owner and declared in code": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
 				"schedules.yaml:3:10: code: fault: refused: declaration would be rejected", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
-			}, exist...)},
-			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, exist...)},
-			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", exist},
-			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
-			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, exist...)},
-			"new paused schedule":               {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", exist},
+			}, stored...)},
+			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, stored...)},
+			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", stored},
+			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
+			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, stored...)},
+			"new paused schedule":               {"schedules:\n  - {id: x, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
 		} {
 			writeFile(t, path, c.file)
 			apitest.WantLines(t, what, findings(t, s, dir, scheduler.WithScheduleFile(path)), c.want...)
 		}
-		apitest.WantLines(t, "stored, unchanged", findings(t, s, dir), exist...)
+		apitest.WantLines(t, "stored, unchanged", findings(t, s, dir), stored...)
 		code := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
-		apitest.WantLines(t, "in code", findings(t, s, dir, code), exist[1])
+		apitest.WantLines(t, "in code", findings(t, s, dir, code), stored[1])
 	})
 }
 
@@ -214,22 +214,22 @@ func TestLint_SpreadSchedulesAreNotHot(t *testing.T) {
 func TestLint_AcrossGenerations(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		begin := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
+		start := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
 			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("mailer", generation))...)
 		}
 		trap := scheduler.WithSchedule("trap", scheduler.Cron("0 0 13 * FRI"), apitest.Echo.With(""))
-		s := begin(5, trap)
+		s := start(5, trap)
 		apitest.Shutdown(t, s)
-		s = begin(4)
-		exists := findings(t, s, dir)
+		s = start(4)
+		stored := findings(t, s, dir)
 		better := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
-		apitest.WantLines(t, "older generation", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", exists[0])
+		apitest.WantLines(t, "older generation", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", stored[0])
 		apitest.Shutdown(t, s)
-		s = begin(6)
+		s = start(6)
 		apitest.WantLines(t, "newer generation", findings(t, s, dir, better))
 		path := filepath.Join(dir, "schedules.yaml")
 		writeFile(t, path, "schedules: []")
-		apitest.WantLines(t, "file omits the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(exists, "trap: warning: undeclared: schedule is no longer declared")...)
+		apitest.WantLines(t, "file omits the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(stored, "trap: warning: undeclared: schedule is no longer declared")...)
 		writeFile(t, path, "prune: true\nschedules: []")
 		apitest.WantLines(t, "file prunes the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)))
 	})

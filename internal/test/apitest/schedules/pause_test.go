@@ -21,15 +21,15 @@ func TestSchedule_PauseAndDeleteWaitForReleasedTick(t *testing.T) {
 				apitest.MustSchedule(t, s, "early", scheduler.Cron("* * * * *"))
 				apitest.MustSchedule(t, s, "right before", scheduler.Cron("* * * * *"))
 				for _, c := range []struct {
-					id       string
-					at, back time.Duration
+					id            string
+					at, returnsAt time.Duration
 				}{{"early", 30 * time.Second, 30 * time.Second}, {"right before", time.Minute - 50*time.Millisecond, time.Minute}} {
 					time.Sleep(time.Until(apitest.Epoch.Add(c.at)))
 					if err := stop(s, t.Context(), c.id); err != nil {
 						t.Fatal(err)
 					}
-					if now := time.Since(apitest.Epoch); now != c.back {
-						t.Errorf("%s: call returned at %v, want %v", c.id, now, c.back)
+					if now := time.Since(apitest.Epoch); now != c.returnsAt {
+						t.Errorf("%s: call returned at %v, want %v", c.id, now, c.returnsAt)
 					}
 				}
 			})

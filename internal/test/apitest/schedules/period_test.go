@@ -95,7 +95,7 @@ func TestSince_LeavesNoGap(t *testing.T) {
 		}
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@daily"))
 		if n, err := s.Backfill(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(time.Hour), 0); n != 1 || err != nil {
-			t.Fatalf("Backfill: %d, %v", n, err)
+			t.Fatalf("Backfill: %d, %v; want 1", n, err)
 		}
 		time.Sleep(time.Second)
 		apitest.WantLines(t, "backfilled", journal.Take(), "-24h0m0s to 0s")

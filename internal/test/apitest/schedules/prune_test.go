@@ -61,7 +61,7 @@ func TestWithPrune(t *testing.T) {
 		apitest.WantLines(t, "Lint", undeclared, "daily-invoices", "paused")
 		apitest.Shutdown(t, s)
 		if text := log.String(); strings.Count(text, "is no longer declared but is still active") != 1 || !strings.Contains(text, "schedule_id=daily-invoices") {
-			t.Errorf("log:\n%s", text)
+			t.Errorf("got log\n%s\nwant one warning about daily-invoices", text)
 		}
 
 		s = release(1, daily("daily-invoices"), scheduler.WithPrune()) // cannot prune a newer generation

@@ -55,7 +55,7 @@ func queueStarts(t *testing.T, s *scheduler.Scheduler, hourly scheduler.Trigger)
 		ids = append(ids, id)
 	}
 	if n, err := s.Backfill(t.Context(), "s", apitest.Epoch.Add(-3*time.Hour), apitest.Epoch, 0); n != 3 || err != nil {
-		t.Fatalf("Backfill: %d, %v", n, err)
+		t.Fatalf("Backfill: %d, %v; want 3", n, err)
 	}
 	return ids
 }

@@ -15,12 +15,12 @@ import (
 var errDown = errors.New("the database is down")
 
 func TestSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
-	for _, back := range []time.Duration{7*time.Hour + time.Minute, 7*time.Hour + 27*time.Minute, 7*time.Hour + 44*time.Minute} {
+	for _, recoveredAt := range []time.Duration{7*time.Hour + time.Minute, 7*time.Hour + 27*time.Minute, 7*time.Hour + 44*time.Minute} {
 		synctest.Test(t, func(t *testing.T) {
 			var at atomic.Int64 // the first success
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) {
 				now := time.Since(apitest.Epoch)
-				if now > 2*time.Hour && now < back {
+				if now > 2*time.Hour && now < recoveredAt {
 					return "", errDown
 				}
 				if now > 2*time.Hour {
@@ -29,11 +29,11 @@ func TestSchedule_RecoversByNextTickAfterOutage(t *testing.T) {
 				return "", nil
 			}))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"))
-			time.Sleep(back + time.Hour)
+			time.Sleep(recoveredAt + time.Hour)
 
 			first := time.Duration(at.Load())
-			if next := back.Truncate(5*time.Minute) + 5*time.Minute; first == 0 || first > next {
-				t.Errorf("outage until %v: first success at %v, want by %v", back, first, next)
+			if next := recoveredAt.Truncate(5*time.Minute) + 5*time.Minute; first == 0 || first > next {
+				t.Errorf("outage until %v: first success at %v, want by %v", recoveredAt, first, next)
 			}
 			for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", time.Time{}, time.Time{})) {
 				if tick.Outcome != scheduler.TickRan && tick.Outcome != scheduler.TickMerged {

@@ -213,7 +213,7 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		} {
 			writeFile(t, path, entry(text))
 			time.Sleep(3 * time.Second)
-			wantReason(t, s, want)
+			wantHealthReason(t, s, want)
 		}
 	})
 }
@@ -228,10 +228,10 @@ func TestWithScheduleFile_Custom(t *testing.T) {
 		apitest.WantLines(t, "starts", journal.Take(), "1m30s", "3m0s")
 		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "none"}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": not found on any reachable node`)
+		wantHealthReason(t, s, `schedules.json:1:24: schedule "s": invalid: trigger "none": not found on any reachable node`)
 		writeFile(t, path, `{"schedules": [{"id": "s", "custom": {"name": "each", "params": 1}, "task": "echo"}]}`)
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `want a period`)
+		wantHealthReason(t, s, `want a period`)
 	})
 }
 
@@ -281,11 +281,11 @@ func TestWithScheduleFile_Canary(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		state("reverted", 2, 0)
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		change(entry("best", ""))
 		state("a further change", 2, 4)
 		change(strings.ReplaceAll(entry("bad", ""), "'* * * * *'", "'@hourly'"))
-		wantReason(t, s, `schedules.yaml:2:10: schedule "s": invalid: a canary can change only the task, input and run options`)
+		wantHealthReason(t, s, `schedules.yaml:2:10: schedule "s": invalid: a canary can change only the task, input and run options`)
 	})
 }
 
@@ -296,14 +296,14 @@ func TestWithScheduleFile_Owners(t *testing.T) {
 		writeFile(t, filepath.Join(dir, "b.yaml"), "schedules:\n"+hourlyB) // inherits the owner
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir),
 			scheduler.WithSchedule("in code", scheduler.Cron("@yearly"), apitest.Echo.With("")))
-		wantReason(t, s, "")
+		wantHealthReason(t, s, "")
 		want := scheduleLines(t, s)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `c.yaml:2:8: owner "ops" differs from "mail" at `)
+		wantHealthReason(t, s, `c.yaml:2:8: owner "ops" differs from "mail" at `)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
 		time.Sleep(3 * time.Second)
-		wantReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: also declared in code; remove one declaration, or use the console to override its trigger`)
+		wantHealthReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: also declared in code; remove one declaration, or use the console to override its trigger`)
 		apitest.WantLines(t, "after invalid edits", scheduleLines(t, s), want...)
 	})
 }
@@ -371,7 +371,7 @@ func TestWithScheduleSource(t *testing.T) {
 		dir := t.TempDir()
 		file := filepath.Join(dir, "schedules.yaml")
 		writeFile(t, file, dailyA)
-		begin := func() *scheduler.Scheduler {
+		start := func() *scheduler.Scheduler {
 			t.Helper()
 			return apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithDataDir(filepath.Join(dir, "data")),
 				scheduler.WithScheduleFile(file),
@@ -389,7 +389,7 @@ func TestWithScheduleSource(t *testing.T) {
 		}
 
 		respond("prune: true\nschedules:\n"+hourlyB, nil)
-		s := begin()
+		s := start()
 		apitest.WantLines(t, "after Start", scheduleLines(t, s), a, b)
 		respond("", errors.New("connection refused"))
 		want(s, `schedule source "table": connection refused`, a, b)
@@ -404,7 +404,7 @@ func TestWithScheduleSource(t *testing.T) {
 		apitest.Shutdown(t, s)
 		respond("", errors.New("connection refused"))
 		writeFile(t, file, "prune: true\n"+dailyA)
-		s = begin()
+		s = start()
 		want(s, "connection refused", a, b)
 		respond("schedules: []", nil)
 		want(s, "", a)

@@ -82,120 +82,120 @@ func TestSchedule_RandomizedTickAndPeriodInvariants(t *testing.T) {
 
 func pick[T any](n *simulation, of ...T) T { return of[n.rnd.IntN(len(of))] }
 
-func (n *simulation) randomPlan() *schedulePlan {
-	p := &schedulePlan{wall: n.rnd.IntN(4) > 0}
+func (sim *simulation) randomPlan() *schedulePlan {
+	p := &schedulePlan{wall: sim.rnd.IntN(4) > 0}
 	if p.wall {
-		p.when = scheduler.Cron(pick(n, "30 2 * * *", "0 */3 * * *", "15 1,3 * * *", "*/30 * * * *", "0 9 * * MON-FRI", "0 0 1,15 * *"),
-			scheduler.Zone(pick(n, "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe")),
-			scheduler.DST(pick(n, scheduler.DSTRunOnce, scheduler.DSTSkip, scheduler.DSTShift, scheduler.DSTBoth)),
-			scheduler.Except(scheduler.BlackoutWindow("0 22 * * SAT", 5*time.Hour)), scheduler.Jitter(pick(n, 0, 4*time.Minute)))
+		p.when = scheduler.Cron(pick(sim, "30 2 * * *", "0 */3 * * *", "15 1,3 * * *", "*/30 * * * *", "0 9 * * MON-FRI", "0 0 1,15 * *"),
+			scheduler.Zone(pick(sim, "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe")),
+			scheduler.DST(pick(sim, scheduler.DSTRunOnce, scheduler.DSTSkip, scheduler.DSTShift, scheduler.DSTBoth)),
+			scheduler.Except(scheduler.BlackoutWindow("0 22 * * SAT", 5*time.Hour)), scheduler.Jitter(pick(sim, 0, 4*time.Minute)))
 	} else {
-		d := pick(n, 13*time.Minute, 5*time.Hour, 26*time.Hour)
-		p.when = pick(n, scheduler.Every(d), scheduler.After(d))
+		d := pick(sim, 13*time.Minute, 5*time.Hour, 26*time.Hour)
+		p.when = pick(sim, scheduler.Every(d), scheduler.After(d))
 	}
 
-	overlap := pick(n, scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapQueue(2), scheduler.OverlapReplace)
+	overlap := pick(sim, scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapQueue(2), scheduler.OverlapReplace)
 	p.overlaps = overlap == scheduler.OverlapAllow
-	late := scheduler.CatchUp{Policy: pick(n, scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll), MaxAge: pick(n, 0, 0, 12*time.Hour)}
+	late := scheduler.CatchUp{Policy: pick(sim, scheduler.CatchUpLatest, scheduler.CatchUpNone, scheduler.CatchUpAll), MaxAge: pick(sim, 0, 0, 12*time.Hour)}
 	if late.Policy == scheduler.CatchUpAll {
-		late.MaxCount, late.Pace = pick(n, 0, 5), pick(n, 0, 10*time.Minute)
+		late.MaxCount, late.Pace = pick(sim, 0, 5), pick(sim, 0, 10*time.Minute)
 	}
 	p.opts = []scheduler.ScheduleOption{
-		scheduler.Overlap(overlap), late, scheduler.InQueue(pick(n, "default", "money")),
-		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Attempts: pick[uint32](n, 1, 8)}),
+		scheduler.Overlap(overlap), late, scheduler.InQueue(pick(sim, "default", "money")),
+		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Attempts: pick[uint32](sim, 1, 8)}),
 	}
-	n.t.Logf("plan: %s, overlap %v, %+v", p.when.Describe(), overlap, late)
+	sim.t.Logf("plan: %s, overlap %v, %+v", p.when.Describe(), overlap, late)
 	return p
 }
 
 // release starts the next release of the program.
-func (n *simulation) release() {
-	n.releases++
+func (sim *simulation) release() {
+	sim.releases++
 	opts := []scheduler.Option{
-		scheduler.WithDataDir(n.dir), scheduler.WithApp("payroll", n.releases), scheduler.WithFunc(payroll, n.pay), scheduler.WithPrune(),
+		scheduler.WithDataDir(sim.dir), scheduler.WithApp("payroll", sim.releases), scheduler.WithFunc(payroll, sim.pay), scheduler.WithPrune(),
 		scheduler.WithRetention(scheduler.Retention{}), scheduler.WithOnMissed(func(_ context.Context, id string, tick scheduler.Tick) {
-			n.mu.Lock()
-			defer n.mu.Unlock()
-			n.missed[id] = append(n.missed[id], tick)
+			sim.mu.Lock()
+			defer sim.mu.Unlock()
+			sim.missed[id] = append(sim.missed[id], tick)
 		}),
 	}
-	before, now := n.declared, make(map[string]*schedulePlan)
+	before, now := sim.declared, make(map[string]*schedulePlan)
 	for _, id := range []string{"a", "b", "c"} {
-		switch had := before[id]; {
-		case n.rnd.IntN(8) == 0:
+		switch previous := before[id]; {
+		case sim.rnd.IntN(8) == 0:
 			continue
-		case had != nil && n.rnd.IntN(3) > 0:
-			now[id] = had
+		case previous != nil && sim.rnd.IntN(3) > 0:
+			now[id] = previous
 		default:
-			now[id] = n.randomPlan()
+			now[id] = sim.randomPlan()
 		}
 		opts = append(opts, scheduler.WithSchedule(id, now[id].when, payroll.With(scheduler.None{}), now[id].opts...))
 	}
 
-	n.s, n.declared = apitest.Start(n.t, opts...), now
+	sim.s, sim.declared = apitest.Start(sim.t, opts...), now
 	for _, id := range []string{"a", "b", "c"} {
 		if before[id] != now[id] {
-			n.activate(id, now[id])
+			sim.activate(id, now[id])
 		}
 	}
 }
 
 // activate records that p is now active, or that the schedule was deleted if nil.
-func (n *simulation) activate(id string, p *schedulePlan) {
-	if all := n.spans[id]; len(all) > 0 && all[len(all)-1].to.IsZero() {
+func (sim *simulation) activate(id string, p *schedulePlan) {
+	if all := sim.spans[id]; len(all) > 0 && all[len(all)-1].to.IsZero() {
 		all[len(all)-1].to = time.Now()
 	}
 	if p != nil {
-		n.spans[id] = append(n.spans[id], planSpan{schedulePlan: p, from: time.Now()})
+		sim.spans[id] = append(sim.spans[id], planSpan{schedulePlan: p, from: time.Now()})
 	}
-	n.t.Logf("%v: plan of %s changed, active: %v", time.Now().UTC(), id, p != nil)
+	sim.t.Logf("%v: plan of %s changed, active: %v", time.Now().UTC(), id, p != nil)
 }
 
 // step performs one random operation.
-func (n *simulation) step() {
-	id, ctx := pick(n, "a", "b", "c"), n.t.Context()
+func (sim *simulation) step() {
+	id, ctx := pick(sim, "a", "b", "c"), sim.t.Context()
 	var err error
-	what := n.rnd.IntN(8)
-	n.t.Logf("%v: step %d, %s", time.Now().UTC(), what, id)
+	what := sim.rnd.IntN(8)
+	sim.t.Logf("%v: step %d, %s", time.Now().UTC(), what, id)
 	switch what {
 	case 0, 1, 2:
-		apitest.Shutdown(n.t, n.s)
-		time.Sleep(pick(n, 7*time.Minute, 9*time.Hour, 30*time.Hour, 20*24*time.Hour))
-		n.release()
+		apitest.Shutdown(sim.t, sim.s)
+		time.Sleep(pick(sim, 7*time.Minute, 9*time.Hour, 30*time.Hour, 20*24*time.Hour))
+		sim.release()
 	case 3:
-		err = n.s.PauseSchedule(ctx, id)
+		err = sim.s.PauseSchedule(ctx, id)
 	case 4:
-		err = n.s.ResumeSchedule(ctx, id)
+		err = sim.s.ResumeSchedule(ctx, id)
 	case 5:
-		_, err = n.s.RunNow(ctx, id)
+		_, err = sim.s.RunNow(ctx, id)
 	case 6:
-		err = n.s.SetQueue(ctx, "money", scheduler.Queue{Limit: n.rnd.IntN(2), MaxWaiting: n.rnd.IntN(3), Rate: scheduler.Rate{N: 1, Per: 10 * time.Minute}})
+		err = sim.s.SetQueue(ctx, "money", scheduler.Queue{Limit: sim.rnd.IntN(2), MaxWaiting: sim.rnd.IntN(3), Rate: scheduler.Rate{N: 1, Per: 10 * time.Minute}})
 	case 7:
-		if n.declared[id] != nil {
-			p := n.randomPlan()
-			err = n.s.Schedule(ctx, id, p.when, payroll.With(scheduler.None{}), p.opts...)
-			n.activate(id, p)
+		if sim.declared[id] != nil {
+			p := sim.randomPlan()
+			err = sim.s.Schedule(ctx, id, p.when, payroll.With(scheduler.None{}), p.opts...)
+			sim.activate(id, p)
 		}
 	}
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) && !errors.Is(err, scheduler.ErrConflict) && !errors.Is(err, scheduler.ErrOverloaded) {
-		n.t.Error(err)
+		sim.t.Error(err)
 	}
 }
 
 // pay is a handler that randomly succeeds, fails, snoozes, panics or hangs.
-func (n *simulation) pay(ctx context.Context, _ scheduler.None) error {
+func (sim *simulation) pay(ctx context.Context, _ scheduler.None) error {
 	run := scheduler.Current(ctx)
-	n.mu.Lock()
-	n.periods[run.ID()] = period{run.Since(), run.ScheduledAt()}
-	n.mu.Unlock()
+	sim.mu.Lock()
+	sim.periods[run.ID()] = period{run.Since(), run.ScheduledAt()}
+	sim.mu.Unlock()
 	select {
-	case <-n.settled:
+	case <-sim.settled:
 		return nil
 	default:
 	}
 
 	rnd := rand.New(rand.NewPCG(uint64(run.ScheduledAt().UnixNano()), uint64(run.Attempt())))
-	takes := time.Duration(rnd.IntN(20)) * time.Second
+	duration := time.Duration(rnd.IntN(20)) * time.Second
 	switch rnd.IntN(12) {
 	case 0, 1:
 		return errors.New("no")
@@ -206,13 +206,13 @@ func (n *simulation) pay(ctx context.Context, _ scheduler.None) error {
 	case 4:
 		panic("oh")
 	case 5:
-		takes = apitest.Year
+		duration = apitest.Year
 	case 6:
-		takes *= 1000
+		duration *= 1000
 	}
 	select {
-	case <-time.After(takes):
-	case <-n.settled:
+	case <-time.After(duration):
+	case <-sim.settled:
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -220,14 +220,14 @@ func (n *simulation) pay(ctx context.Context, _ scheduler.None) error {
 }
 
 // settle lets all pending work finish.
-func (n *simulation) settle() {
-	close(n.settled)
-	if err := n.s.SetQueue(n.t.Context(), "money", scheduler.Queue{}); err != nil {
-		n.t.Error(err)
+func (sim *simulation) settle() {
+	close(sim.settled)
+	if err := sim.s.SetQueue(sim.t.Context(), "money", scheduler.Queue{}); err != nil {
+		sim.t.Error(err)
 	}
-	for id := range n.declared {
-		if err := n.s.ResumeSchedule(n.t.Context(), id); err != nil {
-			n.t.Error(err)
+	for id := range sim.declared {
+		if err := sim.s.ResumeSchedule(sim.t.Context(), id); err != nil {
+			sim.t.Error(err)
 		}
 	}
 	time.Sleep(30*time.Hour + 10*time.Minute)
@@ -235,10 +235,10 @@ func (n *simulation) settle() {
 }
 
 // wantReasons checks that Explain gives a reason for every pending run.
-func (n *simulation) wantReasons() {
-	for _, r := range apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
-		if e, err := n.s.Explain(n.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
-			n.t.Errorf("run of %s for %v: Explain = %q, %v; want a closed gate with a reason", r.Schedule, r.Nominal, e.Reason, err)
+func (sim *simulation) wantReasons() {
+	for _, r := range apitest.Collect(sim.t, sim.s.Runs(sim.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
+		if e, err := sim.s.Explain(sim.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
+			sim.t.Errorf("run of %s for %v: Explain = %q, %v; want a closed gate with a reason", r.Schedule, r.Nominal, e.Reason, err)
 		}
 	}
 }
@@ -253,9 +253,9 @@ func outcomes(ticks []scheduler.Tick, at time.Time) (n int) {
 	return n
 }
 
-func (n *simulation) wantOutcomes(id string) {
-	ticks := apitest.Collect(n.t, n.s.Ticks(n.t.Context(), id, time.Time{}, time.Time{}))
-	for _, e := range n.spans[id] {
+func (sim *simulation) wantOutcomes(id string) {
+	ticks := apitest.Collect(sim.t, sim.s.Ticks(sim.t.Context(), id, time.Time{}, time.Time{}))
+	for _, e := range sim.spans[id] {
 		if e.to.IsZero() {
 			e.to = time.Now()
 		}
@@ -265,36 +265,36 @@ func (n *simulation) wantOutcomes(id string) {
 				break
 			}
 			at = next[0]
-			why, err := n.s.ExplainTick(n.t.Context(), id, at)
-			if have := outcomes(ticks, at); have != 1 && (have != 0 || !strings.Contains(why.Reason, "is queued: ")) {
-				n.t.Errorf("%s at %v has %d outcomes: %q, %v", id, at, have, why.Reason, err)
+			explanation, err := sim.s.ExplainTick(sim.t.Context(), id, at)
+			if count := outcomes(ticks, at); count != 1 && (count != 0 || !strings.Contains(explanation.Reason, "is queued: ")) {
+				sim.t.Errorf("%s at %v has %d outcomes: %q, %v", id, at, count, explanation.Reason, err)
 			}
 		}
 	}
 
 	idle := []scheduler.TickOutcome{scheduler.TickSkipped, scheduler.TickMissed, scheduler.TickBlocked}
 	for _, t := range ticks {
-		if reported := outcomes(n.missed[id], t.Nominal); reported > 1 || slices.Contains(idle, t.Outcome) != (reported == 1) {
-			n.t.Errorf("%s at %v was %v: %s; WithOnMissed was called %d times", id, t.Nominal, t.Outcome, t.Reason, reported)
+		if reported := outcomes(sim.missed[id], t.Nominal); reported > 1 || slices.Contains(idle, t.Outcome) != (reported == 1) {
+			sim.t.Errorf("%s at %v was %v: %s; WithOnMissed was called %d times", id, t.Nominal, t.Outcome, t.Reason, reported)
 		}
 	}
 }
 
 // wantPeriods checks that the periods of successful runs are contiguous or empty.
-func (n *simulation) wantPeriods(id string) {
-	runs := apitest.Collect(n.t, n.s.Runs(n.t.Context(), scheduler.RunFilter{Schedule: id, States: []scheduler.RunState{scheduler.Succeeded}}))
-	if slices.ContainsFunc(n.spans[id], func(e planSpan) bool { return e.overlaps }) {
+func (sim *simulation) wantPeriods(id string) {
+	runs := apitest.Collect(sim.t, sim.s.Runs(sim.t.Context(), scheduler.RunFilter{Schedule: id, States: []scheduler.RunState{scheduler.Succeeded}}))
+	if slices.ContainsFunc(sim.spans[id], func(e planSpan) bool { return e.overlaps }) {
 		return
 	}
 	slices.SortFunc(runs, func(a, b scheduler.Run) int {
-		return cmp.Or(a.Finished.Compare(b.Finished), n.periods[a.ID].since.Compare(n.periods[b.ID].since), n.periods[a.ID].to.Compare(n.periods[b.ID].to))
+		return cmp.Or(a.Finished.Compare(b.Finished), sim.periods[a.ID].since.Compare(sim.periods[b.ID].since), sim.periods[a.ID].to.Compare(sim.periods[b.ID].to))
 	})
 
 	var done time.Time
 	for _, r := range runs {
-		p := n.periods[r.ID]
+		p := sim.periods[r.ID]
 		if !done.IsZero() && !p.since.Equal(done) && !p.since.Equal(p.to) {
-			n.t.Errorf("%s: period %v to %v, want it to start at %v", id, p.since, p.to, done)
+			sim.t.Errorf("%s: period %v to %v, want it to start at %v", id, p.since, p.to, done)
 		}
 		if p.to.After(done) {
 			done = p.to

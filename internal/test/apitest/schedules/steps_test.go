@@ -118,17 +118,17 @@ func TestSteps_LiveRunSurvivesEditAndCrash(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Hour)
-		why, err := first.Explain(t.Context(), func() scheduler.RunID { r, _ := lastRun(t, first, "nightly"); return r.ID }())
-		if err != nil || !strings.Contains(why.Reason, "export") {
-			t.Errorf("Explain: %q, %v", why.Reason, err)
+		explanation, err := first.Explain(t.Context(), func() scheduler.RunID { r, _ := lastRun(t, first, "nightly"); return r.ID }())
+		if err != nil || !strings.Contains(explanation.Reason, "export") {
+			t.Errorf("Explain: %q, %v; want the export step", explanation.Reason, err)
 		}
 		writeFile(t, path, "schedules:\n  - {id: nightly, cron: 0 2 * * *, steps: [{name: only, task: sales.tidy}]}\n")
 		time.Sleep(3 * time.Second)
-		left := apitest.CrashCopy(t, dir)
+		crashedDir := apitest.CrashCopy(t, dir)
 		apitest.Shutdown(t, first)
 		journal.Take()
 
-		s := apitest.Start(t, options(left)...)
+		s := apitest.Start(t, options(crashedDir)...)
 		if err := s.ResumeQueue(t.Context(), "slow"); err != nil {
 			t.Fatal(err)
 		}

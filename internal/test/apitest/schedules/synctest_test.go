@@ -66,14 +66,14 @@ func TestWithDataDir_RestartsInVirtualTime(t *testing.T) {
 		if err := s.Start(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		waits := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
+		pending := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
 		apitest.Shutdown(t, s)
 		time.Sleep(30 * time.Minute)
 
 		s = apitest.Start(t, at, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
-		again := apitest.Echo.Future(s, waits.ID())
+		again := apitest.Echo.Future(s, pending.ID())
 		time.Sleep(29 * time.Minute)
-		apitest.WantState(t, s, waits.ID(), scheduler.Scheduled)
+		apitest.WantState(t, s, pending.ID(), scheduler.Scheduled)
 		if got, err := again.Wait(t.Context()); err != nil || got != "later" {
 			t.Errorf("result: got %q, %v; want %q", got, err, "later")
 		}

@@ -37,19 +37,19 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				got := make(chan time.Duration, 1)
 				s := apitest.Start(t, scheduler.WithTrigger("each", newPeriodicTrigger), scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
-					left := never
+					remaining := never
 					if deadline, ok := ctx.Deadline(); ok {
-						left = time.Until(deadline)
+						remaining = time.Until(deadline)
 					}
 					select {
-					case got <- left:
+					case got <- remaining:
 					default:
 					}
 					return "", nil
 				}))
 				apitest.MustSchedule(t, s, "s", c.trigger, c.opts...)
-				if left := <-got; left != c.want {
-					t.Errorf("tick timeout = %v, want %v", left, c.want)
+				if remaining := <-got; remaining != c.want {
+					t.Errorf("tick timeout = %v, want %v", remaining, c.want)
 				}
 				if name == "the last tick" {
 					return
@@ -59,16 +59,16 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				left := <-got
-				if left < min(c.want, time.Hour) {
-					t.Errorf("RunNow timeout = %v, too short", left)
+				remaining := <-got
+				if remaining < min(c.want, time.Hour) {
+					t.Errorf("RunNow timeout = %v, too short", remaining)
 				}
 				time.Sleep(time.Second)
 				if _, err := s.RunAgain(t.Context(), id); err != nil {
 					t.Fatal(err)
 				}
-				if again := <-got; again != left {
-					t.Errorf("RunAgain timeout = %v, want %v", again, left)
+				if again := <-got; again != remaining {
+					t.Errorf("RunAgain timeout = %v, want %v", again, remaining)
 				}
 			})
 		})
@@ -127,7 +127,7 @@ func TestSchedule_HealthRecoversWhenOverlapAllowed(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"))
 		time.Sleep(21 * time.Minute)
 		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "has skipped 3 ticks in a row") {
-			t.Errorf("Health: %q", h.Reasons)
+			t.Errorf("Health: %q; want three skipped ticks", h.Reasons)
 		}
 
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapAllow))

@@ -73,22 +73,22 @@ func TestScheduleVersions(t *testing.T) {
 func TestCanary(t *testing.T) {
 	const ticks = 200
 	for name, c := range map[string]struct {
-		trial   scheduler.Canary
-		handler func(in string) error // handles the input "new"
-		version int                   // final active version
-		trialed int                   // runs of the new version
-		about   int                   // approximate count, if not exact
-		note    string
+		trial      scheduler.Canary
+		handler    func(in string) error // handles the input "new"
+		version    int                   // final active version
+		canaryRuns int                   // runs of the new version
+		approxRuns int                   // approximate count, if not exact
+		note       string
 	}{
-		"fifth of the ticks": {trial: scheduler.Canary{Share: 0.2}, version: 1, about: ticks / 5},
-		"promoted":           {trial: scheduler.Canary{Share: 0.5, Runs: 10}, version: 2, about: ticks - 10, note: "promoted after 10 runs"},
+		"fifth of the ticks": {trial: scheduler.Canary{Share: 0.2}, version: 1, approxRuns: ticks / 5},
+		"promoted":           {trial: scheduler.Canary{Share: 0.5, Runs: 10}, version: 2, approxRuns: ticks - 10, note: "promoted after 10 runs"},
 		"reverted on errors": {
 			trial: scheduler.Canary{Share: 0.5, Failures: 2}, handler: func(string) error { return scheduler.Permanent(errors.New("no")) },
-			version: 1, trialed: 3, note: "reverted: 3 of 3 runs failed or took too long",
+			version: 1, canaryRuns: 3, note: "reverted: 3 of 3 runs failed or took too long",
 		},
 		"reverted on latency": {
 			trial: scheduler.Canary{Share: 1, MaxLatency: time.Second}, handler: func(string) error { time.Sleep(2 * time.Second); return nil },
-			version: 1, trialed: 1, note: "reverted: 1 of 1 runs failed or took too long",
+			version: 1, canaryRuns: 1, note: "reverted: 1 of 1 runs failed or took too long",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -115,8 +115,8 @@ func TestCanary(t *testing.T) {
 				sc := getSchedule(t, s, "s")
 				n := runs["new"]
 				if sc.Version != c.version || runs["old"]+n != ticks ||
-					c.about == 0 && n != c.trialed || c.about != 0 && (n < c.about*3/4 || n > c.about*5/4) {
-					t.Errorf("version %d, runs %v; want version %d and %d (about %d) runs of the new one", sc.Version, runs, c.version, c.trialed, c.about)
+					c.approxRuns == 0 && n != c.canaryRuns || c.approxRuns != 0 && (n < c.approxRuns*3/4 || n > c.approxRuns*5/4) {
+					t.Errorf("version %d, runs %v; want version %d and %d (about %d) runs of the new one", sc.Version, runs, c.version, c.canaryRuns, c.approxRuns)
 				}
 				v := apitest.Collect(t, s.ScheduleVersions(t.Context(), "s"))
 				if len(v) != 2 || v[1].Trial != c.note || (sc.Trial == 0) != (c.note != "") {

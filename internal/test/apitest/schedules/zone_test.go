@@ -77,9 +77,9 @@ func TestWithZone(t *testing.T) {
 func TestWithZone_PreservesStoredTriggerZone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		was := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
-		apitest.MustSchedule(t, was, "old", scheduler.Cron("0 9 * * *"))
-		apitest.Shutdown(t, was)
+		original := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"))
+		apitest.MustSchedule(t, original, "old", scheduler.Cron("0 9 * * *"))
+		apitest.Shutdown(t, original)
 
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithZone("Asia/Shanghai"))
 		sc := apitest.Collect(t, s.Schedules(t.Context()))[0]
