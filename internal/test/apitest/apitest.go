@@ -114,6 +114,16 @@ func Get(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) scheduler.Run
 	return r
 }
 
+// Steps returns the steps of a workflow run by name.
+func Steps(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) map[string]scheduler.Run {
+	t.Helper()
+	steps := make(map[string]scheduler.Run)
+	for _, r := range Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: id})) {
+		steps[r.Step] = r
+	}
+	return steps
+}
+
 // WantState fails the test unless the run is in the state.
 func WantState(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want scheduler.RunState) {
 	t.Helper()
@@ -139,6 +149,9 @@ func WantErr(t *testing.T, what string, err, target error) {
 		t.Errorf("%s: got error %v, want %v", what, err, target)
 	}
 }
+
+// ErrOf returns the error of a call and discards its result.
+func ErrOf[T any](_ T, err error) error { return err }
 
 // Collect returns the values of seq and fails the test on error.
 func Collect[T any](t *testing.T, seq iter.Seq2[T, error]) []T {

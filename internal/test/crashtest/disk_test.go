@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -108,7 +109,7 @@ func fullDisk(t *testing.T, d *disk) {
 			t.Fatalf("health on a full disk: got %+v, want the reason %q", got, d.full)
 		}
 		_ = attempt(crashtest.RunInput{Kind: crashtest.Plain, N: n}, ballast[:n*len(ballast)/calls])
-		if err := pause(ctx, 20*time.Millisecond); err != nil {
+		if err := harness.Sleep(ctx, 20*time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -120,19 +121,19 @@ func fullDisk(t *testing.T, d *disk) {
 		for _, f := range readEvents(t, args.EventLog) {
 			ended = ended || f.Run == held && f.Kind == crashtest.Ended
 		}
-		if err := pause(ctx, 5*time.Millisecond); err != nil {
+		if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
 			t.Fatalf("running handler did not finish: %v", err)
 		}
 	}
 
 	d.free()
 	for attempt(crashtest.RunInput{Kind: crashtest.Plain, N: 1}, "") != nil {
-		if pause(ctx, 20*time.Millisecond) != nil {
+		if harness.Sleep(ctx, 20*time.Millisecond) != nil {
 			t.Fatalf("node did not recover: %+v", l.s.Health(t.Context()))
 		}
 	}
 	for !l.s.Health(ctx).OK {
-		if pause(ctx, 20*time.Millisecond) != nil {
+		if harness.Sleep(ctx, 20*time.Millisecond) != nil {
 			t.Fatalf("health did not recover: %v", l.s.Health(t.Context()).Reasons)
 		}
 	}

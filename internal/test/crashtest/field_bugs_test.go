@@ -184,7 +184,7 @@ func eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 	t.Helper()
 	ctx := testContext(t)
 	for !ok(ctx) {
-		if pause(ctx, 10*time.Millisecond) != nil {
+		if harness.Sleep(ctx, 10*time.Millisecond) != nil {
 			t.Fatalf("timed out waiting until %s", what)
 		}
 	}
@@ -506,7 +506,7 @@ func poisonRole(c *harness.ParentProcessConn) error {
 		if st.Live == 0 {
 			return s.Shutdown(ctx)
 		}
-		_ = pause(ctx, time.Millisecond)
+		_ = harness.Sleep(ctx, time.Millisecond)
 	}
 }
 

@@ -8,22 +8,21 @@ import (
 	"flag"
 	"math"
 	"math/rand/v2"
-	"os"
 	"path/filepath"
-	"strconv"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // make crash runs hundreds of rounds.
 var (
-	rounds = flag.Int("rounds", envInt("ESCAPEMENT_CRASH_ROUNDS", 0), "number of kills; 0 selects a small default")
-	seed   = flag.Int("seed", envInt("ESCAPEMENT_CRASH_SEED", 0), "seed for the load and kill times; 0 derives it from the clock")
+	rounds = flag.Int("rounds", harness.EnvInt("ESCAPEMENT_CRASH_ROUNDS", 0), "number of kills; 0 selects a small default")
+	seed   = flag.Int("seed", harness.EnvInt("ESCAPEMENT_CRASH_SEED", 0), "seed for the load and kill times; 0 derives it from the clock")
 )
 
 func killRounds(t *testing.T) int {
@@ -32,13 +31,6 @@ func killRounds(t *testing.T) int {
 		return *rounds
 	}
 	return thorough.Rounds(t, 4, 8)
-}
-
-func envInt(env string, fallback int) int {
-	if n, err := strconv.Atoi(os.Getenv(env)); err == nil {
-		return n
-	}
-	return fallback
 }
 
 // A process under load is repeatedly killed at random points, frozen and drained.
@@ -151,7 +143,7 @@ func recoverAndCollect(t *testing.T, args loadArgs, h *crashtest.History) {
 	}
 	for id, n := range before {
 		for len(ticks(ctx, t, l.s, id)) == n {
-			if err := pause(ctx, 50*time.Millisecond); err != nil {
+			if err := harness.Sleep(ctx, 50*time.Millisecond); err != nil {
 				t.Fatalf("schedule %q is stalled: %v", id, err)
 			}
 		}
@@ -220,7 +212,7 @@ func awaitIdle(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
 		if st.Live == 0 {
 			return
 		}
-		if pause(ctx, 20*time.Millisecond) != nil {
+		if harness.Sleep(ctx, 20*time.Millisecond) != nil {
 			for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{
 				scheduler.Scheduled, scheduler.Ready, scheduler.Assigned, scheduler.Running,
 			}}) {

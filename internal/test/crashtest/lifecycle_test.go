@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
 // checkLeaks fails the test if it leaks goroutines.
@@ -112,7 +113,7 @@ func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
 		})
 		for range 3 {
 			calls.Go(func() {
-				_ = pause(ctx, after)
+				_ = harness.Sleep(ctx, after)
 				if err := s.Shutdown(ctx); ctx.Err() != nil {
 					t.Errorf("shutdown hangs: %v", err)
 				}

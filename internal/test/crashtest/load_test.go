@@ -156,7 +156,7 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 	case crashtest.Failing:
 		return scheduler.Permanent(errors.New("never"))
 	case crashtest.Slow:
-		return pause(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
+		return harness.Sleep(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
 	case crashtest.Held:
 		select {
 		case l.held <- struct{}{}:
@@ -164,7 +164,7 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 		}
 		<-l.release
 	case crashtest.Cancelable:
-		return pause(ctx, time.Second)
+		return harness.Sleep(ctx, time.Second)
 	case crashtest.Steps:
 		for f.Step++; f.Step <= 5; f.Step++ {
 			if err := x.Checkpoint(f.Step); err != nil {
@@ -172,24 +172,12 @@ func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 			}
 			f.Kind = crashtest.Saved
 			l.events.add(f)
-			if err := pause(ctx, 5*time.Millisecond); err != nil {
+			if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-// pause sleeps for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // loadRole makes calls until it is killed, or drained by SIGTERM.
@@ -247,7 +235,7 @@ func (l *load) drive(ctx context.Context) {
 	} {
 		rnd := rand.New(rand.NewPCG(l.Seed, uint64(l.Generation*100+i)))
 		callers.Go(func() {
-			for n := 0; pause(ctx, time.Duration(rnd.IntN(8000))*time.Microsecond) == nil; n++ {
+			for n := 0; harness.Sleep(ctx, time.Duration(rnd.IntN(8000))*time.Microsecond) == nil; n++ {
 				call(ctx, rnd, l.Generation*1_000_000+n)
 			}
 		})
@@ -324,7 +312,7 @@ func (l *load) enqueueMany(ctx context.Context, rnd *rand.Rand, n int) {
 	for i, id := range ids {
 		l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain}})
 	}
-	_ = pause(ctx, 20*time.Millisecond)
+	_ = harness.Sleep(ctx, 20*time.Millisecond)
 }
 
 func (l *load) enqueueUnique(ctx context.Context, rnd *rand.Rand, n int) {
@@ -333,7 +321,7 @@ func (l *load) enqueueUnique(ctx context.Context, rnd *rand.Rand, n int) {
 
 func (l *load) enqueueLimited(ctx context.Context, rnd *rand.Rand, n int) {
 	l.enqueue(ctx, crashtest.RunInput{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
-	_ = pause(ctx, 40*time.Millisecond)
+	_ = harness.Sleep(ctx, 40*time.Millisecond)
 }
 
 func (l *load) enqueueAndCancel(ctx context.Context, rnd *rand.Rand, n int) {
@@ -345,7 +333,7 @@ func (l *load) enqueueAndCancel(ctx context.Context, rnd *rand.Rand, n int) {
 	if !ok {
 		return
 	}
-	_ = pause(ctx, time.Duration(rnd.IntN(30))*time.Millisecond)
+	_ = harness.Sleep(ctx, time.Duration(rnd.IntN(30))*time.Millisecond)
 	if err := l.s.Cancel(ctx, id); err != nil {
 		l.expect(ctx, err, scheduler.ErrConflict)
 		return
@@ -357,16 +345,16 @@ func (l *load) pauseAndResume(ctx context.Context, rnd *rand.Rand, _ int) {
 	if err := l.s.PauseSchedule(ctx, "paused"); err != nil {
 		l.expect(ctx, err)
 	}
-	_ = pause(ctx, time.Duration(rnd.IntN(1500))*time.Millisecond)
+	_ = harness.Sleep(ctx, time.Duration(rnd.IntN(1500))*time.Millisecond)
 	if err := l.s.ResumeSchedule(ctx, "paused"); err != nil {
 		l.expect(ctx, err)
 	}
-	_ = pause(ctx, time.Duration(rnd.IntN(1500))*time.Millisecond)
+	_ = harness.Sleep(ctx, time.Duration(rnd.IntN(1500))*time.Millisecond)
 }
 
 func (l *load) editSchedule(ctx context.Context, rnd *rand.Rand, n int) {
 	if err := l.s.Schedule(ctx, "edited", scheduler.Every(300*time.Millisecond), tickOf(crashtest.Plain, n)); err != nil {
 		l.expect(ctx, err)
 	}
-	_ = pause(ctx, time.Duration(rnd.IntN(100))*time.Millisecond)
+	_ = harness.Sleep(ctx, time.Duration(rnd.IntN(100))*time.Millisecond)
 }

@@ -112,7 +112,7 @@ func nodeRole(c *harness.ParentProcessConn) (err error) {
 
 // watch reports leader changes.
 func (n *node) watch(ctx context.Context) {
-	for seen := "?"; pause(ctx, 5*time.Millisecond) == nil; {
+	for seen := "?"; harness.Sleep(ctx, 5*time.Millisecond) == nil; {
 		h := n.s.Health(ctx)
 		leader := h.Leader
 		if h.Role != "leader" && leader == h.Node || leader == "" {
@@ -176,7 +176,7 @@ func (n *node) settle(ctx context.Context) error {
 		if err != nil || st.Live == 0 {
 			return err
 		}
-		if err := pause(ctx, 10*time.Millisecond); err != nil {
+		if err := harness.Sleep(ctx, 10*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -257,7 +257,7 @@ func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 	case crashtest.Failing:
 		return scheduler.Permanent(errors.New("never"))
 	case crashtest.Slow:
-		return pause(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
+		return harness.Sleep(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
 	case crashtest.Steps:
 		for f.Step++; f.Step <= 5; f.Step++ {
 			if err := x.Checkpoint(f.Step); err != nil {
@@ -265,7 +265,7 @@ func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 			}
 			f.Kind = crashtest.Saved
 			n.record(f)
-			if err := pause(ctx, 5*time.Millisecond); err != nil {
+			if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
 				return err
 			}
 		}
@@ -274,24 +274,12 @@ func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.Run
 	return nil
 }
 
-// pause sleeps for d or until ctx is done.
-func pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-}
-
 // load makes calls until ctx is done. Calls in progress are not canceled.
 func (n *node) load(ctx context.Context, callers *sync.WaitGroup) {
 	for i := range 3 {
 		rnd := rand.New(rand.NewPCG(n.extra.Seed, uint64(n.Generation*100+i)))
 		callers.Go(func() {
-			for c := 0; pause(ctx, time.Duration(rnd.IntN(120))*time.Millisecond) == nil; c++ {
+			for c := 0; harness.Sleep(ctx, time.Duration(rnd.IntN(120))*time.Millisecond) == nil; c++ {
 				number := (n.Generation*10+i)*1_000_000 + 100*c
 				if i == 0 {
 					n.enqueueMany(context.WithoutCancel(ctx), rnd, number)

@@ -207,7 +207,7 @@ func retry(ctx context.Context, f func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
 	for {
-		if err := f(); err == nil || pause(ctx, 50*time.Millisecond) != nil {
+		if err := f(); err == nil || harness.Sleep(ctx, 50*time.Millisecond) != nil {
 			return err
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -128,7 +129,7 @@ func startUpgradeLoad(d *deployment) *upgradeLoad {
 	l := &upgradeLoad{d: d, stop: func() { cancel(); client.Wait() }}
 	d.t.Cleanup(l.stop)
 	client.Go(func() {
-		for pause(ctx, 50*time.Millisecond) == nil {
+		for harness.Sleep(ctx, 50*time.Millisecond) == nil {
 			l.signal(l.enqueue(processIDs...), processIDs...)
 		}
 	})

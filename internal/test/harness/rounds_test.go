@@ -9,9 +9,7 @@ import (
 	"maps"
 	"math"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -26,17 +24,10 @@ import (
 )
 
 var (
-	rounds = flag.Int("rounds", envInt("ESCAPEMENT_CLUSTER_ROUNDS", 0), "number of fault rounds; 0 selects a few")
-	seed   = flag.Int("seed", envInt("ESCAPEMENT_CLUSTER_SEED", 0), "random seed; 0 uses the clock")
+	rounds = flag.Int("rounds", harness.EnvInt("ESCAPEMENT_CLUSTER_ROUNDS", 0), "number of fault rounds; 0 selects a few")
+	seed   = flag.Int("seed", harness.EnvInt("ESCAPEMENT_CLUSTER_SEED", 0), "random seed; 0 uses the clock")
 	only   = flag.String("fault", "", "name of the only fault to inject")
 )
-
-func envInt(env string, otherwise int) int {
-	if n, err := strconv.Atoi(os.Getenv(env)); err == nil {
-		return n
-	}
-	return otherwise
-}
 
 func TestMain(m *testing.M) {
 	harness.Main(map[string]harness.SubprocessMainFunc{"node": nodeRole})
@@ -343,7 +334,7 @@ func (c *testCluster) awaitCommand(what string, ids ...string) {
 
 func (c *testCluster) sleep(rnd *rand.Rand, from, to int) {
 	c.t.Helper()
-	if err := pause(c.t.Context(), time.Duration(from+rnd.IntN(to-from))*time.Millisecond); err != nil {
+	if err := harness.Sleep(c.t.Context(), time.Duration(from+rnd.IntN(to-from))*time.Millisecond); err != nil {
 		c.t.Fatal(err)
 	}
 }

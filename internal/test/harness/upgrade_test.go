@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -42,7 +43,7 @@ func TestUpgrade_ToNextFormatLevel(t *testing.T) {
 		if time.Now().After(end) {
 			t.Fatal("format level did not rise after all nodes were upgraded")
 		}
-		if err := pause(t.Context(), 50*time.Millisecond); err != nil {
+		if err := harness.Sleep(t.Context(), 50*time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -231,9 +232,9 @@ func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 		if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file is in the way
 			t.Fatal(err)
 		}
-		var log logBuffer
+		var log apitest.LogBuffer
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
-			scheduler.WithBackups(dir, time.Hour, 1), log.option())
+			scheduler.WithBackups(dir, time.Hour, 1), log.Capture(slog.LevelWarn))
 		time.Sleep(time.Second)
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
 			t.Error(err)
@@ -241,7 +242,7 @@ func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 		if h := s.Health(t.Context()); !h.OK || h.Backup.Error == "" || len(h.Reasons) != 2 || !strings.Contains(h.Reasons[0], dir) || !strings.Contains(h.Reasons[1], dir) {
 			t.Errorf("Health() = %+v, want OK with backup and log archive errors", h)
 		}
-		if n := log.count("backup failed"); n != 1 {
+		if n := log.CountLines("backup failed"); n != 1 {
 			t.Errorf("logged %d times, want 1", n)
 		}
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
-	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,50 +15,16 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
-// A logBuffer captures log output.
-type logBuffer struct {
-	mu  sync.Mutex // guards all
-	all strings.Builder
-}
-
-func (n *logBuffer) Write(b []byte) (int, error) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.all.Write(b)
-}
-
-// count returns the number of lines containing text.
-func (n *logBuffer) count(text string) (lines int) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	for line := range strings.Lines(n.all.String()) {
-		if strings.Contains(line, text) {
-			lines++
-		}
-	}
-	return lines
-}
-
-func (n *logBuffer) clear() {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.all.Reset()
-}
-
-func (n *logBuffer) option() scheduler.Option {
-	return scheduler.WithLogger(slog.New(slog.NewTextHandler(n, &slog.HandlerOptions{Level: slog.LevelWarn})))
-}
-
 // A node may wait for hours, so operators must be able to see which peers it needs.
 func TestStart_ReportsMissingQuorum(t *testing.T) {
 	const want = "waiting for quorum: 1 of 3 nodes reachable; b at b:1: "
-	var log logBuffer
-	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{log.option()} }, func(w *apitest.SimCluster) {
+	var log apitest.LogBuffer
+	apitest.RunSimCluster(t, func(string) []scheduler.Option { return []scheduler.Option{log.Capture(slog.LevelWarn)} }, func(w *apitest.SimCluster) {
 		t := w.T
 		for _, id := range w.IDs {
 			w.Stop(id)
 		}
-		log.clear()
+		log.Reset()
 		s := w.NewNode("a", cluster.Config{Peers: w.Peers()})
 		started := make(chan error, 1)
 		go func() { started <- s.Start(w.Timeout(70 * time.Second)) }()
@@ -68,13 +33,13 @@ func TestStart_ReportsMissingQuorum(t *testing.T) {
 		if h := s.Health(t.Context()); h.OK || h.Role != "starting" || h.Node != "a" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], want) {
 			t.Errorf("Health() during start = %+v, want %q", h, want)
 		}
-		if n := log.count(want); n != 1 {
+		if n := log.CountLines(want); n != 1 {
 			t.Errorf("logged %d times in 5 s, want 1", n)
 		}
 		if err := <-started; !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), want) {
 			t.Errorf("Start() = %v, want %q", err, want)
 		}
-		if n := log.count(want); n != 3 {
+		if n := log.CountLines(want); n != 3 {
 			t.Errorf("logged %d times in 70 s, want every 30 s", n)
 		}
 	})

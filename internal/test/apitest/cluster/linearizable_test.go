@@ -28,29 +28,29 @@ func TestLinearizable_NoQuerySucceedsWithoutQuorum(t *testing.T) {
 		from, to := apitest.Epoch, apitest.Epoch.Add(time.Hour)
 		_, _, previewErr := s.PreviewSchedule(ctx(), "daily", 1, []byte(`{}`))
 		for query, err := range map[string]error{
-			"Await":            queryError(s.Await(ctx(), run)),
+			"Await":            apitest.ErrOf(s.Await(ctx(), run)),
 			"Backup":           s.Backup(ctx(), io.Discard),
-			"Calendar":         queryError(s.Calendar(ctx(), "holidays")),
-			"Calendars":        queryError(s.Calendars(ctx())),
-			"Count":            queryError(s.Count(ctx(), scheduler.RunFilter{})),
-			"Demand":           queryError(s.Demand(ctx())),
+			"Calendar":         apitest.ErrOf(s.Calendar(ctx(), "holidays")),
+			"Calendars":        apitest.ErrOf(s.Calendars(ctx())),
+			"Count":            apitest.ErrOf(s.Count(ctx(), scheduler.RunFilter{})),
+			"Demand":           apitest.ErrOf(s.Demand(ctx())),
 			"Events":           listingError(s.Events(ctx(), scheduler.EventFilter{})),
 			"Events, audit":    listingError(s.Events(ctx(), scheduler.EventFilter{Kinds: []string{"changed"}})),
 			"Events, follow":   listingError(s.Events(ctx(), scheduler.EventFilter{Follow: true})),
-			"Explain":          queryError(s.Explain(ctx(), run)),
-			"ExplainTick":      queryError(s.ExplainTick(ctx(), "daily", to)),
-			"Forecast":         queryError(s.Forecast(ctx(), from, to)),
-			"Get":              queryError(s.Get(ctx(), run)),
-			"Lint":             queryError(s.Lint(ctx())),
+			"Explain":          apitest.ErrOf(s.Explain(ctx(), run)),
+			"ExplainTick":      apitest.ErrOf(s.ExplainTick(ctx(), "daily", to)),
+			"Forecast":         apitest.ErrOf(s.Forecast(ctx(), from, to)),
+			"Get":              apitest.ErrOf(s.Get(ctx(), run)),
+			"Lint":             apitest.ErrOf(s.Lint(ctx())),
 			"Logs":             listingError(s.Logs(ctx(), run, scheduler.LogFilter{})),
-			"Nodes":            queryError(s.Nodes(ctx())),
+			"Nodes":            apitest.ErrOf(s.Nodes(ctx())),
 			"PreviewSchedule":  previewErr,
 			"Runs":             listingError(s.Runs(ctx(), scheduler.RunFilter{})),
 			"ScheduleVersions": listingError(s.ScheduleVersions(ctx(), "daily")),
 			"Schedules":        listingError(s.Schedules(ctx())),
-			"Stats":            queryError(s.Stats(ctx())),
+			"Stats":            apitest.ErrOf(s.Stats(ctx())),
 			"Ticks":            listingError(s.Ticks(ctx(), "daily", from, to)),
-			"Workers":          queryError(s.Workers(ctx())),
+			"Workers":          apitest.ErrOf(s.Workers(ctx())),
 		} {
 			if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, scheduler.ErrNoLeader) {
 				w.T.Errorf("%s: got error %v, want a timeout or ErrNoLeader", query, err)
@@ -58,8 +58,6 @@ func TestLinearizable_NoQuerySucceedsWithoutQuorum(t *testing.T) {
 		}
 	})
 }
-
-func queryError[T any](_ T, err error) error { return err }
 
 // listingError returns the error of a listing's first element.
 func listingError[T any](seq iter.Seq2[T, error]) error {

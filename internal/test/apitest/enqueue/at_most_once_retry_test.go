@@ -24,9 +24,9 @@ func handlePayroll(ctx context.Context, shape string) error {
 	}
 	switch shape {
 	case "child":
-		return errOf(payroll.Step(ctx, "child", "step").Wait(ctx))
+		return apitest.ErrOf(payroll.Step(ctx, "child", "step").Wait(ctx))
 	case "compensated child":
-		return errOf(payroll.Step(ctx, "child", "compensated").Wait(ctx))
+		return apitest.ErrOf(payroll.Step(ctx, "child", "compensated").Wait(ctx))
 	case "compensated":
 		noop.Step(ctx, "undo", 0, scheduler.Undo())
 		fallthrough
@@ -82,7 +82,7 @@ func TestAtMostOnce_RetryMustNameInterruptedStep(t *testing.T) {
 			}
 			f.wantPayments(2*time.Minute, 0) // automatic retries
 
-			for _, err := range []error{f.RetryNow(ctx, workflow), errOf(f.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{payroll.Name(), save.Name()}}))} {
+			for _, err := range []error{f.RetryNow(ctx, workflow), apitest.ErrOf(f.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{payroll.Name(), save.Name()}}))} {
 				if !errors.Is(err, scheduler.ErrConflict) || !strings.Contains(err.Error(), step.String()) {
 					f.t.Errorf("got %v, want a conflict that names step %v", err, step)
 				}

@@ -23,13 +23,13 @@ func TestAtMostOnce_FailsWhenInterrupted(t *testing.T) {
 				f.Advance(time.Second)
 				f.wantExplained(id, "", "not be repeated")
 				interrupt(f)
-				apitest.WantErr(f.t, "Wait", errOf(save.Future(f, id).Wait(ctx)), scheduler.ErrInterrupted)
+				apitest.WantErr(f.t, "Wait", apitest.ErrOf(save.Future(f, id).Wait(ctx)), scheduler.ErrInterrupted)
 				f.wantExplained(id, "", "outcome unknown")
-				f.must(errOf(f.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{save.Name()}})))
+				f.must(apitest.ErrOf(f.RetryMany(ctx, scheduler.RunFilter{Tasks: []string{save.Name()}})))
 				f.wantStarts("pay at 0s")
 
 				f.must(f.RetryNow(ctx, id))
-				f.must(errOf(save.Future(f, id).Wait(ctx)))
+				f.must(apitest.ErrOf(save.Future(f, id).Wait(ctx)))
 			}, scheduler.WithDataDir(t.TempDir()))
 		})
 	}
@@ -47,7 +47,7 @@ func TestAtMostOnce_StepOnPartitionedWorker(t *testing.T) {
 		f.wantStarts("card at 1s")
 		f.wantExplained(workflow.ID(), "", "outcome unknown")
 	}, scheduler.WithFunc(order, func(ctx context.Context, _ int) error {
-		return errOf(pay.Step(ctx, "pay", "card").Wait(ctx))
+		return apitest.ErrOf(pay.Step(ctx, "pay", "card").Wait(ctx))
 	}))
 }
 

@@ -21,13 +21,13 @@ func TestWait_RejectsRunBlockedByCaller(t *testing.T) {
 		case "leaf":
 			return nil
 		case "from a step":
-			return errOf(nest.Step(ctx, "step", "own key").Wait(ctx))
+			return apitest.ErrOf(nest.Step(ctx, "step", "own key").Wait(ctx))
 		case "other key":
 			key = scheduler.Key("other")
 		}
 		leaf, err := nest.Enqueue(ctx, worker.Current(ctx).Host().(scheduler.Client), "leaf", key)
 		if err == nil {
-			waited <- errOf(leaf.Wait(ctx))
+			waited <- apitest.ErrOf(leaf.Wait(ctx))
 		}
 		return err
 	})

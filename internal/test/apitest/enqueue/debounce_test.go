@@ -106,7 +106,7 @@ func TestDebounce_FollowUpWaitsForContinuedWorkflow(t *testing.T) {
 	pages := scheduler.NewJob[int]("pages")
 	run(t, func(f *fixture) {
 		for _, n := range []int{1, 10, 20} {
-			f.must(errOf(pages.Enqueue(f.t.Context(), f, n, scheduler.Debounce("site", 0))))
+			f.must(apitest.ErrOf(pages.Enqueue(f.t.Context(), f, n, scheduler.Debounce("site", 0))))
 			f.Advance(45 * time.Second)
 		}
 		f.Advance(10 * time.Minute)
@@ -144,7 +144,7 @@ func TestDebounce_RepeatedCallKeepsNewerInput(t *testing.T) {
 		if got := f.enqueue("b", doc, repeated); got != id {
 			f.t.Errorf("repeated call returned run %v, want %v", got, id)
 		}
-		f.must(errOf(save.Future(f, id).Wait(f.t.Context())))
+		f.must(apitest.ErrOf(save.Future(f, id).Wait(f.t.Context())))
 		if got := string(f.get(id).Input); got != `"c"` {
 			f.t.Errorf("input = %s, want c", got)
 		}

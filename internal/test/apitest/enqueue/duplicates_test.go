@@ -26,8 +26,8 @@ func TestUniquePerTenant_SeparatesTenants(t *testing.T) {
 
 		f.Advance(2 * time.Minute)
 		f.Outage(time.Second)
-		apitest.WantErr(f.t, "same tenant", errOf(f.Enqueue(ctx, invoice("a"))), scheduler.ErrConflict)
-		f.must(errOf(f.Enqueue(ctx, invoice("c"))))
+		apitest.WantErr(f.t, "same tenant", apitest.ErrOf(f.Enqueue(ctx, invoice("a"))), scheduler.ErrConflict)
+		f.must(apitest.ErrOf(f.Enqueue(ctx, invoice("c"))))
 	}, scheduler.WithDataDir(t.TempDir()))
 }
 

@@ -78,5 +78,3 @@ func (f *fixture) wantExplained(id scheduler.RunID, gate, reason string) {
 		f.t.Errorf("Explain = gate %q, reason %q, %v, want %q, %q", got, e.Reason, err, gate, reason)
 	}
 }
-
-func errOf[T any](_ T, err error) error { return err }

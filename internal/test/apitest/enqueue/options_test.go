@@ -11,7 +11,7 @@ import (
 )
 
 func (f *fixture) try(opts ...scheduler.RunOption) error {
-	return errOf(f.Enqueue(f.t.Context(), save.With("", opts...)))
+	return apitest.ErrOf(f.Enqueue(f.t.Context(), save.With("", opts...)))
 }
 
 func (f *fixture) define(fields string) error {
@@ -24,7 +24,7 @@ func TestOptions_RejectContradictions(t *testing.T) {
 	run(t, func(f *fixture) {
 		ctx := f.t.Context()
 		inWorkflow := func(opts ...scheduler.RunOption) error {
-			f.must(errOf(workflow.Enqueue(ctx, f, 0, opts...)))
+			f.must(apitest.ErrOf(workflow.Enqueue(ctx, f, 0, opts...)))
 			return <-stepErr
 		}
 		for _, tt := range []struct {
@@ -36,14 +36,14 @@ func TestOptions_RejectContradictions(t *testing.T) {
 			{"Debounce", "At", f.try(doc, scheduler.At(time.Now()))},
 			{"Debounce", "DebounceMaxDelay", f.try(doc, scheduler.DebounceMaxDelay(time.Second))},
 			{"Debounce", "ExpireAfter", f.try(doc, scheduler.ExpireAfter(time.Minute))},
-			{"Debounce", "Schedule", errOf(scheduler.New(scheduler.WithSchedule("s", scheduler.Every(time.Hour), save.With("", doc))))},
-			{"Debounce", "SendOrStart", errOf(f.SendSignal(ctx, scheduler.SignalRequest{Name: "go", Start: new(save.With("", doc))}))},
+			{"Debounce", "Schedule", apitest.ErrOf(scheduler.New(scheduler.WithSchedule("s", scheduler.Every(time.Hour), save.With("", doc))))},
+			{"Debounce", "SendOrStart", apitest.ErrOf(f.SendSignal(ctx, scheduler.SignalRequest{Name: "go", Start: new(save.With("", doc))}))},
 			{"Debounce", "Step", inWorkflow()},
 			{"AtMostOnce", "Step", inWorkflow(once)},
 			{"AtMostOnce", "Step", f.define(`"at_most_once": true, "steps": [{"name": "a", "task": "save", "input": ""}]`)},
 			{"AtMostOnce", "Retry", f.try(apitest.ExactBackoff(time.Second, 2), once)},
 			{"AtMostOnce", "Retry", f.define(`"task": "save", "input": "", "at_most_once": true, "attempts": 2`)},
-			{"AtMostOnce", "Broadcast", errOf(scheduler.Broadcast(save, scheduler.FailIfLost).Enqueue(ctx, f, "", once))},
+			{"AtMostOnce", "Broadcast", apitest.ErrOf(scheduler.Broadcast(save, scheduler.FailIfLost).Enqueue(ctx, f, "", once))},
 			{"AtMostOnce", "Preemptible", f.try(once, scheduler.Preemptible())},
 		} {
 			if got, ok := errors.AsType[*scheduler.OptionConflictError](tt.err); !ok || got.Option != tt.option || got.Other != tt.other {
@@ -58,7 +58,7 @@ func TestOptions_RejectContradictions(t *testing.T) {
 			apitest.WantErr(f.t, name, f.try(opt), scheduler.ErrInvalid)
 		}
 	}, scheduler.WithFunc(workflow, func(ctx context.Context, _ int) error {
-		stepErr <- errOf(save.Step(ctx, "save", "", doc).Wait(ctx))
+		stepErr <- apitest.ErrOf(save.Step(ctx, "save", "", doc).Wait(ctx))
 		return nil
 	}))
 }
@@ -70,7 +70,7 @@ func TestOptions_RequireLevel2(t *testing.T) {
 			"AtMostOnce":      f.try(scheduler.AtMostOnce()),
 			"at_most_once":    f.define(`"task": "save", "input": "", "at_most_once": true`),
 			"UniquePerTenant": f.try(scheduler.Unique("k"), scheduler.UniquePerTenant()),
-			"EnqueueEach":     errOf(f.EnqueueEach(f.t.Context(), []scheduler.Call{save.With("")})),
+			"EnqueueEach":     apitest.ErrOf(f.EnqueueEach(f.t.Context(), []scheduler.Call{save.With("")})),
 			"Reschedule":      f.Reschedule(f.t.Context(), f.enqueue("", scheduler.In(time.Hour)), scheduler.In(0)),
 		} {
 			apitest.WantErr(f.t, name, err, scheduler.ErrFormatLevel)

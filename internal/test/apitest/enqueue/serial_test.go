@@ -26,9 +26,9 @@ func handleLinger(ctx context.Context, in string) error {
 	switch in {
 	case "next":
 	case "step":
-		return errOf(linger.Step(ctx, "step", "").Wait(ctx))
+		return apitest.ErrOf(linger.Step(ctx, "step", "").Wait(ctx))
 	case "step timeout":
-		return errOf(linger.Step(ctx, "step", "", scheduler.TotalTimeout(time.Second)).Wait(ctx))
+		return apitest.ErrOf(linger.Step(ctx, "step", "", scheduler.TotalTimeout(time.Second)).Wait(ctx))
 	case "checkpoint":
 		time.Sleep(time.Minute)
 		return scheduler.Current(ctx).Checkpoint(1)

@@ -206,9 +206,9 @@ func TestWithCodec_DecodeErrorOmitsPayload(t *testing.T) {
 }
 
 func TestWithCodec_LogOmitsCheckpoint(t *testing.T) {
-	var output bytes.Buffer
+	var output apitest.LogBuffer
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}), scheduler.WithLogger(slog.New(slog.NewTextHandler(&output, nil))),
+		s := apitest.Start(t, scheduler.WithCodec(reverseCodec{}), output.Capture(slog.LevelInfo),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, in string) (string, error) {
 				if x := scheduler.Current(ctx); x.Attempt() == 1 {
 					return in, errors.Join(x.Checkpoint(5000.5), errors.New("transient failure"))

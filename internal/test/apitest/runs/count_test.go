@@ -126,7 +126,7 @@ func TestCount_CausesAndDurations(t *testing.T) {
 			t.Errorf("maximum duration = %v, want about 19s", elapsed)
 		}
 		for _, err := range []error{
-			errorOf(s.Count(t.Context(), scheduler.RunFilter{}, "colour")), errorOf(s.Count(t.Context(), scheduler.RunFilter{Cause: "x"})),
+			apitest.ErrOf(s.Count(t.Context(), scheduler.RunFilter{}, "colour")), apitest.ErrOf(s.Count(t.Context(), scheduler.RunFilter{Cause: "x"})),
 		} {
 			if !errors.Is(err, scheduler.ErrInvalid) {
 				t.Errorf("Count error = %v, want ErrInvalid", err)
@@ -134,8 +134,6 @@ func TestCount_CausesAndDurations(t *testing.T) {
 		}
 	})
 }
-
-func errorOf(_ []scheduler.Count, err error) error { return err }
 
 // Under heavy load Count forces a flush, which delays runs, unless it is Relaxed.
 func TestCount_RelaxedSkipsFlush(t *testing.T) {

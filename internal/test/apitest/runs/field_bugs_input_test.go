@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"strings"
 	"sync"
@@ -18,26 +17,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 )
-
-// logBuffer is a concurrency-safe buffer for log output.
-type logBuffer struct {
-	mu sync.Mutex // guards b
-	b  strings.Builder
-}
-
-func (l *logBuffer) Write(b []byte) (int, error) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.Write(b)
-}
-
-func (l *logBuffer) String() string {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.b.String()
-}
-
-var _ io.Writer = (*logBuffer)(nil)
 
 // setUnknownZone stores a time zone that is missing from this build.
 func setUnknownZone(t *testing.T, s *scheduler.Scheduler, id string) {
@@ -66,9 +45,9 @@ func TestFieldBug19_UnknownZone(t *testing.T) {
 		setUnknownZone(t, s, "odd")
 		apitest.Shutdown(t, s)
 
-		var log logBuffer
+		var log apitest.LogBuffer
 		done := make(map[string]int)
-		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithConcurrency(1), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithConcurrency(1), log.Capture(slog.LevelInfo),
 			scheduler.WithHandler(apitest.Echo, func(_ context.Context, in string) (string, error) {
 				done[in]++
 				return "", nil
@@ -201,12 +180,12 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 			for what, err := range map[string]error{
 				"schedule": s.Schedule(t.Context(), name, scheduler.Every(time.Hour), task.With("")),
 				"pause":    s.PauseQueue(t.Context(), name),
-				"queue":    errOnly(task.Enqueue(t.Context(), s, "", scheduler.InQueue(name))),
-				"unique":   errOnly(task.Enqueue(t.Context(), s, "", scheduler.Unique(name))),
-				"key":      errOnly(task.Enqueue(t.Context(), s, "", scheduler.Key(name))),
-				"tenant":   errOnly(task.Enqueue(t.Context(), s, "", scheduler.ForTenant(name))),
-				"meta":     errOnly(task.Enqueue(t.Context(), s, "", scheduler.Meta(name, ""))),
-				"task":     errOnly(scheduler.NewTask[string, string](name).Enqueue(t.Context(), s, "")),
+				"queue":    apitest.ErrOf(task.Enqueue(t.Context(), s, "", scheduler.InQueue(name))),
+				"unique":   apitest.ErrOf(task.Enqueue(t.Context(), s, "", scheduler.Unique(name))),
+				"key":      apitest.ErrOf(task.Enqueue(t.Context(), s, "", scheduler.Key(name))),
+				"tenant":   apitest.ErrOf(task.Enqueue(t.Context(), s, "", scheduler.ForTenant(name))),
+				"meta":     apitest.ErrOf(task.Enqueue(t.Context(), s, "", scheduler.Meta(name, ""))),
+				"task":     apitest.ErrOf(scheduler.NewTask[string, string](name).Enqueue(t.Context(), s, "")),
 			} {
 				apitest.WantErr(t, fmt.Sprintf("%s %.20q", what, name), err, scheduler.ErrInvalid)
 			}
@@ -216,5 +195,3 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 		}
 	})
 }
-
-func errOnly[T any](_ T, err error) error { return err }

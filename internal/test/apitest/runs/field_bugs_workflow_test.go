@@ -73,14 +73,15 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 					run := apitest.Enqueue(t, s, form, tt.fails)
 					time.Sleep(time.Minute)
 					if tt.cancelB {
-						_, steps := stepsOf(t, s, run.ID())
+						steps := apitest.Steps(t, s, run.ID())
+						apitest.Get(t, s, run.ID()) // the workflow must still be readable
 						if err := s.Cancel(t.Context(), steps["B"].ID); err != nil {
 							t.Fatal(err)
 						}
 					}
 
 					_, err := run.Wait(t.Context())
-					r, steps := stepsOf(t, s, run.ID())
+					r, steps := apitest.Get(t, s, run.ID()), apitest.Steps(t, s, run.ID())
 					var states []string
 					for _, name := range []string{"A", "B", "C", "D", "E"} {
 						states = append(states, steps[name].State.String())
@@ -98,14 +99,4 @@ func TestFieldBug25_StepsBehindAFailure(t *testing.T) {
 			})
 		}
 	}
-}
-
-// stepsOf returns a run, and its steps by name.
-func stepsOf(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) (run scheduler.Run, steps map[string]scheduler.Run) {
-	t.Helper()
-	steps = make(map[string]scheduler.Run)
-	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: id})) {
-		steps[r.Step] = r
-	}
-	return apitest.Get(t, s, id), steps
 }

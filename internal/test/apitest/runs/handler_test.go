@@ -284,8 +284,8 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 
 func TestHandler_WarnsOnceAboutUnknownFields(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log logBuffer
-		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+		var log apitest.LogBuffer
+		s := apitest.Start(t, log.Capture(slog.LevelInfo),
 			scheduler.WithFunc(newTransfers, func(context.Context, newTransfer) error { return nil }))
 		type renamed struct {
 			Recipient, Amount string

@@ -35,9 +35,8 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 	t.Helper()
 	ctx := t.Context()
 	bill := scheduler.NewJob[string]("bill", scheduler.InQueue("billing"))
-	second := func(_ any, err error) error { return err }
 	enqueue := func(call scheduler.Call) func() error {
-		return func() error { return second(s.Enqueue(ctx, call)) }
+		return func() error { return apitest.ErrOf(s.Enqueue(ctx, call)) }
 	}
 	done := enqueueAndWait(t, s)
 	held := scheduler.NewRunID()
@@ -58,7 +57,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 		{"an input that is too large", enqueue(bill.With(strings.Repeat("x", 200))), scheduler.ErrPayloadTooLarge},
 		{"Meta that is too large", enqueue(bill.With("", scheduler.Meta("k", strings.Repeat("x", 200)))), scheduler.ErrPayloadTooLarge},
 		{"a batch larger than a log entry", func() error {
-			return second(bill.EnqueueMany(ctx, s, slices.Repeat([]string{strings.Repeat("x", 90)}, 50_000)))
+			return apitest.ErrOf(bill.EnqueueMany(ctx, s, slices.Repeat([]string{strings.Repeat("x", 90)}, 50_000)))
 		}, scheduler.ErrPayloadTooLarge},
 		{"an input without exported fields", enqueue(scheduler.NewJob[secrets]("bill").With(secrets{})), scheduler.ErrInvalid},
 		{"a result without exported fields", enqueue(scheduler.NewTask[string, []*secrets]("bill").With("")), scheduler.ErrInvalid},
@@ -80,25 +79,25 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 		}, scheduler.ErrPayloadTooLarge},
 		{"a pause of a misspelled queue", func() error { return s.PauseQueue(ctx, "mial") }, scheduler.ErrNotFound},
 		{"a pause of an unknown queue", func() error { return s.PauseQueue(ctx, "customer-17") }, scheduler.ErrNotFound},
-		{"no client", func() error { return second(bill.Enqueue(ctx, nil, "")) }, scheduler.ErrInvalid},
-		{"EnqueueMany without a client", func() error { return second(bill.EnqueueMany(ctx, nil, []string{""})) }, scheduler.ErrInvalid},
+		{"no client", func() error { return apitest.ErrOf(bill.Enqueue(ctx, nil, "")) }, scheduler.ErrInvalid},
+		{"EnqueueMany without a client", func() error { return apitest.ErrOf(bill.EnqueueMany(ctx, nil, []string{""})) }, scheduler.ErrInvalid},
 		{"a signal without a client", func() error {
 			return scheduler.NewSignal[string]("go").Send(ctx, nil, done, "yes")
 		}, scheduler.ErrInvalid},
 		{"a nil scheduler", func() error {
-			return second(bill.Enqueue(ctx, (*scheduler.Scheduler)(nil), ""))
+			return apitest.ErrOf(bill.Enqueue(ctx, (*scheduler.Scheduler)(nil), ""))
 		}, scheduler.ErrInvalid},
-		{"a zero Future", func() error { return second(scheduler.Future[string]{}.Wait(ctx)) }, scheduler.ErrInvalid},
+		{"a zero Future", func() error { return apitest.ErrOf(scheduler.Future[string]{}.Wait(ctx)) }, scheduler.ErrInvalid},
 		{"a unique key that is held", enqueue(apitest.Echo.With("", scheduler.Unique("k"))), scheduler.ErrConflict},
 		{"UniqueFor without Unique", enqueue(apitest.Echo.With("", scheduler.UniqueFor(time.Hour))), scheduler.ErrInvalid},
 		{"an ID that is used", enqueue(apitest.Echo.With("", scheduler.WithID(held))), scheduler.ErrConflict},
 		{"canceling a finished run", func() error { return s.Cancel(ctx, done) }, scheduler.ErrConflict},
 		{"a retry of a run that has succeeded", func() error { return s.RetryNow(ctx, done) }, scheduler.ErrConflict},
-		{"an unknown run", func() error { return second(s.Get(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
-		{"a wait for an unknown run", func() error { return second(s.Await(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
+		{"an unknown run", func() error { return apitest.ErrOf(s.Get(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
+		{"a wait for an unknown run", func() error { return apitest.ErrOf(s.Await(ctx, scheduler.NewRunID())) }, scheduler.ErrNotFound},
 		{"the log of an unknown run", logOf(scheduler.NewRunID(), scheduler.LogFilter{}), scheduler.ErrNotFound},
 		{"the last -1 lines of a log", logOf(done, scheduler.LogFilter{Last: -1}), scheduler.ErrInvalid},
-		{"a retry of all runs", func() error { return second(s.RetryMany(ctx, scheduler.RunFilter{})) }, scheduler.ErrInvalid},
+		{"a retry of all runs", func() error { return apitest.ErrOf(s.RetryMany(ctx, scheduler.RunFilter{})) }, scheduler.ErrInvalid},
 		{"an unknown schedule", func() error { return s.PauseSchedule(ctx, "weekly") }, scheduler.ErrNotFound},
 		{"an author of 1 MiB", func() error {
 			return s.Schedule(scheduler.By(ctx, strings.Repeat("a", 1<<20), ""), "daily", scheduler.Cron("@daily"), bill.With(""))
@@ -109,7 +108,7 @@ func misuses(t *testing.T, s *scheduler.Scheduler) []misuse {
 		{"a promotion by an author with a line break", func() error {
 			return s.PromoteSchedule(scheduler.By(ctx, "an\nn", ""), "daily")
 		}, scheduler.ErrInvalid},
-		{"an invalid run ID", func() error { return second(scheduler.ParseRunID("17")) }, scheduler.ErrInvalid},
+		{"an invalid run ID", func() error { return apitest.ErrOf(scheduler.ParseRunID("17")) }, scheduler.ErrInvalid},
 		{"a second Start", func() error { return s.Start(ctx) }, scheduler.ErrClosed},
 	}
 }

@@ -246,9 +246,9 @@ func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var log logBuffer
+				var log apitest.LogBuffer
 				handle, release := apitest.Blocker()
-				s := apitest.Start(t, append(c.opts, scheduler.WithHandler(apitest.Block, handle), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))...)
+				s := apitest.Start(t, append(c.opts, scheduler.WithHandler(apitest.Block, handle), log.Capture(slog.LevelInfo))...)
 				for i := range 2 * c.want {
 					apitest.Enqueue(t, s, apitest.Block, i)
 				}

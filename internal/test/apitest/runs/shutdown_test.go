@@ -63,9 +63,9 @@ func TestShutdown_ConcurrentCallsUseEarliestDeadline(t *testing.T) {
 
 func TestShutdown_LogsRunningHandlers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log logBuffer
+		var log apitest.LogBuffer
 		causes := make(chan error, 2)
-		s := apitest.Start(t, scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, untilStopped(causes)), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+		s := apitest.Start(t, scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, untilStopped(causes)), log.Capture(slog.LevelInfo))
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		synctest.Wait()

@@ -349,19 +349,13 @@ func TestWithSchedule_Custom(t *testing.T) {
 			scheduler.WithSchedule("well", scheduler.Custom("each", map[string]any{"Every": time.Hour}), apitest.Echo.With("")),
 		}
 		s := apitest.Start(t, opts...)
-		ids := func() (ids []string) {
-			for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
-				ids = append(ids, sc.ID)
-			}
-			return ids
-		}
-		apitest.WantLines(t, "schedules", ids(), "well")
+		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "well")
 		wantHealthReason(t, s, `schedule declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
 		wantHealthReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)
 		time.Sleep(40 * time.Second)
-		apitest.WantLines(t, "schedules", ids(), "hangs", "well")
+		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "hangs", "well")
 		apitest.Shutdown(t, s)
 
 		release = make(chan struct{})

@@ -1,7 +1,6 @@
 package schedules_test
 
 import (
-	"bytes"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -204,9 +203,9 @@ func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 
 func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log bytes.Buffer
+		var log apitest.LogBuffer
 		opts := []scheduler.Option{
-			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+			scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), log.Capture(slog.LevelInfo),
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("")),
 		}
 		s := apitest.Start(t, opts...)

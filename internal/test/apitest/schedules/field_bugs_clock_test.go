@@ -219,11 +219,11 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 }
 
 // catchUpOffsets returns the last n ticks before the jump and the two after it.
-func catchUpOffsets(n int) (wantTicks []time.Duration) {
+func catchUpOffsets(n int) (offsets []time.Duration) {
 	for i := range n + 2 {
-		wantTicks = append(wantTicks, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
+		offsets = append(offsets, time.Duration(i-n+1)*time.Second-500*time.Millisecond)
 	}
-	return wantTicks
+	return offsets
 }
 
 // Recorded ticks are not repeated, and do not block ticks after the correction.

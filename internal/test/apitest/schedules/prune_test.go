@@ -1,7 +1,6 @@
 package schedules_test
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"log/slog"
@@ -32,12 +31,12 @@ func TestWithPrune(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		var log bytes.Buffer
+		var log apitest.LogBuffer
 		release := func(generation uint64, opts ...scheduler.Option) *scheduler.Scheduler {
 			t.Helper()
 			log.Reset()
 			return apitest.Start(t, append(opts, scheduler.WithDataDir(dir), scheduler.WithTasks("echo"), scheduler.WithApp("app", generation),
-				scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))))...)
+				log.Capture(slog.LevelWarn))...)
 		}
 		s := release(1, daily("daily-invoices"), daily("paused"))
 		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@daily"))

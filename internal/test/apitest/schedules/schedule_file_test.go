@@ -52,13 +52,6 @@ func TestWithScheduleFile(t *testing.T) {
 		s := apitest.Start(t, recordStarts(&journal), scheduler.WithApp("mailer", 1), scheduler.WithScheduleFile(path))
 		const a, b = "a v1 at 00:00 every day", "b v1 every hour"
 		apitest.WantLines(t, "after Start", scheduleLines(t, s), a, b)
-		wantHealth := func(want string) {
-			t.Helper()
-			h := s.Health(t.Context())
-			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, want) || want == "" && got != "" {
-				t.Errorf("health %v, %q; want %q", h.OK, got, want)
-			}
-		}
 		change := func(text string) {
 			t.Helper()
 			time.Sleep(time.Second)
@@ -67,7 +60,7 @@ func TestWithScheduleFile(t *testing.T) {
 		}
 		change("schedules:\n  - {id: a, cron: '@daily', task: echo, input: z}\n" + hourlyB)
 		apitest.WantLines(t, "after editing one schedule", scheduleLines(t, s), "a v2 at 00:00 every day", b)
-		wantHealth("")
+		wantHealthReason(t, s, "")
 		for text, want := range map[string]string{
 			"schedules: [": "schedules.yaml:",
 			dailyA + "  - {id: c, cron: '* 25 * * *', task: echo}\n":                                "schedules.yaml:3:22: invalid: ",
@@ -84,11 +77,11 @@ func TestWithScheduleFile(t *testing.T) {
 		} {
 			change(text)
 			apitest.WantLines(t, "after an invalid edit", scheduleLines(t, s), "a v2 at 00:00 every day", b)
-			wantHealth(want)
+			wantHealthReason(t, s, want)
 		}
 		change(dailyA) // b is omitted but not pruned
 		apitest.WantLines(t, "without prune", scheduleLines(t, s), "a v3 at 00:00 every day", b)
-		wantHealth("")
+		wantHealthReason(t, s, "")
 		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@yearly"))
 		change("prune: true\n" + dailyA)
 		apitest.WantLines(t, "pruned", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
@@ -97,7 +90,7 @@ func TestWithScheduleFile(t *testing.T) {
 		}
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "after deleting the file", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
-		wantHealth("no such file")
+		wantHealthReason(t, s, "no such file")
 		time.Sleep(25 * time.Hour)
 		if got := journal.Take(); len(got) != 1 { // only a ran; b was deleted before its first tick
 			t.Errorf("starts = %q, want one", got)
@@ -382,10 +375,7 @@ func TestWithScheduleSource(t *testing.T) {
 			t.Helper()
 			time.Sleep(20 * time.Second)
 			apitest.WantLines(t, "schedules", scheduleLines(t, s), lines...)
-			h := s.Health(t.Context())
-			if got := strings.Join(h.Reasons, "; "); !h.OK || !strings.Contains(got, reason) || reason == "" && got != "" {
-				t.Errorf("health %v, %q; want %q", h.OK, got, reason)
-			}
+			wantHealthReason(t, s, reason)
 		}
 
 		respond("prune: true\nschedules:\n"+hourlyB, nil)

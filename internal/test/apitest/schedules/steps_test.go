@@ -61,11 +61,7 @@ func lastRun(t *testing.T, s *scheduler.Scheduler, id string) (run scheduler.Run
 	if len(runs) == 0 {
 		t.Fatalf("schedule %q has no run", id)
 	}
-	steps = make(map[string]scheduler.Run)
-	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: runs[0].ID})) {
-		steps[r.Step] = r
-	}
-	return runs[0], steps
+	return runs[0], apitest.Steps(t, s, runs[0].ID)
 }
 
 func TestSteps_RunFromScheduleFile(t *testing.T) {

@@ -1,7 +1,6 @@
 package schedules_test
 
 import (
-	"bytes"
 	"context"
 	"log/slog"
 	"strings"
@@ -77,9 +76,9 @@ func TestTimeout_DefaultForScheduledRuns(t *testing.T) {
 
 func TestSchedule_ReportsAndTimesOutHungHandler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var log bytes.Buffer
+		var log apitest.LogBuffer
 		var journal apitest.LineRecorder
-		s := apitest.Start(t, scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+		s := apitest.Start(t, log.Capture(slog.LevelInfo),
 			scheduler.WithHandler(apitest.Echo, func(ctx context.Context, _ string) (string, error) {
 				journal.Add("%v", time.Since(apitest.Epoch))
 				<-ctx.Done()
