@@ -47,6 +47,10 @@ func newIdempotencyTable(s *scheduler.Scheduler) *idempotencyTable {
 
 // resolve returns the run or operation ID for a request's idempotency key, or a new
 // ID if it has no key.
+//
+// It rejects a UUIDv7 older than keyLifetime. The only record of such a key is the
+// run or operation that it created. That may have been deleted since, and a retry
+// would then look like a new request and run twice.
 func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 	if q.idempotencyKey() == "" {
 		return scheduler.NewRunID(), nil
@@ -56,7 +60,8 @@ func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 		return t.reserve(q.ctx(), q.user, q.idempotencyKey())
 	}
 	if keyExpired(id) {
-		return id, invalid("header Idempotency-Key is %v old; the maximum is 24h", time.Since(id.Time()).Round(time.Hour))
+		return id, invalid("header Idempotency-Key is a UUIDv7 that is %v old, and retries are detected for only 24h; "+
+			"if this request has not been applied before, add a prefix to the key", time.Since(id.Time()).Round(time.Hour))
 	}
 	return id, nil
 }

@@ -129,3 +129,24 @@ func TestEnqueueMany_AcceptsOldUUIDAsKey(t *testing.T) {
 		w.wantStatus(http.StatusOK, "POST runs/many", twoRuns, unused)
 	}, dir)
 }
+
+// Once retention has deleted a run, its key is indistinguishable from an unused
+// one, so accepting old keys would run a late retry twice.
+func TestIdempotencyKey_RejectsOldUUIDAfterRunIsDeleted(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		const body = `{"task": "greet", "input": "Mei"}`
+		used, unused := scheduler.NewRunID().String(), scheduler.NewRunID().String()
+		w.wantStatus(http.StatusCreated, "POST runs", body, "Idempotency-Key: "+used)
+		time.Sleep(25 * time.Hour)
+		w.wantStatus(http.StatusNotFound, "GET runs/"+used, "")
+
+		for _, key := range []string{used, unused} {
+			w.wantInvalid("add a prefix", "POST runs", body, "Idempotency-Key: "+key)
+			w.wantInvalid("add a prefix", "POST runs/retry?state=failed", "", "Idempotency-Key: "+key)
+		}
+		w.wantRunCount(0)
+
+		w.wantStatus(http.StatusCreated, "POST runs", oneRun, "Idempotency-Key: order-"+unused)
+		w.wantStatus(http.StatusOK, "POST runs", oneRun, "Idempotency-Key: order-"+unused)
+	}, scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
+}
