@@ -16,6 +16,7 @@ import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
 import { Log } from './log';
 import { rescheduleButton } from './reschedule';
+import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { Timeline } from './timeline';
@@ -122,6 +123,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
       !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
       can('retry') &&
       button(t(isFinal(r) ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    retryStepsButton(r, data.reload),
     rescheduleButton(r, data.reload),
     !isFinal(r) &&
       can('cancel') &&

@@ -17,6 +17,7 @@ import { approvalBanner, approvalButtons } from './approval';
 import { FailedCleanups } from './cleanup';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
+import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
@@ -52,6 +53,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
       h(
         'div.row.wrap',
         r.state === 'failed' && !r.undone && can('retry') && button(t('Retry'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+        retryStepsButton(r, data.reload),
         !isFinal(r) &&
           can('cancel') &&
           button(

@@ -1,0 +1,127 @@
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { call, get } from '../api';
+import { dialog, dialogBody, dialogFoot, toast } from '../floats';
+import { h, type Kids } from '../h';
+import { state } from '../marks';
+import { button, note } from '../parts';
+import { complaint } from '../reasons';
+import { can } from '../session';
+import type { Run, RunPage } from '../types';
+import { t } from '../words';
+
+// A RetryableStep is a step with its path through child workflows, such as "payroll / pay".
+type RetryableStep = { step: Run; path: string };
+
+const unsuccessful = ['failed', 'canceled', 'expired', 'skipped'];
+
+// retryStepsButton returns the button that retries a workflow with the steps that the user selects.
+export function retryStepsButton(run: Run, reload: () => unknown): Kids {
+  const open = () => dialog(t('Retry this workflow?'), (close) => h(RetryStepsForm, { run, reload, close }));
+  const resumable = !!run.steps && !run.parent && !run.undone && unsuccessful.includes(run.state);
+  return resumable && can('retry') && button(t('Retry steps …'), open);
+}
+
+// hasUnknownOutcome reports whether an at-most-once step was interrupted, or was
+// canceled or timed out after it started.
+function hasUnknownOutcome(step: Run): boolean {
+  const stopped = step.state === 'canceled' || (step.state === 'failed' && !!step.timed_out);
+  return !!step.outcome_unknown || (!!step.options?.at_most_once && !!step.attempt && stopped);
+}
+
+// fetchSteps returns a workflow's steps in order, except those that a retry has replaced.
+async function fetchSteps(workflow: Run, signal: AbortSignal): Promise<Run[]> {
+  const steps: Run[] = [];
+  let cursor = '';
+  do {
+    const page = await get<RunPage>(`runs?parent=${workflow.id}&limit=500&after=${cursor}`, signal);
+    steps.push(...page.runs);
+    cursor = page.next ?? '';
+  } while (cursor);
+
+  steps.sort((a, b) => (a.step_number ?? 0) - (b.step_number ?? 0));
+  return [...new Map(steps.map((step) => [step.step, step])).values()];
+}
+
+// findRetryable returns the steps of a workflow and its children that RetrySteps accepts.
+// Within a successful child or a cleanup step (unknownOnly), those are only the steps with
+// an unknown outcome. A successful child matters only if cleanup may restart it (mayRestart).
+async function findRetryable(workflow: Run, signal: AbortSignal, unknownOnly = false, mayRestart = false): Promise<RetryableStep[]> {
+  const steps = await fetchSteps(workflow, signal);
+  const childrenMayRestart = mayRestart || steps.some((step) => step.finally || step.undo);
+
+  const found: RetryableStep[] = [];
+  for (const step of steps) {
+    if (step.undo && !workflow.parent) continue; // retried from the list of failed cleanup steps
+
+    const path = step.step ?? step.task;
+    const retryable = !unknownOnly && !step.finally && !step.undo && unsuccessful.includes(step.state);
+    if (retryable || hasUnknownOutcome(step)) found.push({ step, path });
+    if (step.steps && (retryable || childrenMayRestart)) {
+      const nested = await findRetryable(step, signal, !retryable, childrenMayRestart);
+      found.push(...nested.map((child) => ({ step: child.step, path: `${path} / ${child.path}` })));
+    }
+  }
+  return found;
+}
+
+function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknown; close: () => void }): Kids {
+  const steps = useSignal<RetryableStep[] | undefined>(undefined);
+  const selected = useSignal<string[]>([]); // starts empty, so that each repetition is deliberate
+  const sending = useSignal(false);
+  const error = useSignal('');
+
+  useEffect(() => {
+    const request = new AbortController();
+    findRetryable(run, request.signal).then(
+      (found) => {
+        steps.value = found.sort((a, b) => Number(hasUnknownOutcome(b.step)) - Number(hasUnknownOutcome(a.step)));
+      },
+      (err: unknown) => {
+        error.value = complaint(err);
+      },
+    );
+    return () => request.abort();
+  }, [run, steps, error]);
+
+  const send = async () => {
+    sending.value = true;
+    try {
+      await call<Run>('POST', `runs/${run.id}/retry-steps`, { steps: selected.value });
+      close();
+      toast(t('Retry requested'));
+    } catch (err) {
+      error.value = complaint(err);
+      sending.value = false;
+    }
+    reload();
+  };
+
+  const row = ({ step, path }: RetryableStep): Kids => {
+    const checked = selected.value.includes(step.id);
+    const onchange = () => {
+      selected.value = checked ? selected.value.filter((id) => id !== step.id) : [...selected.value, step.id];
+    };
+    return h(
+      'li',
+      { key: step.id },
+      h('label.row.grow', h('input', { type: 'checkbox', checked, onchange }), h('span.id.break', path)),
+      hasUnknownOutcome(step) ? h('span.chip', t('outcome unknown')) : state(step.state),
+    );
+  };
+
+  return [
+    dialogBody(
+      h('p', t('The selected steps run again, along with those that an ordinary retry repeats. Do not select a step if a fallback has already done its work.')),
+      steps.value?.some(({ step }) => hasUnknownOutcome(step)) &&
+        note('amber', 'warn', t('An at-most-once step with an unknown outcome may already have taken effect. Check its side effects before selecting it.')),
+      !steps.value && !error.value && h('p.muted', t('Loading …')),
+      steps.value && (steps.value.length ? h('ul.entries', steps.value.map(row)) : h('p.muted', t('There are no steps to select. Use Retry instead.'))),
+      error.value && h('div', { role: 'alert' }, note('ruby', 'failed', error.value)),
+    ),
+    dialogFoot(
+      button(t('Go back'), close, { kind: 'quiet' }),
+      button(t('Retry selected steps'), send, { kind: 'primary danger', disabled: sending.value || !selected.value.length }),
+    ),
+  ];
+}
