@@ -32,13 +32,27 @@ func (c *Config) authorize(r *http.Request, action Action, on Target) error {
 }
 
 func (s Scope) contains(tenant, queue string) bool {
-	return (len(s.Tenants) == 0 || slices.Contains(s.Tenants, tenant)) && (len(s.Queues) == 0 || slices.Contains(s.Queues, queue))
+	return matchesAny(s.Tenants, tenant) && matchesAny(s.Queues, queue)
+}
+
+// matchesAny reports whether name is in names. An empty list matches every name.
+func matchesAny(names []string, name string) bool {
+	return len(names) == 0 || slices.Contains(names, name)
+}
+
+// canSeeRun reports whether a run's ID may be revealed to the caller.
+func canSeeRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) bool {
+	if q.scope.unrestricted() {
+		return true
+	}
+	_, err := (&runPathParams{ID: id}).load(q, sched)
+	return err == nil
 }
 
 func (s Scope) unrestricted() bool { return len(s.Tenants)+len(s.Queues) == 0 }
 
-// intersectScope narrows the tenant or queue names in a request (asked) to those
-// the user may access (scope). An empty list stands for all names. It returns false
+// intersectScope narrows the tenant or queue names in a request to those
+// the user may access. An empty list stands for all names. It returns false
 // if the two lists have nothing in common.
 func intersectScope(asked, scope []string) ([]string, bool) {
 	switch {
@@ -54,11 +68,7 @@ func intersectScope(asked, scope []string) ([]string, bool) {
 // hideConflictingRun removes the run ID from a unique key error if that run is
 // outside the caller's scope. Unique keys are shared across tenants.
 func hideConflictingRun(q *apiRequest, sched *scheduler.Scheduler, err error) error {
-	e, held := errors.AsType[*scheduler.UniqueError](err)
-	if !held || q.scope.unrestricted() {
-		return err
-	}
-	if _, hidden := (&runPathParams{ID: e.Holder}).load(q, sched); hidden == nil {
+	if e, ok := errors.AsType[*scheduler.UniqueError](err); !ok || canSeeRun(q, sched, e.Holder) {
 		return err
 	}
 	return fmt.Errorf("a run outside your scope holds the unique key: %w", scheduler.ErrConflict)
@@ -75,16 +85,11 @@ func (c *Config) runAuthorizer(r *http.Request, action Action) func(*scheduler.R
 	return func(run *scheduler.Run) bool {
 		on := runTarget(run)
 		on.Run = scheduler.RunID{}
-		may, asked := known[on]
-		if !asked {
+		may, ok := known[on]
+		if !ok {
 			may = c.authorize(r, action, on) == nil
 			known[on] = may
 		}
 		return may
 	}
-}
-
-func matchesAny(names []string, name string) bool {
-	_, some := intersectScope([]string{name}, names)
-	return some
 }

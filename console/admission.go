@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // An admissionController identifies the caller and enforces the limits common to
@@ -51,8 +52,8 @@ func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *ht
 	q.acquireSearch = func() error { return a.acquireSearch(q) } //nolint:contextcheck // q carries the context
 
 	return q, func() {
-		for _, end := range q.cleanups {
-			end()
+		for _, cleanup := range q.cleanups {
+			cleanup()
 		}
 		cancel()
 	}
@@ -95,15 +96,11 @@ func (a *admissionController) catchUp(r *http.Request) error {
 		return invalid("header Escapement-Index: %w", err)
 	}
 
-	tick := time.NewTicker(10 * time.Millisecond)
-	defer tick.Stop()
 	for range 200 {
 		if a.sched.Health(r.Context()).Applied >= seen {
 			break
 		}
-		select {
-		case <-tick.C:
-		case <-r.Context().Done():
+		if !clock.Sleep(r.Context(), 10*time.Millisecond) {
 			return context.Cause(r.Context())
 		}
 	}
@@ -116,9 +113,9 @@ func (a *admissionController) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}
-	end, err := a.limiter.acquireSearch(q.ctx(), q.limitKey())
+	release, err := a.limiter.acquireSearch(q.ctx(), q.limitKey())
 	if err == nil {
-		q.cleanups = append(q.cleanups, end)
+		q.cleanups = append(q.cleanups, release)
 	}
 	return err
 }

@@ -28,7 +28,8 @@ type alertRuleInput struct {
 // alertRules generate the overview's alerts. They are few, to avoid alert fatigue.
 var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, tickAlerts, workerAlerts, queueAlerts, signalAlerts, proposalAlerts}
 
-// alertLevels is ordered by decreasing severity.
+// alertLevels is ordered by decreasing severity. "person" marks alerts that await
+// a human decision.
 var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
 // evaluateAlerts returns deduplicated alerts, most severe first.
@@ -94,7 +95,7 @@ const (
 // causeAlerts reports failure causes that are frequent or far above their baseline.
 func causeAlerts(s *alertRuleInput) (found []Need) {
 	for _, c := range s.causes {
-		usual := float64(s.baseline[c.Cause]) / (24 * 4)
+		usual := float64(s.baseline[c.Cause]) / (24 * 4) // per 15 minutes
 		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*usual) {
 			continue
 		}
@@ -219,7 +220,10 @@ func signalAlerts(s *alertRuleInput) (found []Need) {
 		if n.Values.Count++; n.Since.IsZero() || r.Created.Before(n.Since) {
 			n.Since, n.Values.Run = r.Created, r.Parent
 		}
-		n.Title = fmt.Sprintf("%s for a signal: %s", workflowsWaiting(n.Values.Count), r.Signal)
+		n.Title = "1 workflow is waiting for a signal: " + r.Signal
+		if n.Values.Count > 1 {
+			n.Title = fmt.Sprintf("%d workflows are waiting for a signal: %s", n.Values.Count, r.Signal)
+		}
 	}
 	return found
 }
@@ -235,13 +239,6 @@ func proposalAlerts(s *alertRuleInput) []Need {
 		}
 	}
 	return []Need{n}
-}
-
-func workflowsWaiting(n int) string {
-	if n == 1 {
-		return "1 workflow is waiting"
-	}
-	return fmt.Sprintf("%d workflows are waiting", n)
 }
 
 // plural returns "1 run" or "5 runs".

@@ -21,8 +21,8 @@ type Queue struct {
 	Retrying int `json:"retrying,omitempty"` // waiting runs in retry backoff
 	Later    int `json:"later,omitempty"`    // waiting runs that are not yet due
 
-	// Gates counts due runs by the [scheduler.Gate] that blocks them, such as
-	// queue_limit or queue_rate. Runs under "worker" only need a free slot.
+	// Gates counts due runs by the unmet start condition that blocks them, such as
+	// queue_limit or queue_rate. Runs under "worker" only need a free worker.
 	Gates map[string]int `json:"gates,omitempty"`
 
 	Longest string `json:"longest,omitempty"` // wait time of the oldest ready run

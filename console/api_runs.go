@@ -66,7 +66,7 @@ type runPathParams struct {
 // An Explanation describes why a run is in its current state.
 type Explanation struct {
 	Reason string           `json:"reason"`          // human-readable summary
-	Gates  []scheduler.Gate `json:"gates,omitempty"` // conditions for starting, in order; the first closed one blocks the run
+	Gates  []scheduler.Gate `json:"gates,omitempty"` // conditions for starting, in order; the first unmet one blocks the run
 	Ahead  int              `json:"ahead,omitempty"` // runs ahead of it in the queue, capped at 1,000
 	Run    Run              `json:"run"`
 

@@ -66,7 +66,7 @@ func (h *auditHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
 
 	limit := clampOrDefault(in.Limit, defaultPageSize, maxPageSize)
 	for i, e := range slices.Backward(rows) {
-		// Rows of one log entry stay on one page, because the cursor is an entry.
+		// Events with the same Raft log index stay on one page, because the cursor is an index.
 		if len(out.Changes) >= limit && e.Index != rows[i+1].Index {
 			out.Next = rows[i+1].Index
 			break

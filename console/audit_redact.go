@@ -14,7 +14,7 @@ var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\
 
 // redactEvent returns an event without the parts that the caller may not see.
 func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
-	// A search text is a fragment of an input, from any task.
+	// The "text" filter may quote the input of any task, so it requires ReadInput.
 	e.Filter = filterTerm.ReplaceAllStringFunc(e.Filter, func(term string) string {
 		name := filterTerm.FindStringSubmatch(term)[1]
 		if isSecretField(strings.TrimPrefix(strings.Trim(name, `"`), "meta.")) || name == "text" && q.authorize(ReadInput, Target{}) != nil {
@@ -23,8 +23,8 @@ func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
 		return maskText(term)
 	})
 
-	// A signal value belongs to its recipient, and then becomes the result of a step
-	// whose task is the signal's name. The rules for both apply.
+	// Redact a signal's value under two task names: the receiving run's, and the
+	// signal's own (e.Detail), which is the task of the step that returns the value.
 	value := json.RawMessage(e.Value)
 	for _, task := range []string{e.Task, e.Detail} {
 		if len(value) > 0 {

@@ -4,9 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/httpbind"
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // maxBody is the maximum size of a request body in bytes.
@@ -54,4 +56,13 @@ func clampOrDefault(n, fallback, limit int) int {
 		return fallback
 	}
 	return min(n, limit)
+}
+
+// parseDuration parses a duration in schedule file syntax. The caller checks its sign.
+func parseDuration(name, text string) (time.Duration, error) {
+	d, err := textparse.SignedDuration(text)
+	if err != nil {
+		return 0, invalid("%s: %v", name, err)
+	}
+	return d, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 
 	"github.com/escapement-go/scheduler"
@@ -22,11 +23,11 @@ type bulkHandler struct {
 // target returns the resource to authorize for a bulk action. It includes a task,
 // queue, tenant or schedule only if the filter selects exactly one.
 func (in *bulkActionInput) target(*apiHandlers, *apiRequest) (Target, error) {
-	return in.runsFilter.asTarget(), nil
+	return in.asTarget(), nil
 }
 
 func (in *bulkActionQuery) target(*apiHandlers, *apiRequest) (Target, error) {
-	return in.runsFilter.asTarget(), nil
+	return in.asTarget(), nil
 }
 
 func (f *runsFilter) asTarget() Target {
@@ -41,9 +42,9 @@ func (f *runsFilter) asTarget() Target {
 
 // bulkActions defines the permission, effect and exclusions of each bulk action.
 var bulkActions = map[string]struct {
-	action Action
-	do     func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
-	left   func(r *scheduler.Run, asked []string) string // "" if the action applies to the run
+	action     Action
+	do         func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
+	skipReason func(r *scheduler.Run, asked []string) string // "" if the action applies to the run
 }{
 	"retry": {
 		Retry,
@@ -86,7 +87,7 @@ const skipFollowsParent = "step"
 // whose parent also matches the filter. Canceling the parent already cancels the
 // step and runs its compensation.
 func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
-	why := bulkActions[action].left(r, asked)
+	why := bulkActions[action].skipReason(r, asked)
 	selected := func(run *store.Run) bool {
 		return internals.Query(sched, &f.RunFilter).Matches(run) && f.matches(new(internals.Run(sched, run)))
 	}
@@ -106,8 +107,8 @@ func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error
 		return out, invalid("parameter action must be retry or cancel")
 	}
 
-	f, err := in.runsFilter.matcher(q)
-	if err != nil || f.none { // no snippet: the filter has lost its scope and would match other users' runs
+	f, err := in.matcher(q)
+	if err != nil || f.none { // omit the Go snippet, whose filter would match out-of-scope runs
 		return out, err
 	}
 	out.Go = goSnippet(in.Action, in.State, &f)
@@ -139,7 +140,7 @@ func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error
 	}
 	slices.SortFunc(out.Left, func(a, b LeftAlone) int { return b.N - a.N })
 
-	on := in.runsFilter.asTarget()
+	on := in.asTarget()
 	on.Count = out.Will
 	if err := q.authorizeBulk(verb.action, on); err != nil {
 		out.Refused = err.Error()
@@ -167,7 +168,7 @@ func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, erro
 const confirmThreshold = 100
 
 func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
-	if in.runsFilter.empty() {
+	if in.empty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
 	if action == "cancel" && in.Body.First > 0 {
@@ -187,7 +188,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	if err != nil {
 		return Operation{}, err
 	}
-	on := in.runsFilter.asTarget()
+	on := in.asTarget()
 	on.Count = preview.Will
 	if err := q.authorizeBulk(bulkActions[action].action, on); err != nil {
 		return Operation{}, err
@@ -199,7 +200,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 		return Operation{}, fmt.Errorf("%w: %d runs now match, expected %d", scheduler.ErrConflict, preview.Will, expected)
 	}
 
-	f, err := in.runsFilter.matcher(q)
+	f, err := in.matcher(q)
 	if err != nil {
 		return Operation{}, err
 	}
@@ -214,7 +215,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	}
 	f.payloads, f.allowed = h.redact.payloadReader(later), may
 	go h.runner.run(o, f) // exits at the latest on shutdown, when scheduler calls fail
-	q.status, q.location = 202, "operations/"+id.String()
+	q.status, q.location = http.StatusAccepted, "operations/"+id.String()
 	return o.snapshot(), nil
 }
 

@@ -114,7 +114,7 @@ func (b *bulkOperationRunner) applyAll(o *bulkOperation, f runMatcher) error {
 	var next []scheduler.RunID
 	for r, err := range b.sched.Runs(o.ctx, f.RunFilter) {
 		if err != nil {
-			return contextCause(o.ctx, err)
+			return cmp.Or(context.Cause(o.ctx), err)
 		}
 		if !f.matches(&r) || skipReason(o.state.Action, b.sched, &r, &f, o.states) != "" {
 			continue
@@ -163,8 +163,8 @@ func (b *bulkOperationRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID
 	o.mu.Lock()
 	o.state.Done += done
 	o.mu.Unlock()
-	if err != nil || o.ctx.Err() != nil {
-		return contextCause(o.ctx, cmp.Or(err, o.ctx.Err()))
+	if err := cmp.Or(context.Cause(o.ctx), err); err != nil {
+		return err
 	}
 	if time.Since(o.published) > time.Second {
 		b.publish(o.ctx, o)
@@ -179,14 +179,6 @@ func (b *bulkOperationRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID
 	return nil
 }
 
-// contextCause replaces a non-nil err with the cause of ctx, if ctx is done.
-func contextCause(ctx context.Context, err error) error {
-	if err != nil && ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	return err
-}
-
 var errFirstBatch = errors.New(message.BulkSampleFailed)
 
 // awaitSuccess waits for the first batch of a bulk retry to succeed. It returns an
@@ -199,7 +191,7 @@ func (b *bulkOperationRunner) awaitSuccess(o *bulkOperation, ids []scheduler.Run
 				break
 			}
 			if err != nil {
-				return contextCause(o.ctx, err)
+				return cmp.Or(context.Cause(o.ctx), err)
 			}
 			if r.State.Final() || isRetrying(&r) {
 				return fmt.Errorf("%w: %v: %s", errFirstBatch, id, maskText(r.Error))
@@ -227,7 +219,7 @@ type bulkOperationRunner struct {
 }
 
 const (
-	maxOperations      = 16        // concurrently
+	maxOperations      = 16        // running at once on this node
 	operationRetention = time.Hour // in memory, after finishing
 )
 
@@ -258,9 +250,6 @@ func (b *bulkOperationRunner) register(ctx context.Context, o *bulkOperation) (b
 func (b *bulkOperationRunner) add(o *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.all == nil {
-		b.all = make(map[scheduler.RunID]*bulkOperation)
-	}
 
 	if b.all[o.state.ID] != nil {
 		return false, nil
@@ -292,8 +281,8 @@ func (b *bulkOperationRunner) prune(ctx context.Context) {
 	}
 }
 
-// abandonedAfter is how long a record may go without updates before its node is
-// presumed dead.
+// abandonedAfter is how long a bulk operation may go without publishing progress
+// before its node is presumed dead.
 const abandonedAfter = time.Minute
 
 func (b *bulkOperationRunner) status(q *apiRequest, in bulkOperationPathParams) (Operation, error) {

@@ -24,9 +24,9 @@ func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context
 
 // An untypedCache implements [cachedValue] without generics, so it is compiled once.
 type untypedCache struct {
-	mu         sync.Mutex // guards the fields below
-	loaded     time.Time  // when the refresh that produced value started
-	cost       time.Duration
+	mu         sync.Mutex    // guards the fields below
+	loaded     time.Time     // when the refresh that produced value started
+	cost       time.Duration // how long it took
 	value      any
 	err        error         // from the last refresh
 	refreshing chan struct{} // closed when the current refresh ends; nil if idle
@@ -121,11 +121,6 @@ func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, 
 	c.loaded, c.value = started, value
 	return nil
 }
-
-const (
-	keyPanic = "panic"
-	keyStack = "stack"
-)
 
 // finish records the outcome of a cache refresh and wakes its waiters.
 func (c *untypedCache) finish(busy chan struct{}, err error) {

@@ -13,10 +13,7 @@ type calendarHandler struct {
 
 func (h *calendarHandler) list(q *apiRequest, _ noContent) (Calendars, error) {
 	names, err := h.sched.Calendars(q.ctx())
-	if names == nil {
-		names = []string{}
-	}
-	return Calendars{Calendars: names}, err
+	return Calendars{Calendars: append([]string{}, names...)}, err
 }
 
 func (h *calendarHandler) get(q *apiRequest, in calendarPathParams) (out calendarDefinition, err error) {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"reflect"
@@ -21,7 +22,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		log.Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
 	}
 
-	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s}}
+	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[userActionKey]map[string]int)}}
 	rt.admission = &admissionController{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
 
 	for i, r := range rt.live.routes {
@@ -64,7 +65,7 @@ func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 
 	// Routes match the path relative to the mount point.
-	inner := r.Clone(withMount(r.Context(), mount))
+	inner := r.Clone(context.WithValue(r.Context(), mountPathContextKey{}, mount))
 	inner.URL.Path, inner.URL.RawPath = rest, escapedSuffix(r.URL.EscapedPath(), rest)
 	inner.Pattern = ""
 	rt.mux.ServeHTTP(w, inner)

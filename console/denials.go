@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // An accessDenialLog records denied requests in the audit log, or in the application log
@@ -45,7 +46,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := userActionKey{cmp.Or(q.user, q.from), q.route.action}
+	key := userActionKey{q.limitKey(), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -69,9 +70,6 @@ func (d *accessDenialLog) count(key userActionKey, target string) (_ string, fir
 		if len(d.repeats) >= maxDenialKeys {
 			return "", false
 		}
-		if d.repeats == nil {
-			d.repeats = make(map[userActionKey]map[string]int)
-		}
 		targets = make(map[string]int)
 		d.repeats[key] = targets
 	}
@@ -90,13 +88,8 @@ func (d *accessDenialLog) count(key userActionKey, target string) (_ string, fir
 // flushRepeats periodically logs the number of repeated access denials for a
 // resource, until they stop. It flushes immediately on shutdown.
 func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key userActionKey, target string) {
-	wait := time.NewTicker(denialFlushInterval)
-	defer wait.Stop()
 	for {
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-		}
+		clock.Sleep(ctx, denialFlushInterval)
 		n := d.take(key, target)
 		if n == 0 {
 			return
@@ -145,7 +138,11 @@ func deniedTarget(on Target) string {
 	return fmt.Sprintf("%.255s", cmp.Or(on.Schedule, on.Queue, on.Node, on.Task, on.Tenant))
 }
 
+// Log attribute keys.
 const (
+	keyPanic  = "panic"
+	keyStack  = "stack"
+	keyError  = "error"
 	keyUser   = "user"
 	keyFrom   = "from"
 	keyAction = "action"

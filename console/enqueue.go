@@ -3,13 +3,10 @@ package console
 import (
 	"bytes"
 	"cmp"
-	"crypto/sha256"
-	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -76,7 +73,7 @@ func (s *enqueueRequest) wasMerged(lookupErr error) bool {
 // debouncing merged several requests into r, only the task is compared, because a
 // later request may have replaced the input.
 func (s *enqueueRequest) matches(r *scheduler.Run) bool {
-	return r.Task == s.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == s.Debounce || sameJSON(r.Input, firstJSON(s.Input, s.Payload)))
+	return r.Task == s.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == s.Debounce || sameJSON(r.Input, s.input()))
 }
 
 // result converts the outcome of an enqueue, id and err, to an API response. key is
@@ -124,103 +121,6 @@ func sameJSON(a, b json.RawMessage) bool {
 	return errA == nil && errB == nil && bytes.Equal(x, y)
 }
 
-func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
-	keyed := q.idempotencyKey() != ""
-	key, err := h.batchKey(q)
-	if err != nil {
-		return Runs{}, err
-	}
-
-	calls := make([]scheduler.Call, len(in.Body.Runs))
-	for i := range in.Body.Runs {
-		s := &in.Body.Runs[i]
-		s.applyDefaults(h.sched)
-		if keyed && s.ID.IsZero() {
-			s.ID = batchRunID(key, i)
-		}
-
-		if err := q.authorize(Enqueue, s.asTarget()); err != nil {
-			return Runs{}, err
-		}
-		call, err := s.call(q.scope)
-		if err != nil {
-			return Runs{}, fmt.Errorf("run %d: %w", i, err)
-		}
-		if err := s.checkNewNames(q.ctx(), h.sched, fmt.Sprintf("runs[%d].", i)); err != nil {
-			return Runs{}, err
-		}
-		calls[i] = call
-	}
-
-	if in.Body.SkipDuplicates {
-		return h.enqueueEach(q, key, in.Body.Runs, calls)
-	}
-	ids, err := h.sched.EnqueueMany(q.ctx(), calls)
-	if keyed && isIDConflict(err) {
-		if slices.ContainsFunc(in.Body.Runs, func(s enqueueRequest) bool { return s.Debounce != "" }) {
-			return h.enqueueEach(q, key, in.Body.Runs, calls) // merged requests have no runs to look up
-		}
-		return h.repeatedBatch(q, key, in.Body.Runs)
-	}
-	if err != nil {
-		return Runs{}, err
-	}
-
-	q.status = http.StatusCreated
-	out := Runs{Runs: make([]Run, 0, len(ids))}
-	for _, id := range ids {
-		r, err := reloadRun(q, h.sched, id, nil)
-		if err != nil {
-			return Runs{}, err
-		}
-		out.Runs = append(out.Runs, r)
-	}
-	return out, nil
-}
-
-// batchKey converts a batch's idempotency key to the ID from which its run IDs are derived.
-//
-// For compatibility, it accepts a UUIDv7 key that is older than keyLifetime. If
-// that key has already created runs, it is used as is. Otherwise it is mapped to a
-// new ID, like a key that is not a UUID.
-func (h *enqueueHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
-	key, err := scheduler.ParseRunID(q.idempotencyKey())
-	if err != nil || !keyExpired(key) {
-		return h.keys.resolve(q)
-	}
-	if _, err := h.sched.Get(scheduler.Linearizable(q.ctx()), batchRunID(key, 0)); !errors.Is(err, scheduler.ErrNotFound) {
-		return key, err
-	}
-	return h.keys.reserve(q.ctx(), q.user, q.idempotencyKey())
-}
-
-// batchRunID derives the ID of a batch's i-th run from its idempotency key. The
-// IDs keep the key's timestamp and sort in batch order.
-func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
-	id, sum := key, sha256.Sum256(key[:])
-	binary.BigEndian.PutUint64(id[8:], binary.BigEndian.Uint64(sum[:])>>3+uint64(i))
-	id[8] |= 0x80 // UUID variant
-	return id
-}
-
-// repeatedBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) repeatedBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
-	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
-		return Runs{}, errKeyUsed // the original batch was longer
-	}
-	for i := range batch {
-		r, err := h.repeated(q, batch[i].ID, batch[i].matches)
-		if errors.Is(err, scheduler.ErrNotFound) {
-			err = errKeyUsed
-		}
-		if err != nil {
-			return Runs{}, err
-		}
-		out.Runs = append(out.Runs, r)
-	}
-	return out, nil
-}
-
 func isIDConflict(err error) bool {
 	return errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError))
 }
@@ -247,15 +147,15 @@ func (s *enqueueRequest) call(scope Scope) (scheduler.Call, error) {
 	if err != nil {
 		return scheduler.Call{}, err
 	}
-	return s.task.With(firstJSON(s.Input, s.Payload), opts...), nil
+	return s.task.With(s.input(), opts...), nil
 }
 
-func firstJSON(a, b json.RawMessage) json.RawMessage {
+func (s *enqueueRequest) input() json.RawMessage {
 	switch {
-	case a != nil:
-		return a
-	case b != nil:
-		return b
+	case s.Input != nil:
+		return s.Input
+	case s.Payload != nil:
+		return s.Payload
 	}
 	return json.RawMessage("null")
 }

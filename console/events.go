@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 type eventHandler struct {
@@ -65,17 +66,12 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 
 // inScope reports whether a user with restricted access may subscribe to topic t.
 // The topic must be a single run or schedule that the user can see.
-func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) (may bool) {
-	var err error
-	switch {
-	case !t.run.IsZero():
-		_, err = (&runPathParams{ID: t.run}).load(q, h.sched)
-	case t.schedule != "":
-		_, err = (&schedulePathParams{ID: t.schedule}).load(q, h.sched)
-	default:
-		return false
+func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) bool {
+	if t.run.IsZero() && t.schedule != "" {
+		_, err := (&schedulePathParams{ID: t.schedule}).load(q, h.sched)
+		return err == nil
 	}
-	return err == nil
+	return !t.run.IsZero() && canSeeRun(q, h.sched, t.run)
 }
 
 // writeMessage writes a server-sent event, or a comment if m is nil.
@@ -139,6 +135,7 @@ func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResp
 	}
 	audits := q.authorize(ReadAudit, Target{}) == nil
 
+	// Detect a truncated history while the status can still be set.
 	for _, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After}) {
 		if errors.Is(err, scheduler.ErrNotFound) {
 			err = fmt.Errorf("%w: %w", errGone, err)
@@ -151,8 +148,6 @@ func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResp
 
 	return &streamResponse{media: "application/jsonl", write: func(w io.Writer, flush func() error) error {
 		enc := json.NewEncoder(w)
-		again := time.NewTicker(pollInterval)
-		defer again.Stop()
 		for until := time.Now().Add(wait); ; {
 			some := false
 			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule, Target: in.Target}) {
@@ -172,9 +167,7 @@ func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResp
 				return flush()
 			}
 
-			select {
-			case <-again.C:
-			case <-q.ctx().Done():
+			if !clock.Sleep(q.ctx(), pollInterval) {
 				return q.ctx().Err()
 			}
 		}

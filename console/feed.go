@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// pollInterval is how often the journal is read while there are subscribers.
+	// pollInterval is how often scheduler events are read while there are subscribers.
 	pollInterval = 250 * time.Millisecond
 
 	// When a poll finds more than maxEventsPerPoll events, the feed skips them,
@@ -40,7 +40,7 @@ type changeFeed struct {
 // A feedSubscriber holds the subscriptions of one server-sent event stream.
 type feedSubscriber struct {
 	topics  []*topicSubscription
-	release func() // releases its stream permit
+	release func() // frees its place in the stream limit
 }
 
 // A topicSubscription tracks whether a watched resource, such as a run, has changes
@@ -98,9 +98,6 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 		f.index, f.health, f.flood = f.sched.Health(ctx).Applied, f.healthSummary(ctx), false
 	}
 	l := &feedSubscriber{topics: topics, release: release}
-	if f.subscribers == nil {
-		f.subscribers = make(map[*feedSubscriber]bool)
-	}
 	f.subscribers[l] = true
 
 	// A reconnecting client that is behind refetches everything.
@@ -146,7 +143,7 @@ func (f *changeFeed) next(ctx context.Context, l *feedSubscriber) (changed []*Me
 func (f *changeFeed) pollLocked(ctx context.Context) error {
 	n, flood := 0, false
 	for e, err := range f.sched.Events(ctx, scheduler.EventFilter{After: f.index}) {
-		gone := errors.Is(err, scheduler.ErrNotFound) // the journal was truncated past f.index
+		gone := errors.Is(err, scheduler.ErrNotFound) // events after f.index were deleted
 		if err != nil && !gone {
 			return err
 		}

@@ -20,9 +20,9 @@ type userRateLimiter struct {
 }
 
 type userRateLimitState struct {
-	windowStart time.Time // start of the current one-second window
-	writes      int       // writes in that window
-	searching   chan struct{}
+	windowStart time.Time     // start of the current one-second window
+	writes      int           // writes in that window
+	searching   chan struct{} // full while a search is in progress
 }
 
 func (b *userRateLimiter) usageLocked(user string) *userRateLimitState {

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"context"
 	"net/http"
 	"net/url"
 	"strings"
@@ -29,11 +28,8 @@ func splitMount(r *http.Request, configured string) (mount, rest string) {
 	}
 
 	stripped := ""
-	if whole, err := url.ParseRequestURI(r.RequestURI); err == nil {
-		stripped, _ = strings.CutSuffix(whole.Path, path)
-		if stripped == whole.Path {
-			stripped = ""
-		}
+	if whole, err := url.ParseRequestURI(r.RequestURI); err == nil && strings.HasSuffix(whole.Path, path) {
+		stripped = strings.TrimSuffix(whole.Path, path)
 	}
 
 	// Drop the optional method and host from "GET example.com/admin/jobs/".
@@ -59,10 +55,6 @@ func escapedSuffix(raw, rest string) string {
 }
 
 type mountPathContextKey struct{}
-
-func withMount(ctx context.Context, mount string) context.Context {
-	return context.WithValue(ctx, mountPathContextKey{}, mount)
-}
 
 // mountPath returns the mount path that the router stored in r's context.
 func mountPath(r *http.Request) string {

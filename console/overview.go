@@ -66,10 +66,7 @@ func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 
 // loadAlertInput loads the failures, schedules and pending signals that alert rules need.
 func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
-	f, err := runsFilter{}.matcher(q)
-	if err != nil || f.none {
-		return err
-	}
+	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
 
 	s.causes, err = cachedIfUnrestricted(q, &h.causes, shortTTL, func(ctx context.Context) ([]Cause, error) { return groupByCause(ctx, h.sched, f, 20) })
@@ -140,10 +137,8 @@ func nextTicks(schedules []Schedule) []NextTick {
 
 func (h *overviewHandler) longestRunning(q *apiRequest) ([]Run, error) {
 	rows := []Run{}
-	f, err := runsFilter{State: []string{"running"}}.matcher(q)
-	if err != nil || f.none {
-		return rows, err
-	}
+	f := q.scopeMatcher()
+	f.States = []scheduler.RunState{scheduler.Running}
 	running, err := cachedIfUnrestricted(q, &h.running, shortTTL, func(ctx context.Context) (running []scheduler.Run, err error) {
 		err = forEachRun(ctx, h.sched, f.RunFilter, func(r *scheduler.Run) {
 			if r.Started.IsZero() {
@@ -161,42 +156,27 @@ func (h *overviewHandler) longestRunning(q *apiRequest) ([]Run, error) {
 }
 
 func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
-	f, err := runsFilter{}.matcher(q)
-	if err != nil || f.none {
-		return err
-	}
+	f := q.scopeMatcher()
 	counts, err := h.stats.lastHour(q, f)
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}
 
-	ended, failed := 0, 0
+	var recent finishedCounts
 	for _, c := range counts {
 		out.States[c.State] += c.N
-		if h.now().Sub(c.Time) > overviewWindow {
-			continue
-		}
-
-		switch c.State {
-		case "failed":
-			failed += c.N
-			ended += c.N
-		case "succeeded":
-			ended += c.N
+		if h.now().Sub(c.Time) <= overviewWindow {
+			recent.add(c)
 		}
 	}
-
-	out.Figures.PerSecond = float64(ended) / overviewWindow.Seconds()
-	if ended > 0 {
-		out.Figures.FailedShare = float64(failed) / float64(ended)
-	}
+	out.Figures.PerSecond, out.Figures.FailedShare = recent.rates(overviewWindow)
 
 	out.Figures.Usual, err = h.stats.baseline(q, f)
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}
 	late, err := h.stats.lateness(q, f)
-	out.Figures.Lateness50, out.Figures.Lateness99 = median(late), p99(late)
+	out.Figures.Lateness50, out.Figures.Lateness99 = percentile(late, 50), percentile(late, 99)
 	return q.allowPartial(err)
 }
 

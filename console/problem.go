@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -100,7 +101,7 @@ var problemKinds = []struct {
 }
 
 func problemOf(err error) *Problem {
-	if p := new(Problem); errors.As(err, &p) {
+	if p, ok := errors.AsType[*Problem](err); ok {
 		return p
 	}
 	p := &Problem{Type: "about:blank", Title: message.TitleInternal, Status: http.StatusInternalServerError, Detail: err.Error()}
@@ -114,19 +115,19 @@ func problemOf(err error) *Problem {
 	if e, ok := errors.AsType[*httpbind.FieldError](err); ok {
 		p.In = e.Field
 	}
-	if e := new(scheduler.UniqueError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*scheduler.UniqueError](err); ok {
 		p.Type, p.Title, p.Key, p.Holder = problemType+"unique", message.TitleUnique, e.Key, &e.Holder
 	}
-	if e := new(scheduler.OverloadedError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*scheduler.OverloadedError](err); ok {
 		p.What, p.RetryAfter = e.What, e.RetryAfter.String()
 		if p.Tenant = e.Tenant; e.Tenant != "" {
 			p.Title, p.Status = message.TitleQuota, http.StatusTooManyRequests
 		}
 	}
-	if e := new(cron.SyntaxError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*cron.SyntaxError](err); ok {
 		p.Expr, p.Field, p.Pos = e.Expr, e.Field.String(), &e.Pos
 	}
-	if e := new(dag.CycleError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*dag.CycleError](err); ok {
 		p.Type, p.Title, p.Status, p.Path = problemType+"cycle", message.TitleCycle, http.StatusBadRequest, e.Path
 	}
 	return p
@@ -134,10 +135,7 @@ func problemOf(err error) *Problem {
 
 // Error implements error.
 func (p *Problem) Error() string {
-	if p.Detail == "" {
-		return p.Title
-	}
-	return p.Detail
+	return cmp.Or(p.Detail, p.Title)
 }
 
 // Unwrap reconstructs the scheduler's typed or sentinel error, without its original

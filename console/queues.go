@@ -84,13 +84,9 @@ func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 
 // addThroughput adds each queue's finished runs per minute for the last hour.
 func (h *queueHandler) addThroughput(q *apiRequest, queues []Queue) error {
-	f, err := runsFilter{}.matcher(q)
-	if err != nil || f.none {
-		return err
-	}
 	const minutes = 60
 	started := h.now().UTC().Truncate(time.Minute).Add((1 - minutes) * time.Minute)
-	counts, err := h.stats.lastHour(q, f)
+	counts, err := h.stats.lastHour(q, q.scopeMatcher())
 
 	ended := make(map[string][]int)
 	for i := range queues {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/escapement-go/scheduler"
@@ -32,15 +33,7 @@ var stripSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
 
 func isSecretField(field string) bool {
 	plain := stripSeparators.Replace(strings.ToLower(field))
-	if secretNames[plain] {
-		return true
-	}
-	for _, word := range secretWords {
-		if strings.Contains(plain, word) {
-			return true
-		}
-	}
-	return false
+	return secretNames[plain] || slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(plain, word) })
 }
 
 // maskJSON replaces the values of secret fields and preserves all other bytes, so
@@ -183,11 +176,7 @@ func (rd *redactor) input(authorize func(Action, Target) error, on Target, input
 		return input
 	}
 	all["steps"] = rd.steps(authorize, on, all["steps"])
-	data, err := encode(all)
-	if err != nil {
-		return json.RawMessage(maskedJSON)
-	}
-	return data
+	return encodeOrMask(all)
 }
 
 // steps redacts a schedule's workflow steps: secrets, and inputs that the caller
@@ -203,11 +192,7 @@ func (rd *redactor) steps(authorize func(Action, Target) error, on Target, list 
 			s["input"] = json.RawMessage(maskedJSON)
 		}
 	}
-	data, err := encode(steps)
-	if err != nil {
-		return json.RawMessage(maskedJSON)
-	}
-	return data
+	return encodeOrMask(steps)
 }
 
 func (rd *redactor) definition(q *apiRequest, s *scheduler.Schedule) (fields Fields, err error) {
@@ -222,4 +207,12 @@ func (rd *redactor) definition(q *apiRequest, s *scheduler.Schedule) (fields Fie
 		fields["input"] = json.RawMessage(maskedJSON)
 	}
 	return fields, nil
+}
+
+func encodeOrMask(v any) json.RawMessage {
+	data, err := encode(v)
+	if err != nil {
+		return json.RawMessage(maskedJSON)
+	}
+	return data
 }

@@ -98,7 +98,7 @@ func (q *apiRequest) respond(out any) {
 	if q.status != 0 {
 		q.w.WriteHeader(q.status)
 	}
-	_, _ = bytes.NewReader(body).WriteTo(q.w) // the client may have disconnected
+	_, _ = q.w.Write(body) // the client may have disconnected
 }
 
 // matchesVersion reports whether the If-Match header allows a write to a resource
@@ -137,9 +137,9 @@ func (q *apiRequest) takeParam(name string) (string, error) {
 
 // encode marshals v without HTML escaping; responses are never parsed as HTML.
 func encode(v any) ([]byte, error) {
-	var b strings.Builder
+	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	err := enc.Encode(v)
-	return []byte(b.String()), err
+	return b.Bytes(), err
 }

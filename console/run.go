@@ -48,7 +48,7 @@ func (h *runHandler) explain(q *apiRequest, in runPathParams) (Explanation, erro
 	return Explanation{Reason: e.Reason, Gates: e.Gates, Ahead: e.Ahead, Run: q.runDetail(e.Run), Question: e.Question}, nil
 }
 
-// scopedGateReasons holds generic reasons why a run is blocked, by gate name.
+// scopedGateReasons holds generic reasons why a run is blocked, by [scheduler.Gate] name.
 // Restricted users get these, since the detailed ones could reveal other tenants' runs.
 var scopedGateReasons = map[string]string{
 	"breaker": message.RedactedBreaker, "queue_limit": message.RedactedQueueLimit, "tenant_limit": message.RedactedTenantLimit,
@@ -236,12 +236,10 @@ func attemptDuration(r *scheduler.Run) time.Duration {
 	switch {
 	case r.Started.IsZero():
 		return 0
-	case r.Finished.IsZero():
-		if r.State != scheduler.Running {
-			return 0
-		}
-		return time.Since(r.Started)
-	default:
+	case !r.Finished.IsZero():
 		return r.Finished.Sub(r.Started)
+	case r.State == scheduler.Running:
+		return time.Since(r.Started)
 	}
+	return 0
 }

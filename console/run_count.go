@@ -104,7 +104,7 @@ func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, b
 	all := make([]Count, 0, len(sums))
 	for key, sum := range sums {
 		c := key.plus(sum.N, sum.FailedAttempts, sum.EverFailed)
-		c.Took50, c.Took99 = median(times[key]), p99(times[key])
+		c.Took50, c.Took99 = percentile(times[key], 50), percentile(times[key], 99)
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b Count) int {
@@ -139,20 +139,11 @@ func groupOfRun(r *scheduler.Run, by []string) (key Count) {
 	return key
 }
 
-// median formats the median duration, or returns "" for an empty slice.
-func median(times []time.Duration) string {
+// percentile formats the p-th percentile, for p below 100, or returns "" for an empty slice.
+func percentile(times []time.Duration, p int) string {
 	if len(times) == 0 {
 		return ""
 	}
 	times = slices.Sorted(slices.Values(times))
-	return times[len(times)/2].String()
-}
-
-// p99 formats the 99th percentile, or returns "" for an empty slice.
-func p99(times []time.Duration) string {
-	if len(times) == 0 {
-		return ""
-	}
-	times = slices.Sorted(slices.Values(times))
-	return times[len(times)*99/100].String()
+	return times[len(times)*p/100].String()
 }

@@ -19,14 +19,19 @@ import (
 // the console checks per run.
 type runMatcher struct {
 	scheduler.RunFilter
-	none          bool // nothing can match, typically because the filter is out of scope
-	retrying      *bool
+	none          bool  // nothing can match, typically because the filter is out of scope
+	retrying      *bool // if set, whether a scheduled run must be waiting for a retry
 	took          time.Duration
 	text          []byte
 	quoted        []byte                                               // text, JSON-escaped
 	payloads      func(*scheduler.Run) (input, result json.RawMessage) // returns the redacted payloads to search
 	allowed       func(*scheduler.Run) bool                            // authorizes a bulk action per run
 	withDurations bool                                                 // include duration percentiles in counts
+}
+
+// scopeMatcher returns a matcher for all runs that the caller may see.
+func (q *apiRequest) scopeMatcher() runMatcher {
+	return runMatcher{RunFilter: scheduler.RunFilter{Queues: q.scope.Queues, Tenants: q.scope.Tenants}}
 }
 
 // matcher parses the filter and restricts it to the caller's scope.
@@ -82,7 +87,7 @@ func (c *runMatcher) parseStates(words []string) error {
 
 // matches reports whether r meets the conditions that RunFilter does not cover.
 func (c *runMatcher) matches(r *scheduler.Run) bool {
-	if c.none { // RunFilter has lost its scope and may return other users' runs
+	if c.none { // an empty intersection with the scope leaves RunFilter unrestricted
 		return false
 	}
 	if c.retrying != nil && r.State == scheduler.Scheduled && isRetrying(r) != *c.retrying {

@@ -33,11 +33,6 @@ func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 		return RunPage{}, err
 	}
 
-	limit := defaultPageSize
-	if in.Limit > 0 {
-		limit = min(in.Limit, maxPageSize)
-	}
-
 	page := RunPage{Runs: []Run{}}
 	if f.none {
 		return page, nil
@@ -55,7 +50,7 @@ func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 			*page.Total += c.N
 		}
 	}
-	return page, h.fill(q, &page, &f, in.runsFilter, limit)
+	return page, h.fill(q, &page, &f, in.runsFilter, clampOrDefault(in.Limit, defaultPageSize, maxPageSize))
 }
 
 // fill scans for matching runs until the page is full or searchTime has passed.
@@ -166,16 +161,12 @@ func (h *runHandler) findBySuffix(q *apiRequest, end string) (found []Run, err e
 	if len(end) < minIDSuffix || strings.Trim(end, "0123456789abcdef-") != "" {
 		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", end, minIDSuffix)
 	}
-	f, err := runsFilter{}.matcher(q)
-	if err == nil {
-		err = q.acquireSearch()
-	}
-	if err != nil || f.none {
+	if err := q.acquireSearch(); err != nil {
 		return nil, err
 	}
 
 	started, scanned := time.Now(), 0
-	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
+	for r, err := range h.sched.Runs(q.ctx(), q.scopeMatcher().RunFilter) {
 		if err != nil {
 			return nil, err
 		}

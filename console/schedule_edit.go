@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"time"
 
 	"github.com/escapement-go/scheduler"
 )
@@ -128,12 +127,9 @@ func (h *scheduleEditor) delete(q *apiRequest, in schedulePathParams) (noContent
 }
 
 func (h *scheduleEditor) backfill(q *apiRequest, in backfillInput) (Backfilled, error) {
-	var pace time.Duration
-	if in.Body.Pace != "" {
-		var err error
-		if pace, err = parseDuration("pace", in.Body.Pace); err != nil {
-			return Backfilled{}, err
-		}
+	pace, err := parseDuration("pace", cmp.Or(in.Body.Pace, "0s"))
+	if err != nil {
+		return Backfilled{}, err
 	}
 	n, err := h.sched.Backfill(q.ctx(), in.ID, in.Body.From, in.Body.To, pace)
 	return Backfilled{Ticks: n}, err

@@ -38,7 +38,7 @@ func (f Fields) resolveAlias(alias, name string) error {
 // targetAfter returns the task, queue and tenant that schedule prev will have after
 // the edit f, so that access to them can be checked.
 func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
-	on := Target{Schedule: prev.ID, Task: prev.Task, Queue: prev.Queue, Tenant: prev.Tenant}
+	on := scheduleTarget(prev)
 	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {
 		if _, given := f[name]; given {
 			*to = f.text(name)
@@ -61,9 +61,7 @@ func (f Fields) pinScope(on Target) {
 // resetOmitted turns f into a full replacement of a schedule by setting omitted
 // fields to null. The paused flag is left unchanged.
 func (f Fields) resetOmitted(is *scheduler.Schedule) {
-	var now Fields
-	_ = json.Unmarshal(is.Definition(), &now) // always valid
-	for name := range now {
+	for name := range comparableDefinition(is) {
 		if f[name] == nil {
 			f[name] = json.RawMessage("null")
 		}

@@ -91,11 +91,8 @@ func (h *statsHandler) pulse(q *apiRequest, in runActivityQuery) (Pulse, error) 
 // registered on a worker.
 func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
-	f, err := runsFilter{From: h.now().AddDate(0, 0, -1)}.matcher(q)
-	if err != nil {
-		return out, err
-	}
-	f.withDurations = true
+	f := q.scopeMatcher()
+	f.From, f.withDurations = h.now().AddDate(0, 0, -1), true
 	counts, err := cachedIfUnrestricted(q, &h.taskCounts, shortTTL, func(ctx context.Context) ([]Count, error) {
 		return countRuns(ctx, h.sched, f, "task", "queue", "state")
 	})

@@ -51,9 +51,9 @@ func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 	if err != nil {
 		return nil, err
 	}
-	now, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, before.until, time.Time{}) })
-	newer := func(c Count) bool { return !c.Time.Before(before.until) } // a cached tail may overlap the completed minutes
-	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(now), func(c Count) bool { return !newer(c) })), err
+	current, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, before.until, time.Time{}) })
+	overlaps := func(c Count) bool { return c.Time.Before(before.until) } // the two parts may have been cached at different times
+	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(current), overlaps)), err
 }
 
 // runCountsByMinute holds per-minute run counts up to a cutoff time.
@@ -67,15 +67,12 @@ type runCountsByMinute struct {
 func (sc *statsCache) lateness(q *apiRequest, f runMatcher) ([]time.Duration, error) {
 	f.From, f.States, f.Limit = sc.now().Add(-overviewWindow), []scheduler.RunState{scheduler.Succeeded}, 1000
 	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (late []time.Duration, err error) {
-		for r, err := range sc.sched.Runs(ctx, f.RunFilter) {
-			if err != nil {
-				return nil, err
-			}
+		err = forEachRun(ctx, sc.sched, f.RunFilter, func(r *scheduler.Run) {
 			if r.Attempt == 1 {
 				late = append(late, max(0, r.Started.Sub(r.Due)))
 			}
-		}
-		return late, nil
+		})
+		return late, err
 	})
 }
 
@@ -119,20 +116,28 @@ func computeBaseline(counts []Count, hour time.Time) *UsualFigures {
 		return nil
 	}
 
-	ended, failed := 0, 0
+	var sameHour finishedCounts
 	for _, c := range counts[1:] {
-		if c.Time.Equal(counts[0].Time) || hour.Sub(c.Time)%(24*time.Hour) != 0 {
-			continue
-		}
-		switch c.State {
-		case "failed":
-			failed += c.N
-			ended += c.N
-		case "succeeded":
-			ended += c.N
+		if !c.Time.Equal(counts[0].Time) && hour.Sub(c.Time)%(24*time.Hour) == 0 {
+			sameHour.add(c)
 		}
 	}
-	return &UsualFigures{
-		PerSecond: float64(ended) / (time.Duration(days) * time.Hour).Seconds(), FailedShare: float64(failed) / float64(max(ended, 1)),
+	perSecond, failedShare := sameHour.rates(time.Duration(days) * time.Hour)
+	return &UsualFigures{PerSecond: perSecond, FailedShare: failedShare}
+}
+
+type finishedCounts struct{ succeeded, failed int }
+
+func (f *finishedCounts) add(c Count) {
+	switch c.State {
+	case "succeeded":
+		f.succeeded += c.N
+	case "failed":
+		f.failed += c.N
 	}
+}
+
+func (f *finishedCounts) rates(period time.Duration) (perSecond, failedShare float64) {
+	total := float64(f.succeeded + f.failed)
+	return total / period.Seconds(), float64(f.failed) / max(total, 1)
 }

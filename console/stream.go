@@ -81,9 +81,6 @@ func (s *shutdownWatcher) watch(r *http.Request) (context.Context, context.Cance
 		next, end := context.WithCancel(context.Background()) //nolint:forbidigo // scoped to the server
 		ends = next
 		server.RegisterOnShutdown(end)
-		if s.servers == nil {
-			s.servers = make(map[*http.Server]context.Context)
-		}
 		s.servers[server] = ends //nolint:fatcontext // one per server
 	}
 	stop := context.AfterFunc(ends, func() { cancel(errServerShutdown) })

@@ -3,6 +3,7 @@ package console
 import (
 	"context"
 	"errors"
+	"iter"
 	"slices"
 	"time"
 
@@ -17,14 +18,32 @@ type tickHandler struct {
 // maxTicks limits one response. Clients use daily counts for frequent schedules.
 const maxTicks = 2000
 
+// history is like [scheduler.Scheduler.Ticks], but ends without an error when the
+// schedule's trigger cannot be evaluated.
+func (h *tickHandler) history(ctx context.Context, id string, from, to time.Time) iter.Seq2[scheduler.Tick, error] {
+	return func(yield func(scheduler.Tick, error) bool) {
+		for t, err := range h.sched.Ticks(ctx, id, from, to) {
+			if errors.Is(err, scheduler.ErrTriggerUnavailable) || !yield(t, err) {
+				return
+			}
+		}
+	}
+}
+
+func (in *ticksQuery) timeRange(now time.Time, defaultDays int) (from, to time.Time) {
+	if to = in.To; to.IsZero() {
+		to = now
+	}
+	if from = in.From; from.IsZero() {
+		from = to.AddDate(0, 0, -defaultDays)
+	}
+	return from, to
+}
+
 // lastTicks returns a schedule's last n recorded ticks, oldest first. The history
 // cannot be read backward. lastTicks therefore guesses a start time from how often
 // the schedule fires, and retries from an earlier time until it has n ticks.
 func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
-	if n == 0 {
-		return nil, nil
-	}
-
 	gap := 24 * time.Hour
 	if soon := upcomingTicks(s, 3); len(soon) == 3 {
 		gap = soon[2].Sub(soon[0]) / 2
@@ -39,10 +58,7 @@ func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n in
 		}
 
 		var last []scheduler.Tick
-		for t, err := range h.sched.Ticks(ctx, s.ID, from, time.Time{}) {
-			if errors.Is(err, scheduler.ErrTriggerUnavailable) {
-				break
-			}
+		for t, err := range h.history(ctx, s.ID, from, time.Time{}) {
 			if err != nil {
 				return nil, err
 			}
@@ -91,20 +107,10 @@ func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t sche
 
 func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 	now := h.now()
-	to := in.To
-	if to.IsZero() {
-		to = now
-	}
-	from := in.From
-	if from.IsZero() {
-		from = to.AddDate(0, 0, -14)
-	}
+	from, to := in.timeRange(now, 14)
 	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
 
-	for t, err := range h.sched.Ticks(q.ctx(), in.ID, from, to) {
-		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
-			break
-		}
+	for t, err := range h.history(q.ctx(), in.ID, from, to) {
 		if err != nil {
 			return out, err
 		}
@@ -139,27 +145,17 @@ func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 
 func (h *tickHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
-	to := in.To
-	if to.IsZero() {
-		to = h.now()
-	}
-	from := in.From
-	if from.IsZero() {
-		from = to.AddDate(0, 0, -30)
-	}
+	from, to := in.timeRange(h.now(), 30)
 
 	var times []time.Duration
 	end := func() {
 		if n := len(out.Days); n > 0 {
-			out.Days[n-1].Took50, out.Days[n-1].Took99 = median(times), p99(times)
+			out.Days[n-1].Took50, out.Days[n-1].Took99 = percentile(times, 50), percentile(times, 99)
 		}
 		times = nil
 	}
 
-	for t, err := range h.sched.Ticks(q.ctx(), in.ID, from, to) {
-		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
-			break
-		}
+	for t, err := range h.history(q.ctx(), in.ID, from, to) {
 		if err != nil {
 			return out, err
 		}
@@ -205,10 +201,7 @@ func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Tim
 	if at.Nanosecond() == 0 {
 		within = time.Second
 	}
-	for t, err := range h.sched.Ticks(q.ctx(), id, at, at.Add(within)) {
-		if errors.Is(err, scheduler.ErrTriggerUnavailable) {
-			break
-		}
+	for t, err := range h.history(q.ctx(), id, at, at.Add(within)) {
 		return t.Nominal, err
 	}
 	return at, nil
@@ -269,6 +262,6 @@ func (h *tickHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n 
 		}
 		f.last = append(f.last, tick.Mark)
 	}
-	f.took = median(times)
+	f.took = percentile(times, 50)
 	return f, nil
 }

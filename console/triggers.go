@@ -21,28 +21,33 @@ func (h *tickHandler) preview(_ *apiRequest, in triggerInput) (TriggerPreview, e
 		in.Body.Zone = internals.Node(h.sched).Zone()
 	}
 	when, err := in.Body.build()
-	if err == nil {
-		var next []time.Time
-		if next, err = when.Next(from, clampOrDefault(in.Body.N, 5, 100)); err == nil {
-			out := TriggerPreview{Says: describeTrigger(when), Next: next}
-			if len(next) > 0 {
-				out.Zone = next[0].Location().String()
-			}
-			for _, f := range when.Lint(from) {
-				out.Findings = append(out.Findings, newFinding(f))
-			}
-			return out, nil
-		}
+	if err != nil {
+		return invalidTriggerPreview(err), nil
+	}
+	next, err := when.Next(from, clampOrDefault(in.Body.N, 5, 100))
+	if err != nil {
+		return invalidTriggerPreview(err), nil
 	}
 
+	out := TriggerPreview{Says: describeTrigger(when), Next: next}
+	if len(next) > 0 {
+		out.Zone = next[0].Location().String()
+	}
+	for _, f := range when.Lint(from) {
+		out.Findings = append(out.Findings, newFinding(f))
+	}
+	return out, nil
+}
+
+func invalidTriggerPreview(err error) TriggerPreview {
 	fault := &Fault{Text: err.Error()}
-	if e := new(cron.SyntaxError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*cron.SyntaxError](err); ok {
 		fault.Text, fault.Hint, fault.Field, fault.Pos = e.Msg, e.Hint, e.Field.String(), &e.Pos
 	}
-	if e := new(cron.ZoneError); errors.As(err, &e) {
+	if e, ok := errors.AsType[*cron.ZoneError](err); ok {
 		fault.Text, fault.Hint, fault.Field = e.Msg, e.Hint, "zone"
 	}
-	return TriggerPreview{Fault: fault}, nil
+	return TriggerPreview{Fault: fault}
 }
 
 // needsZone reports whether t is a cron expression without a time zone, to which

@@ -60,18 +60,18 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 }
 
 func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandlers {
-	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, new(shutdownWatcher)
+	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, &shutdownWatcher{servers: make(map[*http.Server]context.Context)}
 	v := &apiHandlers{
 		sched:     s,
 		meta:      &metadataHandler{sched: s, now: now, config: c},
-		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s}},
+		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s, subscribers: make(map[*feedSubscriber]bool)}},
 		logs:      &logHandler{sched: s, shutdown: shutdown},
 		reports:   &statsHandler{sched: s, now: now, stats: stats},
 		runs:      &runHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHandler{sched: s, keys: newIdempotencyTable(s)},
-		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations")},
+		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations"), all: make(map[scheduler.RunID]*bulkOperation)},
 		ticks:     &tickHandler{sched: s, now: now},
-		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now}},
+		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now, isWorkflow: make(map[string]bool)}},
 		queues:    &queueHandler{sched: s, now: now, stats: stats},
 		tenants:   &tenantHandler{sched: s},
 		calendars: &calendarHandler{sched: s},
@@ -107,14 +107,12 @@ func (v *apiHandlers) admit(q *apiRequest, in any) error {
 		}
 	}
 
-	var on Target
 	var missing error
 	if input, ok := in.(authorizationTargetResolver); ok {
-		on, missing = input.target(v, q)
+		q.target, missing = input.target(v, q)
 	}
-	q.target = on
 	// Authorize first, so that a denied user cannot learn whether the resource exists.
-	if err := q.authorize(q.route.action, on); err != nil {
+	if err := q.authorize(q.route.action, q.target); err != nil {
 		return err
 	}
 	if missing != nil {

@@ -55,7 +55,7 @@ func (p *pointInTimeCache) entry(t time.Time) (x *pointInTimeView, first bool) {
 			if x.expiry != nil {
 				x.expiry.Reset(viewTTL)
 			}
-			p.entries = append(append(p.entries[:i:i], p.entries[i+1:]...), x)
+			p.entries = append(slices.Delete(p.entries, i, i+1), x)
 			return x, false
 		}
 	}
@@ -64,7 +64,7 @@ func (p *pointInTimeCache) entry(t time.Time) (x *pointInTimeView, first bool) {
 		if old := p.entries[0]; old.expiry != nil {
 			old.expiry.Stop()
 		}
-		p.entries = p.entries[1:]
+		p.entries = slices.Delete(p.entries, 0, 1)
 	}
 	x = &pointInTimeView{at: t, ready: make(chan struct{})}
 	p.entries = append(p.entries, x)
@@ -104,10 +104,5 @@ func (p *pointInTimeCache) contains(x *pointInTimeView) bool {
 func (p *pointInTimeCache) remove(x *pointInTimeView) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for i := range p.entries {
-		if p.entries[i] == x {
-			p.entries = append(p.entries[:i:i], p.entries[i+1:]...)
-			return
-		}
-	}
+	p.entries = slices.DeleteFunc(p.entries, func(other *pointInTimeView) bool { return other == x })
 }

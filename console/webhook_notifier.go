@@ -23,8 +23,6 @@ const (
 
 	// takeoverDelay lets the previous leader finish and record its last request.
 	takeoverDelay = notify.RequestTimeout + 5*time.Second
-
-	keyWebhookError = "error"
 )
 
 // A webhookNotifier sends alerts from this node to one webhook.
@@ -56,6 +54,7 @@ func (n *webhookNotifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
+// isSettledLeader reports whether this node is healthy and has led for takeoverDelay.
 func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
 	h := n.sched.Health(ctx)
 	// Abs tolerates a clock that was set back since the election.
@@ -97,7 +96,7 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 		err = errors.Join(err, tracker.Deliver(deliveryCtx))
 		if err != nil && ctx.Err() == nil && time.Since(warned) >= 5*time.Minute {
 			warned = time.Now()
-			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyWebhookError, err))
+			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
 }

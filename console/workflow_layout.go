@@ -188,8 +188,8 @@ func (d *graphLayout) assignLanes(levels [][]string) (lanes int) {
 		for _, names := range levels {
 			d.sort(names, d.graph.Needs)
 		}
-		for i := range levels {
-			d.sort(levels[len(levels)-1-i], d.graph.NeededBy)
+		for _, names := range slices.Backward(levels) {
+			d.sort(names, d.graph.NeededBy)
 		}
 	}
 	for _, names := range levels { // center shorter columns

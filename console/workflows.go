@@ -26,10 +26,8 @@ func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, erro
 }
 
 func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
-	f, err := runsFilter{Parent: in.ID}.matcher(q) // steps may be in out-of-scope queues
-	if err != nil {
-		return Workflow{}, err
-	}
+	f := q.scopeMatcher() // steps may be in out-of-scope queues
+	f.Parent = in.ID
 	steps := make(map[string]scheduler.Run) // the latest execution of each step
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
@@ -39,7 +37,7 @@ func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, e
 			steps[r.Step] = r
 		}
 	}
-	w := layOutWorkflow(slices.Collect(maps.Values(steps)), func(r scheduler.Run) Run { return q.runSummary(r) })
+	w := layOutWorkflow(slices.Collect(maps.Values(steps)), q.runSummary)
 	w.Run = q.runDetail(in.run)
 
 	e, err := explainRun(q, h.sched, in.ID)
@@ -83,9 +81,6 @@ func (f *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err erro
 func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.isWorkflow == nil {
-		f.isWorkflow = make(map[string]bool)
-	}
 	if now := time.Now(); f.refreshed.IsZero() || now.Sub(f.refreshed) > 10*time.Second {
 		tasks, err := f.taskNames(ctx)
 		if err != nil {
@@ -96,20 +91,15 @@ func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
 				if err != nil {
 					return nil, err
 				}
-				f.isWorkflow[task] = f.isWorkflow[task] || r.Steps > 0
+				if r.Steps > 0 {
+					f.isWorkflow[task] = true
+				}
 			}
 		}
 		f.refreshed = now
 	}
 
-	var names []string
-	for name, is := range f.isWorkflow {
-		if is {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names, nil
+	return slices.Sorted(maps.Keys(f.isWorkflow)), nil
 }
 
 func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
@@ -132,11 +122,8 @@ func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
 
 func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (WorkflowTask, error) {
 	w.Runs = []Run{}
-	f, err := runsFilter{Task: []string{w.Task}, Schedule: w.Schedule}.matcher(q)
-	if err != nil || f.none {
-		return w, err
-	}
-	f.Limit = 20
+	f := q.scopeMatcher()
+	f.Tasks, f.Schedule, f.Limit = []string{w.Task}, w.Schedule, 20
 
 	var times []time.Duration
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
@@ -150,7 +137,7 @@ func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Workflow
 		}
 	}
 
-	if w.Took = median(times); len(w.Runs) == 0 || w.Runs[0].State.Final() {
+	if w.Took = percentile(times, 50); len(w.Runs) == 0 || w.Runs[0].State.Final() {
 		return w, nil
 	}
 

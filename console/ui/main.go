@@ -87,21 +87,17 @@ func build() error {
 
 	size := 0
 	for _, f := range result.OutputFiles {
-		if err := write(filepath.Base(f.Path), f.Contents); err != nil {
+		if err := os.WriteFile(filepath.Join(dist, filepath.Base(f.Path)), f.Contents, 0o644); err != nil {
 			return err
 		}
-		n, err := gzipSize(f.Contents)
-		if err != nil {
-			return err
-		}
-		size += n
+		size += gzipSize(f.Contents)
 	}
 	for _, name := range []string{"index.html", "icon.svg"} {
 		b, err := os.ReadFile(name)
 		if err != nil {
 			return err
 		}
-		if err := write(name, b); err != nil {
+		if err := os.WriteFile(filepath.Join(dist, name), b, 0o644); err != nil {
 			return err
 		}
 	}
@@ -126,9 +122,9 @@ func hashLabelKeys(build api.PluginBuild) {
 		}
 
 		labels := make(map[string]string)
-		short := labelKey.ReplaceAllStringFunc(string(b), func(line string) string {
-			found := labelKey.FindStringSubmatch(line)
-			text := strings.ReplaceAll(found[1]+found[2], `\'`, `'`)
+		hashed := labelKey.ReplaceAllStringFunc(string(b), func(line string) string {
+			match := labelKey.FindStringSubmatch(line)
+			text := strings.ReplaceAll(match[1]+match[2], `\'`, `'`)
 			hash := uint32(0x811c9dc5)
 			for _, unit := range utf16.Encode([]rune(text)) {
 				hash = (hash ^ uint32(unit)) * 0x01000193
@@ -140,28 +136,14 @@ func hashLabelKeys(build api.PluginBuild) {
 			labels[key] = text
 			return "  '" + key + "': '"
 		})
-		return api.OnLoadResult{Contents: &short, Loader: api.LoaderTS}, err
+		return api.OnLoadResult{Contents: &hashed, Loader: api.LoaderTS}, err
 	})
 }
 
-func write(name string, b []byte) error {
-	if err := os.MkdirAll(dist, 0o755); err != nil {
-		return err
-	}
-	return os.WriteFile(filepath.Join(dist, name), b, 0o644)
-}
-
-func gzipSize(b []byte) (int, error) {
+func gzipSize(b []byte) int {
 	var out bytes.Buffer
-	w, err := gzip.NewWriterLevel(&out, gzip.BestCompression)
-	if err != nil {
-		return 0, err
-	}
-	if _, err := w.Write(b); err != nil {
-		return 0, err
-	}
-	if err := w.Close(); err != nil {
-		return 0, err
-	}
-	return out.Len(), nil
+	w, _ := gzip.NewWriterLevel(&out, gzip.BestCompression) // the level is valid
+	_, _ = w.Write(b)                                       // buffer writes cannot fail
+	_ = w.Close()
+	return out.Len()
 }

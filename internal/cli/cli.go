@@ -1,6 +1,6 @@
 // Package cli implements the escapement command.
 //
-// Most online commands are rows of [apiCommand] that name an HTTP route. Their
+// Most online commands are [apiCommand] values that name an HTTP route. Their
 // flags come from the route's OpenAPI description, so a new run option, queue
 // setting or filter needs no change here. Each command produces a JSON document,
 // which is printed as is or rendered by a [tableRenderer].

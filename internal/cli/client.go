@@ -25,6 +25,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // An apiClient calls the console's HTTP API. It is not safe for concurrent use.
@@ -129,7 +130,7 @@ func (c *apiClient) open(ctx context.Context, r *apiRequest, media string) (io.R
 			err = c.responseError(r, res, got)
 		}
 		_ = res.Body.Close()
-		if res.StatusCode != http.StatusTooManyRequests || retries == maxRateLimitRetries || !sleep(ctx, time.Second) {
+		if res.StatusCode != http.StatusTooManyRequests || retries == maxRateLimitRetries || !clock.Sleep(ctx, time.Second) {
 			return nil, err
 		}
 	}
@@ -249,20 +250,8 @@ func (c *apiClient) poll(ctx context.Context, check func() (done bool, err error
 		case exitCode(err) != exitUnavailable || time.Since(lastResponse) > c.timeout:
 			return err
 		}
-		if !sleep(ctx, delay) {
+		if !clock.Sleep(ctx, delay) {
 			return context.Cause(ctx)
 		}
-	}
-}
-
-// sleep waits for d, and reports false if ctx is done first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

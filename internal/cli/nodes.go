@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 func (a *app) nodesCommand() *cobra.Command {
@@ -50,7 +52,7 @@ func (a *app) awaitHealthy(ctx context.Context, wait time.Duration) (json.RawMes
 		if err == nil && string(member(health, "ok")) != "true" {
 			err = exitErrorf(exitUnavailable, "the node is unhealthy")
 		}
-		if exitCode(err) != exitUnavailable || !time.Now().Before(deadline) || !sleep(ctx, 100*time.Millisecond) {
+		if exitCode(err) != exitUnavailable || !time.Now().Before(deadline) || !clock.Sleep(ctx, 100*time.Millisecond) {
 			return health, err
 		}
 	}

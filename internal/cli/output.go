@@ -73,8 +73,8 @@ func appendSection(rows, section [][]string) [][]string {
 	return append(rows, section...)
 }
 
-// table shows the array at path with one row per element, or the object at path as
-// a single row. Each column is a field path, optionally preceded by "heading=".
+// table returns a renderer for the JSON array or object at path, with one row per
+// object. Each column is a field path, optionally preceded by "heading=".
 func table(path string, columns ...string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		value := lookup(doc, path)
@@ -113,8 +113,8 @@ func tableCell(item json.RawMessage, field string) string {
 // userFields hold application data, which details prints as unmodified JSON.
 var userFields = []string{"input", "result", "published", "meta"}
 
-// details shows all fields of an object except the omitted paths, one per line.
-// Arrays of objects follow as tables.
+// details returns a renderer that lists an object's fields, one per line, except
+// the omitted paths. Arrays of objects follow as tables.
 func details(omit ...string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
 		var rows, tables [][]string

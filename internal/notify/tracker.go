@@ -42,7 +42,7 @@ type ActiveProblems[T any] struct {
 	KeepOpen func(key string, problem T) bool
 }
 
-// MaxIncidents limits the stored incidents. Further problems wait for a free slot.
+// MaxIncidents limits the stored incidents. Further problems wait until one is deleted.
 const MaxIncidents = 200
 
 // An IncidentTracker opens, resolves and delivers incidents. It is not safe for
@@ -52,7 +52,7 @@ type IncidentTracker[T any] struct {
 	Delay time.Duration // how long a problem must be present to open, or absent to resolve
 	Send  func(context.Context, Incident[T]) error
 
-	changing map[string]time.Time // by key, since when observations have differed from Store
+	changing map[string]time.Time // by key: when a problem appeared or disappeared, until Delay has passed
 }
 
 // Reset restarts the delays before incidents open or resolve. Call it after a gap

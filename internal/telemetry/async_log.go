@@ -23,7 +23,6 @@ const (
 	fresh
 )
 
-// Queue capacity and level cache lifetime.
 const (
 	maxLines  = 1024
 	levelsFor = time.Second
@@ -69,7 +68,7 @@ func (l *asyncLog) refreshLevel() {
 	time.AfterFunc(levelsFor, func() { l.levelState.Store(stale) })
 }
 
-func (l *asyncLog) write(v logEntry) { write(v.from.target(), v.record) }
+func (l *asyncLog) write(v logEntry) { writeIfEnabled(v.from.target(), v.record) }
 
 const keyLines = "lines" // a count
 
@@ -77,10 +76,10 @@ const keyLines = "lines" // a count
 func (l *asyncLog) logDropped(n int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 	r.AddAttrs(slog.Int(keyLines, n))
-	write(l.to, r)
+	writeIfEnabled(l.to, r)
 }
 
-func write(to slog.Handler, r slog.Record) {
+func writeIfEnabled(to slog.Handler, r slog.Record) {
 	if to.Enabled(noSpan, r.Level) {
 		_ = to.Handle(noSpan, r) // there is nowhere to report it
 	}
@@ -90,9 +89,9 @@ func write(to slog.Handler, r slog.Record) {
 // delivery, since that runs application code.
 type logHandler struct {
 	lines *asyncLog
-	of    *logHandler                     // parent
+	of    *logHandler
 	with  func(slog.Handler) slog.Handler // derives this handler from the parent's
-	made  slog.Handler                    // accessed only by the queue's goroutine
+	made  slog.Handler                    // cached by target; accessed only by the queue's goroutine
 }
 
 func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }

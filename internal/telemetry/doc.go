@@ -15,7 +15,7 @@
 //	escapement.attempt.duration         histogram  s          task, outcome   from start to end of an attempt
 //	escapement.report.delay             histogram  s                          from the end of an attempt until that is on disk
 //	escapement.leases.ended             counter    {lease}    outcome         leases that ended, by outcome
-//	escapement.ticks                    counter    {tick}     outcome         rows of the tick ledger
+//	escapement.ticks                    counter    {tick}     outcome         entries added to the history of schedule ticks
 //	escapement.commit.duration          histogram  s                          from a batch's encoding to its responses
 //	escapement.commit.batch_size        histogram  {command}                  commands in a batch
 //	escapement.commit.entry_size        histogram  By                         encoded size of a batch
@@ -25,9 +25,9 @@
 //	escapement.outbox.duplicates        counter    {row}      task            outbox rows dropped as duplicates
 //	escapement.leader                   updown     {leader}                   1 while this process leads, else 0
 //	escapement.leader.changes           counter    {change}                   times this process won or lost leadership
-//	escapement.queue.depth              updown     {run}      queue, state    live runs of a queue; from the leader
+//	escapement.queue.depth              updown     {run}      queue, state    unfinished runs of a queue; from the leader
 //	escapement.queue.oldest_age         gauge      s          queue           wait of a queue's oldest ready run; from the leader
-//	escapement.worker.slots             updown     {slot}     state           slots of this process for handlers, used and free
+//	escapement.worker.slots             updown     {slot}     state           handler concurrency of this process, used and free
 //	escapement.worker.unreported        updown     {attempt}                  finished attempts not yet committed
 //	escapement.worker.contact_age       gauge      s                          since a remote worker disconnected, or 0
 //	escapement.node.contact_age         gauge      s          node            since another node's last heartbeat; from the leader

@@ -165,8 +165,8 @@ func (l *failureLog) release(h *suppressedFailures) {
 	l.write(held.newest, held.n-1)
 }
 
-// write logs the failed attempt f. leftOut is the number of duplicates that rate
-// limiting suppressed. If the run has failed permanently, its pending records are
+// write logs the failed attempt f. suppressed is the number of duplicates that rate
+// limiting dropped. If the run has failed permanently, its pending records are
 // written first, to keep the log in order.
 func (l *failureLog) write(f failedAttempt, leftOut int) {
 	r := f.run

@@ -54,23 +54,7 @@ var (
 	rowsBounds  = []float64{1, 4, 16, 64, 256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20}
 )
 
-// present returns the gauges that [metricRegistry.reportGauges] observes.
-func (i *instruments) present() []metric.Observable {
-	return []metric.Observable{
-		i.leader, i.depth, i.oldest, i.contact, i.clockOffset, i.clockDrift, i.slots, i.unreported, i.lost, i.filesRejected,
-		i.ready, i.diskFree, i.backupAge, i.backupFailing, i.successAge, i.scheduleFailures, i.scheduleSkips,
-	}
-}
-
-// counters are the instruments that [metricRegistry.reportCounters] observes.
-func (i *instruments) counters() []metric.Observable {
-	return []metric.Observable{
-		i.enqueued, i.started, i.finished, i.attempts, i.failedAttempts, i.leaseEnds, i.tickRows, i.flushFaults, i.leaderChanges, i.outboxDuplicates,
-	}
-}
-
-func (i *instruments) make(m metric.Meter) error {
-	k := instrumentBuilder{m: m}
+func (i *instruments) create(k *instrumentBuilder) error {
 	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs enqueued by callers or schedules.")
 	i.started = k.counter("runs.started", "{run}", "Attempts whose handler was started.")
 	i.finished = k.counter("runs.finished", "{run}", "Runs that reached a final state.")
@@ -117,6 +101,8 @@ func (i *instruments) make(m metric.Meter) error {
 type instrumentBuilder struct {
 	m   metric.Meter
 	err error
+
+	counters, gauges []metric.Observable // created so far, for callback registration
 }
 
 const prefix = "escapement."
@@ -124,18 +110,21 @@ const prefix = "escapement."
 func (k *instrumentBuilder) counter(name, unit, what string) metric.Int64ObservableCounter {
 	c, err := k.m.Int64ObservableCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
+	k.counters = append(k.counters, c)
 	return c
 }
 
 func (k *instrumentBuilder) upDown(name, unit, what string) metric.Int64ObservableUpDownCounter {
 	c, err := k.m.Int64ObservableUpDownCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
+	k.gauges = append(k.gauges, c)
 	return c
 }
 
 func (k *instrumentBuilder) gauge(name, unit, what string) metric.Float64ObservableGauge {
 	g, err := k.m.Float64ObservableGauge(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
 	k.err = errors.Join(k.err, err)
+	k.gauges = append(k.gauges, g)
 	return g
 }
 

@@ -6,8 +6,8 @@ import "time"
 // are queued because recording calls the application's metrics provider, which may block.
 type histogramSample struct {
 	of    histogramID
-	value int64         // ns, or a number
-	with  *metricSeries // has the attributes
+	value int64         // nanoseconds, bytes or a count
+	with  *metricSeries // nil if the histogram has no attributes
 }
 
 // Samples beyond maxSamples are dropped from the histograms; counters are unaffected.

@@ -143,10 +143,7 @@ func (s Span) endAttempt(outcome store.Outcome, err error) {
 
 // fail sets the Error status, and records the type of a non-nil err.
 func (s Span) fail(text string, err error) {
-	if len(text) > maxStatus {
-		text = text[:maxStatus]
-	}
-	s.span.SetStatus(codes.Error, utf8(text))
+	s.span.SetStatus(codes.Error, utf8(text[:min(len(text), maxStatus)]))
 	if err != nil {
 		s.span.SetAttributes(attribute.String("error.type", fmt.Sprintf("%T", err)))
 	}

@@ -17,10 +17,10 @@ import (
 // Scope is the OpenTelemetry instrumentation scope of the scheduler.
 const Scope = "github.com/escapement-go/scheduler"
 
-// Other replaces task and queue names beyond the first 1,000.
+// Other replaces task, queue, schedule and node names beyond the first 1,000 of each.
 const Other = "_OTHER"
 
-// maxNames limits the cardinality of task and queue attributes.
+// maxNames limits the cardinality of each attribute that holds a name.
 const maxNames = 1000
 
 // noSpan is the context for measurements, which are taken outside of any span.
@@ -36,7 +36,7 @@ type Telemetry struct {
 	tracer trace.Tracer    // nil: no traces
 	lines  *asyncLog       // nil: no log
 
-	failures failureLog // goes to lines
+	failures failureLog
 
 	starting sync.Once
 	closing  sync.Once

@@ -20,9 +20,9 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// pictures maps each image name to a console path and a selector that matches
+// screenshots maps each image name to a console path and a selector that matches
 // once the page has loaded its data.
-var pictures = map[string]struct{ path, loaded string }{
+var screenshots = map[string]struct{ path, loaded string }{
 	"overview": {"", ".needs"},
 	"schedule": {"schedules/invoice.sync", "aside .panel .facts"},
 	"runs":     {"runs?state=failed,retrying", "main tbody a.go"},
@@ -32,18 +32,18 @@ var consoleURL = regexp.MustCompile(`http://\S+`)
 
 func main() {
 	demo := flag.String("demo", "", "path of the demo binary")
-	to := flag.String("to", ".", "output directory")
+	outDir := flag.String("to", ".", "output directory")
 	warmup := flag.Duration("lives", 10*time.Minute, "how long the demo runs before payments start failing")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	if err := run(ctx, *demo, *to, *warmup); err != nil {
+	if err := run(ctx, *demo, *outDir, *warmup); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func run(ctx context.Context, demo, to string, warmup time.Duration) (err error) {
+func run(ctx context.Context, demo, outDir string, warmup time.Duration) (err error) {
 	cmd := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password=")
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
@@ -74,24 +74,24 @@ func run(ctx context.Context, demo, to string, warmup time.Duration) (err error)
 	go func() { _, _ = io.Copy(io.Discard, stdout) }() // ends with the demo
 
 	// Run normally, then with a payment outage, so that the images show both.
-	for _, next := range []struct {
+	for _, phase := range []struct {
 		after   time.Duration
 		command string
 	}{{warmup, "break"}, {max(warmup/4, 30*time.Second), ""}} {
-		fmt.Printf("running the demo for %v\n", next.after)
+		fmt.Printf("running the demo for %v\n", phase.after)
 		select {
-		case <-time.After(next.after):
+		case <-time.After(phase.after):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if _, err := fmt.Fprintln(stdin, next.command); err != nil {
+		if _, err := fmt.Fprintln(stdin, phase.command); err != nil {
 			return err
 		}
 	}
-	return capture(ctx, address, to)
+	return capture(ctx, address, outDir)
 }
 
-func capture(ctx context.Context, address, to string) error {
+func capture(ctx context.Context, address, outDir string) error {
 	path, err := exec.LookPath("chromium")
 	if err != nil {
 		return err
@@ -102,13 +102,13 @@ func capture(ctx context.Context, address, to string) error {
 	}
 	ctx, stop := chromedp.NewExecAllocator(ctx, options...)
 	defer stop()
-	ctx, end := chromedp.NewContext(ctx)
-	defer end()
+	ctx, closeTab := chromedp.NewContext(ctx)
+	defer closeTab()
 
 	if _, err := chromedp.Run(ctx, chromedp.EmulateViewport(1280, 800, chromedp.EmulateScale(1.5))); err != nil {
 		return err
 	}
-	for name, page := range pictures {
+	for name, page := range screenshots {
 		if _, err := chromedp.Run(ctx, chromedp.Navigate(address+page.path)); err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
@@ -121,7 +121,7 @@ func capture(ctx context.Context, address, to string) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", name, err)
 		}
-		if err := os.WriteFile(filepath.Join(to, name+".png"), png, 0o644); err != nil {
+		if err := os.WriteFile(filepath.Join(outDir, name+".png"), png, 0o644); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ import (
 type QueueGauge struct {
 	Queue string
 
-	// Live runs by state.
+	// Unfinished runs by state.
 	Scheduled, Ready, Assigned, Running int
 
 	OldestAge time.Duration // since the oldest ready run was due; 0 if none is ready
@@ -27,10 +27,8 @@ func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
 	if t == nil || t.meters == nil {
 		return
 	}
-	t.meters.observeQueues(queues)
+	t.meters.observe.Store(&queues)
 }
-
-func (m *metricRegistry) observeQueues(queues func() []QueueGauge) { m.observe.Store(&queues) }
 
 // NodeGauge holds the leader's measurements of another node.
 type NodeGauge struct {
@@ -51,8 +49,8 @@ func (t *Telemetry) ObserveNodes(nodes func() []NodeGauge) {
 
 // WorkerGauge holds a worker's gauge values.
 type WorkerGauge struct {
-	Slots, Used int
-	Unreported  int
+	Slots, Used int           // maximum and current number of concurrent handlers
+	Unreported  int           // finished attempts whose results are not yet committed
 	Remote      bool          // a remote worker rather than a node
 	Lost        time.Duration // time since a remote worker disconnected
 }
@@ -89,19 +87,13 @@ func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {
 }
 
 func (m *metricRegistry) reportScheduleFiles(o metric.Observer) {
-	rejected := m.scheduleFiles.Load()
-	if rejected == nil {
-		return
+	if rejected := m.scheduleFiles.Load(); rejected != nil {
+		o.ObserveInt64(m.filesRejected, int64(oneIf((*rejected)())))
 	}
-	var n int64
-	if (*rejected)() {
-		n = 1
-	}
-	o.ObserveInt64(m.filesRejected, n)
 }
 
 type queueMetricAttributes struct {
-	depth [store.Running + 1][]metric.ObserveOption // by live state
+	depth [store.Running + 1][]metric.ObserveOption // by run state
 	age   []metric.ObserveOption
 }
 
@@ -133,11 +125,7 @@ func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) er
 }
 
 func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) error {
-	var leading int64
-	if m.leading.Load() {
-		leading = 1
-	}
-	o.ObserveInt64(m.leader, leading)
+	o.ObserveInt64(m.leader, int64(oneIf(m.leading.Load())))
 	m.reportNodes(o)
 	m.reportWorker(o)
 	m.reportScheduleFiles(o)

@@ -18,7 +18,7 @@ type callbackQueue[T any] struct {
 
 	woken     chan struct{}
 	ended     chan struct{} // closed when run returns
-	abandoned atomic.Bool   // abandon the remaining values
+	abandoned atomic.Bool   // set to discard undelivered values
 
 	mu      sync.Mutex // guards all below
 	waiting []T
@@ -112,15 +112,15 @@ func (q *callbackQueue[T]) wait() {
 
 // take returns the pending values and the drop count, and resets both. The previous
 // batch is reused as the queue's buffer.
-func (q *callbackQueue[T]) take(before []T) (batch []T, lost int, closing bool) {
-	clear(before)
-	if cap(before) > maxKept {
-		before = nil
+func (q *callbackQueue[T]) take(previous []T) (batch []T, lost int, closing bool) {
+	clear(previous)
+	if cap(previous) > maxKept {
+		previous = nil
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	batch, lost = q.waiting, q.lost
-	q.waiting, q.lost = before[:0], 0
+	q.waiting, q.lost = previous[:0], 0
 	return batch, lost, q.closing
 }
 

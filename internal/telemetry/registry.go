@@ -34,7 +34,7 @@ type metricRegistry struct {
 	status    atomic.Pointer[func() StatusGauge]
 	schedules *boundedLabelMap[*metricSeries]
 
-	used, free *metricSeries // slots
+	used, free *metricSeries
 }
 
 type taskCounters struct {
@@ -79,16 +79,17 @@ func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	for o := store.TickRan; o <= store.TickBlocked; o++ {
 		m.ticks.at(o)
 	}
-	if err := m.make(meter); err != nil {
+	builder := &instrumentBuilder{m: meter}
+	if err := m.create(builder); err != nil {
 		return nil, err
 	}
 
 	// Gauges have their own callback, because [Telemetry.Close] unregisters only them.
-	counters, err := meter.RegisterCallback(m.reportCounters, m.counters()...)
+	counters, err := meter.RegisterCallback(m.reportCounters, builder.counters...)
 	if err != nil {
 		return nil, err
 	}
-	if m.gauges, err = meter.RegisterCallback(m.reportGauges, m.present()...); err != nil {
+	if m.gauges, err = meter.RegisterCallback(m.reportGauges, builder.gauges...); err != nil {
 		return nil, errors.Join(err, counters.Unregister())
 	}
 	return m, nil

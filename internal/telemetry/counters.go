@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The exported methods are split so that their nil checks can be inlined.
+// Frequently called methods are split so that their nil checks can be inlined.
 
 // Enqueued counts n newly enqueued runs of a task.
 func (t *Telemetry) Enqueued(task string, n int) {
@@ -63,7 +63,7 @@ func (m *metricRegistry) runStarted(task string, lateness time.Duration) {
 
 // Finished updates the metrics when an attempt or a run ends. It counts an attempt
 // unless outcome is zero, which means that none was running. It counts a finished
-// run if state is final. The duration, took, is recorded if positive.
+// run if state is final. The duration is recorded if positive.
 func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.RunState, took time.Duration) {
 	if t == nil || t.meters == nil {
 		return
@@ -134,15 +134,11 @@ func (t *Telemetry) Flushed(rows int, took time.Duration, err error) {
 	if t == nil || t.meters == nil {
 		return
 	}
-	t.meters.flushed(rows, took, err)
-}
-
-func (m *metricRegistry) flushed(rows int, took time.Duration, err error) {
 	if err != nil {
-		m.flushErrors.n.Add(1)
+		t.meters.flushErrors.n.Add(1)
 		return
 	}
-	m.samples.put(histogramSample{flushDuration, int64(max(took, 0)), nil}, histogramSample{flushedRows, int64(rows), nil})
+	t.meters.samples.put(histogramSample{flushDuration, int64(max(took, 0)), nil}, histogramSample{flushedRows, int64(rows), nil})
 }
 
 // Leader records whether this node is the leader. It is idempotent.
@@ -150,11 +146,7 @@ func (t *Telemetry) Leader(leading bool) {
 	if t == nil || t.meters == nil {
 		return
 	}
-	t.meters.lead(leading)
-}
-
-func (m *metricRegistry) lead(leading bool) {
-	if m.leading.Swap(leading) != leading {
-		m.leadChanges.n.Add(1)
+	if t.meters.leading.Swap(leading) != leading {
+		t.meters.leadChanges.n.Add(1)
 	}
 }
