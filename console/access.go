@@ -10,7 +10,7 @@ import (
 )
 
 // authorize returns nil if r may perform the action on the target.
-func (c *Config) authorize(r *http.Request, action Action, on Target) error {
+func (c *Config) authorize(r *http.Request, action Action, target Target) error {
 	if c.ReadOnly && action.isWrite() {
 		return errReadOnly
 	}
@@ -25,7 +25,7 @@ func (c *Config) authorize(r *http.Request, action Action, on Target) error {
 	if c.Authorize == nil {
 		return nil
 	}
-	if err := c.Authorize(r, action, on); err != nil {
+	if err := c.Authorize(r, action, target); err != nil {
 		return fmt.Errorf("%w: %w", errForbidden, err)
 	}
 	return nil
@@ -54,15 +54,15 @@ func (s Scope) unrestricted() bool { return len(s.Tenants)+len(s.Queues) == 0 }
 // intersectScope narrows the tenant or queue names in a request to those
 // the user may access. An empty list stands for all names. It returns false
 // if the two lists have nothing in common.
-func intersectScope(asked, scope []string) ([]string, bool) {
+func intersectScope(requested, scope []string) ([]string, bool) {
 	switch {
 	case len(scope) == 0:
-		return asked, true
-	case len(asked) == 0:
+		return requested, true
+	case len(requested) == 0:
 		return scope, true
 	}
-	both := slices.DeleteFunc(slices.Clone(asked), func(v string) bool { return !slices.Contains(scope, v) })
-	return both, len(both) > 0
+	common := slices.DeleteFunc(slices.Clone(requested), func(v string) bool { return !slices.Contains(scope, v) })
+	return common, len(common) > 0
 }
 
 // hideConflictingRun removes the run ID from a unique key error if that run is
@@ -81,15 +81,15 @@ func runTarget(r *scheduler.Run) Target {
 // runAuthorizer returns a function that reports whether r may perform action on a
 // run. It caches decisions by [Target], ignoring the run ID.
 func (c *Config) runAuthorizer(r *http.Request, action Action) func(*scheduler.Run) bool {
-	known := make(map[Target]bool)
+	decisions := make(map[Target]bool)
 	return func(run *scheduler.Run) bool {
-		on := runTarget(run)
-		on.Run = scheduler.RunID{}
-		may, ok := known[on]
+		target := runTarget(run)
+		target.Run = scheduler.RunID{}
+		allowed, ok := decisions[target]
 		if !ok {
-			may = c.authorize(r, action, on) == nil
-			known[on] = may
+			allowed = c.authorize(r, action, target) == nil
+			decisions[target] = allowed
 		}
-		return may
+		return allowed
 	}
 }

@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// example returns a request for a route, with wildcards set to the test fixtures.
-func example(r console.Route, run scheduler.RunID) (call, body string) {
+// exampleRequest returns a request for a route, with wildcards set to the test fixtures.
+func exampleRequest(r console.Route, run scheduler.RunID) (call, body string) {
 	path := strings.NewReplacer(
 		"runs/{id}", "runs/"+run.String(), "schedules/{id}", "schedules/daily", "queues/{name}", "queues/billing",
 		"calendars/{name}", "calendars/holidays", "operations/{id}", "operations/"+run.String(), "nodes/{id}", "nodes/a",
@@ -42,7 +42,7 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 		for _, r := range console.Routes() {
 			time.Sleep(time.Second) // stay below the write rate limit
 			asked = nil
-			call, body := example(r, run)
+			call, body := exampleRequest(r, run)
 			p := w.problem(call, body)
 			if p.Status != http.StatusForbidden || len(asked) != 1 || asked[0] != r.Action {
 				t.Errorf("%s: got %d %s after authorizing %v, want 403 after %s", call, p.Status, p.Detail, asked, r.Action)
@@ -51,8 +51,8 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 	}, daily)
 }
 
-// bodies holds the body or query of each route for which "{}" is not enough.
-var bodies = map[string]string{
+// exampleBodies holds the body or query of each route for which "{}" is not enough.
+var exampleBodies = map[string]string{
 	"POST runs":                      `{"task": "greet", "input": "Mei"}`,
 	"POST runs/many":                 `{"runs": [{"task": "greet", "input": "Mei"}]}`,
 	"POST runs/{id}/signals/{name}":  `{"approved": true}`,
@@ -90,9 +90,9 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 		slices.Reverse(routes)
 		for _, r := range routes {
 			time.Sleep(time.Second) // stay below the write rate limit
-			call, body := example(r, w.greet("Mei"))
+			call, body := exampleRequest(r, w.greet("Mei"))
 			name := r.Method + " " + r.Path
-			switch more, own := bodies[name]; {
+			switch more, own := exampleBodies[name]; {
 			case strings.Contains(more, "="):
 				call += "?" + more
 			case own:
@@ -120,7 +120,7 @@ func TestRoutes_RejectWritesWhenReadOnly(t *testing.T) {
 			if r.Method == http.MethodGet || !r.Changes {
 				continue
 			}
-			call, body := example(r, run)
+			call, body := exampleRequest(r, run)
 			if p := w.problem(call, body); p.Type != "urn:escapement:problem:read-only" {
 				t.Errorf("%s: got %s, want read-only", call, p.Type)
 			}
@@ -139,7 +139,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 				continue
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
-			call, body := example(r, run)
+			call, body := exampleRequest(r, run)
 			if p := w.problem(call, body); p.Status != http.StatusNotFound {
 				t.Errorf("%s: got %d %s, want 404", call, p.Status, p.Detail)
 			}

@@ -29,12 +29,12 @@ const requestTimeout = 30 * time.Second
 
 // begin identifies a request's user and sets its timeout. The caller must call end.
 func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
-	limit := requestTimeout
+	timeout := requestTimeout
 	if route.streams() {
-		limit = math.MaxInt64
+		timeout = math.MaxInt64
 	}
-	ctx, cancel := context.WithTimeout(r.Context(), limit)
-	q = &apiRequest{w: w, route: route, budget: a.budget, started: time.Now(), from: remoteHost(r)}
+	ctx, cancel := context.WithTimeout(r.Context(), timeout)
+	q = &apiRequest{w: w, route: route, budget: a.budget, started: time.Now(), clientHost: remoteHost(r)}
 
 	if a.config.User != nil {
 		q.user = a.config.User(r)
@@ -64,40 +64,40 @@ func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *ht
 func (a *admissionController) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
-			return fmt.Errorf("%w: %w", errOrigin, err)
+			return fmt.Errorf("%w: %w", errCrossOrigin, err)
 		}
-		media, _, _ := mime.ParseMediaType(q.http.Header.Get("Content-Type"))
-		if media != "application/json" && (q.http.ContentLength != 0 || media != "") {
-			return errMedia
+		mediaType, _, _ := mime.ParseMediaType(q.http.Header.Get("Content-Type"))
+		if mediaType != "application/json" && (q.http.ContentLength != 0 || mediaType != "") {
+			return errMediaType
 		}
 		if q.route.action.isWrite() {
 			if a.config.ReadOnly {
 				return errReadOnly
 			}
 			if q.route.action != Enqueue { // enqueues are subject to the scheduler's own backpressure
-				if err := a.limiter.allowWrite(q.limitKey()); err != nil {
+				if err := a.limiter.allowWrite(q.callerKey()); err != nil {
 					return err
 				}
 			}
 		}
 	}
-	return a.catchUp(q.http)
+	return a.waitForClientIndex(q.http)
 }
 
-// catchUp waits up to two seconds for this node to apply the Raft log index that
+// waitForClientIndex waits up to two seconds for this node to apply the Raft log index that
 // the client has seen. This provides monotonic reads behind a load balancer.
-func (a *admissionController) catchUp(r *http.Request) error {
+func (a *admissionController) waitForClientIndex(r *http.Request) error {
 	text := r.Header.Get("Escapement-Index")
 	if text == "" {
 		return nil
 	}
-	seen, err := strconv.ParseUint(text, 10, 64)
+	clientIndex, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
 		return invalid("header Escapement-Index: %w", err)
 	}
 
 	for range 200 {
-		if a.sched.Health(r.Context()).Applied >= seen {
+		if a.sched.Health(r.Context()).Applied >= clientIndex {
 			break
 		}
 		if !clock.Sleep(r.Context(), 10*time.Millisecond) {
@@ -113,7 +113,7 @@ func (a *admissionController) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}
-	release, err := a.limiter.acquireSearch(q.ctx(), q.limitKey())
+	release, err := a.limiter.acquireSearch(q.ctx(), q.callerKey())
 	if err == nil {
 		q.cleanups = append(q.cleanups, release)
 	}

@@ -51,7 +51,7 @@ func (p *aiAdvisorProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	if err != nil {
 		p.denials.record(q, err) //nolint:contextcheck // logged even after cancellation
-		problemOf(err).write(w)
+		toProblem(err).write(w)
 		return
 	}
 
@@ -114,8 +114,8 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 	if proposal.Schedule != "" {
 		return p.authorizeSchedule(q, proposal.Schedule, proposal.Set, act.Do)
 	}
-	action, onRuns := map[string]Action{"retry": Retry, "cancel": Cancel}[act.Do]
-	if !onRuns {
+	action, affectsRuns := map[string]Action{"retry": Retry, "cancel": Cancel}[act.Do]
+	if !affectsRuns {
 		return nil
 	}
 	if len(act.Runs) > 1 {
@@ -138,7 +138,7 @@ func (p *aiAdvisorProxy) authorizeProposal(q *apiRequest) error {
 	return nil
 }
 
-func (p *aiAdvisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields, do string) error {
+func (p *aiAdvisorProxy) authorizeSchedule(q *apiRequest, id string, fields Fields, verb string) error {
 	prev, err := findSchedule(q.ctx(), p.sched, id)
 	if errors.Is(err, scheduler.ErrNotFound) {
 		prev, err = scheduler.Schedule{ID: id}, nil // the proposal creates it
@@ -147,10 +147,10 @@ func (p *aiAdvisorProxy) authorizeSchedule(q *apiRequest, id string, set Fields,
 		return err
 	}
 	action := ChangeSchedule
-	if do == "run" {
+	if verb == "run" {
 		action = Enqueue
 	}
-	return q.authorizeWithSteps(action, set.targetAfter(&prev), parseSteps(set["steps"]))
+	return q.authorizeWithSteps(action, fields.targetAfter(&prev), parseSteps(fields["steps"]))
 }
 
 type bufferedResponse struct {
@@ -159,15 +159,15 @@ type bufferedResponse struct {
 	status int
 }
 
-func captureResponse(to http.Handler, r *http.Request) *bufferedResponse {
-	o := &bufferedResponse{header: make(http.Header), status: http.StatusOK}
-	to.ServeHTTP(o, r)
-	return o
+func captureResponse(handler http.Handler, r *http.Request) *bufferedResponse {
+	response := &bufferedResponse{header: make(http.Header), status: http.StatusOK}
+	handler.ServeHTTP(response, r)
+	return response
 }
 
-func (o *bufferedResponse) Header() http.Header { return o.header }
+func (response *bufferedResponse) Header() http.Header { return response.header }
 
-func (o *bufferedResponse) WriteHeader(status int) { o.status = status }
+func (response *bufferedResponse) WriteHeader(status int) { response.status = status }
 
 // withoutInputs redacts schedule inputs in an advisor response. It returns nil for
 // invalid JSON.
@@ -178,27 +178,27 @@ func withoutInputs(response []byte) []byte {
 	if dec.Decode(&v) != nil {
 		return nil
 	}
-	hideInputs(v)
+	redactInputs(v)
 	data, _ := json.Marshal(v) //nolint:errchkjson // decoded from JSON
 	return data
 }
 
-// hideInputs redacts task inputs in decoded JSON: every "input" field, and the old
+// redactInputs redacts task inputs in decoded JSON: every "input" field, and the old
 // and new values in a diff of a schedule's "input" or "steps".
-func hideInputs(v any) {
+func redactInputs(v any) {
 	switch v := v.(type) {
 	case []any:
-		for _, one := range v {
-			hideInputs(one)
+		for _, item := range v {
+			redactInputs(item)
 		}
 	case map[string]any:
 		field, _ := v["field"].(string)
-		changed := strings.EqualFold(field, "input") || strings.EqualFold(field, "steps")
+		isInputDiff := strings.EqualFold(field, "input") || strings.EqualFold(field, "steps")
 		for name, value := range v {
-			if strings.EqualFold(name, "input") || changed && (name == "from" || name == "to") {
+			if strings.EqualFold(name, "input") || isInputDiff && (name == "from" || name == "to") {
 				v[name] = masked
 			} else {
-				hideInputs(value)
+				redactInputs(value)
 			}
 		}
 	}

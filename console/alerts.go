@@ -33,29 +33,29 @@ var alertRules = []func(*alertRuleInput) []Need{healthAlerts, causeAlerts, tickA
 var alertLevels = []string{"failed", "blocked", "warn", "person"}
 
 // evaluateAlerts returns deduplicated alerts, most severe first.
-func evaluateAlerts(s *alertRuleInput) []Need {
-	all := []Need{}
+func evaluateAlerts(in *alertRuleInput) []Need {
+	alerts := []Need{}
 	for _, rule := range alertRules {
-		all = append(all, rule(s)...)
+		alerts = append(alerts, rule(in)...)
 	}
-	all = slices.DeleteFunc(slices.Clone(all), func(n Need) bool {
-		return slices.ContainsFunc(all, func(o Need) bool { return o.covers(&n) })
+	alerts = slices.DeleteFunc(slices.Clone(alerts), func(n Need) bool {
+		return slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&n) })
 	})
-	slices.SortStableFunc(all, func(a, b Need) int {
+	slices.SortStableFunc(alerts, func(a, b Need) int {
 		return cmp.Compare(slices.Index(alertLevels, a.Level), slices.Index(alertLevels, b.Level))
 	})
-	return all
+	return alerts
 }
 
-// covers reports whether alert n makes alert o redundant. A health warning is
+// covers reports whether alert n makes other redundant. A health warning is
 // redundant if it names n's task or schedule. An alert about a schedule's failed
 // ticks is redundant if n reports why that task is failing.
-func (n *Need) covers(o *Need) bool {
-	switch o.Kind {
+func (n *Need) covers(other *Need) bool {
+	switch other.Kind {
 	case "health":
-		return o.Level == "warn" && n.mentionedIn(o.Text)
+		return other.Level == "warn" && n.mentionedIn(other.Text)
 	case "ticks":
-		return n.Kind == "cause" && o.Values.Outcome == "failed" && n.Values.Task == o.Values.Task
+		return n.Kind == "cause" && other.Values.Outcome == "failed" && n.Values.Task == other.Values.Task
 	}
 	return false
 }
@@ -70,21 +70,21 @@ func (n *Need) mentionedIn(reason string) bool {
 	return false
 }
 
-func healthAlerts(s *alertRuleInput) (found []Need) {
-	if s.health.Role == "past" { // a historical view's health is not actionable
+func healthAlerts(in *alertRuleInput) (alerts []Need) {
+	if in.health.Role == "past" { // a historical view's health is not actionable
 		return nil
 	}
 	level := "warn"
-	if !s.health.OK {
+	if !in.health.OK {
 		level = "failed"
 	}
-	for _, reason := range s.health.Reasons {
+	for _, reason := range in.health.Reasons {
 		if reason == message.ClockUnverified { // not actionable
 			continue
 		}
-		found = append(found, Need{Kind: "health", Level: level, Title: "Node " + s.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: s.health.Node}})
+		alerts = append(alerts, Need{Kind: "health", Level: level, Title: "Node " + in.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: in.health.Node}})
 	}
-	return found
+	return alerts
 }
 
 const (
@@ -93,51 +93,51 @@ const (
 )
 
 // causeAlerts reports failure causes that are frequent or far above their baseline.
-func causeAlerts(s *alertRuleInput) (found []Need) {
-	for _, c := range s.causes {
-		usual := float64(s.baseline[c.Cause]) / (24 * 4) // per 15 minutes
-		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*usual) {
+func causeAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, c := range in.causes {
+		baseline := float64(in.baseline[c.Cause]) / (24 * 4) // per 15 minutes
+		if c.Failed < failureThreshold && (c.N < spikeFactor || float64(c.N) < spikeFactor*baseline) {
 			continue
 		}
-		found = append(found, Need{
+		alerts = append(alerts, Need{
 			Kind: "cause", Level: "failed", Since: c.First, Proof: c.Error,
 			Title:  c.Task + " keeps failing with the same error",
 			Text:   fmt.Sprintf("%s: %d failed permanently, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
 			Values: NeedAbout{Task: c.Task, Queue: c.Queue, Cause: c.Cause, Run: c.Run, Count: c.N, Failed: c.Failed, Retrying: c.Retrying},
 		})
 	}
-	return found
+	return alerts
 }
 
 // tickAlerts reports schedules with failed, blocked, skipped or missed ticks since
 // their last success.
-func tickAlerts(s *alertRuleInput) (found []Need) {
-	for _, sc := range s.schedules {
+func tickAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, sc := range in.schedules {
 		if sc.Paused {
 			continue
 		}
 
 		n := Need{Kind: "ticks", Level: "warn", Values: NeedAbout{Schedule: sc.ID, Task: sc.Task}}
-		var running time.Time // tick time of the oldest run in progress
-		for _, m := range slices.Backward(sc.Last) {
-			if m.Outcome == scheduler.TickRan && m.State == scheduler.Succeeded.String() {
+		var runningSince time.Time // tick time of the oldest run in progress
+		for _, tick := range slices.Backward(sc.Last) {
+			if tick.Outcome == scheduler.TickRan && tick.State == scheduler.Succeeded.String() {
 				break
 			}
 
-			if m.State == scheduler.Running.String() {
-				running = m.At
+			if tick.State == scheduler.Running.String() {
+				runningSince = tick.At
 			}
-			outcome := m.Outcome.String()
+			outcome := tick.Outcome.String()
 			switch {
-			case m.State == scheduler.Failed.String():
-				outcome, n.Level = m.State, "failed"
-			case m.Outcome == scheduler.TickBlocked:
+			case tick.State == scheduler.Failed.String():
+				outcome, n.Level = tick.State, "failed"
+			case tick.Outcome == scheduler.TickBlocked:
 				n.Level = "blocked"
-			case m.Outcome != scheduler.TickSkipped && m.Outcome != scheduler.TickMissed:
+			case tick.Outcome != scheduler.TickSkipped && tick.Outcome != scheduler.TickMissed:
 				continue
 			}
 
-			n.Since, n.Values.Run = m.At, m.Run
+			n.Since, n.Values.Run = tick.At, tick.Run
 			if n.Values.Count++; n.Values.Outcome == "" {
 				n.Values.Outcome = outcome // the newest tick's outcome
 			}
@@ -146,14 +146,14 @@ func tickAlerts(s *alertRuleInput) (found []Need) {
 		if n.Values.Count == 0 {
 			continue
 		}
-		if !running.IsZero() {
-			n.Values.Wait, n.Values.Usual = s.now.Sub(running).Round(time.Second).String(), sc.Took
+		if !runningSince.IsZero() {
+			n.Values.Wait, n.Values.Usual = in.now.Sub(runningSince).Round(time.Second).String(), sc.Took
 		}
 
 		n.Title, n.Text = ticksTitle(&n), plural(n.Values.Count, "tick")+" failed or did not run since the last success."
-		found = append(found, n)
+		alerts = append(alerts, n)
 	}
-	return found
+	return alerts
 }
 
 func ticksTitle(n *Need) string {
@@ -169,23 +169,23 @@ func ticksTitle(n *Need) string {
 	}
 }
 
-func workerAlerts(s *alertRuleInput) (found []Need) {
-	for _, r := range s.unschedulable {
-		found = append(found, Need{
+func workerAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, r := range in.unschedulable {
+		alerts = append(alerts, Need{
 			Kind: "no_worker", Level: "blocked", Since: r.Due, Title: "No worker for " + r.Task,
 			Text:   "No worker has a handler for this task. Check whether it was renamed or removed in a release.",
 			Values: NeedAbout{Task: r.Task, Queue: r.Queue, Run: r.ID},
 		})
 	}
-	return found
+	return alerts
 }
 
-// longWait is how long a run may be ready before its queue raises an alert.
-const longWait = time.Minute
+// backlogAlertAge is how long a run may be ready before its queue raises an alert.
+const backlogAlertAge = time.Minute
 
-func queueAlerts(s *alertRuleInput) (found []Need) {
-	for _, q := range s.queues {
-		if q.Oldest == nil || s.now.Sub(q.Oldest.Due) < longWait || slices.ContainsFunc(s.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
+func queueAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, q := range in.queues {
+		if q.Oldest == nil || in.now.Sub(q.Oldest.Due) < backlogAlertAge || slices.ContainsFunc(in.unschedulable, func(r Run) bool { return r.ID == q.Oldest.ID }) {
 			continue
 		}
 
@@ -203,20 +203,20 @@ func queueAlerts(s *alertRuleInput) (found []Need) {
 		}
 
 		n.Text += " Waiting runs: " + strconv.Itoa(q.Waiting) + "."
-		found = append(found, n)
+		alerts = append(alerts, n)
 	}
-	return found
+	return alerts
 }
 
 // signalAlerts raises one alert per signal name that workflows are waiting for.
-func signalAlerts(s *alertRuleInput) (found []Need) {
-	for _, r := range s.signalWaits {
-		i := slices.IndexFunc(found, func(n Need) bool { return n.Values.Signal == r.Signal })
+func signalAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, r := range in.signalWaits {
+		i := slices.IndexFunc(alerts, func(n Need) bool { return n.Values.Signal == r.Signal })
 		if i < 0 {
-			i = len(found)
-			found = append(found, Need{Kind: "person", Level: "person", Values: NeedAbout{Task: r.Task, Signal: r.Signal, Run: r.Parent}})
+			i = len(alerts)
+			alerts = append(alerts, Need{Kind: "person", Level: "person", Values: NeedAbout{Task: r.Task, Signal: r.Signal, Run: r.Parent}})
 		}
-		n := &found[i]
+		n := &alerts[i]
 		if n.Values.Count++; n.Since.IsZero() || r.Created.Before(n.Since) {
 			n.Since, n.Values.Run = r.Created, r.Parent
 		}
@@ -225,15 +225,15 @@ func signalAlerts(s *alertRuleInput) (found []Need) {
 			n.Title = fmt.Sprintf("%d workflows are waiting for a signal: %s", n.Values.Count, r.Signal)
 		}
 	}
-	return found
+	return alerts
 }
 
-func proposalAlerts(s *alertRuleInput) []Need {
-	if len(s.proposals) == 0 {
+func proposalAlerts(in *alertRuleInput) []Need {
+	if len(in.proposals) == 0 {
 		return nil
 	}
-	n := Need{Kind: "proposal", Level: "person", Title: plural(len(s.proposals), "proposal") + " awaiting review", Values: NeedAbout{Count: len(s.proposals)}}
-	for _, p := range s.proposals {
+	n := Need{Kind: "proposal", Level: "person", Title: plural(len(in.proposals), "proposal") + " awaiting review", Values: NeedAbout{Count: len(in.proposals)}}
+	for _, p := range in.proposals {
 		if n.Since.IsZero() || p.Created.Before(n.Since) {
 			n.Since = p.Created
 		}
@@ -242,9 +242,9 @@ func proposalAlerts(s *alertRuleInput) []Need {
 }
 
 // plural returns "1 run" or "5 runs".
-func plural(n int, what string) string {
+func plural(n int, noun string) string {
 	if n == 1 {
-		return "1 " + what
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%d %ss", n, noun)
 }

@@ -54,21 +54,21 @@ func (h *auditHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
 		return out, errForbidden // entries may name out-of-scope resources
 	}
 
-	var rows []scheduler.Event
+	var events []scheduler.Event
 	for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{Kinds: []string{"changed", "refused"}, Target: in.Target}) {
 		if err != nil {
 			return out, err
 		}
 		if (in.Before == 0 || e.Index < in.Before) && (in.Author == "" || e.Author == in.Author) {
-			rows = append(rows, e)
+			events = append(events, e)
 		}
 	}
 
 	limit := clampOrDefault(in.Limit, defaultPageSize, maxPageSize)
-	for i, e := range slices.Backward(rows) {
+	for i, e := range slices.Backward(events) {
 		// Events with the same Raft log index stay on one page, because the cursor is an index.
-		if len(out.Changes) >= limit && e.Index != rows[i+1].Index {
-			out.Next = rows[i+1].Index
+		if len(out.Changes) >= limit && e.Index != events[i+1].Index {
+			out.Next = events[i+1].Index
 			break
 		}
 		out.Changes = append(out.Changes, auditRow(redactEvent(q, e)))
@@ -109,7 +109,7 @@ func (h *auditHandler) export(q *apiRequest, in exportQuery) (*streamResponse, e
 		return nil, err
 	}
 	return &streamResponse{
-		media: "application/octet-stream", file: "escapement-" + in.From.UTC().Format("2006-01-02T1504") + ".log",
+		mediaType: "application/octet-stream", filename: "escapement-" + in.From.UTC().Format("2006-01-02T1504") + ".log",
 		write: func(w io.Writer, flush func() error) error {
 			if _, err := f.Seek(0, io.SeekStart); err != nil {
 				return err

@@ -20,7 +20,7 @@ func TestAuth_ProtectsEveryRoute(t *testing.T) {
 	withConsole(t, console.Config{Password: "pw", Token: "tok", Advisor: http.NotFoundHandler()}, func(w *fixture) {
 		calls := []string{"GET /", "GET /app.js", "GET advisor/proposals", "GET no-such-route"}
 		for _, r := range console.Routes() {
-			call, _ := example(r, scheduler.NewRunID())
+			call, _ := exampleRequest(r, scheduler.NewRunID())
 			calls = append(calls, call)
 		}
 		for _, call := range calls {
@@ -54,7 +54,7 @@ func TestAuth_ChecksCredentials(t *testing.T) {
 	} {
 		withConsole(t, tc.config, func(w *fixture) {
 			res := w.do("GET meta", "", tc.header, "X-Forwarded-For: 192.0.2.1")
-			body := string(read(t, res))
+			body := string(readBody(t, res))
 			if res.StatusCode != tc.status || tc.user != "" && !strings.Contains(body, `"user":"`+tc.user+`"`) {
 				t.Errorf("%s: got %s %s, want %d for user %q", name, res.Status, body, tc.status, tc.user)
 			}

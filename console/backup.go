@@ -31,12 +31,12 @@ func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, e
 		return nil, fmt.Errorf("%w: a backup requires WithDataDir", scheduler.ErrConflict)
 	}
 	if !h.active.TryLock() {
-		return nil, fmt.Errorf("%w: another backup download is in progress", errBusy)
+		return nil, fmt.Errorf("%w: another backup download is in progress", errTooManyRequests)
 	}
 	q.cleanups = append(q.cleanups, h.active.Unlock)
 
 	// The audit log would need a leader, and backups must work without one.
-	internals.Node(h.sched).Logger().Info("backup download started", keyUser, q.user, keyFrom, q.from)
+	internals.Node(h.sched).Logger().Info("backup download started", keyUser, q.user, keyFrom, q.clientHost)
 
 	write := func(w io.Writer, flush func() error) error {
 		ctx, cancel := h.shutdown.watch(q.http)
@@ -47,23 +47,23 @@ func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, e
 		switch {
 		case err == nil:
 			return flush()
-		case body.used:
+		case body.written:
 			panic(http.ErrAbortHandler) // so that a partial download does not look complete
 		}
 		q.w.Header().Del("Content-Disposition")
-		problemOf(err).write(q.w)
+		toProblem(err).write(q.w)
 		return err
 	}
 	name := "escapement-" + time.Now().UTC().Format("20060102T150405Z") + ".backup"
-	return &streamResponse{media: "application/octet-stream", file: name, write: write}, nil
+	return &streamResponse{mediaType: "application/octet-stream", filename: name, write: write}, nil
 }
 
 type writeDetectingWriter struct {
-	w    io.Writer
-	used bool
+	w       io.Writer
+	written bool
 }
 
-func (t *writeDetectingWriter) Write(data []byte) (int, error) {
-	t.used = true
-	return t.w.Write(data)
+func (d *writeDetectingWriter) Write(data []byte) (int, error) {
+	d.written = true
+	return d.w.Write(data)
 }

@@ -86,7 +86,7 @@ func TestRoutes_HealthAndBackupReportStoppedNode(t *testing.T) {
 		}
 
 		res := w.do("GET health", "")
-		if err := json.Unmarshal(read(w.T, res), &health); err != nil || health.OK || res.StatusCode != http.StatusServiceUnavailable {
+		if err := json.Unmarshal(readBody(w.T, res), &health); err != nil || health.OK || res.StatusCode != http.StatusServiceUnavailable {
 			w.Errorf("health: got %s with %+v (%v), want 503 and not OK", res.Status, health, err)
 		}
 		if p := w.problem("GET backup", ""); !errors.Is(p, scheduler.ErrClosed) {

@@ -31,25 +31,25 @@ func (in *bulkActionQuery) target(*apiHandlers, *apiRequest) (Target, error) {
 }
 
 func (f *runsFilter) asTarget() Target {
-	one := func(values []string) string {
+	onlyValue := func(values []string) string {
 		if len(values) == 1 {
 			return values[0]
 		}
 		return ""
 	}
-	return Target{Task: one(f.Task), Queue: one(f.Queue), Tenant: one(f.Tenant), Schedule: f.Schedule}
+	return Target{Task: onlyValue(f.Task), Queue: onlyValue(f.Queue), Tenant: onlyValue(f.Tenant), Schedule: f.Schedule}
 }
 
 // bulkActions defines the permission, effect and exclusions of each bulk action.
 var bulkActions = map[string]struct {
 	action     Action
-	do         func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
-	skipReason func(r *scheduler.Run, asked []string) string // "" if the action applies to the run
+	apply      func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
+	skipReason func(r *scheduler.Run, filterStates []string) string // "" if the action applies to the run
 }{
 	"retry": {
 		Retry,
 		(*scheduler.Scheduler).RetryNow,
-		func(r *scheduler.Run, asked []string) string {
+		func(r *scheduler.Run, filterStates []string) string {
 			switch {
 			case r.State.Final() && r.State != scheduler.Succeeded && !r.Parent.IsZero():
 				return skipFollowsParent
@@ -59,7 +59,7 @@ var bulkActions = map[string]struct {
 				return "undone" // the scheduler would reject it, which would look like a new failure
 			case r.State == scheduler.Failed || r.State == scheduler.Expired || isRetrying(r):
 				return ""
-			case (r.State == scheduler.Canceled || r.State == scheduler.Scheduled) && slices.Contains(asked, r.State.String()):
+			case (r.State == scheduler.Canceled || r.State == scheduler.Scheduled) && slices.Contains(filterStates, r.State.String()):
 				return "" // retried only when the filter names the state explicitly
 			}
 			return r.State.String()
@@ -86,37 +86,37 @@ const skipFollowsParent = "step"
 // Like [scheduler.Scheduler.CancelMany], a bulk cancellation skips a workflow step
 // whose parent also matches the filter. Canceling the parent already cancels the
 // step and runs its compensation.
-func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, asked []string) string {
-	why := bulkActions[action].skipReason(r, asked)
+func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *runMatcher, filterStates []string) string {
+	reason := bulkActions[action].skipReason(r, filterStates)
 	selected := func(run *store.Run) bool {
 		return internals.Query(sched, &f.RunFilter).Matches(run) && f.matches(new(internals.Run(sched, run)))
 	}
-	if why == "" && action == "cancel" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
-		why = skipFollowsParent
+	if reason == "" && action == "cancel" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
+		reason = skipFollowsParent
 	}
-	if why == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change
-		why = errForbidden.Error()
+	if reason == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change
+		reason = errForbidden.Error()
 	}
-	return why
+	return reason
 }
 
 func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error) {
 	out := Preview{Examples: []Run{}}
-	verb, ok := bulkActions[in.Action]
+	spec, ok := bulkActions[in.Action]
 	if !ok {
 		return out, invalid("parameter action must be retry or cancel")
 	}
 
 	f, err := in.matcher(q)
-	if err != nil || f.none { // omit the Go snippet, whose filter would match out-of-scope runs
+	if err != nil || f.matchesNothing { // omit the Go snippet, whose filter would match out-of-scope runs
 		return out, err
 	}
 	out.Go = goSnippet(in.Action, in.State, &f)
 	if f.allowed = in.allowed; f.allowed == nil {
-		f.allowed = h.config.runAuthorizer(q.http, verb.action)
+		f.allowed = h.config.runAuthorizer(q.http, spec.action)
 	}
 
-	left := make(map[string]int)
+	skipped := make(map[string]int)
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return out, err
@@ -126,7 +126,7 @@ func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error
 		}
 		out.Matching++
 		if reason := skipReason(in.Action, h.sched, &r, &f, in.State); reason != "" {
-			left[reason]++
+			skipped[reason]++
 			continue
 		}
 
@@ -135,25 +135,25 @@ func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error
 		}
 	}
 
-	for reason, n := range left {
+	for reason, n := range skipped {
 		out.Left = append(out.Left, LeftAlone{N: n, Reason: reason})
 	}
 	slices.SortFunc(out.Left, func(a, b LeftAlone) int { return b.N - a.N })
 
-	on := in.asTarget()
-	on.Count = out.Will
-	if err := q.authorizeBulk(verb.action, on); err != nil {
+	target := in.asTarget()
+	target.Count = out.Will
+	if err := q.authorizeBulk(spec.action, target); err != nil {
 		out.Refused = err.Error()
 	}
 	return out, nil
 }
 
 // authorizeBulk requires both [Bulk] and the underlying action.
-func (q *apiRequest) authorizeBulk(action Action, on Target) error {
-	if err := q.authorize(Bulk, on); err != nil {
+func (q *apiRequest) authorizeBulk(action Action, target Target) error {
+	if err := q.authorize(Bulk, target); err != nil {
 		return err
 	}
-	return q.authorize(action, on)
+	return q.authorize(action, target)
 }
 
 func (h *bulkHandler) retry(q *apiRequest, in bulkActionInput) (Operation, error) {
@@ -168,7 +168,7 @@ func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, erro
 const confirmThreshold = 100
 
 func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
-	if in.empty() {
+	if in.isEmpty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
 	if action == "cancel" && in.Body.First > 0 {
@@ -178,19 +178,19 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	if err != nil {
 		return Operation{}, err
 	}
-	if o, err := h.existing(q, id, action); !errors.Is(err, scheduler.ErrNotFound) {
-		return o, err
+	if op, err := h.findExisting(q, id, action); !errors.Is(err, scheduler.ErrNotFound) {
+		return op, err
 	}
 
-	later := q.http.WithContext(context.WithoutCancel(q.ctx())) // the operation outlives the request
-	may := h.config.runAuthorizer(later, bulkActions[action].action)
-	preview, err := h.preview(q, bulkActionQuery{runsFilter: in.runsFilter, Action: action, allowed: may})
+	detached := q.http.WithContext(context.WithoutCancel(q.ctx())) // the operation outlives the request
+	allowed := h.config.runAuthorizer(detached, bulkActions[action].action)
+	preview, err := h.preview(q, bulkActionQuery{runsFilter: in.runsFilter, Action: action, allowed: allowed})
 	if err != nil {
 		return Operation{}, err
 	}
-	on := in.asTarget()
-	on.Count = preview.Will
-	if err := q.authorizeBulk(bulkActions[action].action, on); err != nil {
+	target := in.asTarget()
+	target.Count = preview.Will
+	if err := q.authorizeBulk(bulkActions[action].action, target); err != nil {
 		return Operation{}, err
 	}
 	switch expected := in.Body.Count; {
@@ -204,27 +204,27 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 	if err != nil {
 		return Operation{}, err
 	}
-	o := newOperation(q, id, action, &in)
-	o.ctx = internals.Node(h.sched).Replica.BulkOperation(o.ctx, q.http.URL.Query())
-	o.state.Expected = preview.Will
+	op := newOperation(q, id, action, &in)
+	op.ctx = internals.Node(h.sched).Replica.BulkOperation(op.ctx, q.http.URL.Query())
+	op.state.Expected = preview.Will
 	h.runner.prune(q.ctx())
-	if begins, err := h.runner.register(q.ctx(), o); err != nil {
+	if registered, err := h.runner.register(q.ctx(), op); err != nil {
 		return Operation{}, err
-	} else if !begins {
-		return h.existing(q, id, action)
+	} else if !registered {
+		return h.findExisting(q, id, action)
 	}
-	f.payloads, f.allowed = h.redact.payloadReader(later), may
-	go h.runner.run(o, f) // exits at the latest on shutdown, when scheduler calls fail
+	f.payloads, f.allowed = h.redact.payloadReader(detached), allowed
+	go h.runner.run(op, f) // exits at the latest on shutdown, when scheduler calls fail
 	q.status, q.location = http.StatusAccepted, "operations/"+id.String()
-	return o.snapshot(), nil
+	return op.snapshot(), nil
 }
 
-// existing returns the bulk operation that an earlier request started with the same
+// findExisting returns the bulk operation that an earlier request started with the same
 // idempotency key.
-func (h *bulkHandler) existing(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
-	o, err := h.runner.status(q, bulkOperationPathParams{ID: id})
-	if err == nil && (o.Action != action || o.Filter != q.http.URL.RawQuery) {
-		return Operation{}, errKeyUsed
+func (h *bulkHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
+	op, err := h.runner.status(q, bulkOperationPathParams{ID: id})
+	if err == nil && (op.Action != action || op.Filter != q.http.URL.RawQuery) {
+		return Operation{}, errKeyReused
 	}
-	return o, err
+	return op, err
 }

@@ -13,13 +13,13 @@ import (
 // trackOutcomes polls the runs that a finished bulk operation retried and publishes
 // their results. It returns when all have finished, the scheduler stops, or
 // operationRetention has passed.
-func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, o *bulkOperation) {
+func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, op *bulkOperation) {
 	ctx, cancel := context.WithTimeout(ctx, operationRetention)
 	defer cancel()
-	o.mu.Lock()
-	pending, outcomes := o.retried, o.state.Outcomes
-	o.retried = nil
-	o.mu.Unlock()
+	op.mu.Lock()
+	pending, outcomes := op.retried, op.state.Outcomes
+	op.retried = nil
+	op.mu.Unlock()
 
 	n := internals.Node(b.sched)
 	for interval := 200 * time.Millisecond; len(pending) > 0 && clock.Sleep(ctx, interval) && n.Check() == nil; {
@@ -40,10 +40,10 @@ func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, o *bulkOperatio
 
 		if len(pending) < outcomes.Pending {
 			outcomes.Pending = len(pending)
-			o.mu.Lock()
-			o.state.Outcomes = outcomes
-			o.mu.Unlock()
-			b.publish(ctx, o)
+			op.mu.Lock()
+			op.state.Outcomes = outcomes
+			op.mu.Unlock()
+			b.publish(ctx, op)
 		}
 	}
 }

@@ -18,11 +18,11 @@ import (
 // A bulkOperation is a bulk action in progress. Processed runs no longer match the
 // filter, so an operation interrupted by a crash can simply be started again.
 type bulkOperation struct {
-	ctx    context.Context //nolint:containedctx // the operation outlives its request
-	cancel context.CancelCauseFunc
-	states []string // states named in the filter
-	first  int      // runs that must succeed before the rest proceed
-	rate   int      // runs per second; 0 is unlimited
+	ctx            context.Context //nolint:containedctx // the operation outlives its request
+	cancel         context.CancelCauseFunc
+	states         []string // states named in the filter
+	firstBatchSize int      // runs that must succeed before the rest proceed
+	rate           int      // runs per second; 0 is unlimited
 
 	mu      sync.Mutex // guards the fields below
 	state   Operation
@@ -36,105 +36,105 @@ type bulkOperation struct {
 var errStopped = errors.New(message.BulkStopped)
 
 func newOperation(q *apiRequest, id scheduler.RunID, action string, in *bulkActionInput) *bulkOperation {
-	o := &bulkOperation{states: in.State, first: in.Body.First, rate: in.Body.Rate, state: Operation{
+	op := &bulkOperation{states: in.State, firstBatchSize: in.Body.First, rate: in.Body.Rate, state: Operation{
 		ID: id, Action: action, Filter: q.http.URL.RawQuery, State: "running", User: q.user, Note: in.Body.Note, Began: time.Now().UTC(),
 	}}
 	ctx := q.withAuthor(context.WithoutCancel(q.ctx()), in.Body.Note)
-	o.ctx, o.cancel = context.WithCancelCause(ctx)
-	if o.first > 0 {
-		o.state.State = "first"
+	op.ctx, op.cancel = context.WithCancelCause(ctx)
+	if op.firstBatchSize > 0 {
+		op.state.State = "first"
 	}
-	return o
+	return op
 }
 
-func (o *bulkOperation) snapshot() Operation {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.state
+func (op *bulkOperation) snapshot() Operation {
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	return op.state
 }
 
 // run executes a bulk operation, newest runs first, and publishes its outcome.
-func (b *bulkOperationRunner) run(o *bulkOperation, f runMatcher) {
-	err := b.applyAll(o, f)
-	o.finish(err)
-	b.publish(context.WithoutCancel(o.ctx), o)
-	o.cancel(nil)
-	b.trackOutcomes(context.WithoutCancel(o.ctx), o)
+func (b *bulkOperationRunner) run(op *bulkOperation, f runMatcher) {
+	err := b.applyAll(op, f)
+	op.finish(err)
+	b.publish(context.WithoutCancel(op.ctx), op)
+	op.cancel(nil)
+	b.trackOutcomes(context.WithoutCancel(op.ctx), op)
 }
 
 // publish stores a bulk operation's progress so that any node can report it. A
 // version conflict usually means that another node has requested a stop.
-func (b *bulkOperationRunner) publish(ctx context.Context, o *bulkOperation) {
+func (b *bulkOperationRunner) publish(ctx context.Context, op *bulkOperation) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	o.published = time.Now()
+	op.published = time.Now()
 	for range 2 {
-		version, err := b.records.Put(ctx, o.state.ID.String(), o.snapshot(), o.version)
+		version, err := b.records.Put(ctx, op.state.ID.String(), op.snapshot(), op.version)
 		if err == nil {
-			o.version = version
+			op.version = version
 		}
 		if !errors.Is(err, scheduler.ErrConflict) {
 			return
 		}
 
 		// The conflict may also be our own write, if its response was lost in a failover.
-		r, err := b.records.Get(ctx, o.state.ID.String())
-		if err != nil || o.version == 0 || r.Value.State == "stopping" {
-			o.cancel(errStopped)
+		r, err := b.records.Get(ctx, op.state.ID.String())
+		if err != nil || op.version == 0 || r.Value.State == "stopping" {
+			op.cancel(errStopped)
 		}
 		if err == nil {
-			o.version = r.Version
+			op.version = r.Version
 		}
-		if o.ctx.Err() != nil && o.snapshot().Ended.IsZero() {
+		if op.ctx.Err() != nil && op.snapshot().Ended.IsZero() {
 			return // run publishes the final state
 		}
 	}
 }
 
-func (o *bulkOperation) finish(err error) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.state.Ended = time.Now().UTC()
-	o.state.Outcomes.Pending = len(o.retried)
+func (op *bulkOperation) finish(err error) {
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	op.state.Ended = time.Now().UTC()
+	op.state.Outcomes.Pending = len(op.retried)
 	switch {
 	case err == nil:
-		o.state.State = "done"
+		op.state.State = "done"
 	case errors.Is(err, errStopped) || errors.Is(err, errFirstBatch):
-		o.state.State, o.state.Reason = "stopped", err.Error()
+		op.state.State, op.state.Reason = "stopped", err.Error()
 	default:
-		o.state.State, o.state.Reason = "failed", err.Error()
+		op.state.State, op.state.Reason = "failed", err.Error()
 	}
 }
 
-func (b *bulkOperationRunner) applyAll(o *bulkOperation, f runMatcher) error {
-	if started := o.state.Began.Add(time.Millisecond); f.To.IsZero() || f.To.After(started) {
+func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
+	if started := op.state.Began.Add(time.Millisecond); f.To.IsZero() || f.To.After(started) {
 		f.To = started // exclude runs enqueued after the start
 	}
 
-	var next []scheduler.RunID
-	for r, err := range b.sched.Runs(o.ctx, f.RunFilter) {
+	var batch []scheduler.RunID
+	for r, err := range b.sched.Runs(op.ctx, f.RunFilter) {
 		if err != nil {
-			return cmp.Or(context.Cause(o.ctx), err)
+			return cmp.Or(context.Cause(op.ctx), err)
 		}
-		if !f.matches(&r) || skipReason(o.state.Action, b.sched, &r, &f, o.states) != "" {
+		if !f.matches(&r) || skipReason(op.state.Action, b.sched, &r, &f, op.states) != "" {
 			continue
 		}
-		if next = append(next, r.ID); len(next) == o.batchSize() {
-			if err := b.applyBatch(o, next); err != nil {
+		if batch = append(batch, r.ID); len(batch) == op.batchSize() {
+			if err := b.applyBatch(op, batch); err != nil {
 				return err
 			}
-			next = next[:0]
+			batch = batch[:0]
 		}
 	}
-	return b.applyBatch(o, next)
+	return b.applyBatch(op, batch)
 }
 
-func (o *bulkOperation) batchSize() int {
+func (op *bulkOperation) batchSize() int {
 	switch {
-	case o.state.Done == 0 && o.first > 0:
-		return o.first
-	case o.rate > 0:
-		return max(1, o.rate/10)
+	case op.state.Done == 0 && op.firstBatchSize > 0:
+		return op.firstBatchSize
+	case op.rate > 0:
+		return max(1, op.rate/10)
 	default:
 		return 256
 	}
@@ -142,39 +142,39 @@ func (o *bulkOperation) batchSize() int {
 
 // applyBatch retries or cancels the given runs and waits until the next batch may
 // start. Runs whose state changed in the meantime are not counted.
-func (b *bulkOperationRunner) applyBatch(o *bulkOperation, ids []scheduler.RunID) error {
-	first := o.state.Done == 0 && len(ids) == o.first
-	done, err := node.ChangeMany(o.ctx, func(yield func(scheduler.RunID, error) bool) {
+func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []scheduler.RunID) error {
+	isFirstBatch := op.state.Done == 0 && len(ids) == op.firstBatchSize
+	done, err := node.ChangeMany(op.ctx, func(yield func(scheduler.RunID, error) bool) {
 		for _, id := range ids {
 			if !yield(id, nil) {
 				return
 			}
 		}
 	}, func(ctx context.Context, id scheduler.RunID) error {
-		err := bulkActions[o.state.Action].do(b.sched, ctx, id)
-		if err == nil && o.state.Action == "retry" {
-			o.mu.Lock()
-			defer o.mu.Unlock()
-			o.retried = append(o.retried, id)
+		err := bulkActions[op.state.Action].apply(b.sched, ctx, id)
+		if err == nil && op.state.Action == "retry" {
+			op.mu.Lock()
+			defer op.mu.Unlock()
+			op.retried = append(op.retried, id)
 		}
 		return err
 	})
 
-	o.mu.Lock()
-	o.state.Done += done
-	o.mu.Unlock()
-	if err := cmp.Or(context.Cause(o.ctx), err); err != nil {
+	op.mu.Lock()
+	op.state.Done += done
+	op.mu.Unlock()
+	if err := cmp.Or(context.Cause(op.ctx), err); err != nil {
 		return err
 	}
-	if time.Since(o.published) > time.Second {
-		b.publish(o.ctx, o)
+	if time.Since(op.published) > time.Second {
+		b.publish(op.ctx, op)
 	}
 
-	if first {
-		return b.awaitSuccess(o, ids)
+	if isFirstBatch {
+		return b.awaitSuccess(op, ids)
 	}
-	if o.rate > 0 && !clock.Sleep(o.ctx, time.Duration(len(ids))*time.Second/time.Duration(o.rate)) {
-		return context.Cause(o.ctx)
+	if op.rate > 0 && !clock.Sleep(op.ctx, time.Duration(len(ids))*time.Second/time.Duration(op.rate)) {
+		return context.Cause(op.ctx)
 	}
 	return nil
 }
@@ -183,28 +183,28 @@ var errFirstBatch = errors.New(message.BulkSampleFailed)
 
 // awaitSuccess waits for the first batch of a bulk retry to succeed. It returns an
 // error as soon as an attempt fails, without waiting for further retries.
-func (b *bulkOperationRunner) awaitSuccess(o *bulkOperation, ids []scheduler.RunID) error {
+func (b *bulkOperationRunner) awaitSuccess(op *bulkOperation, ids []scheduler.RunID) error {
 	for _, id := range ids {
 		for {
-			r, err := b.sched.Get(o.ctx, id)
+			r, err := b.sched.Get(op.ctx, id)
 			if errors.Is(err, scheduler.ErrNotFound) || r.State == scheduler.Succeeded {
 				break
 			}
 			if err != nil {
-				return cmp.Or(context.Cause(o.ctx), err)
+				return cmp.Or(context.Cause(op.ctx), err)
 			}
 			if r.State.Final() || isRetrying(&r) {
 				return fmt.Errorf("%w: %v: %s", errFirstBatch, id, maskText(r.Error))
 			}
-			if !clock.Sleep(o.ctx, 200*time.Millisecond) {
-				return context.Cause(o.ctx)
+			if !clock.Sleep(op.ctx, 200*time.Millisecond) {
+				return context.Cause(op.ctx)
 			}
 		}
 	}
 
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.state.State = "running"
+	op.mu.Lock()
+	defer op.mu.Unlock()
+	op.state.State = "running"
 	return nil
 }
 
@@ -214,8 +214,8 @@ type bulkOperationRunner struct {
 	sched   *scheduler.Scheduler
 	records *records.Space[Operation]
 
-	mu  sync.Mutex // guards all
-	all map[scheduler.RunID]*bulkOperation
+	mu         sync.Mutex // guards all
+	operations map[scheduler.RunID]*bulkOperation
 }
 
 const (
@@ -226,49 +226,49 @@ const (
 func (b *bulkOperationRunner) find(id scheduler.RunID) *bulkOperation {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.all[id]
+	return b.operations[id]
 }
 
 // register claims a bulk operation's ID cluster-wide. It returns false if a
 // duplicate request on any node did so first.
-func (b *bulkOperationRunner) register(ctx context.Context, o *bulkOperation) (bool, error) {
-	added, err := b.add(o)
+func (b *bulkOperationRunner) register(ctx context.Context, op *bulkOperation) (bool, error) {
+	added, err := b.add(op)
 	if !added {
 		return false, err
 	}
-	if b.publish(ctx, o); o.ctx.Err() == nil {
+	if b.publish(ctx, op); op.ctx.Err() == nil {
 		return true, nil
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	delete(b.all, o.state.ID)
+	delete(b.operations, op.state.ID)
 	return false, nil
 }
 
 // add tracks a bulk operation and returns true, unless it is a duplicate or too
 // many are running.
-func (b *bulkOperationRunner) add(o *bulkOperation) (added bool, err error) {
+func (b *bulkOperationRunner) add(op *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if b.all[o.state.ID] != nil {
+	if b.operations[op.state.ID] != nil {
 		return false, nil
 	}
 
 	running := 0
-	for id, other := range b.all {
+	for id, other := range b.operations {
 		switch ended := other.snapshot().Ended; {
 		case ended.IsZero():
 			running++
 		case time.Since(ended) > operationRetention:
-			delete(b.all, id)
+			delete(b.operations, id)
 		}
 	}
 
 	if running >= maxOperations {
-		return false, fmt.Errorf("%w: %d bulk operations are in progress", errBusy, running)
+		return false, fmt.Errorf("%w: %d bulk operations are in progress", errTooManyRequests, running)
 	}
-	b.all[o.state.ID] = o
+	b.operations[op.state.ID] = op
 	return true, nil
 }
 
@@ -298,23 +298,23 @@ func (b *bulkOperationRunner) status(q *apiRequest, in bulkOperationPathParams) 
 func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
 	var r records.Record[Operation]
 	var err error
-	o := b.find(id)
-	if o != nil {
-		r.Value = o.snapshot()
+	op := b.find(id)
+	if op != nil {
+		r.Value = op.snapshot()
 	} else {
 		r, err = b.records.Get(q.ctx(), id.String())
 	}
 	if err == nil && !q.scope.unrestricted() && r.Value.User != q.user {
 		return nil, records.Record[Operation]{}, scheduler.ErrNotFound
 	}
-	return o, r, err
+	return op, r, err
 }
 
 func (b *bulkOperationRunner) stop(q *apiRequest, in bulkOperationPathParams) (Operation, error) {
-	o, r, err := b.lookup(q, in.ID)
-	if o != nil {
-		o.cancel(errStopped)
-		return o.snapshot(), nil
+	op, r, err := b.lookup(q, in.ID)
+	if op != nil {
+		op.cancel(errStopped)
+		return op.snapshot(), nil
 	}
 	if err != nil || !r.Value.Ended.IsZero() {
 		return r.Value, err

@@ -17,15 +17,15 @@ type cachedValue[T any] struct{ untypedCache }
 
 // get returns the cached value, refreshing it as in [untypedCache.get].
 func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
-	found, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
-	value, _ := found.(T) // nil before the first refresh
+	cached, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
+	value, _ := cached.(T) // nil before the first refresh
 	return value, err
 }
 
 // An untypedCache implements [cachedValue] without generics, so it is compiled once.
 type untypedCache struct {
 	mu         sync.Mutex    // guards the fields below
-	loaded     time.Time     // when the refresh that produced value started
+	loadedAt   time.Time     // when the refresh that produced value started
 	cost       time.Duration // how long it took
 	value      any
 	err        error         // from the last refresh
@@ -39,28 +39,28 @@ const shortTTL = 2 * time.Second
 // To save CPU, values that are expensive to load are kept longer, even if ttl is 0.
 //
 // A refresh runs in the background and can take a minute on a cold start. If the
-// request cannot wait that long, get returns the stale value, or errSlow if there
+// request cannot wait that long, get returns the stale value, or errCacheLoading if there
 // is none. The refresh continues, and a later call receives its result or error.
 func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
 	requested := time.Now()
 	for {
 		c.mu.Lock()
-		value, busy := c.value, c.refreshing
-		if !c.loaded.IsZero() && requested.Sub(c.loaded) <= q.budget.extend(c.ttlLocked(ttl)) {
+		value, refreshDone := c.value, c.refreshing
+		if !c.loadedAt.IsZero() && requested.Sub(c.loadedAt) <= q.budget.extend(c.ttlLocked(ttl)) {
 			c.mu.Unlock()
 			return value, nil
 		}
-		owner := busy == nil
-		if owner {
-			busy = make(chan struct{})
-			c.refreshing = busy
+		startsRefresh := refreshDone == nil
+		if startsRefresh {
+			refreshDone = make(chan struct{})
+			c.refreshing = refreshDone
 		}
 		c.mu.Unlock()
 
 		var err error
-		if owner {
+		if startsRefresh {
 			refresh := func(ctx context.Context) {
-				defer func() { c.finish(busy, err) }()
+				defer func() { c.finish(refreshDone, err) }()
 				err = c.refresh(ctx, q.budget, ttl, load)
 			}
 			if q.budget.spawn == nil || !q.budget.spawn(refresh) {
@@ -68,8 +68,8 @@ func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.C
 			}
 		}
 
-		switch waited := q.awaitRefresh(busy); {
-		case !waited:
+		switch finished := q.awaitRefresh(refreshDone); {
+		case !finished:
 			return c.stale()
 		case err != nil:
 			return value, err
@@ -77,13 +77,13 @@ func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.C
 	}
 }
 
-// stale returns the cached value and error regardless of age, or errSlow if no
+// stale returns the cached value and error regardless of age, or errCacheLoading if no
 // refresh has finished.
 func (c *untypedCache) stale() (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.err == nil && c.loaded.IsZero() {
-		return c.value, errSlow
+	if c.err == nil && c.loadedAt.IsZero() {
+		return c.value, errCacheLoading
 	}
 	return c.value, c.err
 }
@@ -114,22 +114,22 @@ func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, 
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.loaded.IsZero() { // the first, cold refresh is not representative
+	if !c.loadedAt.IsZero() { // the first, cold refresh is not representative
 		c.cost = time.Since(started)
 		budget.record(c, c.cost, max(c.ttlLocked(ttl), time.Second))
 	}
-	c.loaded, c.value = started, value
+	c.loadedAt, c.value = started, value
 	return nil
 }
 
 // finish records the outcome of a cache refresh and wakes its waiters.
-func (c *untypedCache) finish(busy chan struct{}, err error) {
+func (c *untypedCache) finish(refreshDone chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.refreshing, c.err = nil, err; errors.Is(err, context.Canceled) { // cancellation is not a failure
 		c.err = nil
 	}
-	close(busy)
+	close(refreshDone)
 }
 
 // cachedIfUnrestricted returns the result of load. It caches the result only for
@@ -145,27 +145,27 @@ func cachedIfUnrestricted[T any](q *apiRequest, c *cachedValue[T], ttl time.Dura
 const maxCacheWait = 2 * time.Second
 
 // awaitRefresh reports whether a cache refresh finished within the request's wait limit.
-func (q *apiRequest) awaitRefresh(busy <-chan struct{}) bool {
+func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}) bool {
 	select {
-	case <-busy:
+	case <-refreshDone:
 		return true
 	default:
 	}
-	left := time.NewTimer(maxCacheWait - time.Since(q.started))
-	defer left.Stop()
+	timeout := time.NewTimer(maxCacheWait - time.Since(q.started))
+	defer timeout.Stop()
 	select {
-	case <-busy:
+	case <-refreshDone:
 		return true
-	case <-left.C:
+	case <-timeout.C:
 	case <-q.ctx().Done():
 	}
 	return false
 }
 
-// allowPartial marks the response as partial and returns nil if err is errSlow (a
+// allowPartial marks the response as partial and returns nil if err is errCacheLoading (a
 // cache is still loading). Other errors are returned unchanged.
 func (q *apiRequest) allowPartial(err error) error {
-	if errors.Is(err, errSlow) {
+	if errors.Is(err, errCacheLoading) {
 		q.partial = true
 		return nil
 	}
@@ -173,20 +173,20 @@ func (q *apiRequest) allowPartial(err error) error {
 }
 
 type cacheMap[K comparable, T any] struct {
-	mu  sync.Mutex // guards all
-	all map[K]*cachedValue[T]
+	mu      sync.Mutex // guards all
+	entries map[K]*cachedValue[T]
 }
 
 func (c *cacheMap[K, T]) entry(key K) *cachedValue[T] {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.all == nil || len(c.all) > 10_000 { // entries are not evicted individually
-		c.all = make(map[K]*cachedValue[T])
+	if c.entries == nil || len(c.entries) > 10_000 { // entries are not evicted individually
+		c.entries = make(map[K]*cachedValue[T])
 	}
-	if c.all[key] == nil {
-		c.all[key] = new(cachedValue[T])
+	if c.entries[key] == nil {
+		c.entries[key] = new(cachedValue[T])
 	}
-	return c.all[key]
+	return c.entries[key]
 }
 
 // A cacheRefreshBudget limits the CPU time of all cache refreshes together. As refreshes
@@ -195,10 +195,10 @@ type cacheRefreshBudget struct {
 	spawn func(func(context.Context)) bool // runs a function in the background and reports whether it could; may be nil
 	log   *slog.Logger
 
-	mu     sync.Mutex                  // guards the fields below
-	loads  map[any]cacheRefreshCPUCost // by cache
-	cores  float64                     // sum of loads
-	pruned time.Time                   // when expired loads were last removed
+	mu       sync.Mutex                  // guards the fields below
+	costs    map[any]cacheRefreshCPUCost // by cache
+	cores    float64                     // sum of costs
+	prunedAt time.Time                   // when expired costs were last removed
 }
 
 // maxRefreshes limits concurrent refreshes, which may be disk-intensive.
@@ -223,8 +223,8 @@ func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 
 // A cacheRefreshCPUCost is the CPU that one cache would use if refreshed at every expiry.
 type cacheRefreshCPUCost struct {
-	cores float64
-	until time.Time // when to consider the cache unused
+	cores   float64
+	expires time.Time // when to consider the cache unused
 }
 
 const (
@@ -234,33 +234,33 @@ const (
 
 // extend lengthens ttl when cache refreshes use too much CPU. For example, at twice
 // the budget it doubles ttl, up to maxTTL.
-func (t *cacheRefreshBudget) extend(ttl time.Duration) time.Duration {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return min(time.Duration(float64(ttl)*max(1, t.cores/cpuBudget)), max(ttl, maxTTL))
+func (b *cacheRefreshBudget) extend(ttl time.Duration) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return min(time.Duration(float64(ttl)*max(1, b.cores/cpuBudget)), max(ttl, maxTTL))
 }
 
 // record updates a cache's estimated CPU use after a refresh that took d.
-func (t *cacheRefreshBudget) record(key any, d, ttl time.Duration) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (b *cacheRefreshBudget) record(key any, d, ttl time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
 	now := time.Now()
-	if t.loads == nil {
-		t.loads = make(map[any]cacheRefreshCPUCost)
+	if b.costs == nil {
+		b.costs = make(map[any]cacheRefreshCPUCost)
 	}
-	t.cores -= t.loads[key].cores
-	t.loads[key] = cacheRefreshCPUCost{d.Seconds() / ttl.Seconds(), now.Add(2 * max(ttl, maxTTL))}
-	t.cores += t.loads[key].cores
+	b.cores -= b.costs[key].cores
+	b.costs[key] = cacheRefreshCPUCost{d.Seconds() / ttl.Seconds(), now.Add(2 * max(ttl, maxTTL))}
+	b.cores += b.costs[key].cores
 
-	if now.Sub(t.pruned) < maxTTL {
+	if now.Sub(b.prunedAt) < maxTTL {
 		return
 	}
-	t.pruned, t.cores = now, 0
-	for key, l := range t.loads {
-		if now.After(l.until) {
-			delete(t.loads, key)
+	b.prunedAt, b.cores = now, 0
+	for key, cost := range b.costs {
+		if now.After(cost.expires) {
+			delete(b.costs, key)
 			continue
 		}
-		t.cores += l.cores
+		b.cores += cost.cores
 	}
 }

@@ -51,22 +51,22 @@ func (h *calendarHandler) delete(q *apiRequest, in calendarPathParams) (noConten
 	return noContent{}, h.sched.DeleteCalendar(q.ctx(), in.Name)
 }
 
-func (p *calendarExclusion) calendar() (scheduler.Calendar, error) {
+func (e *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	switch {
-	case p.ICS == "" && len(p.Match)+len(p.Skip) > 0:
+	case e.ICS == "" && len(e.Match)+len(e.Skip) > 0:
 		return scheduler.Calendar{}, invalid("calendar filters \"match\" and \"skip\" require an iCalendar file in \"ics\"")
-	case len(p.Days) > 0:
-		return scheduler.Days(p.Days...), nil
-	case p.ICS != "":
-		return scheduler.ICSEvents([]byte(p.ICS), scheduler.ICSFilter{Match: p.Match, Skip: p.Skip}), nil
-	case p.Window != "":
-		length, err := parseDuration("length", p.Length)
+	case len(e.Days) > 0:
+		return scheduler.Days(e.Days...), nil
+	case e.ICS != "":
+		return scheduler.ICSEvents([]byte(e.ICS), scheduler.ICSFilter{Match: e.Match, Skip: e.Skip}), nil
+	case e.Window != "":
+		length, err := parseDuration("length", e.Length)
 		if err != nil {
 			return scheduler.Calendar{}, err
 		}
-		return scheduler.BlackoutWindow(p.Window, length), nil
-	case !p.From.IsZero():
-		return scheduler.Blackout(p.From, p.To), nil
+		return scheduler.BlackoutWindow(e.Window, length), nil
+	case !e.From.IsZero():
+		return scheduler.Blackout(e.From, e.To), nil
 	default:
 		return scheduler.Calendar{}, invalid("a calendar entry requires days, ics, window and length, or from and to")
 	}

@@ -13,11 +13,11 @@ import (
 
 func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, error) {
 	f, err := in.runsFilter.matcher(q)
-	if err != nil || f.none {
+	if err != nil || f.matchesNothing {
 		return Causes{Causes: []Cause{}}, err
 	}
 	limit := clampOrDefault(in.Limit, 20, 500)
-	if !f.native() {
+	if !f.isNative() {
 		all, err := groupByCause(q.ctx(), h.sched, f, limit)
 		return Causes{Causes: all}, err
 	}
@@ -28,7 +28,7 @@ func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, err
 // groupByCause returns the most frequent failure causes among matching failed and
 // retrying runs. FinishedSince does not apply to retrying runs.
 func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
-	if !f.native() {
+	if !f.isNative() {
 		return scanCauses(ctx, sched, f, limit)
 	}
 	filters := failureFilters(f.RunFilter)
@@ -66,7 +66,7 @@ func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher,
 // refineCause adds details to a failure cause that was built from hourly counts:
 // its newest run and, if the cause is recent, the exact time it first occurred.
 func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
-	look := func(hour time.Time, limit int) error {
+	scanHour := func(hour time.Time, limit int) error {
 		for _, f := range filters {
 			f.Cause, f.Limit = c.Cause, limit
 			f.From = maxTime(f.From, hour)
@@ -84,10 +84,10 @@ func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filt
 	if time.Since(first) < 4*time.Hour {
 		c.First = time.Time{}
 	}
-	if err := look(c.Last, 1); err != nil || !c.First.IsZero() && c.First.Equal(first) {
+	if err := scanHour(c.Last, 1); err != nil || !c.First.IsZero() && c.First.Equal(first) {
 		return err
 	}
-	return look(first, 0)
+	return scanHour(first, 0)
 }
 
 // scanCauses groups runs by failure cause, for filters that require reading each run.
@@ -120,11 +120,11 @@ func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 		if len(f.States) > 0 && !slices.Contains(f.States, state) {
 			continue
 		}
-		one := f
-		if one.States = []scheduler.RunState{state}; state == scheduler.Scheduled {
-			one.FinishedSince = time.Time{}
+		filter := f
+		if filter.States = []scheduler.RunState{state}; state == scheduler.Scheduled {
+			filter.FinishedSince = time.Time{}
 		}
-		filters = append(filters, one)
+		filters = append(filters, filter)
 	}
 	return filters
 }

@@ -46,9 +46,9 @@ func (h *clusterHandler) get(q *apiRequest, _ noContent) (out Cluster, err error
 func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler.Health) ([]Node, error) {
 	rows := []Node{}
 	nodes, err := sched.Nodes(q.ctx())
-	applied, silent := make(map[string]uint64), make(map[string]time.Duration)
+	applied, sinceContact := make(map[string]uint64), make(map[string]time.Duration)
 	for _, m := range internals.Node(sched).Replica.Members() {
-		applied[m.ID], silent[m.ID] = m.Applied, m.Silent
+		applied[m.ID], sinceContact[m.ID] = m.Applied, m.Silent
 	}
 	for _, n := range nodes {
 		row := Node{ID: n.ID, Address: n.Address, Voter: n.Voter, Leader: n.Leader, Observer: n.Observer, Self: n.ID == health.Node}
@@ -56,8 +56,8 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler
 			if n.Contact >= 0 {
 				row.Contact = n.Contact.Round(time.Millisecond).String()
 				row.Behind = health.Applied - min(applied[n.ID], health.Applied)
-			} else if silent[n.ID] > 0 { // no contact in this term; it may be the previous leader
-				row.Contact = silent[n.ID].Round(time.Millisecond).String()
+			} else if sinceContact[n.ID] > 0 { // no contact in this term; it may be the previous leader
+				row.Contact = sinceContact[n.ID].Round(time.Millisecond).String()
 			}
 			if n.ClockError > 0 {
 				row.ClockOffset, row.ClockError, row.ClockDrift = n.ClockOffset.String(), n.ClockError.String(), n.ClockDrift

@@ -34,7 +34,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		})
 	}
 	rt.mux.HandleFunc("/api/", func(w http.ResponseWriter, r *http.Request) {
-		problemOf(fmt.Errorf("%w: %s %s", errNoRoute, r.Method, r.URL.Path)).write(w)
+		toProblem(fmt.Errorf("%w: %s %s", errNoRoute, r.Method, r.URL.Path)).write(w)
 	})
 	rt.mux.HandleFunc("/", rt.serveUI)
 	return rt
@@ -60,7 +60,7 @@ func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			rt.denials.record(anonymousRequest(r), errUnauthorized) //nolint:contextcheck // the request carries the context
 		}
 		rt.config.challenge(w.Header())
-		problemOf(errUnauthorized).write(w)
+		toProblem(errUnauthorized).write(w)
 		return
 	}
 
@@ -82,7 +82,7 @@ func (rt *router) routeHandler(i int) http.HandlerFunc {
 		out, err := rt.dispatch(q, i)
 		if err != nil {
 			rt.denials.record(q, err)
-			problemOf(hideConflictingRun(q, rt.live.sched, err)).write(w)
+			toProblem(hideConflictingRun(q, rt.live.sched, err)).write(w)
 			return
 		}
 		q.respond(out)

@@ -43,10 +43,10 @@ const denialFlushInterval = 55 * time.Second
 
 // record logs err if it is an access denial.
 func (d *accessDenialLog) record(q *apiRequest, err error) {
-	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errOrigin) && !errors.Is(err, errUnauthorized) {
+	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errCrossOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := userActionKey{q.limitKey(), q.route.action}
+	key := userActionKey{q.callerKey(), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -90,7 +90,7 @@ func (d *accessDenialLog) count(key userActionKey, target string) (_ string, fir
 func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key userActionKey, target string) {
 	for {
 		clock.Sleep(ctx, denialFlushInterval)
-		n := d.take(key, target)
+		n := d.takeRepeats(key, target)
 		if n == 0 {
 			return
 		}
@@ -98,9 +98,9 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 	}
 }
 
-// take returns and resets the number of unlogged access denials for a resource. If
+// takeRepeats returns and resets the number of unlogged access denials for a resource. If
 // there are none, it stops tracking it.
-func (d *accessDenialLog) take(key userActionKey, target string) int {
+func (d *accessDenialLog) takeRepeats(key userActionKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.repeats[key][target]
@@ -116,26 +116,26 @@ func (d *accessDenialLog) forgetLocked(key userActionKey, target string) {
 	}
 }
 
-func (d *accessDenialLog) write(q *apiRequest, reason error, target string, times int) {
+func (d *accessDenialLog) write(q *apiRequest, reason error, target string, count int) {
 	action := strings.ReplaceAll(string(q.route.action), "_", " ")
 	if q.user != "" {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(q.ctx()), time.Second) // this delays the response
 		defer cancel()
-		if internals.Node(d.sched).Replica.RecordDenial(ctx, action, target, times) == nil {
+		if internals.Node(d.sched).Replica.RecordDenial(ctx, action, target, count) == nil {
 			return
 		}
 	}
 	internals.Node(d.sched).Logger().Warn("console request denied",
-		keyUser, q.user, keyFrom, q.from, keyAction, action, keyTarget, target, keyCount, times, keyReason, reason)
+		keyUser, q.user, keyFrom, q.clientHost, keyAction, action, keyTarget, target, keyCount, count, keyReason, reason)
 }
 
 // deniedTarget returns the most specific name in a target. It is truncated,
 // because the names in a denied request were never validated.
-func deniedTarget(on Target) string {
-	if !on.Run.IsZero() {
-		return on.Run.String()
+func deniedTarget(target Target) string {
+	if !target.Run.IsZero() {
+		return target.Run.String()
 	}
-	return fmt.Sprintf("%.255s", cmp.Or(on.Schedule, on.Queue, on.Node, on.Task, on.Tenant))
+	return fmt.Sprintf("%.255s", cmp.Or(target.Schedule, target.Queue, target.Node, target.Task, target.Tenant))
 }
 
 // Log attribute keys.

@@ -12,7 +12,7 @@ import (
 )
 
 func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
-	keyed := q.idempotencyKey() != ""
+	hasKey := q.idempotencyKey() != ""
 	key, err := h.batchKey(q)
 	if err != nil {
 		return Runs{}, err
@@ -20,20 +20,20 @@ func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, 
 
 	calls := make([]scheduler.Call, len(in.Body.Runs))
 	for i := range in.Body.Runs {
-		s := &in.Body.Runs[i]
-		s.applyDefaults(h.sched)
-		if keyed && s.ID.IsZero() {
-			s.ID = batchRunID(key, i)
+		req := &in.Body.Runs[i]
+		req.applyDefaults(h.sched)
+		if hasKey && req.ID.IsZero() {
+			req.ID = batchRunID(key, i)
 		}
 
-		if err := q.authorize(Enqueue, s.asTarget()); err != nil {
+		if err := q.authorize(Enqueue, req.asTarget()); err != nil {
 			return Runs{}, err
 		}
-		call, err := s.call(q.scope)
+		call, err := req.toCall(q.scope)
 		if err != nil {
 			return Runs{}, fmt.Errorf("run %d: %w", i, err)
 		}
-		if err := s.checkNewNames(q.ctx(), h.sched, fmt.Sprintf("runs[%d].", i)); err != nil {
+		if err := req.checkNewNames(q.ctx(), h.sched, fmt.Sprintf("runs[%d].", i)); err != nil {
 			return Runs{}, err
 		}
 		calls[i] = call
@@ -43,11 +43,11 @@ func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, 
 		return h.enqueueEach(q, key, in.Body.Runs, calls)
 	}
 	ids, err := h.sched.EnqueueMany(q.ctx(), calls)
-	if keyed && isIDConflict(err) {
-		if slices.ContainsFunc(in.Body.Runs, func(s enqueueRequest) bool { return s.Debounce != "" }) {
+	if hasKey && isIDConflict(err) {
+		if slices.ContainsFunc(in.Body.Runs, func(req enqueueRequest) bool { return req.Debounce != "" }) {
 			return h.enqueueEach(q, key, in.Body.Runs, calls) // merged requests have no runs to look up
 		}
-		return h.repeatedBatch(q, key, in.Body.Runs)
+		return h.findOriginalBatch(q, key, in.Body.Runs)
 	}
 	if err != nil {
 		return Runs{}, err
@@ -90,15 +90,15 @@ func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
 	return id
 }
 
-// repeatedBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) repeatedBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
+// findOriginalBatch returns the runs that an earlier, identical request enqueued.
+func (h *enqueueHandler) findOriginalBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
 	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
-		return Runs{}, errKeyUsed // the original batch was longer
+		return Runs{}, errKeyReused // the original batch was longer
 	}
 	for i := range batch {
-		r, err := h.repeated(q, batch[i].ID, batch[i].matches)
+		r, err := h.findOriginalRun(q, batch[i].ID, batch[i].matches)
 		if errors.Is(err, scheduler.ErrNotFound) {
-			err = errKeyUsed
+			err = errKeyReused
 		}
 		if err != nil {
 			return Runs{}, err
@@ -124,7 +124,7 @@ func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch [
 		case res.Outcome != scheduler.EnqueueDuplicate:
 			run, err = reloadRun(q, h.sched, res.ID, nil)
 		case res.ID == batchRunID(key, i): // the request is a repeat
-			if run, err = h.repeated(q, res.ID, batch[i].matches); batch[i].wasMerged(err) {
+			if run, err = h.findOriginalRun(q, res.ID, batch[i].matches); batch[i].wasMerged(err) {
 				results[i] = scheduler.EnqueueResult{Outcome: scheduler.EnqueueMerged} // merged into a run that has finished
 				continue
 			}

@@ -25,18 +25,18 @@ func (*enqueueRequest) AcceptsField(name string) bool {
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
-func (s *enqueueRequest) UnmarshalJSON(data []byte) error {
+func (req *enqueueRequest) UnmarshalJSON(data []byte) error {
 	type enqueueRequestFields enqueueRequest // without this method
-	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(s)), json.Unmarshal(data, &s.fields))
+	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(req)), json.Unmarshal(data, &req.fields))
 }
 
 // parseTableOptions parses the request's run options that are listed in
 // [tableOptions]. Null and false keep the task's default. prefix is the request's
 // path in the body.
-func (s *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
+func (req *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
 	values := runspec.OptionValues{}
 	for _, f := range tableOptions {
-		data := s.fields[f.Name]
+		data := req.fields[f.Name]
 		if data == nil || string(data) == "null" {
 			continue
 		}

@@ -39,23 +39,23 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 		}
 	}
 
-	seen := in.After
+	lastIndex := in.After
 	if header := q.http.Header.Get("Last-Event-ID"); header != "" {
 		var err error
-		if seen, err = strconv.ParseUint(header, 10, 64); err != nil {
+		if lastIndex, err = strconv.ParseUint(header, 10, 64); err != nil {
 			return nil, invalid("header Last-Event-ID must be a log index, got %.40q", header)
 		}
 	}
-	l, err := h.feed.subscribe(q.ctx(), q.user, topics, seen)
+	sub, err := h.feed.subscribe(q.ctx(), q.user, topics, lastIndex)
 	if err != nil {
 		return nil, err
 	}
 
 	ctx, cancel := h.shutdown.watch(q.http)
-	return &streamResponse{media: "text/event-stream", write: func(w io.Writer, flush func() error) error {
+	return &streamResponse{mediaType: "text/event-stream", write: func(w io.Writer, flush func() error) error {
 		defer cancel()
-		defer h.feed.unsubscribe(l)
-		return h.listen(ctx, l, func(event string, m *Message) error {
+		defer h.feed.unsubscribe(sub)
+		return h.streamChanges(ctx, sub, func(event string, m *Message) error {
 			if err := writeMessage(w, event, m); err != nil {
 				return err
 			}
@@ -88,14 +88,14 @@ func writeMessage(w io.Writer, event string, m *Message) error {
 	return err
 }
 
-// listen sends change events until ctx is done, the scheduler shuts down or send fails.
-func (h *eventHandler) listen(ctx context.Context, l *feedSubscriber, send func(event string, m *Message) error) error {
-	next := time.NewTicker(pollInterval)
-	defer next.Stop()
-	quiet := time.Now()
+// streamChanges sends change events until ctx is done, the scheduler shuts down or send fails.
+func (h *eventHandler) streamChanges(ctx context.Context, sub *feedSubscriber, send func(event string, m *Message) error) error {
+	ticker := time.NewTicker(pollInterval)
+	defer ticker.Stop()
+	lastSent := time.Now()
 
 	for event := "ready"; ; event = "" {
-		changed, index, err := h.feed.next(ctx, l)
+		changed, index, err := h.feed.next(ctx, sub)
 		if err == nil && event != "" {
 			err = send(event, &Message{Index: index})
 		}
@@ -107,17 +107,17 @@ func (h *eventHandler) listen(ctx context.Context, l *feedSubscriber, send func(
 			if err := send("change", m); err != nil {
 				return err
 			}
-			quiet = time.Now()
+			lastSent = time.Now()
 		}
-		if time.Since(quiet) >= heartbeatInterval {
+		if time.Since(lastSent) >= heartbeatInterval {
 			if err := send("", nil); err != nil {
 				return err
 			}
-			quiet = time.Now()
+			lastSent = time.Now()
 		}
 
 		select {
-		case <-next.C:
+		case <-ticker.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -133,12 +133,12 @@ func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResp
 	if err != nil {
 		return nil, err
 	}
-	audits := q.authorize(ReadAudit, Target{}) == nil
+	canReadAudit := q.authorize(ReadAudit, Target{}) == nil
 
 	// Detect a truncated history while the status can still be set.
 	for _, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After}) {
 		if errors.Is(err, scheduler.ErrNotFound) {
-			err = fmt.Errorf("%w: %w", errGone, err)
+			err = fmt.Errorf("%w: %w", errHistoryTruncated, err)
 		}
 		if err != nil {
 			return nil, err
@@ -146,24 +146,24 @@ func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResp
 		break
 	}
 
-	return &streamResponse{media: "application/jsonl", write: func(w io.Writer, flush func() error) error {
+	return &streamResponse{mediaType: "application/jsonl", write: func(w io.Writer, flush func() error) error {
 		enc := json.NewEncoder(w)
-		for until := time.Now().Add(wait); ; {
-			some := false
+		for deadline := time.Now().Add(wait); ; {
+			found := false
 			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule, Target: in.Target}) {
 				if err != nil {
 					return err
 				}
-				if !audits && (e.Kind == "changed" || e.Kind == "refused") {
+				if !canReadAudit && (e.Kind == "changed" || e.Kind == "refused") {
 					continue // audit events require ReadAudit
 				}
-				some = true
+				found = true
 				if err := enc.Encode(redactEvent(q, e)); err != nil {
 					return err
 				}
 			}
 
-			if some || !time.Now().Before(until) {
+			if found || !time.Now().Before(deadline) {
 				return flush()
 			}
 

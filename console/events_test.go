@@ -300,7 +300,7 @@ func TestJournal_ReturnsEventsInOrder(t *testing.T) {
 		id := w.greet("Mei")
 		var kinds []string
 		var index uint64
-		for line := range strings.Lines(string(read(t, w.do("GET journal?run="+id.String(), "")))) {
+		for line := range strings.Lines(string(readBody(t, w.do("GET journal?run="+id.String(), "")))) {
 			var e scheduler.Event
 			if err := json.Unmarshal([]byte(line), &e); err != nil {
 				t.Fatal(err)
@@ -315,7 +315,7 @@ func TestJournal_ReturnsEventsInOrder(t *testing.T) {
 		later := time.AfterFunc(5*time.Second, func() { _, _ = greet.Enqueue(w.Context(), w.s, "Lars") })
 		defer later.Stop()
 		started := time.Now()
-		next := string(read(t, w.do(fmt.Sprintf("GET journal?after=%d&wait=20s", index), "")))
+		next := string(readBody(t, w.do(fmt.Sprintf("GET journal?after=%d&wait=20s", index), "")))
 		if !strings.Contains(next, `"kind":"enqueued"`) || time.Since(started) > 6*time.Second {
 			t.Errorf("after %v: got %q, want the next run", time.Since(started), next)
 		}

@@ -27,18 +27,18 @@ func Routes() (all []Route) {
 	return all
 }
 
-// Kinds returns the sentinel error of each problem code.
-func Kinds() map[string]error {
+// ProblemSentinels returns the sentinel error of each problem code.
+func ProblemSentinels() map[string]error {
 	all := make(map[string]error)
 	for _, k := range problemKinds {
-		all[k.word] = k.err
+		all[k.code] = k.err
 	}
 	return all
 }
 
-func ProblemOf(err error) *Problem { return problemOf(err) }
+func ProblemOf(err error) *Problem { return toProblem(err) }
 
-func MountOf(r *http.Request, configured string) (mount, rest string) {
+func SplitMount(r *http.Request, configured string) (mount, rest string) {
 	return splitMount(r, configured)
 }
 
@@ -52,20 +52,20 @@ func MaskJSON(data string) string {
 
 // Caches is a set of caches that share a refresh budget.
 type Caches struct {
-	all  cacheRefreshBudget
-	each [10]cachedValue[noContent]
+	all    cacheRefreshBudget
+	caches [10]cachedValue[noContent]
 }
 
 // RefreshInBackground makes refreshes asynchronous.
 func (m *Caches) RefreshInBackground() {
 	m.all.log = slog.New(slog.DiscardHandler)
-	m.all.spawn = func(search func(context.Context)) bool { go search(context.Background()); return true } // synctest waits for it
+	m.all.spawn = func(refresh func(context.Context)) bool { go refresh(context.Background()); return true } // synctest waits for it
 }
 
 // Get reads cache i and calls load if it is stale.
-func (m *Caches) Get(i int, age time.Duration, load func()) error {
+func (m *Caches) Get(i int, ttl time.Duration, load func()) error {
 	q := &apiRequest{http: new(http.Request), budget: &m.all, started: time.Now()}
-	_, err := m.each[i].get(q, age, func(context.Context) (noContent, error) { load(); return noContent{}, nil })
+	_, err := m.caches[i].get(q, ttl, func(context.Context) (noContent, error) { load(); return noContent{}, nil })
 	return err
 }
 

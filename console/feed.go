@@ -32,7 +32,7 @@ type changeFeed struct {
 	mu          sync.Mutex // guards the fields below
 	subscribers map[*feedSubscriber]bool
 	index       uint64    // last log index read
-	polled      time.Time // time of the last poll
+	polledAt    time.Time // time of the last poll
 	flood       bool      // the last poll skipped events
 	health      string    // see healthSummary
 }
@@ -87,7 +87,7 @@ func (t *topicSubscription) matches(e *scheduler.Event) bool {
 
 // subscribe adds an event stream that has seen the Raft log up to the given index,
 // or 0 if it is new. The caller must unsubscribe.
-func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, seen uint64) (*feedSubscriber, error) {
+func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topicSubscription, lastIndex uint64) (*feedSubscriber, error) {
 	release, err := f.limiter.acquire(user)
 	if err != nil {
 		return nil, fmt.Errorf("%w: poll the API instead of streaming events", err)
@@ -97,41 +97,41 @@ func (f *changeFeed) subscribe(ctx context.Context, user string, topics []*topic
 	if len(f.subscribers) == 0 { // the feed was idle; skip to the present
 		f.index, f.health, f.flood = f.sched.Health(ctx).Applied, f.healthSummary(ctx), false
 	}
-	l := &feedSubscriber{topics: topics, release: release}
-	f.subscribers[l] = true
+	sub := &feedSubscriber{topics: topics, release: release}
+	f.subscribers[sub] = true
 
 	// A reconnecting client that is behind refetches everything.
-	if seen != 0 && seen != f.index {
-		l.markChanged(func(*topicSubscription) bool { return true })
+	if lastIndex != 0 && lastIndex != f.index {
+		sub.markChanged(func(*topicSubscription) bool { return true })
 	}
-	return l, nil
+	return sub, nil
 }
 
-func (f *changeFeed) unsubscribe(l *feedSubscriber) {
-	l.release()
+func (f *changeFeed) unsubscribe(sub *feedSubscriber) {
+	sub.release()
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	delete(f.subscribers, l)
+	delete(f.subscribers, sub)
 }
 
 // next returns the subscribed topics that changed since the previous call, and the
 // Raft log index read so far.
-func (f *changeFeed) next(ctx context.Context, l *feedSubscriber) (changed []*Message, index uint64, err error) {
+func (f *changeFeed) next(ctx context.Context, sub *feedSubscriber) (changed []*Message, index uint64, err error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	pause := pollInterval / 2
+	interval := pollInterval / 2
 	if f.flood {
-		pause = floodPollInterval
+		interval = floodPollInterval
 	}
-	if now := time.Now(); now.Sub(f.polled) >= pause {
+	if now := time.Now(); now.Sub(f.polledAt) >= interval {
 		// Other subscribers depend on this poll even if this one disconnects.
 		if err := f.pollLocked(context.WithoutCancel(ctx)); err != nil {
 			return nil, 0, err
 		}
-		f.polled = now
+		f.polledAt = now
 	}
 
-	for _, t := range l.topics {
+	for _, t := range sub.topics {
 		if t.changed {
 			changed = append(changed, &Message{Topic: t.name, Index: f.index})
 			t.changed = false
@@ -143,11 +143,11 @@ func (f *changeFeed) next(ctx context.Context, l *feedSubscriber) (changed []*Me
 func (f *changeFeed) pollLocked(ctx context.Context) error {
 	n, flood := 0, false
 	for e, err := range f.sched.Events(ctx, scheduler.EventFilter{After: f.index}) {
-		gone := errors.Is(err, scheduler.ErrNotFound) // events after f.index were deleted
-		if err != nil && !gone {
+		truncated := errors.Is(err, scheduler.ErrNotFound) // events after f.index were deleted
+		if err != nil && !truncated {
 			return err
 		}
-		if n++; n > maxEventsPerPoll || gone {
+		if n++; n > maxEventsPerPoll || truncated {
 			flood = true
 			f.index = f.sched.Health(ctx).Applied
 			f.notifyLocked(func(t *topicSubscription) bool { return t.name != "health" })
@@ -158,23 +158,23 @@ func (f *changeFeed) pollLocked(ctx context.Context) error {
 	}
 
 	// Membership events may have been skipped during a flood, so refresh health after it.
-	health, over := f.healthSummary(ctx), f.flood && !flood
-	if health != f.health || over {
+	health, floodEnded := f.healthSummary(ctx), f.flood && !flood
+	if health != f.health || floodEnded {
 		f.notifyLocked(func(t *topicSubscription) bool { return t.name == "health" })
 	}
 	f.health, f.flood = health, flood
 	return nil
 }
 
-func (f *changeFeed) notifyLocked(which func(*topicSubscription) bool) {
-	for l := range f.subscribers {
-		l.markChanged(which)
+func (f *changeFeed) notifyLocked(matches func(*topicSubscription) bool) {
+	for sub := range f.subscribers {
+		sub.markChanged(matches)
 	}
 }
 
-func (l *feedSubscriber) markChanged(which func(*topicSubscription) bool) {
-	for _, t := range l.topics {
-		t.changed = t.changed || which(t)
+func (sub *feedSubscriber) markChanged(matches func(*topicSubscription) bool) {
+	for _, t := range sub.topics {
+		t.changed = t.changed || matches(t)
 	}
 }
 

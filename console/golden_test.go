@@ -77,7 +77,7 @@ func (g *goldenResponses) check(name, call, body string) {
 	res := g.do(call, body)
 	var text bytes.Buffer
 	fmt.Fprintf(&text, "%s\n%s\n\n%s\n", call, body, res.Status)
-	if err := json.Indent(&text, read(g.T, res), "", "  "); err != nil {
+	if err := json.Indent(&text, readBody(g.T, res), "", "  "); err != nil {
 		g.Fatalf("%s: %v", call, err)
 	}
 	got := anyID.ReplaceAllFunc(text.Bytes(), func(id []byte) []byte {

@@ -72,13 +72,13 @@ func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (sched
 	hash, name := [keyHashSize]byte(sum[:]), strconv.Itoa(int(binary.BigEndian.Uint16(sum[keyHashSize:])%keyBuckets))
 
 	var conflict error
-	var tried uint64
-	for read := ctx; ; read = scheduler.Linearizable(ctx) {
-		bucket, err := t.buckets.Get(read, name)
+	var triedVersion uint64
+	for readCtx := ctx; ; readCtx = scheduler.Linearizable(ctx) {
+		bucket, err := t.buckets.Get(readCtx, name)
 		if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 			return scheduler.RunID{}, err
 		}
-		if conflict != nil && bucket.Version == tried { // no concurrent write, so records are full
+		if conflict != nil && bucket.Version == triedVersion { // no concurrent write, so records are full
 			return scheduler.RunID{}, conflict
 		}
 
@@ -89,7 +89,7 @@ func (t *idempotencyTable) reserve(ctx context.Context, user, key string) (sched
 		if _, err = t.buckets.Put(ctx, name, updated, bucket.Version); !errors.Is(err, scheduler.ErrConflict) {
 			return id, err
 		}
-		conflict, tried = err, bucket.Version
+		conflict, triedVersion = err, bucket.Version
 	}
 }
 

@@ -22,7 +22,7 @@ const (
 func (w *fixture) wantStatus(want int, call, body string, header ...string) {
 	w.Helper()
 	if res := w.do(call, body, header...); res.StatusCode != want {
-		w.Errorf("%s %.60q: got %s %s, want %d", call, header, res.Status, read(w.T, res), want)
+		w.Errorf("%s %.60q: got %s %s, want %d", call, header, res.Status, readBody(w.T, res), want)
 	}
 }
 

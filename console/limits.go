@@ -25,42 +25,42 @@ type userRateLimitState struct {
 	searching   chan struct{} // full while a search is in progress
 }
 
-func (b *userRateLimiter) usageLocked(user string) *userRateLimitState {
-	if b.users == nil || len(b.users) > maxTrackedUsers {
+func (l *userRateLimiter) usageLocked(user string) *userRateLimitState {
+	if l.users == nil || len(l.users) > maxTrackedUsers {
 		// A user with a search in progress may briefly get a second one.
-		b.users = make(map[string]*userRateLimitState)
+		l.users = make(map[string]*userRateLimitState)
 	}
-	u := b.users[user]
+	u := l.users[user]
 	if u == nil {
 		u = &userRateLimitState{searching: make(chan struct{}, 1)}
-		b.users[user] = u
+		l.users[user] = u
 	}
 	return u
 }
 
-// allowWrite counts a write and returns errBusy if it exceeds the rate limit.
-func (b *userRateLimiter) allowWrite(user string) error {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	u, now := b.usageLocked(user), time.Now()
+// allowWrite counts a write and returns errTooManyRequests if it exceeds the rate limit.
+func (l *userRateLimiter) allowWrite(user string) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	u, now := l.usageLocked(user), time.Now()
 	if now.Sub(u.windowStart) >= time.Second {
 		u.windowStart, u.writes = now, 0
 	}
 	if u.writes++; u.writes > maxWritesPerSecond {
-		return fmt.Errorf("%w: the limit is %d writes per second; use a bulk action for many runs", errBusy, maxWritesPerSecond)
+		return fmt.Errorf("%w: the limit is %d writes per second; use a bulk action for many runs", errTooManyRequests, maxWritesPerSecond)
 	}
 	return nil
 }
 
 // acquireSearch blocks until the user has no other search in progress. The caller
 // must call done.
-func (b *userRateLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
-	b.mu.Lock()
-	turn := b.usageLocked(user).searching
-	b.mu.Unlock()
+func (l *userRateLimiter) acquireSearch(ctx context.Context, user string) (done func(), err error) {
+	l.mu.Lock()
+	permit := l.usageLocked(user).searching
+	l.mu.Unlock()
 	select {
-	case turn <- struct{}{}:
-		return func() { <-turn }, nil
+	case permit <- struct{}{}:
+		return func() { <-permit }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
@@ -78,13 +78,13 @@ type streamLimiter struct {
 	perUser map[string]int // unnamed users are not counted
 }
 
-// acquire counts a user's new streaming response, or returns errBusy. Call release
+// acquire counts a user's new streaming response, or returns errTooManyRequests. Call release
 // exactly once.
 func (s *streamLimiter) acquire(user string) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.total >= maxStreams || s.perUser[user] >= maxUserStreams {
-		return nil, fmt.Errorf("%w: %d streams are open, %d of them yours", errBusy, s.total, s.perUser[user])
+		return nil, fmt.Errorf("%w: %d streams are open, %d of them yours", errTooManyRequests, s.total, s.perUser[user])
 	}
 	s.addLocked(user, 1)
 

@@ -26,26 +26,26 @@ type logQuery struct {
 
 // logFormats is keyed by the "as" parameter.
 var logFormats = map[string]struct {
-	media string
-	write func(w io.Writer, l *scheduler.LogLine) error
+	mediaType string
+	write     func(w io.Writer, line *scheduler.LogLine) error
 }{
-	"":       {"application/jsonl", func(w io.Writer, l *scheduler.LogLine) error { return writeLine(w, "", l) }},
-	"events": {"text/event-stream", func(w io.Writer, l *scheduler.LogLine) error { return writeLine(w, "event: line\ndata: ", l) }},
-	"text":   {"text/plain; charset=utf-8", writeText},
+	"":       {"application/jsonl", func(w io.Writer, line *scheduler.LogLine) error { return writeJSONLine(w, "", line) }},
+	"events": {"text/event-stream", func(w io.Writer, line *scheduler.LogLine) error { return writeJSONLine(w, "event: line\ndata: ", line) }},
+	"text":   {"text/plain; charset=utf-8", writeTextLine},
 }
 
 func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
-	form, known := logFormats[in.As]
+	format, known := logFormats[in.As]
 	if !known {
 		return nil, invalid("parameter \"as\" must be text or events, got %q", in.As)
 	}
-	out, live := &streamResponse{media: form.media}, in.As == "events"
+	out, follow := &streamResponse{mediaType: format.mediaType}, in.As == "events"
 	if in.As == "text" {
-		out.file = fmt.Sprintf("%s-%v.log", in.run.Task, in.ID)
+		out.filename = fmt.Sprintf("%s-%v.log", in.run.Task, in.ID)
 	}
 
 	release := func() {}
-	if live {
+	if follow {
 		var err error
 		if release, err = h.limiter.acquire(q.user); err != nil {
 			return nil, fmt.Errorf("%w: request the log without as=events", err)
@@ -56,34 +56,34 @@ func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 		ctx, cancel := h.shutdown.watch(q.http)
 		defer cancel()
 		defer release()
-		if live {
+		if follow {
 			if err := flush(); err != nil { // send the headers now
 				return err
 			}
 		}
 
-		var fault error
-		for l, err := range h.sched.Logs(ctx, in.ID, scheduler.LogFilter{Attempt: in.Attempt, Last: in.Last, Follow: live}) {
+		var readErr error
+		for line, err := range h.sched.Logs(ctx, in.ID, scheduler.LogFilter{Attempt: in.Attempt, Last: in.Last, Follow: follow}) {
 			if ctx.Err() != nil {
 				return ctx.Err()
 			}
-			if fault = err; err != nil { // mark the log as incomplete
-				l = scheduler.LogLine{Time: time.Now().UTC(), Source: "gap", Text: err.Error()}
+			if readErr = err; err != nil { // mark the log as incomplete
+				line = scheduler.LogLine{Time: time.Now().UTC(), Source: "gap", Text: err.Error()}
 			}
-			l.Text = maskText(l.Text)
-			if !strings.Contains(strings.ToLower(l.Text), strings.ToLower(in.Text)) {
+			line.Text = maskText(line.Text)
+			if !strings.Contains(strings.ToLower(line.Text), strings.ToLower(in.Text)) {
 				continue
 			}
-			if err := form.write(w, &l); err != nil {
+			if err := format.write(w, &line); err != nil {
 				return err
 			}
-			if live {
+			if follow {
 				if err := flush(); err != nil {
 					return err
 				}
 			}
 		}
-		if live && fault == nil { // without "end", the browser reconnects
+		if follow && readErr == nil { // without "end", the browser reconnects
 			if _, err := io.WriteString(w, "event: end\ndata:\n\n"); err != nil {
 				return err
 			}
@@ -93,25 +93,25 @@ func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 	return out, nil
 }
 
-// writeLine writes a log line as JSON. To send it as a server-sent event, pass the
-// event's opening text, up to "data: ", as head.
-func writeLine(w io.Writer, head string, l *scheduler.LogLine) error {
-	data, err := encode(l)
+// writeJSONLine writes a log line as JSON. To send it as a server-sent event, pass the
+// event's opening text, up to "data: ", as prefix.
+func writeJSONLine(w io.Writer, prefix string, line *scheduler.LogLine) error {
+	data, err := encodeJSON(line)
 	if err != nil {
 		return err
 	}
-	if head != "" {
+	if prefix != "" {
 		data = append(data, '\n') // a blank line terminates the event
 	}
-	_, err = io.WriteString(w, head+string(data))
+	_, err = io.WriteString(w, prefix+string(data))
 	return err
 }
 
-func writeText(w io.Writer, l *scheduler.LogLine) error {
-	from := l.Source
-	if l.Level != slog.LevelInfo {
-		from = l.Level.String()
+func writeTextLine(w io.Writer, line *scheduler.LogLine) error {
+	source := line.Source
+	if line.Level != slog.LevelInfo {
+		source = line.Level.String()
 	}
-	_, err := fmt.Fprintf(w, "%s  %d  %-6s  %s\n", l.Time.Format("2006-01-02 15:04:05.000"), l.Attempt, from, l.Text)
+	_, err := fmt.Fprintf(w, "%s  %d  %-6s  %s\n", line.Time.Format("2006-01-02 15:04:05.000"), line.Attempt, source, line.Text)
 	return err
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-var talk = scheduler.NewJob[int]("talk")
+var logLines = scheduler.NewJob[int]("talk")
 
-func handleTalk(ctx context.Context, n int) error {
+func handleLogLines(ctx context.Context, n int) error {
 	run := scheduler.Current(ctx)
 	for i := range n {
 		run.Logger().Warn("counts", "i", i+1, "token", "hunter2")
@@ -30,7 +30,7 @@ func handleTalk(ctx context.Context, n int) error {
 
 func TestLog_SupportsAllFormats(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		f, err := talk.Enqueue(w.Context(), w.s, 2)
+		f, err := logLines.Enqueue(w.Context(), w.s, 2)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -47,7 +47,7 @@ func TestLog_SupportsAllFormats(t *testing.T) {
 			"?attempt=2": "",
 		} {
 			res := w.do(log+query, "")
-			if diff := cmp.Diff(want, string(read(t, res))); diff != "" || res.StatusCode != http.StatusOK {
+			if diff := cmp.Diff(want, string(readBody(t, res))); diff != "" || res.StatusCode != http.StatusOK {
 				t.Errorf("%s: %s (-want +got):\n%s", query, res.Status, diff)
 			}
 		}
@@ -60,13 +60,13 @@ func TestLog_SupportsAllFormats(t *testing.T) {
 		if p := w.problem(log+"?as=film", ""); p.Status != http.StatusBadRequest {
 			t.Errorf("unknown format: got %d, want 400", p.Status)
 		}
-	}, scheduler.WithFunc(talk, handleTalk))
+	}, scheduler.WithFunc(logLines, handleLogLines))
 }
 
 // doAsync sends a request and delivers the complete response body.
 func (w *fixture) doAsync(call string, headers ...string) <-chan string {
 	response := make(chan string, 1)
-	go func() { response <- string(read(w.T, w.do(call, "", headers...))) }() // ends with the run
+	go func() { response <- string(readBody(w.T, w.do(call, "", headers...))) }() // ends with the run
 	return response
 }
 

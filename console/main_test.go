@@ -116,7 +116,7 @@ func (w *fixture) send(r *http.Request) *http.Response {
 func (w *fixture) mustDo(v any, call, body string, header ...string) *http.Response {
 	w.Helper()
 	res := w.do(call, body, header...)
-	data := read(w.T, res)
+	data := readBody(w.T, res)
 	if res.StatusCode >= 300 {
 		w.Fatalf("%s: %s: %s", call, res.Status, data)
 	}
@@ -132,7 +132,7 @@ func (w *fixture) mustDo(v any, call, body string, header ...string) *http.Respo
 func (w *fixture) problem(call, body string, header ...string) *console.Problem {
 	w.Helper()
 	res := w.do(call, body, header...)
-	data := read(w.T, res)
+	data := readBody(w.T, res)
 	p := new(console.Problem)
 	if err := json.Unmarshal(data, p); err != nil || p.Status != res.StatusCode || res.StatusCode < 400 {
 		w.Fatalf("%s: want a problem, got %s: %s", call, res.Status, data)
@@ -140,7 +140,7 @@ func (w *fixture) problem(call, body string, header ...string) *console.Problem 
 	return p
 }
 
-func read(t *testing.T, res *http.Response) []byte {
+func readBody(t *testing.T, res *http.Response) []byte {
 	t.Helper()
 	data, err := io.ReadAll(res.Body)
 	if err != nil {

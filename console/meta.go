@@ -92,8 +92,8 @@ func (h *metadataHandler) settings(q *apiRequest, _ noContent) (Settings, error)
 	if !q.scope.unrestricted() {
 		return Settings{}, errForbidden
 	}
-	all := internals.Settings(h.sched)
-	for _, own := range []struct {
+	settings := internals.Settings(h.sched)
+	for _, option := range []struct {
 		name string
 		set  bool
 	}{
@@ -107,11 +107,11 @@ func (h *metadataHandler) settings(q *apiRequest, _ noContent) (Settings, error)
 		{"AllowBackup", h.config.AllowBackup},
 		{"Path", h.config.Path != ""},
 	} {
-		s := bridge.Setting{Name: "console.Config." + own.name, Usual: !own.set}
-		if own.set {
+		s := bridge.Setting{Name: "console.Config." + option.name, Usual: !option.set}
+		if option.set {
 			s.Value = "on"
 		}
-		all = append(all, s)
+		settings = append(settings, s)
 	}
-	return Settings{Settings: all}, nil
+	return Settings{Settings: settings}, nil
 }

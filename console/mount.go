@@ -18,8 +18,8 @@ func splitMount(r *http.Request, configured string) (mount, rest string) {
 		if mount == "//" {
 			mount = "/"
 		}
-		if below, ok := strings.CutPrefix(path+"/", mount); ok { // a proxy may have stripped it already
-			path = "/" + strings.TrimSuffix(below, "/")
+		if relative, ok := strings.CutPrefix(path+"/", mount); ok { // a proxy may have stripped it already
+			path = "/" + strings.TrimSuffix(relative, "/")
 			if strings.HasSuffix(r.URL.Path, "/") && !strings.HasSuffix(path, "/") {
 				path += "/"
 			}
@@ -28,8 +28,8 @@ func splitMount(r *http.Request, configured string) (mount, rest string) {
 	}
 
 	stripped := ""
-	if whole, err := url.ParseRequestURI(r.RequestURI); err == nil && strings.HasSuffix(whole.Path, path) {
-		stripped = strings.TrimSuffix(whole.Path, path)
+	if original, err := url.ParseRequestURI(r.RequestURI); err == nil && strings.HasSuffix(original.Path, path) {
+		stripped = strings.TrimSuffix(original.Path, path)
 	}
 
 	// Drop the optional method and host from "GET example.com/admin/jobs/".

@@ -53,7 +53,7 @@ func TestRouter_DetectsMountPath(t *testing.T) {
 		var got string
 		mux := http.NewServeMux()
 		test.mount(mux, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-			mount, rest := console.MountOf(r, test.conf)
+			mount, rest := console.SplitMount(r, test.conf)
 			got = mount + " " + rest
 		}))
 		mux.ServeHTTP(httptest.NewRecorder(), httptest.NewRequestWithContext(t.Context(), http.MethodGet, test.path, nil))

@@ -142,7 +142,7 @@ func TestConsole_BehindNginx(t *testing.T) {
 				t.Skip("this nginx defaults to HTTP/1.1, so a bare proxy_pass cannot be detected")
 			}
 			if res.StatusCode != tc.want {
-				t.Errorf("got %s %s, want %d", res.Status, read(t, res), tc.want)
+				t.Errorf("got %s %s, want %d", res.Status, readBody(t, res), tc.want)
 			}
 		})
 	}

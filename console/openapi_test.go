@@ -29,7 +29,7 @@ import (
 // Schema names derive from type names, even unexported ones, so renaming a request
 // or response type breaks clients.
 func TestOpenAPI_MatchesRouteTable(t *testing.T) {
-	got, err := json.MarshalIndent(newDocument(t).whole(), "", " ")
+	got, err := json.MarshalIndent(newDocument(t).build(), "", " ")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +50,7 @@ func TestOpenAPI_MatchesRouteTable(t *testing.T) {
 }
 
 func TestOpenAPI_ReferencesResolve(t *testing.T) {
-	data, err := json.Marshal(newDocument(t).whole())
+	data, err := json.Marshal(newDocument(t).build())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,7 +137,7 @@ func (d *document) read(n ast.Node) bool {
 	}
 	for _, spec := range decl.Specs {
 		typ := spec.(*ast.TypeSpec)
-		d.docs[typ.Name.Name] = plain(decl.Doc.Text())
+		d.docs[typ.Name.Name] = plainText(decl.Doc.Text())
 		fields, ok := typ.Type.(*ast.StructType)
 		if !ok {
 			continue
@@ -148,7 +148,7 @@ func (d *document) read(n ast.Node) bool {
 				text = f.Doc.Text()
 			}
 			for _, name := range f.Names {
-				d.docs[typ.Name.Name+"."+name.Name] = plain(text)
+				d.docs[typ.Name.Name+"."+name.Name] = plainText(text)
 			}
 		}
 	}
@@ -159,12 +159,12 @@ var operationID = regexp.MustCompile(`[^a-z]+`)
 
 var link = regexp.MustCompile(`\[([A-Za-z.]+)\]`)
 
-// plain unwraps a comment and removes doc links.
-func plain(text string) string {
+// plainText unwraps a comment and removes doc links.
+func plainText(text string) string {
 	return link.ReplaceAllString(strings.Join(strings.Fields(text), " "), "$1")
 }
 
-func (d *document) whole() object {
+func (d *document) build() object {
 	paths := object{}
 	for _, r := range routes() {
 		path := "/" + r.path
@@ -293,7 +293,7 @@ func (d *document) schema(t reflect.Type) object {
 	case reflect.Map:
 		return object{"type": "object", "additionalProperties": d.schema(t.Elem())}
 	case reflect.Struct:
-		return object{"$ref": "#/components/schemas/" + d.named(t)}
+		return object{"$ref": "#/components/schemas/" + d.registerSchema(t)}
 	default:
 		panic("unsupported API type: " + t.String())
 	}
@@ -341,8 +341,8 @@ var releasedSchemaNames = map[string]string{
 	"triggerPreviewRequest":  "TriggerQuestion",
 }
 
-// named registers a struct as a component and returns its name.
-func (d *document) named(t reflect.Type) string {
+// registerSchema registers a struct as a component and returns its name.
+func (d *document) registerSchema(t reflect.Type) string {
 	if name := d.names[t]; name != "" {
 		return name
 	}

@@ -74,7 +74,7 @@ func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err 
 		return err
 	}
 
-	if s.baseline, err = h.stats.baselineCauses(q); errors.Is(err, errSlow) { // without a baseline, only the absolute threshold applies
+	if s.baseline, err = h.stats.baselineCauses(q); errors.Is(err, errCacheLoading) { // without a baseline, only the absolute threshold applies
 		s.causes = slices.DeleteFunc(slices.Clone(s.causes), func(c Cause) bool { return c.Failed < failureThreshold })
 	}
 	if err := q.allowPartial(err); err != nil {
@@ -118,9 +118,9 @@ type stepAwaitingSignal struct {
 
 // backloggedQueues returns the queues with ready runs, longest wait first.
 func backloggedQueues(queues []Queue) []Queue {
-	some := slices.DeleteFunc(slices.Clone(queues), func(q Queue) bool { return q.Oldest == nil })
-	slices.SortFunc(some, func(a, b Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) })
-	return some
+	backlogged := slices.DeleteFunc(slices.Clone(queues), func(q Queue) bool { return q.Oldest == nil })
+	slices.SortFunc(backlogged, func(a, b Queue) int { return a.Oldest.Due.Compare(b.Oldest.Due) })
+	return backlogged
 }
 
 // nextTicks returns the next tick of the ten schedules due soonest.
@@ -175,8 +175,8 @@ func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}
-	late, err := h.stats.lateness(q, f)
-	out.Figures.Lateness50, out.Figures.Lateness99 = percentile(late, 50), percentile(late, 99)
+	delays, err := h.stats.lateness(q, f)
+	out.Figures.Lateness50, out.Figures.Lateness99 = percentile(delays, 50), percentile(delays, 99)
 	return q.allowPartial(err)
 }
 
@@ -201,17 +201,17 @@ func (h *overviewHandler) openProposals(q *apiRequest) []unreviewedAIProposal {
 		r := q.http.Clone(ctx)
 		r.Body, r.ContentLength = http.NoBody, 0
 		r.URL = &url.URL{Path: "/proposals", RawQuery: "state=open"}
-		said := captureResponse(h.advisor, r)
+		response := captureResponse(h.advisor, r)
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 
-		var answer struct{ List []unreviewedAIProposal }
-		if said.status != http.StatusOK {
+		var body struct{ List []unreviewedAIProposal }
+		if response.status != http.StatusOK {
 			return nil, nil
 		}
-		err := json.Unmarshal(said.Bytes(), &answer)
-		return answer.List, err
+		err := json.Unmarshal(response.Bytes(), &body)
+		return body.List, err
 	})
 	if err != nil {
 		return nil

@@ -44,27 +44,27 @@ type Problem struct {
 	In         string           `json:"in,omitempty"`          // the invalid body field, such as "timeout" or "steps[1].task"
 }
 
-// problemType is the prefix of [Problem.Type].
-const problemType = "urn:escapement:problem:"
+// problemTypePrefix is the prefix of [Problem.Type].
+const problemTypePrefix = "urn:escapement:problem:"
 
 // Errors that originate in the console.
 var (
-	errUnauthorized = errors.New("missing or incorrect password or token")
-	errForbidden    = errors.New("not allowed")
-	errReadOnly     = errors.New("the console is read-only")
-	errOrigin       = errors.New(message.CrossOrigin)
-	errMedia        = errors.New("content type must be application/json")
-	errChanged      = errors.New(message.ModifiedSinceRead)
-	errBusy         = errors.New("too many requests")
-	errGone         = errors.New(message.BeyondHistory)
-	errNoRoute      = errors.New(message.NoSuchEndpoint)
-	errPanic        = errors.New(message.UnexpectedError)
-	errSlow         = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
+	errUnauthorized     = errors.New("missing or incorrect password or token")
+	errForbidden        = errors.New("not allowed")
+	errReadOnly         = errors.New("the console is read-only")
+	errCrossOrigin      = errors.New(message.CrossOrigin)
+	errMediaType        = errors.New("content type must be application/json")
+	errVersionMismatch  = errors.New(message.ModifiedSinceRead)
+	errTooManyRequests  = errors.New("too many requests")
+	errHistoryTruncated = errors.New(message.BeyondHistory)
+	errNoRoute          = errors.New(message.NoSuchEndpoint)
+	errPanic            = errors.New(message.UnexpectedError)
+	errCacheLoading     = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
 )
 
 // problemKinds maps errors to problems and back. The first match wins.
 var problemKinds = []struct {
-	word   string
+	code   string
 	status int
 	title  string
 	err    error
@@ -72,11 +72,11 @@ var problemKinds = []struct {
 	{"unauthorized", http.StatusUnauthorized, message.TitleUnauthorized, errUnauthorized},
 	{"forbidden", http.StatusForbidden, message.TitleForbidden, errForbidden},
 	{"read-only", http.StatusForbidden, message.TitleReadOnly, errReadOnly},
-	{"cross-origin", http.StatusForbidden, message.TitleCrossOrigin, errOrigin},
-	{"media-type", http.StatusUnsupportedMediaType, message.TitleMediaType, errMedia},
-	{"changed", http.StatusPreconditionFailed, message.TitleChanged, errChanged},
-	{"too-many", http.StatusTooManyRequests, message.TitleTooMany, errBusy},
-	{"gone", http.StatusGone, message.TitleGone, errGone},
+	{"cross-origin", http.StatusForbidden, message.TitleCrossOrigin, errCrossOrigin},
+	{"media-type", http.StatusUnsupportedMediaType, message.TitleMediaType, errMediaType},
+	{"changed", http.StatusPreconditionFailed, message.TitleChanged, errVersionMismatch},
+	{"too-many", http.StatusTooManyRequests, message.TitleTooMany, errTooManyRequests},
+	{"gone", http.StatusGone, message.TitleGone, errHistoryTruncated},
 	{"no-route", http.StatusNotFound, message.TitleNoRoute, errNoRoute},
 
 	// ErrOutcomeUnknown may wrap one of the errors below.
@@ -100,14 +100,14 @@ var problemKinds = []struct {
 	{"damaged", http.StatusInternalServerError, message.TitleCorrupt, scheduler.ErrCorrupt},
 }
 
-func problemOf(err error) *Problem {
+func toProblem(err error) *Problem {
 	if p, ok := errors.AsType[*Problem](err); ok {
 		return p
 	}
 	p := &Problem{Type: "about:blank", Title: message.TitleInternal, Status: http.StatusInternalServerError, Detail: err.Error()}
 	for _, k := range problemKinds {
 		if errors.Is(err, k.err) {
-			p.Type, p.Title, p.Status = problemType+k.word, k.title, k.status
+			p.Type, p.Title, p.Status = problemTypePrefix+k.code, k.title, k.status
 			break
 		}
 	}
@@ -116,7 +116,7 @@ func problemOf(err error) *Problem {
 		p.In = e.Field
 	}
 	if e, ok := errors.AsType[*scheduler.UniqueError](err); ok {
-		p.Type, p.Title, p.Key, p.Holder = problemType+"unique", message.TitleUnique, e.Key, &e.Holder
+		p.Type, p.Title, p.Key, p.Holder = problemTypePrefix+"unique", message.TitleUnique, e.Key, &e.Holder
 	}
 	if e, ok := errors.AsType[*scheduler.OverloadedError](err); ok {
 		p.What, p.RetryAfter = e.What, e.RetryAfter.String()
@@ -128,7 +128,7 @@ func problemOf(err error) *Problem {
 		p.Expr, p.Field, p.Pos = e.Expr, e.Field.String(), &e.Pos
 	}
 	if e, ok := errors.AsType[*dag.CycleError](err); ok {
-		p.Type, p.Title, p.Status, p.Path = problemType+"cycle", message.TitleCycle, http.StatusBadRequest, e.Path
+		p.Type, p.Title, p.Status, p.Path = problemTypePrefix+"cycle", message.TitleCycle, http.StatusBadRequest, e.Path
 	}
 	return p
 }
@@ -141,20 +141,20 @@ func (p *Problem) Error() string {
 // Unwrap reconstructs the scheduler's typed or sentinel error, without its original
 // message.
 func (p *Problem) Unwrap() error {
-	word := strings.TrimPrefix(p.Type, problemType)
+	code := strings.TrimPrefix(p.Type, problemTypePrefix)
 	switch {
-	case word == "unique" && p.Holder != nil:
+	case code == "unique" && p.Holder != nil:
 		return &scheduler.UniqueError{Key: p.Key, Holder: *p.Holder}
-	case word == "overloaded":
+	case code == "overloaded":
 		after, _ := time.ParseDuration(p.RetryAfter)
 		return &scheduler.OverloadedError{Tenant: p.Tenant, What: p.What, RetryAfter: after}
-	case word == "syntax" && p.Pos != nil:
+	case code == "syntax" && p.Pos != nil:
 		return &cron.SyntaxError{Expr: p.Expr, Field: parseCronField(p.Field), Pos: *p.Pos, Msg: p.Detail}
-	case word == "cycle":
+	case code == "cycle":
 		return &dag.CycleError{Path: p.Path}
 	}
 	for _, k := range problemKinds {
-		if k.word == word {
+		if k.code == code {
 			return k.err
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // Clients retry a 503, which can succeed after a repair or on another node.
 func TestProblem_CorruptNodeStaysRetryable(t *testing.T) {
 	for _, unavailable := range []error{scheduler.ErrStorage, scheduler.ErrParked} {
-		p := problemOf(errors.Join(unavailable, scheduler.ErrCorrupt))
+		p := toProblem(errors.Join(unavailable, scheduler.ErrCorrupt))
 		if p.Status != http.StatusServiceUnavailable || !errors.Is(p, unavailable) {
 			t.Errorf("got %d %s, want %q with status 503", p.Status, p.Type, unavailable)
 		}

@@ -28,7 +28,7 @@ func roundTrip(t *testing.T, err error) error {
 }
 
 func TestProblem_PreservesSentinels(t *testing.T) {
-	for word, err := range console.Kinds() {
+	for word, err := range console.ProblemSentinels() {
 		if got := roundTrip(t, fmt.Errorf("enqueue: %w", err)); !errors.Is(got, err) {
 			t.Errorf("%s: %v is not %v", word, got, err)
 		}

@@ -18,7 +18,7 @@ type queueHandler struct {
 	now   func() time.Time
 	stats *statsCache
 
-	heads       cachedValue[oldestReadyRuns]
+	oldestReady cachedValue[oldestReadyRuns]
 	stateCounts cachedValue[[]Count]
 }
 
@@ -28,14 +28,14 @@ var errQueueScope = fmt.Errorf("%w: the queue is shared with tenants outside you
 // the user may not see the queue. It rejects writes by users who are restricted to
 // certain tenants, because all tenants share the queue.
 func (p *queuePathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) {
-	on := Target{Queue: p.Name}
+	target := Target{Queue: p.Name}
 	switch {
 	case !matchesAny(q.scope.Queues, p.Name):
-		return on, scheduler.ErrNotFound
+		return target, scheduler.ErrNotFound
 	case q.route.action.isWrite() && len(q.scope.Tenants) > 0:
-		return on, errQueueScope
+		return target, errQueueScope
 	}
-	return on, nil
+	return target, nil
 }
 
 func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
@@ -58,24 +58,24 @@ func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 // addStateCounts breaks down each queue's waiting runs, counting only those in scope.
 func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 	f, err := runsFilter{State: []string{"ready", "scheduled", "retrying", "assigned", "running"}}.matcher(q)
-	if err != nil || f.none {
+	if err != nil || f.matchesNothing {
 		return err
 	}
 	counts, err := cachedIfUnrestricted(q, &h.stateCounts, shortTTL, func(ctx context.Context) ([]Count, error) { return countRuns(ctx, h.sched, f, "queue", "state") })
-	n := make(map[string]map[string]int)
+	byQueue := make(map[string]map[string]int)
 	for _, c := range counts {
 		name := cmp.Or(c.Queue, scheduler.DefaultQueue)
-		if n[name] == nil {
-			n[name] = make(map[string]int)
+		if byQueue[name] == nil {
+			byQueue[name] = make(map[string]int)
 		}
-		n[name][c.State] += c.N
+		byQueue[name][c.State] += c.N
 	}
 
 	for i := range queues {
-		row, is := &queues[i], n[queues[i].Name]
-		row.Ready, row.Retrying, row.Later = is["ready"], is["retrying"], is["scheduled"]
+		row, byState := &queues[i], byQueue[queues[i].Name]
+		row.Ready, row.Retrying, row.Later = byState["ready"], byState["retrying"], byState["scheduled"]
 		if len(q.scope.Tenants) > 0 {
-			row.Waiting, row.Leased = row.Ready+row.Retrying+row.Later, is["assigned"]+is["running"]
+			row.Waiting, row.Leased = row.Ready+row.Retrying+row.Later, byState["assigned"]+byState["running"]
 			row.Active, row.TrippedKeys = 0, 0 // they include other tenants
 		}
 	}
@@ -85,19 +85,19 @@ func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 // addThroughput adds each queue's finished runs per minute for the last hour.
 func (h *queueHandler) addThroughput(q *apiRequest, queues []Queue) error {
 	const minutes = 60
-	started := h.now().UTC().Truncate(time.Minute).Add((1 - minutes) * time.Minute)
+	windowStart := h.now().UTC().Truncate(time.Minute).Add((1 - minutes) * time.Minute)
 	counts, err := h.stats.lastHour(q, q.scopeMatcher())
 
-	ended := make(map[string][]int)
+	finished := make(map[string][]int)
 	for i := range queues {
 		queues[i].Ended = make([]int, minutes)
-		ended[queues[i].Name] = queues[i].Ended
+		finished[queues[i].Name] = queues[i].Ended
 	}
 	for _, c := range counts {
-		at := int(c.Time.Sub(started) / time.Minute)
-		of := ended[cmp.Or(c.Queue, scheduler.DefaultQueue)]
-		if 0 <= at && at < len(of) && slices.Contains(finalStates, c.State) {
-			of[at] += c.N
+		minute := int(c.Time.Sub(windowStart) / time.Minute)
+		perMinute := finished[cmp.Or(c.Queue, scheduler.DefaultQueue)]
+		if 0 <= minute && minute < len(perMinute) && slices.Contains(finalStates, c.State) {
+			perMinute[minute] += c.N
 		}
 	}
 	return q.allowPartial(err)
@@ -110,7 +110,7 @@ func (h *queueHandler) get(q *apiRequest, in queuePathParams) (Queue, error) {
 	if err != nil {
 		return Queue{}, err
 	}
-	if i := slices.IndexFunc(all, func(one Queue) bool { return one.Name == in.Name }); i >= 0 {
+	if i := slices.IndexFunc(all, func(queue Queue) bool { return queue.Name == in.Name }); i >= 0 {
 		q.version = queueVersion(all[i].Queue())
 		return all[i], nil
 	}
@@ -125,32 +125,32 @@ type oldestReadyRuns struct {
 	unschedulable []scheduler.Run
 }
 
-// loadHeads fetches the oldest ready runs from the leader, without their inputs.
+// loadOldestReady fetches the oldest ready runs from the leader, without their inputs.
 // The result is empty if there is no leader.
-func (h *queueHandler) loadHeads(ctx context.Context) (oldestReadyRuns, error) {
-	f := oldestReadyRuns{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
-	waits := func(id scheduler.RunID) (scheduler.Run, bool) {
+func (h *queueHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns, error) {
+	runs := oldestReadyRuns{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
+	loadIfReady := func(id scheduler.RunID) (scheduler.Run, bool) {
 		r, err := h.sched.Get(ctx, id)
 		r.Input = nil
 		return r, err == nil && r.State == scheduler.Ready // it may have started since the query
 	}
 
 	for queue, ready := range internals.Node(h.sched).Peers.Backlog(ctx) {
-		f.gates[queue] = ready.Gates
-		if r, ok := waits(scheduler.RunID(ready.First)); ok {
-			f.oldest[queue] = r
+		runs.gates[queue] = ready.Gates
+		if r, ok := loadIfReady(scheduler.RunID(ready.First)); ok {
+			runs.oldest[queue] = r
 		}
 		for _, id := range ready.Unschedulable {
-			if r, ok := waits(scheduler.RunID(id)); ok {
-				f.unschedulable = append(f.unschedulable, r)
+			if r, ok := loadIfReady(scheduler.RunID(id)); ok {
+				runs.unschedulable = append(runs.unschedulable, r)
 			}
 		}
 	}
 
 	// Keep a run per tenant and queue, so that every scope sees its own.
-	slices.SortFunc(f.unschedulable, func(a, b scheduler.Run) int { return cmp.Or(cmp.Compare(a.Task, b.Task), a.Due.Compare(b.Due)) })
-	f.unschedulable = slices.CompactFunc(f.unschedulable, func(a, b scheduler.Run) bool { return a.Task == b.Task && a.Tenant == b.Tenant && a.Queue == b.Queue })
-	return f, nil
+	slices.SortFunc(runs.unschedulable, func(a, b scheduler.Run) int { return cmp.Or(cmp.Compare(a.Task, b.Task), a.Due.Compare(b.Due)) })
+	runs.unschedulable = slices.CompactFunc(runs.unschedulable, func(a, b scheduler.Run) bool { return a.Task == b.Task && a.Tenant == b.Tenant && a.Queue == b.Queue })
+	return runs, nil
 }
 
 // backlog returns the queues that the caller may see, and the oldest run of each
@@ -160,7 +160,7 @@ func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []R
 	if err != nil {
 		return nil, nil, err
 	}
-	first, err := cachedIfUnrestricted(q, &h.heads, shortTTL, h.loadHeads)
+	waiting, err := cachedIfUnrestricted(q, &h.oldestReady, shortTTL, h.loadOldestReady)
 	if err := q.allowPartial(err); err != nil {
 		return nil, nil, err
 	}
@@ -172,18 +172,18 @@ func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []R
 		}
 		row := Queue{QueueStats: s}
 		if len(q.scope.Tenants) == 0 {
-			row.Gates = first.gates[s.Name]
+			row.Gates = waiting.gates[s.Name]
 		}
-		if r, ok := first.oldest[s.Name]; ok && q.scope.contains(r.Tenant, r.Queue) {
+		if r, ok := waiting.oldest[s.Name]; ok && q.scope.contains(r.Tenant, r.Queue) {
 			oldest := q.runSummary(r)
 			row.Oldest, row.Longest = &oldest, h.now().Sub(r.Due).Round(time.Millisecond).String()
 		}
 		queues = append(queues, row)
 	}
 
-	for _, r := range first.unschedulable {
-		known := func(s Run) bool { return s.Task == r.Task }
-		if q.scope.contains(r.Tenant, r.Queue) && !slices.ContainsFunc(unschedulable, known) {
+	for _, r := range waiting.unschedulable {
+		sameTask := func(s Run) bool { return s.Task == r.Task }
+		if q.scope.contains(r.Tenant, r.Queue) && !slices.ContainsFunc(unschedulable, sameTask) {
 			unschedulable = append(unschedulable, q.runSummary(r))
 		}
 	}
@@ -239,7 +239,7 @@ func (h *queueHandler) queueForUpdate(q *apiRequest, in queuePathParams) (schedu
 		return scheduler.Queue{}, err
 	}
 	if !q.matchesVersion(queueVersion(current.Queue())) {
-		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits have changed", errChanged)
+		return scheduler.Queue{}, fmt.Errorf("%w: the queue's limits have changed", errVersionMismatch)
 	}
 	return current.Queue(), nil
 }
@@ -250,28 +250,28 @@ func (h *queueHandler) update(q *apiRequest, in queueInput) (Queue, error) {
 		return Queue{}, err
 	}
 
-	to := &in.Body
-	setIfPresent(&next.Limit, to.Limit)
-	setIfPresent(&next.KeyLimit, to.KeyLimit)
-	setIfPresent(&next.Rate, to.Rate)
-	setIfPresent(&next.KeyRate, to.KeyRate)
-	setIfPresent(&next.MaxWaiting, to.MaxWaiting)
-	setIfPresent(&next.Breaker, to.Breaker)
-	setIfPresent(&next.Routing, to.Routing)
-	setIfPresent(&next.Ordered, to.Ordered)
-	setIfPresent(&next.MaxActive, to.MaxActive)
-	setIfPresent(&next.KeyMaxActive, to.KeyMaxActive)
-	setIfPresent(&next.KeyBreaker, to.KeyBreaker)
-	setIfPresent(&next.StrictRate, to.StrictRate)
+	patch := &in.Body
+	setIfPresent(&next.Limit, patch.Limit)
+	setIfPresent(&next.KeyLimit, patch.KeyLimit)
+	setIfPresent(&next.Rate, patch.Rate)
+	setIfPresent(&next.KeyRate, patch.KeyRate)
+	setIfPresent(&next.MaxWaiting, patch.MaxWaiting)
+	setIfPresent(&next.Breaker, patch.Breaker)
+	setIfPresent(&next.Routing, patch.Routing)
+	setIfPresent(&next.Ordered, patch.Ordered)
+	setIfPresent(&next.MaxActive, patch.MaxActive)
+	setIfPresent(&next.KeyMaxActive, patch.KeyMaxActive)
+	setIfPresent(&next.KeyBreaker, patch.KeyBreaker)
+	setIfPresent(&next.StrictRate, patch.StrictRate)
 	if err := h.sched.SetQueue(q.ctx(), in.Name, next); err != nil {
 		return Queue{}, err
 	}
 	return h.get(q, in.queuePathParams)
 }
 
-func setIfPresent[T any](field, to *T) {
-	if to != nil {
-		*field = *to
+func setIfPresent[T any](field, patch *T) {
+	if patch != nil {
+		*field = *patch
 	}
 }
 

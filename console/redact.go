@@ -32,14 +32,14 @@ var secretNames = map[string]bool{"key": true, "card": true, "cardnumber": true,
 var stripSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
 
 func isSecretField(field string) bool {
-	plain := stripSeparators.Replace(strings.ToLower(field))
-	return secretNames[plain] || slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(plain, word) })
+	normalized := stripSeparators.Replace(strings.ToLower(field))
+	return secretNames[normalized] || slices.ContainsFunc(secretWords, func(word string) bool { return strings.Contains(normalized, word) })
 }
 
 // maskJSON replaces the values of secret fields and preserves all other bytes, so
 // large numbers keep their precision.
 func (rd *redactor) maskJSON(task string, data json.RawMessage) json.RawMessage {
-	hide := func(field string) bool {
+	isSecret := func(field string) bool {
 		return isSecretField(field) || rd.config.Mask != nil && rd.config.Mask(task, field)
 	}
 
@@ -50,26 +50,26 @@ func (rd *redactor) maskJSON(task string, data json.RawMessage) json.RawMessage 
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
 	var out bytes.Buffer
-	from := int64(0) // bytes before this offset are already in out
-	if err := maskValue(dec, hide, func(start, end int64) {
+	copied := int64(0) // bytes before this offset are already in out
+	if err := findSecrets(dec, isSecret, func(start, end int64) {
 		// InputOffset precedes the colon and whitespace.
 		start += int64(len(data[start:]) - len(bytes.TrimLeft(data[start:], ": \t\r\n")))
-		out.Write(data[from:start])
+		out.Write(data[copied:start])
 		out.WriteString(maskedJSON)
-		from = end
+		copied = end
 	}); err != nil {
 		return json.RawMessage(maskedJSON) // unparsable data might contain secrets
 	}
 
-	if from == 0 {
+	if copied == 0 {
 		return data
 	}
-	out.Write(data[from:])
+	out.Write(data[copied:])
 	return out.Bytes()
 }
 
-// maskValue reads one JSON value and calls found with the byte range of each secret.
-func maskValue(dec *json.Decoder, hide func(field string) bool, found func(start, end int64)) error {
+// findSecrets reads one JSON value and calls found with the byte range of each secret.
+func findSecrets(dec *json.Decoder, isSecret func(field string) bool, found func(start, end int64)) error {
 	token, err := dec.Token()
 	if err != nil {
 		return err
@@ -85,20 +85,20 @@ func maskValue(dec *json.Decoder, hide func(field string) bool, found func(start
 
 			// A secret object is masked whole, so nested secrets are not reported.
 			start := dec.InputOffset()
-			within := found
-			if hide(fmt.Sprint(name)) {
-				within = func(int64, int64) {}
+			nestedFound := found
+			if isSecret(fmt.Sprint(name)) {
+				nestedFound = func(int64, int64) {}
 			}
-			if err := maskValue(dec, hide, within); err != nil {
+			if err := findSecrets(dec, isSecret, nestedFound); err != nil {
 				return err
 			}
-			if hide(fmt.Sprint(name)) {
+			if isSecret(fmt.Sprint(name)) {
 				found(start, dec.InputOffset())
 			}
 		}
 	case json.Delim('['):
 		for dec.More() {
-			if err := maskValue(dec, hide, found); err != nil {
+			if err := findSecrets(dec, isSecret, found); err != nil {
 				return err
 			}
 		}
@@ -129,21 +129,21 @@ func maskText(text string) string {
 	return secretAssignment.ReplaceAllString(text, "${1}"+masked)
 }
 
-// change redacts a difference between two versions of a schedule.
-func (rd *redactor) change(q *apiRequest, prev, is Target, c scheduler.Change) Change {
+// redactChange redacts a difference between two versions of a schedule.
+func (rd *redactor) redactChange(q *apiRequest, prev, next Target, c scheduler.Change) Change {
 	out := Change{Field: c.Field, From: masked, To: masked}
-	if isSecretField(c.Field) || rd.config.Mask != nil && rd.config.Mask(is.Task, c.Field) {
+	if isSecretField(c.Field) || rd.config.Mask != nil && rd.config.Mask(next.Task, c.Field) {
 		return out
 	}
 	if c.Field != "input" {
-		out.From, out.To = rd.maskJSONOrText(prev.Task, c.From), rd.maskJSONOrText(is.Task, c.To)
+		out.From, out.To = rd.maskJSONOrText(prev.Task, c.From), rd.maskJSONOrText(next.Task, c.To)
 		return out
 	}
 	if q.authorize(ReadInput, prev) == nil {
-		out.From = string(rd.input(q.authorize, prev, json.RawMessage(c.From)))
+		out.From = string(rd.redactInput(q.authorize, prev, json.RawMessage(c.From)))
 	}
-	if q.authorize(ReadInput, is) == nil {
-		out.To = string(rd.input(q.authorize, is, json.RawMessage(c.To)))
+	if q.authorize(ReadInput, next) == nil {
+		out.To = string(rd.redactInput(q.authorize, next, json.RawMessage(c.To)))
 	}
 	return out
 }
@@ -158,59 +158,59 @@ func (rd *redactor) maskJSONOrText(task, text string) string {
 // payloadReader returns a function that yields a run's redacted input and result,
 // or nil if r may not read them.
 func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, result json.RawMessage) {
-	reads := rd.config.runAuthorizer(r, ReadInput)
-	authorize := func(action Action, on Target) error { return rd.config.authorize(r, action, on) }
+	canRead := rd.config.runAuthorizer(r, ReadInput)
+	authorize := func(action Action, target Target) error { return rd.config.authorize(r, action, target) }
 	return func(run *scheduler.Run) (input, result json.RawMessage) {
-		if !reads(run) {
+		if !canRead(run) {
 			return nil, nil
 		}
-		return rd.input(authorize, runTarget(run), run.Input), rd.maskJSON(run.Task, run.Result)
+		return rd.redactInput(authorize, runTarget(run), run.Input), rd.maskJSON(run.Task, run.Result)
 	}
 }
 
-// input redacts a run's input. The input of [scheduler.StepsTask] is redacted per step.
-func (rd *redactor) input(authorize func(Action, Target) error, on Target, input json.RawMessage) json.RawMessage {
-	input = rd.maskJSON(on.Task, input)
-	var all Fields
-	if on.Task != scheduler.StepsTask || json.Unmarshal(input, &all) != nil || all["steps"] == nil {
+// redactInput redacts a run's input. The input of [scheduler.StepsTask] is redacted per step.
+func (rd *redactor) redactInput(authorize func(Action, Target) error, target Target, input json.RawMessage) json.RawMessage {
+	input = rd.maskJSON(target.Task, input)
+	var fields Fields
+	if target.Task != scheduler.StepsTask || json.Unmarshal(input, &fields) != nil || fields["steps"] == nil {
 		return input
 	}
-	all["steps"] = rd.steps(authorize, on, all["steps"])
-	return encodeOrMask(all)
+	fields["steps"] = rd.redactSteps(authorize, target, fields["steps"])
+	return encodeOrMask(fields)
 }
 
-// steps redacts a schedule's workflow steps: secrets, and inputs that the caller
+// redactSteps redacts a schedule's workflow steps: secrets, and inputs that the caller
 // may not read.
-func (rd *redactor) steps(authorize func(Action, Target) error, on Target, list json.RawMessage) json.RawMessage {
+func (rd *redactor) redactSteps(authorize func(Action, Target) error, target Target, list json.RawMessage) json.RawMessage {
 	steps := parseSteps(list)
 	for _, s := range steps {
-		of := s.stepTarget(on)
+		stepTarget := s.stepTarget(target)
 		for name, value := range s {
-			s[name] = rd.maskJSON(of.Task, value)
+			s[name] = rd.maskJSON(stepTarget.Task, value)
 		}
-		if s["input"] != nil && authorize(ReadInput, of) != nil {
+		if s["input"] != nil && authorize(ReadInput, stepTarget) != nil {
 			s["input"] = json.RawMessage(maskedJSON)
 		}
 	}
 	return encodeOrMask(steps)
 }
 
-func (rd *redactor) definition(q *apiRequest, s *scheduler.Schedule) (fields Fields, err error) {
+func (rd *redactor) redactDefinition(q *apiRequest, s *scheduler.Schedule) (fields Fields, err error) {
 	if err = json.Unmarshal(rd.maskJSON(s.Task, s.Definition()), &fields); err != nil {
 		return nil, fmt.Errorf("decode schedule definition: %w", err)
 	}
-	on := scheduleTarget(s)
+	target := scheduleTarget(s)
 	if fields["steps"] != nil {
-		fields["steps"] = rd.steps(q.authorize, on, fields["steps"])
+		fields["steps"] = rd.redactSteps(q.authorize, target, fields["steps"])
 	}
-	if fields["input"] != nil && q.authorize(ReadInput, on) != nil {
+	if fields["input"] != nil && q.authorize(ReadInput, target) != nil {
 		fields["input"] = json.RawMessage(maskedJSON)
 	}
 	return fields, nil
 }
 
 func encodeOrMask(v any) json.RawMessage {
-	data, err := encode(v)
+	data, err := encodeJSON(v)
 	if err != nil {
 		return json.RawMessage(maskedJSON)
 	}

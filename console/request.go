@@ -20,13 +20,13 @@ import (
 
 // An apiRequest holds the identity, permissions and response metadata of one API call.
 type apiRequest struct {
-	http   *http.Request
-	w      http.ResponseWriter
-	route  apiRoute
-	user   string
-	from   string // network address
-	scope  Scope
-	target Target // set once the input is resolved
+	http       *http.Request
+	w          http.ResponseWriter
+	route      apiRoute
+	user       string
+	clientHost string // network address
+	scope      Scope
+	target     Target // set once the input is resolved
 
 	status   int    // 0 means 200, or 204 without a body
 	location string // of the created resource, relative to api/v1
@@ -48,7 +48,7 @@ func (q *apiRequest) ctx() context.Context { return q.http.Context() }
 // anonymousRequest wraps a request that was denied before routing, so that the
 // denial can be logged.
 func anonymousRequest(r *http.Request) *apiRequest {
-	return &apiRequest{http: r, route: apiRoute{action: Read}, from: remoteHost(r)}
+	return &apiRequest{http: r, route: apiRoute{action: Read}, clientHost: remoteHost(r)}
 }
 
 func remoteHost(r *http.Request) string {
@@ -59,11 +59,11 @@ func remoteHost(r *http.Request) string {
 }
 
 func (q *apiRequest) withAuthor(ctx context.Context, note string) context.Context {
-	return node.WithAuthor(ctx, q.user, note, q.from)
+	return node.WithAuthor(ctx, q.user, note, q.clientHost)
 }
 
-// limitKey identifies the caller for rate limiting.
-func (q *apiRequest) limitKey() string { return cmp.Or(q.user, q.from) }
+// callerKey identifies the caller for rate limiting.
+func (q *apiRequest) callerKey() string { return cmp.Or(q.user, q.clientHost) }
 
 // respond writes a handler's output. The ETag is the resource version, if any,
 // followed by a hash of the body.
@@ -76,9 +76,9 @@ func (q *apiRequest) respond(out any) {
 		s.send(q)
 		return
 	}
-	body, err := encode(out)
+	body, err := encodeJSON(out)
 	if err != nil {
-		problemOf(fmt.Errorf("encode response: %w", err)).write(q.w)
+		toProblem(fmt.Errorf("encode response: %w", err)).write(q.w)
 		return
 	}
 
@@ -105,8 +105,8 @@ func (q *apiRequest) respond(out any) {
 // with the given version. The header must be absent, "*", the version itself, or an
 // ETag of that version.
 func (q *apiRequest) matchesVersion(version string) bool {
-	read := q.ifMatch()
-	return read == "" || read == "*" || read == version
+	expected := q.ifMatch()
+	return expected == "" || expected == "*" || expected == version
 }
 
 // ifMatch returns the version part of the If-Match header.
@@ -135,8 +135,8 @@ func (q *apiRequest) takeParam(name string) (string, error) {
 	return value, nil
 }
 
-// encode marshals v without HTML escaping; responses are never parsed as HTML.
-func encode(v any) ([]byte, error) {
+// encodeJSON marshals v without HTML escaping; responses are never parsed as HTML.
+func encodeJSON(v any) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)

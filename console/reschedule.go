@@ -38,11 +38,11 @@ func (h *runHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, error) 
 	}
 
 	// Moving a run needs the same access as enqueueing it in the new queue.
-	if to := runTarget(&in.run); change.Queue != "" && change.Queue != to.Queue {
-		if to.Queue = change.Queue; !q.scope.contains(to.Tenant, to.Queue) {
-			return Run{}, fmt.Errorf("%w: queue %q is outside your scope", errForbidden, to.Queue)
+	if target := runTarget(&in.run); change.Queue != "" && change.Queue != target.Queue {
+		if target.Queue = change.Queue; !q.scope.contains(target.Tenant, target.Queue) {
+			return Run{}, fmt.Errorf("%w: queue %q is outside your scope", errForbidden, target.Queue)
 		}
-		if err := q.authorize(Enqueue, to); err != nil {
+		if err := q.authorize(Enqueue, target); err != nil {
 			return Run{}, err
 		}
 		if err := change.checkNewNames(q.ctx(), h.sched, ""); err != nil {

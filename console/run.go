@@ -63,9 +63,9 @@ func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (
 	}
 	for i := range e.Gates {
 		g := &e.Gates[i]
-		if plain := scopedGateReasons[g.Name]; plain != "" && !g.Open && !q.scope.unrestricted() {
-			e.Reason = strings.Replace(e.Reason, g.Reason, plain, 1)
-			*g = scheduler.Gate{Name: g.Name, Reason: plain, Until: g.Until}
+		if generic := scopedGateReasons[g.Name]; generic != "" && !g.Open && !q.scope.unrestricted() {
+			e.Reason = strings.Replace(e.Reason, g.Reason, generic, 1)
+			*g = scheduler.Gate{Name: g.Name, Reason: generic, Until: g.Until}
 		}
 		g.Reason = maskText(g.Reason)
 	}
@@ -94,7 +94,7 @@ func (h *runHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
 	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
 		// Canceling is idempotent.
-		if r, again := h.sched.Get(q.ctx(), in.ID); again == nil && r.Canceled {
+		if r, getErr := h.sched.Get(q.ctx(), in.ID); getErr == nil && r.Canceled {
 			err = nil
 		}
 	}
@@ -128,17 +128,17 @@ func withApprover(value json.RawMessage, user string) json.RawMessage {
 	if user == "" || json.Unmarshal(value, &fields) != nil || json.Unmarshal(value, new(scheduler.Approval)) != nil {
 		return value
 	}
-	decides := false
+	isApproval := false
 	for name := range fields {
 		switch strings.ToLower(name) {
 		case "approved":
-			decides = true
+			isApproval = true
 		case "by":
-			decides = true
+			isApproval = true
 			delete(fields, name)
 		}
 	}
-	if !decides {
+	if !isApproval {
 		return value
 	}
 
@@ -192,7 +192,7 @@ func summarizeInput(input json.RawMessage) string {
 		return ""
 	}
 	if token != json.Delim('{') {
-		if _, list := token.(json.Delim); list {
+		if _, isArray := token.(json.Delim); isArray {
 			return ""
 		}
 		return truncate(fmt.Sprint(token))

@@ -15,10 +15,10 @@ var groupByFields = []string{"minute", "hour", "state", "task", "queue", "tenant
 // countRuns groups matching runs by the given fields, ordered by time and then
 // largest first.
 func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
-	if f.none {
+	if f.matchesNothing {
 		return nil, nil
 	}
-	if !f.native() {
+	if !f.isNative() {
 		return scanCounts(ctx, sched, f, by...)
 	}
 	counts, err := sched.Count(ctx, f.RunFilter, by...)
@@ -27,7 +27,7 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 	}
 
 	// Split "retrying" from "scheduled": retrying runs have a failure cause.
-	again := make(map[Count]Count)
+	retrying := make(map[Count]Count)
 	if slices.Contains(by, "state") && (len(f.States) == 0 || slices.Contains(f.States, scheduler.Scheduled)) {
 		f.States = []scheduler.RunState{scheduler.Scheduled}
 		failed, err := sched.Count(ctx, f.RunFilter, append(slices.Clone(by), "cause")...)
@@ -42,18 +42,18 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 				c.Cause = ""
 			}
 			key := groupOfCount(&c, by)
-			again[key] = again[key].plus(c.N, c.FailedAttempts, c.EverFailed)
+			retrying[key] = retrying[key].plus(c.N, c.FailedAttempts, c.EverFailed)
 		}
 	}
 
 	var all []Count
 	for _, c := range counts {
 		row := groupOfCount(&c, by)
-		retry := again[row]
+		retry := retrying[row]
 		if retry.N > 0 {
-			other := row.plus(retry.N, retry.FailedAttempts, retry.EverFailed)
-			other.State = "retrying"
-			all = append(all, other)
+			retryRow := row.plus(retry.N, retry.FailedAttempts, retry.EverFailed)
+			retryRow.State = "retrying"
+			all = append(all, retryRow)
 		}
 
 		// Runs may have failed between the two queries.
@@ -86,7 +86,7 @@ func groupOfCount(c *scheduler.Count, by []string) Count {
 
 // scanCounts counts runs by group, for filters that require reading each run.
 func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
-	sums, times := make(map[Count]Count), make(map[Count][]time.Duration)
+	sums, durations := make(map[Count]Count), make(map[Count][]time.Duration)
 	for r, err := range sched.Runs(ctx, f.RunFilter) {
 		if err != nil {
 			return nil, err
@@ -97,14 +97,14 @@ func scanCounts(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, b
 		key := groupOfRun(&r, by)
 		sums[key] = sums[key].plus(1, r.FailedAttempts, min(r.FailedAttempts, 1))
 		if r.State == scheduler.Succeeded || r.State == scheduler.Failed {
-			times[key] = append(times[key], attemptDuration(&r))
+			durations[key] = append(durations[key], attemptDuration(&r))
 		}
 	}
 
 	all := make([]Count, 0, len(sums))
 	for key, sum := range sums {
 		c := key.plus(sum.N, sum.FailedAttempts, sum.EverFailed)
-		c.Took50, c.Took99 = percentile(times[key], 50), percentile(times[key], 99)
+		c.Took50, c.Took99 = percentile(durations[key], 50), percentile(durations[key], 99)
 		all = append(all, c)
 	}
 	slices.SortFunc(all, func(a, b Count) int {
@@ -140,10 +140,10 @@ func groupOfRun(r *scheduler.Run, by []string) (key Count) {
 }
 
 // percentile formats the p-th percentile, for p below 100, or returns "" for an empty slice.
-func percentile(times []time.Duration, p int) string {
-	if len(times) == 0 {
+func percentile(durations []time.Duration, p int) string {
+	if len(durations) == 0 {
 		return ""
 	}
-	times = slices.Sorted(slices.Values(times))
-	return times[len(times)*p/100].String()
+	durations = slices.Sorted(slices.Values(durations))
+	return durations[len(durations)*p/100].String()
 }

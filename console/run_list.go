@@ -14,9 +14,9 @@ const (
 	defaultPageSize = 50
 	maxPageSize     = 500
 
-	// searchTime limits an unindexed scan. The request then returns a partial page
+	// maxSearchTime limits an unindexed scan. The request then returns a partial page
 	// with a cursor.
-	searchTime = 250 * time.Millisecond
+	maxSearchTime = 250 * time.Millisecond
 )
 
 func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
@@ -34,11 +34,11 @@ func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 	}
 
 	page := RunPage{Runs: []Run{}}
-	if f.none {
+	if f.matchesNothing {
 		return page, nil
 	}
 
-	if in.After == "" && f.aggregated() {
+	if in.After == "" && f.canAggregate() {
 		counts, err := h.stats.count(q, &in.runsFilter, f)
 		if err := q.allowPartial(err); err != nil {
 			return RunPage{}, err
@@ -50,11 +50,11 @@ func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 			*page.Total += c.N
 		}
 	}
-	return page, h.fill(q, &page, &f, in.runsFilter, clampOrDefault(in.Limit, defaultPageSize, maxPageSize))
+	return page, h.fillPage(q, &page, &f, in.runsFilter, clampOrDefault(in.Limit, defaultPageSize, maxPageSize))
 }
 
-// fill scans for matching runs until the page is full or searchTime has passed.
-func (h *runHandler) fill(q *apiRequest, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
+// fillPage scans for matching runs until the page is full or maxSearchTime has passed.
+func (h *runHandler) fillPage(q *apiRequest, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
 	started, scanned := time.Now(), 0
 	for part := range timeSlices(f.RunFilter, h.now()) {
 		for r, err := range h.sched.Runs(q.ctx(), part) {
@@ -69,13 +69,13 @@ func (h *runHandler) fill(q *apiRequest, page *RunPage, f *runMatcher, filter ru
 				page.Runs = append(page.Runs, q.runSummary(r))
 			}
 
-			if scanned++; scanned%256 == 0 && time.Since(started) > searchTime {
+			if scanned++; scanned%256 == 0 && time.Since(started) > maxSearchTime {
 				page.Next, page.Searched = encodeCursor(r.ID, filter), r.ID.Time()
 				return nil
 			}
 		}
 
-		if time.Since(started) > searchTime && !part.From.Equal(f.From) {
+		if time.Since(started) > maxSearchTime && !part.From.Equal(f.From) {
 			page.Next, page.Searched = encodeCursor(lowestID(part.From), filter), part.From
 			return nil
 		}
@@ -106,7 +106,7 @@ func timeSlices(f scheduler.RunFilter, end time.Time) iter.Seq[scheduler.RunFilt
 			if part.From = end; !yield(part) {
 				return
 			}
-			if time.Since(started) < searchTime/10 {
+			if time.Since(started) < maxSearchTime/10 {
 				length *= 4
 			}
 		}
@@ -154,12 +154,12 @@ func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 const minIDSuffix = 6
 
 // findBySuffix returns the ten newest runs whose IDs end with the given text,
-// searching for at most searchTime. Short IDs are suffixes because an ID starts
+// searching for at most maxSearchTime. Short IDs are suffixes because an ID starts
 // with a timestamp, which many runs share.
-func (h *runHandler) findBySuffix(q *apiRequest, end string) (found []Run, err error) {
-	end = strings.ToLower(end)
-	if len(end) < minIDSuffix || strings.Trim(end, "0123456789abcdef-") != "" {
-		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", end, minIDSuffix)
+func (h *runHandler) findBySuffix(q *apiRequest, suffix string) (found []Run, err error) {
+	suffix = strings.ToLower(suffix)
+	if len(suffix) < minIDSuffix || strings.Trim(suffix, "0123456789abcdef-") != "" {
+		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", suffix, minIDSuffix)
 	}
 	if err := q.acquireSearch(); err != nil {
 		return nil, err
@@ -170,10 +170,10 @@ func (h *runHandler) findBySuffix(q *apiRequest, end string) (found []Run, err e
 		if err != nil {
 			return nil, err
 		}
-		if strings.HasSuffix(r.ID.String(), end) {
+		if strings.HasSuffix(r.ID.String(), suffix) {
 			found = append(found, q.runSummary(r))
 		}
-		if scanned++; len(found) == 10 || scanned%256 == 0 && time.Since(started) > searchTime {
+		if scanned++; len(found) == 10 || scanned%256 == 0 && time.Since(started) > maxSearchTime {
 			break
 		}
 	}

@@ -42,7 +42,7 @@ func TestRuns_PaginationMatchesFullScan(t *testing.T) {
 					want = append(want, r.ID)
 				}
 			}
-			if got := w.pages(filter); !slices.Equal(got, want) || len(want) == 0 {
+			if got := w.listAllPages(filter); !slices.Equal(got, want) || len(want) == 0 {
 				t.Errorf("%q: got %d runs, want these %d", filter, len(got), len(want))
 			}
 		}
@@ -58,8 +58,8 @@ func matches(r *scheduler.Run, filter string) bool {
 		strings.Contains(string(r.Input)+string(r.Result)+r.Error, text)
 }
 
-// pages reads every page, enqueuing a run between pages.
-func (w *fixture) pages(filter string) (ids []scheduler.RunID) {
+// listAllPages reads every page, enqueuing a run between pages.
+func (w *fixture) listAllPages(filter string) (ids []scheduler.RunID) {
 	w.Helper()
 	after := ""
 	for {

@@ -57,36 +57,36 @@ func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fiel
 	}
 
 	// Authorize the resulting task, queue and tenant as well as the current ones.
-	on, steps := fields.targetAfter(prev), parseSteps(fields["steps"])
-	if on.Task == scheduler.StepsTask && fields["input"] != nil {
+	target, steps := fields.targetAfter(prev), parseSteps(fields["steps"])
+	if target.Task == scheduler.StepsTask && fields["input"] != nil {
 		return Schedule{}, invalid("a schedule with steps cannot have an input; set it on each step")
 	}
-	if err := q.authorizeWithSteps(ChangeSchedule, on, steps); err != nil {
+	if err := q.authorizeWithSteps(ChangeSchedule, target, steps); err != nil {
 		return Schedule{}, err
 	}
 	before := scheduleTarget(prev)
 	if prev.Version == 0 {
 		before = Target{}
 	}
-	if err := cmp.Or(checkNewNames(before, on), h.checkVersion(q, prev)); err != nil {
+	if err := cmp.Or(checkNewNames(before, target), h.checkVersion(q, prev)); err != nil {
 		return Schedule{}, err
 	}
 	if !q.scope.unrestricted() { // the task's default queue or tenant may be out of scope
-		fields.pinScope(on)
+		fields.pinScope(target)
 		for _, s := range steps {
 			if s != nil { // the scheduler rejects null steps
-				s.pinScope(s.stepTarget(on))
+				s.pinScope(s.stepTarget(target))
 			}
 		}
 		if len(steps) > 0 {
-			fields["steps"], _ = encode(steps)
+			fields["steps"], _ = encodeJSON(steps)
 		}
 	}
 	if err := fields.unmask(prev); err != nil {
 		return Schedule{}, err
 	}
 
-	body, err := encode(fields)
+	body, err := encodeJSON(fields)
 	if err != nil {
 		return Schedule{}, err
 	}
@@ -96,8 +96,8 @@ func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fiel
 	}
 	err = h.sched.DefineSchedule(q.ctx(), prev.ID, version, body)
 	if errors.Is(err, scheduler.ErrConflict) && version != 0 {
-		if is, gone := findSchedule(q.ctx(), h.sched, prev.ID); gone == nil {
-			err = cmp.Or(h.checkVersion(q, &is), err) // lost a race with another update
+		if current, findErr := findSchedule(q.ctx(), h.sched, prev.ID); findErr == nil {
+			err = cmp.Or(h.checkVersion(q, &current), err) // lost a race with another update
 		}
 	}
 	return h.reload(q, prev.ID, locateFieldError(err, body))
@@ -170,15 +170,15 @@ func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) erro
 		return nil
 	}
 
-	p := problemOf(fmt.Errorf("%w: the schedule's current version is %d", errChanged, s.Version))
+	p := toProblem(fmt.Errorf("%w: the schedule's current version is %d", errVersionMismatch, s.Version))
 	p.Version = s.Version
-	read, _ := strconv.Atoi(q.ifMatch())
-	all, _ := h.schedules.versions(q, schedulePathParams{ID: s.ID, schedule: *s}) // the details are optional
-	for _, v := range all.Versions {
+	expected, _ := strconv.Atoi(q.ifMatch())
+	history, _ := h.schedules.versions(q, schedulePathParams{ID: s.ID, schedule: *s}) // the details are optional
+	for _, v := range history.Versions {
 		if v.Version == s.Version {
 			p.By = v.Author
 		}
-		if read > 0 && v.Version > read && v.Version <= s.Version {
+		if expected > 0 && v.Version > expected && v.Version <= s.Version {
 			p.Changes = append(v.Changes, p.Changes...) // oldest first
 		}
 	}

@@ -23,8 +23,8 @@ func (f Fields) text(name string) (text string) {
 
 // resolveAlias renames the schedule field alias to its canonical name.
 func (f Fields) resolveAlias(alias, name string) error {
-	value, given := f[alias]
-	if !given {
+	value, ok := f[alias]
+	if !ok {
 		return nil
 	}
 	if _, both := f[name]; both {
@@ -38,30 +38,30 @@ func (f Fields) resolveAlias(alias, name string) error {
 // targetAfter returns the task, queue and tenant that schedule prev will have after
 // the edit f, so that access to them can be checked.
 func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
-	on := scheduleTarget(prev)
-	for name, to := range map[string]*string{"task": &on.Task, "queue": &on.Queue, "tenant": &on.Tenant} {
-		if _, given := f[name]; given {
-			*to = f.text(name)
+	target := scheduleTarget(prev)
+	for name, field := range map[string]*string{"task": &target.Task, "queue": &target.Queue, "tenant": &target.Tenant} {
+		if _, ok := f[name]; ok {
+			*field = f.text(name)
 		}
 	}
-	on.Queue = cmp.Or(on.Queue, scheduler.DefaultQueue)
+	target.Queue = cmp.Or(target.Queue, scheduler.DefaultQueue)
 	if len(parseSteps(f["steps"])) > 0 {
-		on.Task = scheduler.StepsTask
+		target.Task = scheduler.StepsTask
 	}
-	return on
+	return target
 }
 
 // pinScope writes the authorized queue and tenant into a schedule definition.
 // Otherwise the task's defaults would apply, and the user may not have access to them.
-func (f Fields) pinScope(on Target) {
-	f["queue"], _ = json.Marshal(on.Queue)
-	f["tenant"], _ = json.Marshal(on.Tenant)
+func (f Fields) pinScope(target Target) {
+	f["queue"], _ = json.Marshal(target.Queue)
+	f["tenant"], _ = json.Marshal(target.Tenant)
 }
 
 // resetOmitted turns f into a full replacement of a schedule by setting omitted
 // fields to null. The paused flag is left unchanged.
-func (f Fields) resetOmitted(is *scheduler.Schedule) {
-	for name := range comparableDefinition(is) {
+func (f Fields) resetOmitted(current *scheduler.Schedule) {
+	for name := range comparableDefinition(current) {
 		if f[name] == nil {
 			f[name] = json.RawMessage("null")
 		}
@@ -72,14 +72,14 @@ func (f Fields) resetOmitted(is *scheduler.Schedule) {
 // locateFieldError makes a schedule validation error name the invalid field, such
 // as "steps[1].timeout", rather than a position in body. Other errors are unchanged.
 func locateFieldError(err error, body []byte) error {
-	fault, ok := errors.AsType[*schedfile.Error](err)
-	if !ok || fault.Field == "" {
+	fieldErr, ok := errors.AsType[*schedfile.Error](err)
+	if !ok || fieldErr.Field == "" {
 		return err
 	}
-	p := problemOf(err)
-	p.In, p.Detail = fault.Field, fault.Err.Error()
-	if fault.Field == "steps" {
-		p.In += stepPath(body, fault.Pos.Column)
+	p := toProblem(err)
+	p.In, p.Detail = fieldErr.Field, fieldErr.Err.Error()
+	if fieldErr.Field == "steps" {
+		p.In += stepPath(body, fieldErr.Pos.Column)
 	}
 	return p
 }

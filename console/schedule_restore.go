@@ -25,22 +25,22 @@ type restoreScheduleRequest struct {
 // the resource to authorize. Access to the current version is checked later, by the
 // route's handler.
 func (in *restoreScheduleInput) target(v *apiHandlers, q *apiRequest) (Target, error) {
-	on := Target{Schedule: in.ID}
+	target := Target{Schedule: in.ID}
 	if in.Body.At.IsZero() {
-		return on, fmt.Errorf("%w: field \"at\" is required", scheduler.ErrNotFound)
+		return target, fmt.Errorf("%w: field \"at\" is required", scheduler.ErrNotFound)
 	}
 	if err := q.authorize(Read, Target{}); err != nil { // loading a view is expensive
-		return on, err
+		return target, err
 	}
-	then, err := v.history.open(q.ctx(), in.Body.At)
+	view, err := v.history.open(q.ctx(), in.Body.At)
 	if err == nil {
-		in.historical, err = findSchedule(q.ctx(), then.sched, in.ID)
+		in.historical, err = findSchedule(q.ctx(), view.sched, in.ID)
 	}
 	if err == nil && !q.scope.contains(in.historical.Tenant, in.historical.Queue) {
 		err = scheduler.ErrNotFound
 	}
 	if err != nil {
-		return on, err
+		return target, err
 	}
 	return scheduleTarget(&in.historical), nil
 }
@@ -67,7 +67,7 @@ func (h *scheduleEditor) restore(q *apiRequest, in restoreScheduleInput) (Schedu
 		return Schedule{}, err
 	}
 
-	body, err := encode(fields)
+	body, err := encodeJSON(fields)
 	if err != nil {
 		return Schedule{}, err
 	}

@@ -18,22 +18,22 @@ func parseSteps(list json.RawMessage) (steps []Fields) {
 	return steps
 }
 
-func (f Fields) stepTarget(of Target) Target {
-	return f.targetAfter(&scheduler.Schedule{ID: of.Schedule})
+func (f Fields) stepTarget(schedule Target) Target {
+	return f.targetAfter(&scheduler.Schedule{ID: schedule.Schedule})
 }
 
 // authorizeWithSteps checks scope and permission for a resource and each of its
 // workflow steps.
-func (q *apiRequest) authorizeWithSteps(action Action, on Target, steps []Fields) error {
-	all := []Target{on}
+func (q *apiRequest) authorizeWithSteps(action Action, target Target, steps []Fields) error {
+	targets := []Target{target}
 	for _, s := range steps {
-		all = append(all, s.stepTarget(on))
+		targets = append(targets, s.stepTarget(target))
 	}
-	for _, on := range all {
-		if !q.scope.contains(on.Tenant, on.Queue) {
-			return fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, on.Tenant, on.Queue)
+	for _, target := range targets {
+		if !q.scope.contains(target.Tenant, target.Queue) {
+			return fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, target.Tenant, target.Queue)
 		}
-		if err := q.authorize(action, on); err != nil {
+		if err := q.authorize(action, target); err != nil {
 			return err
 		}
 	}

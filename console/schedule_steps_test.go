@@ -137,7 +137,7 @@ func TestJournal_AuditEventsRequireReadAudit(t *testing.T) {
 	withConsole(t, config, func(w *fixture) {
 		w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 		for user, want := range map[string]bool{"ann": true, "bob": false} {
-			if got := strings.Contains(string(read(t, w.do("GET journal", "", "User: "+user))), `"author":"ann"`); got != want {
+			if got := strings.Contains(string(readBody(t, w.do("GET journal", "", "User: "+user))), `"author":"ann"`); got != want {
 				t.Errorf("audit events visible to %s = %v, want %v", user, got, want)
 			}
 		}

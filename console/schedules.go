@@ -37,9 +37,9 @@ func (p *schedulePathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Ta
 		s, err = scheduler.Schedule{}, scheduler.ErrNotFound
 	}
 	p.schedule = s
-	on := scheduleTarget(&s)
-	on.Schedule = p.ID
-	return on, err
+	target := scheduleTarget(&s)
+	target.Schedule = p.ID
+	return target, err
 }
 
 func scheduleTarget(s *scheduler.Schedule) Target {
@@ -71,7 +71,7 @@ const (
 )
 
 func (h *scheduleHandler) list(q *apiRequest, in schedulesQuery) (Schedules, error) {
-	past, coming := clampOrDefault(in.Last, defaultRecentTicks, 200), clampOrDefault(in.Soon, defaultUpcomingTicks, 50)
+	recent, upcoming := clampOrDefault(in.Last, defaultRecentTicks, 200), clampOrDefault(in.Soon, defaultUpcomingTicks, 50)
 	out := Schedules{Schedules: []Schedule{}}
 	findings, err := h.findings(q)
 	if err := q.allowPartial(err); err != nil {
@@ -82,17 +82,17 @@ func (h *scheduleHandler) list(q *apiRequest, in schedulesQuery) (Schedules, err
 		if err != nil {
 			return out, err
 		}
-		row, err := h.summarize(q, s, past, coming)
+		row, err := h.summarize(q, s, recent, upcoming)
 		if err != nil {
 			return out, err
 		}
-		row.Findings = findingsOf(findings, s.ID)
+		row.Findings = filterFindings(findings, s.ID)
 		out.Schedules = append(out.Schedules, row)
 	}
 	return out, h.markChangedSince(q, out.Schedules)
 }
 
-func findingsOf(all []Finding, id string) []Finding {
+func filterFindings(all []Finding, id string) []Finding {
 	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Schedule != id })
 }
 
@@ -105,27 +105,27 @@ func (h *scheduleHandler) get(q *apiRequest, in schedulePathParams) (Schedule, e
 	if err := q.allowPartial(err); err != nil {
 		return row, err
 	}
-	row.Findings = findingsOf(findings, in.ID)
+	row.Findings = filterFindings(findings, in.ID)
 	q.version = strconv.Itoa(in.schedule.Version)
-	row.Definition, err = h.redact.definition(q, &in.schedule)
+	row.Definition, err = h.redact.redactDefinition(q, &in.schedule)
 	return row, err
 }
 
 // summarize returns the API form of s, with its recent and upcoming ticks.
-func (h *scheduleHandler) summarize(q *apiRequest, s scheduler.Schedule, past, coming int) (Schedule, error) {
-	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, coming)}
+func (h *scheduleHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
+	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, upcoming)}
 	if len(row.Soon) > 0 {
 		row.Zone = row.Soon[0].Location().String()
 	}
 
-	how, err := h.stats.entry(scheduleStatsKey{s.ID, s.Trial, past}).get(q, shortTTL, func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, &s, past) })
-	row.Last, row.Took = how.last, how.took
+	stats, err := h.stats.entry(scheduleStatsKey{s.ID, s.Trial, recent}).get(q, shortTTL, func(ctx context.Context) (scheduleStats, error) { return h.ticks.recentStats(ctx, &s, recent) })
+	row.Last, row.Took = stats.last, stats.duration
 	return row, q.allowPartial(err)
 }
 
 type scheduleStatsKey struct {
-	id       string
-	trial, n int
+	id               string
+	canaryVersion, n int
 }
 
 // upcomingTicks returns the next n times at which s fires. It returns only s.Next
@@ -154,8 +154,8 @@ func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versio
 			return out, err
 		}
 
-		prev, on := before, Target{Schedule: in.ID, Task: v.Task, Queue: v.Queue, Tenant: v.Tenant}
-		before = on
+		prev, target := before, Target{Schedule: in.ID, Task: v.Task, Queue: v.Queue, Tenant: v.Tenant}
+		before = target
 		if !q.scope.contains(v.Tenant, v.Queue) {
 			continue
 		}
@@ -164,12 +164,12 @@ func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versio
 			Current: v.Version == in.schedule.Version, OnTrial: v.Version == in.schedule.Trial,
 		}
 
-		if q.authorize(ReadInput, on) == nil {
-			row.Input = h.redact.input(q.authorize, on, v.Input)
+		if q.authorize(ReadInput, target) == nil {
+			row.Input = h.redact.redactInput(q.authorize, target, v.Input)
 		}
 		for _, c := range v.Changes {
 			if q.scope.contains(prev.Tenant, prev.Queue) {
-				row.Changes = append(row.Changes, h.redact.change(q, prev, on, c))
+				row.Changes = append(row.Changes, h.redact.redactChange(q, prev, target, c))
 			}
 		}
 
@@ -202,7 +202,7 @@ func (h *scheduleHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
 		if err != nil {
 			return out, err
 		}
-		out.Findings = append(out.Findings, findingsOf(all, s.ID)...)
+		out.Findings = append(out.Findings, filterFindings(all, s.ID)...)
 	}
 	return out, nil
 }
@@ -213,21 +213,21 @@ func (h *scheduleHandler) markChangedSince(q *apiRequest, rows []Schedule) error
 	if h.live == nil {
 		return nil
 	}
-	is := make(map[string]scheduler.Schedule)
+	liveByID := make(map[string]scheduler.Schedule)
 	for s, err := range schedulesInScope(q, h.live) {
 		if err != nil {
 			return err
 		}
-		is[s.ID] = s
+		liveByID[s.ID] = s
 	}
 	for i := range rows {
 		prev := &rows[i].Schedule
-		now, there := is[prev.ID]
-		same := now.Version == prev.Version && now.Created.Equal(prev.Created)
+		current, exists := liveByID[prev.ID]
+		same := current.Version == prev.Version && current.Created.Equal(prev.Created)
 		switch {
-		case !there:
+		case !exists:
 			rows[i].Since = "deleted"
-		case !same && !maps.EqualFunc(comparableDefinition(&now), comparableDefinition(prev), func(x, y json.RawMessage) bool { return bytes.Equal(x, y) }):
+		case !same && !maps.EqualFunc(comparableDefinition(&current), comparableDefinition(prev), func(x, y json.RawMessage) bool { return bytes.Equal(x, y) }):
 			rows[i].Since = "changed"
 		}
 	}

@@ -12,10 +12,10 @@ func goSnippet(action string, states []string, f *runMatcher) string {
 	if len(states) == 0 && action == "retry" { // match bulkActions; RetryMany would also retry canceled runs
 		states = []string{"failed", "expired", "retrying"}
 	}
-	var some []string
+	var constants []string
 	for _, state := range states {
 		if state != "retrying" {
-			some = append(some, "scheduler."+strings.ToUpper(state[:1])+state[1:])
+			constants = append(constants, "scheduler."+strings.ToUpper(state[:1])+state[1:])
 		}
 	}
 
@@ -23,16 +23,16 @@ func goSnippet(action string, states []string, f *runMatcher) string {
 	if !f.Parent.IsZero() {
 		fmt.Fprintf(&b, "parent, err := scheduler.ParseRunID(%q)\n", f.Parent)
 	}
-	call := map[string]string{"retry": "RetryMany", "cancel": "CancelMany"}[action]
-	fmt.Fprintf(&b, "n, err := s.%s(ctx, scheduler.RunFilter{\n", call)
-	if len(some) > 0 {
-		fmt.Fprintf(&b, "\tStates: []scheduler.RunState{%s},", strings.Join(some, ", "))
+	method := map[string]string{"retry": "RetryMany", "cancel": "CancelMany"}[action]
+	fmt.Fprintf(&b, "n, err := s.%s(ctx, scheduler.RunFilter{\n", method)
+	if len(constants) > 0 {
+		fmt.Fprintf(&b, "\tStates: []scheduler.RunState{%s},", strings.Join(constants, ", "))
 		if f.retrying != nil && !*f.retrying {
 			b.WriteString(" // includes retrying runs")
 		}
 		b.WriteString("\n")
 	}
-	if len(some) < len(states) {
+	if len(constants) < len(states) {
 		b.WriteString("\tRetrying: true,\n")
 	}
 	b.WriteString(goFilterFields(f) + "})\n")
@@ -44,7 +44,7 @@ func goFilterFields(f *runMatcher) string {
 	var b strings.Builder
 	for _, field := range []struct {
 		name  string
-		given bool
+		isSet bool
 		value string
 	}{
 		{"Tasks", len(f.Tasks) > 0, fmt.Sprintf("%#v", f.Tasks)},
@@ -56,11 +56,11 @@ func goFilterFields(f *runMatcher) string {
 		{"Meta", len(f.Meta) > 0, fmt.Sprintf("%#v", f.Meta)},
 		{"Text", len(f.text) > 0, strconv.Quote(string(f.text))},
 		{"Cause", f.Cause != "", strconv.Quote(f.Cause)},
-		{"Took", f.took > 0, goDuration(f.took)},
+		{"Took", f.minDuration > 0, goDuration(f.minDuration)},
 		{"From", !f.From.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.From.UnixMilli())},
 		{"To", !f.To.IsZero(), fmt.Sprintf("time.UnixMilli(%d)", f.To.UnixMilli())},
 	} {
-		if field.given {
+		if field.isSet {
 			fmt.Fprintf(&b, "\t%s: %s,\n", field.name, field.value)
 		}
 	}

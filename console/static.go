@@ -23,14 +23,14 @@ var dist embed.FS
 // A staticAsset is an embedded file. Its URL includes its hash, so browsers can cache it
 // indefinitely.
 type staticAsset struct {
-	plain, zipped []byte
-	hash          string
+	plain, gzipped []byte
+	hash           string
 }
 
 // assets loads and compresses dist once per process, which avoids committing
 // compressed copies.
 var assets = sync.OnceValue(func() map[string]*staticAsset {
-	all := make(map[string]*staticAsset)
+	byName := make(map[string]*staticAsset)
 	err := fs.WalkDir(dist, "dist", func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
@@ -39,18 +39,18 @@ var assets = sync.OnceValue(func() map[string]*staticAsset {
 		if err != nil {
 			return err
 		}
-		var zipped bytes.Buffer
-		zip, _ := gzip.NewWriterLevel(&zipped, gzip.BestCompression) // the level is valid
-		_, _ = zip.Write(data)                                       // buffer writes cannot fail
+		var gzipped bytes.Buffer
+		zip, _ := gzip.NewWriterLevel(&gzipped, gzip.BestCompression) // the level is valid
+		_, _ = zip.Write(data)                                        // buffer writes cannot fail
 		_ = zip.Close()
 		sum := sha256.Sum256(data)
-		all[strings.TrimPrefix(name, "dist/")] = &staticAsset{plain: data, zipped: zipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
+		byName[strings.TrimPrefix(name, "dist/")] = &staticAsset{plain: data, gzipped: gzipped.Bytes(), hash: hex.EncodeToString(sum[:6])}
 		return nil
 	})
 	if err != nil {
 		panic("console: " + err.Error()) // unreachable: the files are embedded
 	}
-	return all
+	return byName
 })
 
 const mountPlaceholder = "/__mount__/" // replaced in index.html
@@ -70,8 +70,8 @@ func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 	}
 
 	name := strings.TrimPrefix(path.Clean(r.URL.Path), "/")
-	f := assets()[name]
-	if f == nil || name == "index.html" {
+	asset := assets()[name]
+	if asset == nil || name == "index.html" {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Cache-Control", "private, no-cache")
 		_, _ = w.Write(renderIndex(mountPath(r))) // the client may have disconnected
@@ -82,27 +82,27 @@ func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 	h.Set("Content-Type", mime.TypeByExtension(path.Ext(name)))
 	h.Set("Vary", "Accept-Encoding")
 	h.Set("Cache-Control", "private, no-cache")
-	if r.URL.Query().Get("v") == f.hash {
+	if r.URL.Query().Get("v") == asset.hash {
 		h.Set("Cache-Control", "private, max-age=31536000, immutable")
 	}
-	tag := `"` + f.hash + `"` // imported scripts have no hash in their URL
+	tag := `"` + asset.hash + `"` // imported scripts have no hash in their URL
 	h.Set("ETag", tag)
 	if strings.Contains(r.Header.Get("If-None-Match"), tag) {
 		w.WriteHeader(http.StatusNotModified)
 		return
 	}
-	data := f.plain
+	data := asset.plain
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
 		h.Set("Content-Encoding", "gzip")
-		data = f.zipped
+		data = asset.gzipped
 	}
 	_, _ = w.Write(data)
 }
 
 func renderIndex(mount string) []byte {
 	page := string(assets()["index.html"].plain)
-	for name, f := range assets() {
-		page = strings.ReplaceAll(page, mountPlaceholder+name+`"`, mountPlaceholder+name+"?v="+f.hash+`"`)
+	for name, asset := range assets() {
+		page = strings.ReplaceAll(page, mountPlaceholder+name+`"`, mountPlaceholder+name+"?v="+asset.hash+`"`)
 	}
 	return []byte(strings.ReplaceAll(page, mountPlaceholder, html.EscapeString(mount)))
 }

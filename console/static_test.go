@@ -13,7 +13,7 @@ import (
 
 func TestUI_ServesAssetsUnderMountPath(t *testing.T) {
 	withConsole(t, console.Config{Path: "/tools/jobs"}, func(w *fixture) {
-		page := string(read(t, w.do("GET /tools/jobs/runs/x", "")))
+		page := string(readBody(t, w.do("GET /tools/jobs/runs/x", "")))
 		script := regexp.MustCompile(`src="(/tools/jobs/app\.js\?v=[0-9a-f]+)"`).FindStringSubmatch(page)
 		if script == nil || strings.Contains(page, "__mount__") {
 			t.Fatalf("no script under the mount path: %s", page)
@@ -31,7 +31,7 @@ func TestUI_ServesAssetsUnderMountPath(t *testing.T) {
 			t.Fatal(err)
 		}
 		data, err := io.ReadAll(unzipped)
-		if plain := read(t, w.do("GET /tools/jobs/app.js", "")); err != nil || string(data) != string(plain) || len(plain) == 0 {
+		if plain := readBody(t, w.do("GET /tools/jobs/app.js", "")); err != nil || string(data) != string(plain) || len(plain) == 0 {
 			t.Errorf("decompressed %d bytes, want %d: %v", len(data), len(plain), err)
 		}
 	})

@@ -20,7 +20,7 @@ type statsHandler struct {
 	forecast   cachedValue[[]scheduler.Count]
 }
 
-func (h *statsHandler) tally(q *apiRequest, in runCountsQuery) (Tally, error) {
+func (h *statsHandler) countRuns(q *apiRequest, in runCountsQuery) (Tally, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return Tally{}, err
@@ -34,7 +34,7 @@ func (h *statsHandler) tally(q *apiRequest, in runCountsQuery) (Tally, error) {
 	return out, err
 }
 
-func (h *statsHandler) pulse(q *apiRequest, in runActivityQuery) (Pulse, error) {
+func (h *statsHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, error) {
 	minutes := clampOrDefault(in.Minutes, 60, 24*60)
 	now := h.now().UTC()
 	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}
@@ -44,11 +44,11 @@ func (h *statsHandler) pulse(q *apiRequest, in runActivityQuery) (Pulse, error) 
 	}
 
 	var counts []Count
-	if in.runsFilter.empty() && minutes <= 60 {
+	if in.runsFilter.isEmpty() && minutes <= 60 {
 		counts, err = h.stats.lastHour(q, f)
 	} else {
 		f.From = maxTime(f.From, out.From)
-		f.none = f.none || !f.To.IsZero() && !f.To.After(f.From)
+		f.matchesNothing = f.matchesNothing || !f.To.IsZero() && !f.To.After(f.From)
 		counts, err = countRuns(q.ctx(), h.sched, f, "minute", "state")
 	}
 	if err := q.allowPartial(err); err != nil {
@@ -100,12 +100,12 @@ func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 		return out, err
 	}
 
-	all := make(map[string]*Task)
+	byName := make(map[string]*Task)
 	task := func(name string) *Task {
-		if all[name] == nil {
-			all[name] = &Task{Task: name}
+		if byName[name] == nil {
+			byName[name] = &Task{Task: name}
 		}
-		return all[name]
+		return byName[name]
 	}
 
 	for _, c := range counts {
@@ -140,12 +140,12 @@ func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 		}
 	}
 
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		t := all[name]
-		if _, runs := internals.Task(h.sched, name); runs != nil && q.scope.contains(runs.Tenant, cmp.Or(runs.Queue, scheduler.DefaultQueue)) {
-			t.Queue, t.Tenant, t.Attempts = runs.Queue, runs.Tenant, int(runs.Retry.Attempts)
-			if runs.Timeout > 0 {
-				t.Timeout = time.Duration(runs.Timeout).String()
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		t := byName[name]
+		if _, defaults := internals.Task(h.sched, name); defaults != nil && q.scope.contains(defaults.Tenant, cmp.Or(defaults.Queue, scheduler.DefaultQueue)) {
+			t.Queue, t.Tenant, t.Attempts = defaults.Queue, defaults.Tenant, int(defaults.Retry.Attempts)
+			if defaults.Timeout > 0 {
+				t.Timeout = time.Duration(defaults.Timeout).String()
 			}
 		}
 		out.Tasks = append(out.Tasks, *t)

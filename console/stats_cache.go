@@ -23,7 +23,7 @@ type statsCache struct {
 
 // count returns grouped run counts, cached by filter where possible.
 func (sc *statsCache) count(q *apiRequest, filter *runsFilter, f runMatcher, by ...string) ([]Count, error) {
-	if !f.native() {
+	if !f.isNative() {
 		return countRuns(q.ctx(), sc.sched, f, by...)
 	}
 	return cachedIfUnrestricted(q, sc.counts.entry(fmt.Sprint(filter.hash(), f.withDurations, by)), 0, func(ctx context.Context) ([]Count, error) { return countRuns(ctx, sc.sched, f, by...) })
@@ -39,21 +39,21 @@ func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 		return countRuns(ctx, sc.sched, part, "minute", "state", "queue")
 	}
 	minute := sc.now().UTC().Truncate(time.Minute)
-	started := minute.Add(-59 * time.Minute)
+	windowStart := minute.Add(-59 * time.Minute)
 	if !q.scope.unrestricted() {
-		return count(q.ctx(), started, time.Time{})
+		return count(q.ctx(), windowStart, time.Time{})
 	}
 
-	before, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (runCountsByMinute, error) {
-		counts, err := count(ctx, started, minute)
+	completed, err := sc.completedMinutes.get(q, time.Minute, func(ctx context.Context) (runCountsByMinute, error) {
+		counts, err := count(ctx, windowStart, minute)
 		return runCountsByMinute{counts, minute}, err
 	})
 	if err != nil {
 		return nil, err
 	}
-	current, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, before.until, time.Time{}) })
-	overlaps := func(c Count) bool { return c.Time.Before(before.until) } // the two parts may have been cached at different times
-	return slices.Concat(before.counts, slices.DeleteFunc(slices.Clone(current), overlaps)), err
+	current, err := sc.currentMinutes.get(q, shortTTL, func(ctx context.Context) ([]Count, error) { return count(ctx, completed.until, time.Time{}) })
+	overlaps := func(c Count) bool { return c.Time.Before(completed.until) } // the two parts may have been cached at different times
+	return slices.Concat(completed.counts, slices.DeleteFunc(slices.Clone(current), overlaps)), err
 }
 
 // runCountsByMinute holds per-minute run counts up to a cutoff time.
@@ -66,13 +66,13 @@ type runCountsByMinute struct {
 // attempt, sampling up to 1,000.
 func (sc *statsCache) lateness(q *apiRequest, f runMatcher) ([]time.Duration, error) {
 	f.From, f.States, f.Limit = sc.now().Add(-overviewWindow), []scheduler.RunState{scheduler.Succeeded}, 1000
-	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (late []time.Duration, err error) {
+	return cachedIfUnrestricted(q, &sc.startDelays, shortTTL, func(ctx context.Context) (delays []time.Duration, err error) {
 		err = forEachRun(ctx, sc.sched, f.RunFilter, func(r *scheduler.Run) {
 			if r.Attempt == 1 {
-				late = append(late, max(0, r.Started.Sub(r.Due)))
+				delays = append(delays, max(0, r.Started.Sub(r.Due)))
 			}
 		})
-		return late, err
+		return delays, err
 	})
 }
 
@@ -97,11 +97,11 @@ func (sc *statsCache) baselineCauses(q *apiRequest) (map[string]int, error) {
 	return sc.baselineFailures.get(q, baselineTTL, func(ctx context.Context) (map[string]int, error) {
 		f := scheduler.RunFilter{From: sc.now().AddDate(0, 0, -1), States: []scheduler.RunState{scheduler.Failed}}
 		counts, err := sc.sched.Count(ctx, f, "cause")
-		usual := make(map[string]int)
+		byCause := make(map[string]int)
 		for _, c := range counts {
-			usual[c.Cause] = c.N
+			byCause[c.Cause] = c.N
 		}
-		return usual, err
+		return byCause, err
 	})
 }
 

@@ -17,45 +17,45 @@ const (
 
 // A streamResponse is written incrementally, without the request timeout.
 type streamResponse struct {
-	write func(w io.Writer, flush func() error) error
-	media string
-	file  string // download file name; "" to display inline
+	write     func(w io.Writer, flush func() error) error
+	mediaType string
+	filename  string // download file name; "" to display inline
 }
 
 func (s *streamResponse) send(q *apiRequest) {
 	h := q.w.Header()
-	h.Set("Content-Type", s.media)
+	h.Set("Content-Type", s.mediaType)
 	h.Set("Cache-Control", "no-store")
-	if s.file != "" {
-		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": s.file}))
+	if s.filename != "" {
+		h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": s.filename}))
 	}
 	h.Set("X-Accel-Buffering", "no") // disable nginx response buffering
 
-	to := deadlineWriter{q.w, http.NewResponseController(q.w)}
-	_ = s.write(to, to.flush) // the status is already sent, so errors cannot be reported
+	w := deadlineWriter{q.w, http.NewResponseController(q.w)}
+	_ = s.write(w, w.flush) // the status is already sent, so errors cannot be reported
 }
 
 // A deadlineWriter sets a deadline for each write and clears it afterward, because
 // in HTTP/2 an expired deadline closes even an idle stream. The first write also
 // overrides the server's WriteTimeout.
 type deadlineWriter struct {
-	w       http.ResponseWriter
-	control *http.ResponseController
+	w          http.ResponseWriter
+	controller *http.ResponseController
 }
 
-func (p deadlineWriter) Write(data []byte) (int, error) {
-	p.setDeadline(time.Now().Add(writeTimeout))
-	defer p.setDeadline(time.Time{})
-	return p.w.Write(data)
+func (d deadlineWriter) Write(data []byte) (int, error) {
+	d.setDeadline(time.Now().Add(writeTimeout))
+	defer d.setDeadline(time.Time{})
+	return d.w.Write(data)
 }
 
-func (p deadlineWriter) flush() error {
-	p.setDeadline(time.Now().Add(writeTimeout))
-	defer p.setDeadline(time.Time{})
-	return p.control.Flush()
+func (d deadlineWriter) flush() error {
+	d.setDeadline(time.Now().Add(writeTimeout))
+	defer d.setDeadline(time.Time{})
+	return d.controller.Flush()
 }
 
-func (p deadlineWriter) setDeadline(end time.Time) { _ = p.control.SetWriteDeadline(end) } // not every server supports deadlines
+func (d deadlineWriter) setDeadline(deadline time.Time) { _ = d.controller.SetWriteDeadline(deadline) } // not every server supports deadlines
 
 // A shutdownWatcher cancels streams when their [http.Server] shuts down. Otherwise
 // Shutdown would wait for them indefinitely.
@@ -76,13 +76,13 @@ func (s *shutdownWatcher) watch(r *http.Request) (context.Context, context.Cance
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ends := s.servers[server]
-	if ends == nil {
+	serverCtx := s.servers[server]
+	if serverCtx == nil {
 		next, end := context.WithCancel(context.Background()) //nolint:forbidigo // scoped to the server
-		ends = next
+		serverCtx = next
 		server.RegisterOnShutdown(end)
-		s.servers[server] = ends //nolint:fatcontext // one per server
+		s.servers[server] = serverCtx //nolint:fatcontext // one per server
 	}
-	stop := context.AfterFunc(ends, func() { cancel(errServerShutdown) })
+	stop := context.AfterFunc(serverCtx, func() { cancel(errServerShutdown) })
 	return ctx, func() { stop(); cancel(nil) }
 }

@@ -44,16 +44,16 @@ func (in *ticksQuery) timeRange(now time.Time, defaultDays int) (from, to time.T
 // cannot be read backward. lastTicks therefore guesses a start time from how often
 // the schedule fires, and retries from an earlier time until it has n ticks.
 func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
-	gap := 24 * time.Hour
-	if soon := upcomingTicks(s, 3); len(soon) == 3 {
-		gap = soon[2].Sub(soon[0]) / 2
+	interval := 24 * time.Hour
+	if upcoming := upcomingTicks(s, 3); len(upcoming) == 3 {
+		interval = upcoming[2].Sub(upcoming[0]) / 2
 	}
 
 	now := h.now()
-	for back := time.Duration(n) * gap * 3 / 2; ; back *= 8 {
-		from := now.Add(-back)
-		whole := back > 10*365*24*time.Hour || back <= 0 || from.Before(s.Created.Add(-24*time.Hour))
-		if whole {
+	for lookback := time.Duration(n) * interval * 3 / 2; ; lookback *= 8 {
+		from := now.Add(-lookback)
+		fullHistory := lookback > 10*365*24*time.Hour || lookback <= 0 || from.Before(s.Created.Add(-24*time.Hour))
+		if fullHistory {
 			from = time.Time{}
 		}
 
@@ -66,15 +66,15 @@ func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n in
 				last = slices.Delete(last, 0, len(last)-n)
 			}
 		}
-		if len(last) >= n || whole {
+		if len(last) >= n || fullHistory {
 			return last[max(0, len(last)-n):], nil
 		}
 	}
 }
 
-// withRun returns the API form of a tick, including its run's state, and the run's
+// describeTick returns the API form of a tick, including its run's state, and the run's
 // duration if it has finished.
-func (h *tickHandler) withRun(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
+func (h *tickHandler) describeTick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
 	out := Tick{
 		Mark:  Mark{At: t.Nominal, Outcome: t.Outcome, Run: t.Run, Trial: t.Version != 0 && t.Version == s.Trial},
 		Until: t.Until, Reason: maskText(t.Reason), Version: t.Version, Decided: t.Decided, Backfilled: t.Backfilled,
@@ -118,7 +118,7 @@ func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 			out.More = t.Nominal
 			break
 		}
-		tick, _, err := h.withRun(q.ctx(), &in.schedule, t)
+		tick, _, err := h.describeTick(q.ctx(), &in.schedule, t)
 		if err != nil {
 			return out, err
 		}
@@ -147,12 +147,12 @@ func (h *tickHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
 	from, to := in.timeRange(h.now(), 30)
 
-	var times []time.Duration
-	end := func() {
+	var durations []time.Duration
+	finishDay := func() {
 		if n := len(out.Days); n > 0 {
-			out.Days[n-1].Took50, out.Days[n-1].Took99 = percentile(times, 50), percentile(times, 99)
+			out.Days[n-1].Took50, out.Days[n-1].Took99 = percentile(durations, 50), percentile(durations, 99)
 		}
-		times = nil
+		durations = nil
 	}
 
 	for t, err := range h.history(q.ctx(), in.ID, from, to) {
@@ -163,21 +163,21 @@ func (h *tickHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
 		at := t.Nominal
 		day := time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, at.Location())
 		if n := len(out.Days); n == 0 || !out.Days[n-1].Day.Equal(day) {
-			end()
+			finishDay()
 			out.Zone = at.Location().String()
 			out.Days = append(out.Days, Day{Day: day, Outcomes: make(map[string]int)})
 		}
 
-		tick, took, err := h.withRun(q.ctx(), &in.schedule, t)
+		tick, duration, err := h.describeTick(q.ctx(), &in.schedule, t)
 		if err != nil {
 			return out, err
 		}
-		if took > 0 {
-			times = append(times, took)
+		if duration > 0 {
+			durations = append(durations, duration)
 		}
 		out.Days[len(out.Days)-1].add(&tick, t.Late)
 	}
-	end()
+	finishDay()
 	return out, nil
 }
 
@@ -192,16 +192,16 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// tickNear resolves a time entered by a user, which may be truncated, to the exact
+// resolveTickTime resolves a time entered by a user, which may be truncated, to the exact
 // time of a schedule's tick. It searches the following second if the time is in
 // whole seconds, and otherwise the following millisecond. If it finds no tick, it
 // returns the time unchanged.
-func (h *tickHandler) tickNear(q *apiRequest, id string, at time.Time) (time.Time, error) {
-	within := time.Millisecond
+func (h *tickHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (time.Time, error) {
+	precision := time.Millisecond
 	if at.Nanosecond() == 0 {
-		within = time.Second
+		precision = time.Second
 	}
-	for t, err := range h.history(q.ctx(), id, at, at.Add(within)) {
+	for t, err := range h.history(q.ctx(), id, at, at.Add(precision)) {
 		return t.Nominal, err
 	}
 	return at, nil
@@ -212,7 +212,7 @@ func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, e
 		return TickAnswer{}, invalid("parameter \"at\" is required")
 	}
 
-	at, err := h.tickNear(q, in.ID, in.At)
+	at, err := h.resolveTickTime(q, in.ID, in.At)
 	if err != nil {
 		return TickAnswer{}, err
 	}
@@ -221,7 +221,7 @@ func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, e
 		return TickAnswer{}, err
 	}
 
-	tick, _, err := h.withRun(q.ctx(), &in.schedule, t)
+	tick, _, err := h.describeTick(q.ctx(), &in.schedule, t)
 	if err != nil {
 		return TickAnswer{}, err
 	}
@@ -242,26 +242,26 @@ func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, e
 }
 
 type scheduleStats struct {
-	last []Mark
-	took string
+	last     []Mark
+	duration string
 }
 
-func (h *tickHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (f scheduleStats, err error) {
+func (h *tickHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (stats scheduleStats, err error) {
 	ticks, err := h.lastTicks(ctx, s, n)
 	if err != nil {
-		return f, err
+		return stats, err
 	}
-	var times []time.Duration
+	var durations []time.Duration
 	for _, t := range ticks {
-		tick, d, err := h.withRun(ctx, s, t)
+		tick, d, err := h.describeTick(ctx, s, t)
 		if err != nil {
-			return f, err
+			return stats, err
 		}
 		if d > 0 {
-			times = append(times, d)
+			durations = append(durations, d)
 		}
-		f.last = append(f.last, tick.Mark)
+		stats.last = append(stats.last, tick.Mark)
 	}
-	f.took = percentile(times, 50)
-	return f, nil
+	stats.duration = percentile(durations, 50)
+	return stats, nil
 }

@@ -20,20 +20,20 @@ func (h *tickHandler) preview(_ *apiRequest, in triggerInput) (TriggerPreview, e
 	if in.Body.needsZone() {
 		in.Body.Zone = internals.Node(h.sched).Zone()
 	}
-	when, err := in.Body.build()
+	trigger, err := in.Body.build()
 	if err != nil {
 		return invalidTriggerPreview(err), nil
 	}
-	next, err := when.Next(from, clampOrDefault(in.Body.N, 5, 100))
+	next, err := trigger.Next(from, clampOrDefault(in.Body.N, 5, 100))
 	if err != nil {
 		return invalidTriggerPreview(err), nil
 	}
 
-	out := TriggerPreview{Says: describeTrigger(when), Next: next}
+	out := TriggerPreview{Says: describeTrigger(trigger), Next: next}
 	if len(next) > 0 {
 		out.Zone = next[0].Location().String()
 	}
-	for _, f := range when.Lint(from) {
+	for _, f := range trigger.Lint(from) {
 		out.Findings = append(out.Findings, newFinding(f))
 	}
 	return out, nil
@@ -61,7 +61,7 @@ func (t *triggerFields) needsZone() bool {
 }
 
 func (t *triggerFields) build() (scheduler.Trigger, error) {
-	var when scheduler.Trigger
+	var trigger scheduler.Trigger
 	durations := make(map[string]time.Duration)
 	for field, text := range map[string]string{"every": t.Every, "after": t.After, "jitter": t.Jitter} {
 		if text == "" {
@@ -69,60 +69,60 @@ func (t *triggerFields) build() (scheduler.Trigger, error) {
 		}
 		d, err := parseDuration(field, text)
 		if err != nil {
-			return when, err
+			return trigger, err
 		}
 		durations[field] = d
 	}
 
 	switch {
 	case t.Cron != "":
-		when = scheduler.Cron(t.Cron)
+		trigger = scheduler.Cron(t.Cron)
 	case t.Every != "":
-		when = scheduler.Every(durations["every"])
+		trigger = scheduler.Every(durations["every"])
 	case t.After != "":
-		when = scheduler.After(durations["after"])
+		trigger = scheduler.After(durations["after"])
 	case len(t.Times) > 0:
-		when = scheduler.Times(t.Times...)
+		trigger = scheduler.Times(t.Times...)
 	default:
-		return when, invalid("a trigger requires one of the fields cron, every, after or times")
+		return trigger, invalid("a trigger requires one of the fields cron, every, after or times")
 	}
-	return t.applyOptions(when, durations["jitter"])
+	return t.applyOptions(trigger, durations["jitter"])
 }
 
 var dstPolicies = map[string]cron.DSTPolicy{
 	"run-once": scheduler.DSTRunOnce, "skip": scheduler.DSTSkip, "shift": scheduler.DSTShift, "both": scheduler.DSTBoth,
 }
 
-func (t *triggerFields) applyOptions(when scheduler.Trigger, jitter time.Duration) (scheduler.Trigger, error) {
+func (t *triggerFields) applyOptions(trigger scheduler.Trigger, jitter time.Duration) (scheduler.Trigger, error) {
 	if t.Zone != "" {
-		when = when.With(scheduler.Zone(t.Zone))
+		trigger = trigger.With(scheduler.Zone(t.Zone))
 	}
 	if t.Dialect != "" {
 		d, err := cron.ParseDialect(t.Dialect)
 		if err != nil {
-			return when, invalid("dialect: %w", err)
+			return trigger, invalid("dialect: %w", err)
 		}
-		when = when.With(scheduler.Dialect(d))
+		trigger = trigger.With(scheduler.Dialect(d))
 	}
 
 	if t.DST != "" {
 		policy, ok := dstPolicies[t.DST]
 		if !ok {
-			return when, invalid("dst must be run-once, skip, shift or both, got %q", t.DST)
+			return trigger, invalid("dst must be run-once, skip, shift or both, got %q", t.DST)
 		}
-		when = when.With(scheduler.DST(policy))
+		trigger = trigger.With(scheduler.DST(policy))
 	}
 
 	if t.HashKey != "" {
-		when = when.With(scheduler.HashKey(t.HashKey))
+		trigger = trigger.With(scheduler.HashKey(t.HashKey))
 	}
 	if jitter != 0 {
-		when = when.With(scheduler.Jitter(jitter))
+		trigger = trigger.With(scheduler.Jitter(jitter))
 	}
 	if !t.Start.IsZero() || !t.End.IsZero() {
-		when = when.With(scheduler.Between(t.Start, t.End))
+		trigger = trigger.With(scheduler.Between(t.Start, t.End))
 	}
-	return when, nil
+	return trigger, nil
 }
 
 func newFinding(f scheduler.Finding) Finding {

@@ -24,15 +24,15 @@ func (f Fields) unmask(prev *scheduler.Schedule) error {
 		if task := f.text("task"); task != "" && task != prev.Task {
 			old = nil // another task's masking rules could reveal the secret
 		}
-		put := unmask
+		restore := unmask
 		if name == "steps" {
-			put = unmaskSteps
+			restore = unmaskSteps
 		}
-		whole, err := put(value, old)
+		restored, err := restore(value, old)
 		if err != nil {
-			return &Problem{Type: problemType + "invalid", Title: message.TitleInvalid, Status: http.StatusBadRequest, Detail: err.Error(), In: name}
+			return &Problem{Type: problemTypePrefix + "invalid", Title: message.TitleInvalid, Status: http.StatusBadRequest, Detail: err.Error(), In: name}
 		}
-		f[name] = whole
+		f[name] = restored
 	}
 	return nil
 }
@@ -42,15 +42,15 @@ func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
 	dec := json.NewDecoder(bytes.NewReader(sent))
 	dec.UseNumber()
 	var out bytes.Buffer
-	from := int64(0) // bytes before this offset are already in out
+	copied := int64(0) // bytes before this offset are already in out
 	_, err := unmaskValue(dec, stored, func(start, end int64, value json.RawMessage) {
 		// InputOffset precedes the separators before the value.
 		start += int64(len(sent[start:]) - len(bytes.TrimLeft(sent[start:], ":, \t\r\n")))
-		out.Write(sent[from:start])
+		out.Write(sent[copied:start])
 		out.Write(value)
-		from = end
+		copied = end
 	})
-	out.Write(sent[from:])
+	out.Write(sent[copied:])
 	return out.Bytes(), err
 }
 
@@ -86,54 +86,54 @@ func unmaskValue(dec *json.Decoder, stored json.RawMessage, found func(start, en
 }
 
 func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
-	var parts map[string]json.RawMessage
-	_ = json.Unmarshal(stored, &parts) // a non-object has no fields
+	var storedItems map[string]json.RawMessage
+	_ = json.Unmarshal(stored, &storedItems) // a non-object has no fields
 	n := 0
 	for same = true; dec.More(); n++ {
 		name, err := dec.Token()
 		if err != nil {
 			return false, err
 		}
-		similar, err := unmaskValue(dec, parts[fmt.Sprint(name)], found)
+		itemSame, err := unmaskValue(dec, storedItems[fmt.Sprint(name)], found)
 		if err != nil {
 			return false, err
 		}
-		same = same && similar
+		same = same && itemSame
 	}
-	return same && n == len(parts), nil
+	return same && n == len(storedItems), nil
 }
 
 // unmaskList is [unmaskValue] for a JSON array. Elements are matched by index, so
 // reordering them could restore the wrong secret. To prevent that, a placeholder is
 // an error if its element or the array's length has changed.
 func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
-	var parts []json.RawMessage
-	_ = json.Unmarshal(stored, &parts)
+	var storedItems []json.RawMessage
+	_ = json.Unmarshal(stored, &storedItems)
 
-	n, secrets := 0, false
+	n, anySecret := 0, false
 	for same = true; dec.More(); n++ {
-		var part json.RawMessage
-		if n < len(parts) {
-			part = parts[n]
+		var storedItem json.RawMessage
+		if n < len(storedItems) {
+			storedItem = storedItems[n]
 		}
 
-		secret := false
-		similar, err := unmaskValue(dec, part, func(start, end int64, value json.RawMessage) {
-			secret = true
+		hasSecret := false
+		itemSame, err := unmaskValue(dec, storedItem, func(start, end int64, value json.RawMessage) {
+			hasSecret = true
 			found(start, end, value)
 		})
 		if err != nil {
 			return false, err
 		}
-		if secret && !similar {
+		if hasSecret && !itemSame {
 			return false, fmt.Errorf("%s stands for a redacted secret, but list item %d has changed; send the actual value", masked, n+1)
 		}
-		same, secrets = same && similar, secrets || secret
+		same, anySecret = same && itemSame, anySecret || hasSecret
 	}
-	if secrets && n != len(parts) { // an element may have been removed from the middle
-		return false, fmt.Errorf("%s stands for a redacted secret, but the list length changed from %d to %d; send the actual value", masked, len(parts), n)
+	if anySecret && n != len(storedItems) { // an element may have been removed from the middle
+		return false, fmt.Errorf("%s stands for a redacted secret, but the list length changed from %d to %d; send the actual value", masked, len(storedItems), n)
 	}
-	return same && n == len(parts), nil
+	return same && n == len(storedItems), nil
 }
 
 // unmaskSteps restores redacted secrets in workflow steps, matching them by name
@@ -144,21 +144,21 @@ func unmaskSteps(sent, stored json.RawMessage) (json.RawMessage, error) {
 		return sent, nil // the scheduler reports the error
 	}
 	for i, s := range steps {
-		var same Fields
-		for _, w := range prev {
-			if w.text("name") == s.text("name") && w.text("task") == s.text("task") {
-				same = w
+		var original Fields
+		for _, old := range prev {
+			if old.text("name") == s.text("name") && old.text("task") == s.text("task") {
+				original = old
 			}
 		}
 		for name, value := range s {
-			whole, err := unmask(value, same[name])
+			restored, err := unmask(value, original[name])
 			if err != nil {
 				return nil, fmt.Errorf("step %d: %w", i+1, err)
 			}
-			s[name] = whole
+			s[name] = restored
 		}
 	}
-	return encode(steps)
+	return encodeJSON(steps)
 }
 
 func sameScalar(token json.Token, stored json.RawMessage) bool {

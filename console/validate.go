@@ -30,27 +30,27 @@ func (in *enqueueManyInput) validate() error {
 }
 
 // validate checks one enqueue request. prefix is its path in the request body.
-func (s *enqueueRequest) validate(prefix string) error {
+func (req *enqueueRequest) validate(prefix string) error {
 	switch {
-	case s.Task != "" && s.Name != "":
+	case req.Task != "" && req.Name != "":
 		return invalidField(prefix+"name", "is an alias of task; set only one")
-	case s.Input != nil && s.Payload != nil:
+	case req.Input != nil && req.Payload != nil:
 		return invalidField(prefix+"payload", "is an alias of input; set only one")
-	case !s.At.IsZero() && s.In != "":
+	case !req.At.IsZero() && req.In != "":
 		return invalidField(prefix+"in", "cannot be combined with at")
-	case s.Debounce == "" && s.DebounceDelay != "":
+	case req.Debounce == "" && req.DebounceDelay != "":
 		return invalidField(prefix+"debounce_delay", "requires debounce")
-	case s.Attempts < 0 || int64(s.Attempts) > math.MaxUint32:
-		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), s.Attempts)
+	case req.Attempts < 0 || int64(req.Attempts) > math.MaxUint32:
+		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), req.Attempts)
 	}
-	_, err := s.parseTableOptions(prefix)
+	_, err := req.parseTableOptions(prefix)
 	return err
 }
 
 // checkNewNames rejects surrounding whitespace in the name of a queue or tenant
 // that the request would create. Existing names stay valid.
-func (s *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
-	queue, tenant := checkTrimmed(prefix+"queue", s.Queue), checkTrimmed(prefix+"tenant", s.Tenant)
+func (req *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Scheduler, prefix string) error {
+	queue, tenant := checkTrimmed(prefix+"queue", req.Queue), checkTrimmed(prefix+"tenant", req.Tenant)
 	if queue == nil && tenant == nil {
 		return nil
 	}
@@ -59,12 +59,12 @@ func (s *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.Sch
 	if err != nil {
 		return err
 	}
-	defaults := enqueueRequest{Task: s.Task, Name: s.Name}
+	defaults := enqueueRequest{Task: req.Task, Name: req.Name}
 	defaults.applyDefaults(sched)
-	if s.Queue == defaults.Queue || slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == s.Queue }) {
+	if req.Queue == defaults.Queue || slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == req.Queue }) {
 		queue = nil
 	}
-	if s.Tenant == defaults.Tenant || slices.ContainsFunc(stats.Tenants, func(t scheduler.TenantStats) bool { return t.Name == s.Tenant }) {
+	if req.Tenant == defaults.Tenant || slices.ContainsFunc(stats.Tenants, func(t scheduler.TenantStats) bool { return t.Name == req.Tenant }) {
 		tenant = nil
 	}
 	return cmp.Or(queue, tenant)
@@ -76,7 +76,7 @@ func (in *bulkActionInput) validate() error {
 }
 
 func (in *runsQuery) validate() error {
-	if len(in.ID) > 0 && (!in.empty() || in.After != "") {
+	if len(in.ID) > 0 && (!in.isEmpty() || in.After != "") {
 		return invalid("parameter \"id\" cannot be combined with other filters or with \"after\"")
 	}
 	return nil

@@ -24,7 +24,7 @@ func TestRoutes_RejectMalformedRequests(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
-			call, _ := example(r, run)
+			call, _ := exampleRequest(r, run)
 			for query, detail := range map[string]string{
 				"text=50%": "malformed", "text=a;b": "malformed", "as_of=&text=50%": "malformed", "text=%FC": "UTF-8",
 				"typo=1": "typo", "typo": "typo", "=1": "unknown", "as_of=&as_of=x": "one value",
@@ -65,7 +65,7 @@ func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
 			if r.Method == http.MethodGet || r.Path == "schedules" || strings.HasSuffix(r.Path, "bring-back") {
 				continue // the last two need a body to resolve their target
 			}
-			call, body := example(r, run)
+			call, body := exampleRequest(r, run)
 			w.wantInvalid("If-None-Match", call, body, "If-None-Match: *")
 			if !strings.HasPrefix(r.Path, "schedules/") && !strings.HasPrefix(r.Path, "queues/") {
 				w.wantInvalid("If-Match", call, body, `If-Match: "7"`)

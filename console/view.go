@@ -69,7 +69,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		reports:   &statsHandler{sched: s, now: now, stats: stats},
 		runs:      &runHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHandler{sched: s, keys: newIdempotencyTable(s)},
-		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations"), all: make(map[scheduler.RunID]*bulkOperation)},
+		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations"), operations: make(map[scheduler.RunID]*bulkOperation)},
 		ticks:     &tickHandler{sched: s, now: now},
 		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now, isWorkflow: make(map[string]bool)}},
 		queues:    &queueHandler{sched: s, now: now, stats: stats},
@@ -107,16 +107,16 @@ func (v *apiHandlers) admit(q *apiRequest, in any) error {
 		}
 	}
 
-	var missing error
+	var loadErr error
 	if input, ok := in.(authorizationTargetResolver); ok {
-		q.target, missing = input.target(v, q)
+		q.target, loadErr = input.target(v, q)
 	}
 	// Authorize first, so that a denied user cannot learn whether the resource exists.
 	if err := q.authorize(q.route.action, q.target); err != nil {
 		return err
 	}
-	if missing != nil {
-		return missing
+	if loadErr != nil {
+		return loadErr
 	}
 	return checkPreconditions(q, v, in)
 }
@@ -146,11 +146,11 @@ func (v *apiHandlers) selectView(q *apiRequest) (*apiHandlers, error) {
 	}
 
 	q.authorizeLive = authorize
-	q.authorize = func(action Action, on Target) error {
+	q.authorize = func(action Action, target Target) error {
 		if action.isWrite() {
 			return errReadOnly
 		}
-		return authorize(action, on)
+		return authorize(action, target)
 	}
 	return v.history.open(q.ctx(), t)
 }

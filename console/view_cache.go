@@ -32,77 +32,77 @@ const (
 
 // open returns a read-only view of the scheduler at time t. Concurrent requests
 // share one load, which does not block views that are already cached.
-func (p *pointInTimeCache) open(ctx context.Context, t time.Time) (*apiHandlers, error) {
-	x, first := p.entry(t)
-	if first {
-		p.fill(ctx, x)
+func (c *pointInTimeCache) open(ctx context.Context, t time.Time) (*apiHandlers, error) {
+	e, created := c.entry(t)
+	if created {
+		c.fill(ctx, e)
 	}
 	select {
-	case <-x.ready:
-		return x.view, x.err
+	case <-e.ready:
+		return e.view, e.err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
 }
 
-// entry finds or creates the cache entry for time t. If it is new, first is true
+// entry finds or creates the cache entry for time t. If it is new, created is true
 // and the caller must load it with fill.
-func (p *pointInTimeCache) entry(t time.Time) (x *pointInTimeView, first bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for i, x := range p.entries {
-		if x.at.Equal(t) {
-			if x.expiry != nil {
-				x.expiry.Reset(viewTTL)
+func (c *pointInTimeCache) entry(t time.Time) (e *pointInTimeView, created bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for i, e := range c.entries {
+		if e.at.Equal(t) {
+			if e.expiry != nil {
+				e.expiry.Reset(viewTTL)
 			}
-			p.entries = append(slices.Delete(p.entries, i, i+1), x)
-			return x, false
+			c.entries = append(slices.Delete(c.entries, i, i+1), e)
+			return e, false
 		}
 	}
 
-	if len(p.entries) == maxViews {
-		if old := p.entries[0]; old.expiry != nil {
+	if len(c.entries) == maxViews {
+		if old := c.entries[0]; old.expiry != nil {
 			old.expiry.Stop()
 		}
-		p.entries = slices.Delete(p.entries, 0, 1)
+		c.entries = slices.Delete(c.entries, 0, 1)
 	}
-	x = &pointInTimeView{at: t, ready: make(chan struct{})}
-	p.entries = append(p.entries, x)
-	return x, true
+	e = &pointInTimeView{at: t, ready: make(chan struct{})}
+	c.entries = append(c.entries, e)
+	return e, true
 }
 
 // fill loads a historical view of the scheduler, even if the request that triggered
 // it is canceled.
-func (p *pointInTimeCache) fill(ctx context.Context, x *pointInTimeView) {
-	defer close(x.ready)
-	p.loading.Lock()
-	defer p.loading.Unlock()
-	if !p.contains(x) { // evicted while queued, typically as a user drags the timeline
-		x.err = fmt.Errorf("point-in-time query was dropped in favor of newer queries with a different as_of: %w", errBusy)
+func (c *pointInTimeCache) fill(ctx context.Context, e *pointInTimeView) {
+	defer close(e.ready)
+	c.loading.Lock()
+	defer c.loading.Unlock()
+	if !c.contains(e) { // evicted while queued, typically as a user drags the timeline
+		e.err = fmt.Errorf("point-in-time query was dropped in favor of newer queries with a different as_of: %w", errTooManyRequests)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
 	defer cancel()
 
-	if x.view, x.err = p.load(ctx, x.at); x.err != nil {
-		p.remove(x) // do not cache errors
+	if e.view, e.err = c.load(ctx, e.at); e.err != nil {
+		c.remove(e) // do not cache errors
 		return
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if slices.Contains(p.entries, x) { // if evicted, only current waiters use it
-		x.expiry = time.AfterFunc(viewTTL, func() { p.remove(x) })
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if slices.Contains(c.entries, e) { // if evicted, only current waiters use it
+		e.expiry = time.AfterFunc(viewTTL, func() { c.remove(e) })
 	}
 }
 
-func (p *pointInTimeCache) contains(x *pointInTimeView) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Contains(p.entries, x)
+func (c *pointInTimeCache) contains(e *pointInTimeView) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Contains(c.entries, e)
 }
 
-func (p *pointInTimeCache) remove(x *pointInTimeView) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.entries = slices.DeleteFunc(p.entries, func(other *pointInTimeView) bool { return other == x })
+func (c *pointInTimeCache) remove(e *pointInTimeView) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entries = slices.DeleteFunc(c.entries, func(other *pointInTimeView) bool { return other == e })
 }

@@ -13,7 +13,7 @@ import (
 
 func text(w *fixture, call string) string {
 	w.Helper()
-	return string(read(w.T, w.do(call, "")))
+	return string(readBody(w.T, w.do(call, "")))
 }
 
 func TestAsOf_ServesHistoricalState(t *testing.T) {
@@ -69,7 +69,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 		}
 		asOf := time.Now().Add(-time.Minute).Format(time.RFC3339)
 		if a := w.do("POST schedules/daily/bring-back", `{"at": "`+asOf+`"}`); a.StatusCode != http.StatusOK {
-			w.Errorf("bring back: %s, %s", a.Status, read(w.T, a))
+			w.Errorf("bring back: %s, %s", a.Status, readBody(w.T, a))
 		}
 		if a := w.do("GET schedules/daily", ""); a.StatusCode != http.StatusOK {
 			w.Errorf("restored schedule: got %s, want 200", a.Status)
@@ -78,7 +78,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 			w.Errorf("restore unknown schedule: got %s, want 404", a.Status)
 		}
 
-		if a := w.do("GET export?from="+then, ""); a.StatusCode != http.StatusOK || len(read(w.T, a)) == 0 {
+		if a := w.do("GET export?from="+then, ""); a.StatusCode != http.StatusOK || len(readBody(w.T, a)) == 0 {
 			w.Errorf("export: %s", a.Status)
 		}
 		if a := w.do("GET export?from=1999-01-01T00:00:00Z", ""); a.StatusCode != http.StatusNotFound {

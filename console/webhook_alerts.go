@@ -39,26 +39,26 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 }
 
 // observeReadiness reports a problem if this node is unexpectedly not ready.
-func (o *alertEvaluator) observeReadiness(ctx context.Context) (seen notify.ActiveProblems[Need], _ error) {
-	switch h := o.sched.Health(ctx); {
+func (e *alertEvaluator) observeReadiness(ctx context.Context) (active notify.ActiveProblems[Need], _ error) {
+	switch h := e.sched.Health(ctx); {
 	case slices.Contains(h.Reasons, message.NodeShuttingDown):
-		seen.KeepOpen = func(string, Need) bool { return true }
+		active.KeepOpen = func(string, Need) bool { return true }
 	case !h.OK:
-		seen.Problems = map[string]Need{"readiness": {
+		active.Problems = map[string]Need{"readiness": {
 			Kind: "health", Level: "failed", Title: "Node " + h.Node + " is not ready", Text: h.Reasons[0], Values: NeedAbout{Node: h.Node},
 		}}
 	}
-	return seen, nil
+	return active, nil
 }
 
 // observeCluster returns the cluster-wide alerts and the warnings of all ready nodes.
-func (o *alertEvaluator) observeCluster(ctx context.Context) (seen notify.ActiveProblems[Need], err error) {
-	alerts, err := o.workloadAlerts(ctx)
+func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.ActiveProblems[Need], err error) {
+	alerts, err := e.workloadAlerts(ctx)
 	if err != nil {
-		return seen, err
+		return active, err
 	}
 	unavailable := make(map[string]bool)
-	for _, h := range internals.Node(o.sched).MemberHealth(ctx) {
+	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
 		if unavailable[h.Node] = !h.OK; h.OK {
 			alerts = append(alerts, healthAlerts(&alertRuleInput{health: scheduler.Health{Node: h.Node, OK: true, Reasons: h.Reasons}})...)
 		}
@@ -66,41 +66,41 @@ func (o *alertEvaluator) observeCluster(ctx context.Context) (seen notify.Active
 
 	// A redundant alert is not sent, but stays open if it was sent earlier.
 	present := make(map[string]bool)
-	seen.Problems = make(map[string]Need)
+	active.Problems = make(map[string]Need)
 	for _, a := range alerts {
 		key := a.key()
 		present[key] = true
 		if !slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) {
 			a.Text, a.Proof = fmt.Sprintf("%.1000s", maskText(a.Text)), fmt.Sprintf("%.1000s", a.Proof)
-			seen.Problems[key] = a
+			active.Problems[key] = a
 		}
 	}
-	seen.KeepOpen = func(key string, a Need) bool {
+	active.KeepOpen = func(key string, a Need) bool {
 		// A warning that names no task, schedule or peer concerns the reporting
 		// node, so only that node can clear it.
 		return present[key] || unavailable[a.Values.Node] && !strings.Contains(reasonSubject.FindString(a.Text), `"`)
 	}
-	return seen, nil
+	return active, nil
 }
 
 // workloadAlerts returns the alerts about runs, schedules and queues, including
 // redundant ones.
 //
 //nolint:contextcheck // q carries the context
-func (o *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
+func (e *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "/", http.NoBody)
 	if err != nil {
 		return nil, err
 	}
-	q, end := o.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, r)
+	q, end := e.admission.begin(apiRoute{method: http.MethodGet, action: Read}, nil, r)
 	defer end()
 	q.http = r // loading a large history may exceed the request timeout
 
 	in := &alertRuleInput{now: time.Now()}
-	if in.queues, in.unschedulable, err = o.overview.queues.backlog(q); err != nil {
+	if in.queues, in.unschedulable, err = e.overview.queues.backlog(q); err != nil {
 		return nil, err
 	}
-	if err := o.overview.loadAlertInput(q, in); err != nil {
+	if err := e.overview.loadAlertInput(q, in); err != nil {
 		return nil, err
 	}
 	for _, rule := range alertRules {

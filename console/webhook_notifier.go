@@ -41,13 +41,13 @@ type alertSource struct {
 // run sends alerts about the cluster and this node until ctx is done. The two are
 // independent, because replicated writes block without a quorum.
 func (n *webhookNotifier) run(ctx context.Context) {
-	observer := newAlertEvaluator(n.sched)
+	evaluator := newAlertEvaluator(n.sched)
 	space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte(n.hook.URL)))
 
 	var wg sync.WaitGroup
 	for _, source := range []alertSource{
-		{records.Open[notify.Incident[Need]](n.sched, space), n.isSettledLeader, observer.observeCluster},
-		{notify.MemoryStore[Need]{}, func(context.Context) bool { return true }, observer.observeReadiness},
+		{records.Open[notify.Incident[Need]](n.sched, space), n.isSettledLeader, evaluator.observeCluster},
+		{notify.MemoryStore[Need]{}, func(context.Context) bool { return true }, evaluator.observeReadiness},
 	} {
 		wg.Go(func() { n.watch(ctx, source) })
 	}
@@ -78,7 +78,7 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 		return n.send(ctx, sender, incident)
 	}
 
-	var warned time.Time
+	var lastWarning time.Time
 	for pause := minCheckInterval; clock.Sleep(ctx, pause); {
 		if !source.active(ctx) {
 			tracker.Reset()
@@ -86,16 +86,16 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 		}
 
 		started := time.Now()
-		seen, err := source.observe(ctx)
+		active, err := source.observe(ctx)
 		pause = min(max(10*time.Since(started), minCheckInterval), maxCheckInterval)
 		if err == nil {
-			maps.DeleteFunc(seen.Problems, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
-			err = tracker.Observe(ctx, seen)
+			maps.DeleteFunc(active.Problems, func(_ string, a Need) bool { return n.hook.Filter != nil && !n.hook.Filter(a) })
+			err = tracker.Observe(ctx, active)
 		}
 
 		err = errors.Join(err, tracker.Deliver(deliveryCtx))
-		if err != nil && ctx.Err() == nil && time.Since(warned) >= 5*time.Minute {
-			warned = time.Now()
+		if err != nil && ctx.Err() == nil && time.Since(lastWarning) >= 5*time.Minute {
+			lastWarning = time.Now()
 			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyError, err))
 		}
 	}

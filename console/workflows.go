@@ -17,12 +17,12 @@ type workflowHandler struct {
 
 func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
 	run := runPathParams{ID: p.ID}
-	on, err := run.load(q, v.sched)
+	target, err := run.load(q, v.sched)
 	if err == nil && run.run.Task != p.Name {
-		return on, scheduler.ErrNotFound
+		return target, scheduler.ErrNotFound
 	}
 	p.run = run.run
-	return on, err
+	return target, err
 }
 
 func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
@@ -57,14 +57,14 @@ type workflowIndex struct {
 }
 
 // list returns the workflow tasks and the schedules that define steps.
-func (f *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err error) {
-	names, err := f.names(ctx)
+func (idx *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err error) {
+	names, err := idx.names(ctx)
 	for _, name := range names {
 		if name != scheduler.StepsTask {
 			list = append(list, WorkflowTask{Task: name})
 			continue
 		}
-		for sc, err := range f.sched.Schedules(ctx) {
+		for sc, err := range idx.sched.Schedules(ctx) {
 			if err != nil {
 				return nil, err
 			}
@@ -78,28 +78,28 @@ func (f *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err erro
 
 // names returns the sorted names of the tasks known to be workflows. To discover
 // new ones, it checks whether each task's latest run has steps, at most every ten seconds.
-func (f *workflowIndex) names(ctx context.Context) ([]string, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if now := time.Now(); f.refreshed.IsZero() || now.Sub(f.refreshed) > 10*time.Second {
-		tasks, err := f.taskNames(ctx)
+func (idx *workflowIndex) names(ctx context.Context) ([]string, error) {
+	idx.mu.Lock()
+	defer idx.mu.Unlock()
+	if now := time.Now(); idx.refreshed.IsZero() || now.Sub(idx.refreshed) > 10*time.Second {
+		tasks, err := idx.taskNames(ctx)
 		if err != nil {
 			return nil, err
 		}
 		for _, task := range tasks {
-			for r, err := range f.sched.Runs(ctx, scheduler.RunFilter{Tasks: []string{task}, Limit: 1}) {
+			for r, err := range idx.sched.Runs(ctx, scheduler.RunFilter{Tasks: []string{task}, Limit: 1}) {
 				if err != nil {
 					return nil, err
 				}
 				if r.Steps > 0 {
-					f.isWorkflow[task] = true
+					idx.isWorkflow[task] = true
 				}
 			}
 		}
-		f.refreshed = now
+		idx.refreshed = now
 	}
 
-	return slices.Sorted(maps.Keys(f.isWorkflow)), nil
+	return slices.Sorted(maps.Keys(idx.isWorkflow)), nil
 }
 
 func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
@@ -125,7 +125,7 @@ func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Workflow
 	f := q.scopeMatcher()
 	f.Tasks, f.Schedule, f.Limit = []string{w.Task}, w.Schedule, 20
 
-	var times []time.Duration
+	var durations []time.Duration
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return w, err
@@ -133,11 +133,11 @@ func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Workflow
 		if w.Runs = append(w.Runs, q.runSummary(r)); !r.State.Final() {
 			w.Live++
 		} else if r.State == scheduler.Succeeded {
-			times = append(times, r.Finished.Sub(r.Created))
+			durations = append(durations, r.Finished.Sub(r.Created))
 		}
 	}
 
-	if w.Took = percentile(times, 50); len(w.Runs) == 0 || w.Runs[0].State.Final() {
+	if w.Took = percentile(durations, 50); len(w.Runs) == 0 || w.Runs[0].State.Final() {
 		return w, nil
 	}
 
@@ -156,15 +156,15 @@ func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Workflow
 }
 
 // taskNames returns the tasks of schedules and of the last week's runs.
-func (f *workflowIndex) taskNames(ctx context.Context) ([]string, error) {
+func (idx *workflowIndex) taskNames(ctx context.Context) ([]string, error) {
 	names := make(map[string]bool)
-	for s, err := range f.sched.Schedules(ctx) {
+	for s, err := range idx.sched.Schedules(ctx) {
 		if err != nil {
 			return nil, err
 		}
 		names[s.Task] = true
 	}
-	counts, err := countRuns(ctx, f.sched, runMatcher{RunFilter: scheduler.RunFilter{From: f.now().AddDate(0, 0, -7)}}, "task")
+	counts, err := countRuns(ctx, idx.sched, runMatcher{RunFilter: scheduler.RunFilter{From: idx.now().AddDate(0, 0, -7)}}, "task")
 	for _, c := range counts {
 		names[c.Task] = true
 	}

@@ -27,19 +27,19 @@ type apiCommand struct {
 	required   []string      // flags that must be given
 	idempotent bool          // adds --idempotency-key
 	confirm    string        // confirmation prompt; a format string for the first argument
-	view       tableRenderer // default: all fields
+	renderer   tableRenderer // default: all fields
 
 	// run, if set, replaces sending the request and printing the response. It
 	// receives the arguments that remain.
 	run func(ctx context.Context, r *apiRequest, args []string) error
 }
 
-func (a *app) build(c apiCommand) *cobra.Command {
+func (a *app) buildCommand(c apiCommand) *cobra.Command {
 	method, path, _ := strings.Cut(c.route, " ")
 	summary, flags := a.spec.operation(method, path)
 	r := &apiRequest{method: method, path: path, query: url.Values{}, header: http.Header{}}
-	if c.view == nil {
-		c.view = details()
+	if c.renderer == nil {
+		c.renderer = details()
 	}
 
 	cmd := newCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
@@ -58,7 +58,7 @@ func (a *app) build(c apiCommand) *cobra.Command {
 		if c.run != nil {
 			return c.run(ctx, r, rest)
 		}
-		return a.callAndPrint(ctx, r, c.view)
+		return a.callAndPrint(ctx, r, c.renderer)
 	})
 	cmd.Example = c.example
 
@@ -110,9 +110,9 @@ func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []stri
 	body := make(map[string]any)
 	for _, f := range flags {
 		if i := slices.Index(argFields, f.field); i >= 0 && i < len(args) {
-			f.texts = args[i : i+1]
+			f.rawValues = args[i : i+1]
 		}
-		if len(f.texts) == 0 {
+		if len(f.rawValues) == 0 {
 			continue
 		}
 		if err := f.apply(r, body, a.Stdin); err != nil {
@@ -128,15 +128,15 @@ func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []stri
 // fields returns the JSON body of a write request, as created by fillFields.
 func (r *apiRequest) fields() map[string]any { return r.body.(map[string]any) }
 
-func (a *app) callAndPrint(ctx context.Context, r *apiRequest, v tableRenderer) error {
+func (a *app) callAndPrint(ctx context.Context, r *apiRequest, renderer tableRenderer) error {
 	doc := json.RawMessage("{}")
 	if err := a.client.call(ctx, r, &doc); err != nil {
 		return err
 	}
-	if more := member(doc, "more"); more != nil {
+	if more := jsonField(doc, "more"); more != nil {
 		defer a.notef("The list is truncated. Continue with --from %s", more)
 	}
-	return a.print(doc, v)
+	return a.print(doc, renderer)
 }
 
 // completionSources maps an argument's name to the route that lists its values and
@@ -154,10 +154,10 @@ func (a *app) completeName(cmd *cobra.Command, args []string, prefix string) (na
 	ctx, cancel := context.WithTimeout(cmd.Context(), 2*time.Second)
 	defer cancel()
 	var doc json.RawMessage
-	if ok && a.client.call(ctx, get(source.route, nil), &doc) == nil {
-		for _, item := range elements(member(doc, source.route)) {
-			if name := cell(member(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`()") {
-				names = append(names, escape(name))
+	if ok && a.client.call(ctx, newGetRequest(source.route, nil), &doc) == nil {
+		for _, item := range jsonElements(jsonField(doc, source.route)) {
+			if name := formatCell(jsonField(item, source.field)); strings.HasPrefix(name, prefix) && !strings.ContainsAny(name, "$`()") {
+				names = append(names, escapeControls(name))
 			}
 		}
 	}

@@ -84,7 +84,7 @@ func (a *app) downloadBackup(ctx context.Context, w io.Writer) (size int64, err 
 	stop := a.showProgress(func() string { return fmt.Sprintf("Downloaded %d MiB", received.Load()>>20) })
 	defer stop()
 
-	body, err := a.client.open(ctx, get("backup", nil), "application/octet-stream")
+	body, err := a.client.open(ctx, newGetRequest("backup", nil), "application/octet-stream")
 	if err != nil {
 		return 0, err
 	}

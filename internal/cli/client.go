@@ -50,7 +50,7 @@ type apiRequest struct {
 	body   any // encoded as JSON unless nil
 }
 
-func get(path string, query url.Values) *apiRequest {
+func newGetRequest(path string, query url.Values) *apiRequest {
 	return &apiRequest{method: http.MethodGet, path: path, query: query}
 }
 
@@ -104,7 +104,7 @@ func (c *apiClient) call(ctx context.Context, r *apiRequest, out any) error {
 	defer body.Close() //nolint:errcheck // read-only
 
 	if err := json.NewDecoder(body).Decode(out); err != nil {
-		return r.lostResponse(fmt.Errorf("read response: %w", err))
+		return r.lostResponseError(fmt.Errorf("read response: %w", err))
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ const maxRateLimitRetries = 3
 
 // open sends r and returns the response body, which must have the given media type.
 // The body is nil if a write returns no content.
-func (c *apiClient) open(ctx context.Context, r *apiRequest, media string) (io.ReadCloser, error) {
+func (c *apiClient) open(ctx context.Context, r *apiRequest, mediaType string) (io.ReadCloser, error) {
 	for retries := 0; ; retries++ {
 		res, err := c.send(ctx, r)
 		if err != nil {
@@ -122,7 +122,7 @@ func (c *apiClient) open(ctx context.Context, r *apiRequest, media string) (io.R
 		}
 		got, _, _ := mime.ParseMediaType(res.Header.Get("Content-Type"))
 		unhealthy := r.path == "health" && res.StatusCode == http.StatusServiceUnavailable // has a regular body
-		if got == media && (res.StatusCode < 300 || unhealthy) {
+		if got == mediaType && (res.StatusCode < 300 || unhealthy) {
 			return res.Body, nil
 		}
 
@@ -152,7 +152,7 @@ func (c *apiClient) send(ctx context.Context, r *apiRequest) (*http.Response, er
 	res, err := c.transport.RoundTrip(req)
 	switch {
 	case err != nil && connected.Load():
-		return nil, r.lostResponse(fmt.Errorf("no response from %s: %w", c.base.Host, err))
+		return nil, r.lostResponseError(fmt.Errorf("no response from %s: %w", c.base.Host, err))
 	case err != nil:
 		return nil, exitErrorf(exitUnavailable, "connect to %s: %w", c.base.Host, err)
 	}
@@ -199,13 +199,13 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 }
 
 // responseError converts an error response, or one that is not from the API.
-func (c *apiClient) responseError(r *apiRequest, res *http.Response, media string) error {
+func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType string) error {
 	code := statusExitCodes[res.StatusCode]
 	problem := new(console.Problem)
 	err := error(problem)
-	if media != "application/problem+json" || json.NewDecoder(res.Body).Decode(problem) != nil {
+	if mediaType != "application/problem+json" || json.NewDecoder(res.Body).Decode(problem) != nil {
 		if res.StatusCode >= http.StatusInternalServerError { // from a proxy, which may have forwarded the request
-			return r.lostResponse(fmt.Errorf("%s returned %s", c.base.Host, res.Status))
+			return r.lostResponseError(fmt.Errorf("%s returned %s", c.base.Host, res.Status))
 		}
 		err = fmt.Errorf("%s returned %s instead of an API response; check that --url is the console's URL, including its path", c.base.Redacted(), res.Status)
 		if code == exitNotFound { // must not be mistaken for a missing run
@@ -217,7 +217,7 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, media strin
 	case problem.Run != nil:
 		return exitErrorf(exitOutcomeUnknown, "%w; check with: escapement runs show %v", err, problem.Run)
 	case errors.Is(err, scheduler.ErrOutcomeUnknown), errors.Is(err, context.DeadlineExceeded):
-		return r.lostResponse(err)
+		return r.lostResponseError(err)
 	case res.StatusCode == http.StatusUnauthorized:
 		err = fmt.Errorf("%w; set ESCAPEMENT_TOKEN or ESCAPEMENT_PASSWORD", err)
 	case code == exitNotFound: // the server does not always name the resource
@@ -229,10 +229,10 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, media strin
 	return &exitError{err, cmp.Or(code, exitCode(err))}
 }
 
-// lostResponse wraps err for a request that may have reached the server but got no
+// lostResponseError wraps err for a request that may have reached the server but got no
 // usable response. A GET is reported as "server unavailable". Any other method is
 // reported as "outcome unknown", because the change may have been applied.
-func (r *apiRequest) lostResponse(err error) error {
+func (r *apiRequest) lostResponseError(err error) error {
 	if r.method == http.MethodGet {
 		return &exitError{err, exitUnavailable}
 	}

@@ -20,10 +20,10 @@ import (
 // An apiFlag sets one query parameter or body field. It only converts text to the
 // field's JSON type; the server validates the value.
 type apiFlag struct {
-	field   string
-	inQuery bool
-	schema  jsonSchema
-	texts   []string // one per occurrence
+	field     string
+	inQuery   bool
+	schema    jsonSchema
+	rawValues []string // one per occurrence
 }
 
 func (f *apiFlag) name() string { return strings.ReplaceAll(f.field, "_", "-") }
@@ -35,7 +35,7 @@ func (f *apiFlag) register(cmd *cobra.Command) {
 			usage = "filter by " + usage
 		}
 		if len(choices) == 0 && len(f.schema.Examples) > 0 {
-			usage += ", such as " + cell(f.schema.Examples[0])
+			usage += ", such as " + formatCell(f.schema.Examples[0])
 		}
 	}
 	if len(choices) > 0 && !strings.Contains(usage, choices[0]) {
@@ -50,17 +50,17 @@ func (f *apiFlag) register(cmd *cobra.Command) {
 }
 
 func (f *apiFlag) Set(text string) error {
-	f.texts = append(f.texts, text)
+	f.rawValues = append(f.rawValues, text)
 	return nil
 }
 
-func (f *apiFlag) String() string { return strings.Join(f.texts, ",") }
+func (f *apiFlag) String() string { return strings.Join(f.rawValues, ",") }
 
 func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boolean", "bool", 1) }
 
 // apply stores the flag's value in r's query or in body.
 func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) error {
-	value, err := parseValues(&f.schema, f.texts, stdin)
+	value, err := parseValues(&f.schema, f.rawValues, stdin)
 	if err != nil {
 		return exitErrorf(exitUsage, "invalid %s: %w", f.name(), err)
 	}
@@ -88,7 +88,7 @@ func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) err
 
 // parseValues combines the occurrences of a flag. Only arrays and objects may have
 // more than one.
-func parseValues(s *jsonSchema, texts []string, stdin io.Reader) (any, error) {
+func parseValues(s *jsonSchema, rawValues []string, stdin io.Reader) (any, error) {
 	kind := s.kind()
 	isArray := kind == "array" && s.Items != nil
 	if isArray {
@@ -97,8 +97,8 @@ func parseValues(s *jsonSchema, texts []string, stdin io.Reader) (any, error) {
 
 	var items []any
 	fields := make(map[string]any)
-	for _, text := range texts {
-		if isArray && len(texts) == 1 && strings.HasPrefix(text, "[") && json.Valid([]byte(text)) {
+	for _, text := range rawValues {
+		if isArray && len(rawValues) == 1 && strings.HasPrefix(text, "[") && json.Valid([]byte(text)) {
 			return json.RawMessage(text), nil
 		}
 		value, err := parseValue(kind, text, stdin)
@@ -117,7 +117,7 @@ func parseValues(s *jsonSchema, texts []string, stdin io.Reader) (any, error) {
 		return items, nil
 	case len(items) == 0:
 		return fields, nil
-	case len(texts) > 1:
+	case len(rawValues) > 1:
 		return nil, errors.New("must be given only once")
 	}
 	return items[0], nil

@@ -22,31 +22,31 @@ type importOptions struct {
 }
 
 func (a *app) importCommand() *cobra.Command {
-	var o importOptions
+	var opts importOptions
 	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules.yaml and commands.go", func(_ context.Context, paths []string) error {
-		return a.importFiles(paths, o)
+		return a.importFiles(paths, opts)
 	})
 	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
 
 	flags := cmd.Flags()
-	flags.StringVarP(&o.dir, "output", "o", ".", "`directory` for the two files, which must not exist yet")
-	flags.StringVar(&o.pkg, "package", "main", "Go package name")
-	flags.StringVar(&o.format, "format", importer.Auto, "crontab, system-crontab (with user names) or kubernetes")
-	flags.StringVar(&o.zone, "zone", "", "time zone of jobs that do not specify one")
-	flags.StringVar(&o.user, "user", "", "user who runs the commands of a user crontab")
-	flags.BoolVar(&o.dryRun, "dry-run", false, "report the result without writing files")
+	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the two files, which must not exist yet")
+	flags.StringVar(&opts.pkg, "package", "main", "Go package name")
+	flags.StringVar(&opts.format, "format", importer.Auto, "crontab, system-crontab (with user names) or kubernetes")
+	flags.StringVar(&opts.zone, "zone", "", "time zone of jobs that do not specify one")
+	flags.StringVar(&opts.user, "user", "", "user who runs the commands of a user crontab")
+	flags.BoolVar(&opts.dryRun, "dry-run", false, "report the result without writing files")
 	return cmd
 }
 
-func (a *app) importFiles(paths []string, o importOptions) error {
-	if !token.IsIdentifier(o.pkg) {
-		return exitErrorf(exitUsage, "--package must be a Go identifier, got %q", o.pkg)
+func (a *app) importFiles(paths []string, opts importOptions) error {
+	if !token.IsIdentifier(opts.pkg) {
+		return exitErrorf(exitUsage, "--package must be a Go identifier, got %q", opts.pkg)
 	}
-	if _, err := cron.Parse("@daily", cron.WithZone(o.zone)); err != nil {
+	if _, err := cron.Parse("@daily", cron.WithZone(opts.zone)); err != nil {
 		return exitErrorf(exitUsage, "--zone: %w", err)
 	}
 
-	im := &importer.Importer{Zone: o.zone, User: o.user}
+	im := &importer.Importer{Zone: opts.zone, User: opts.user}
 	for _, path := range paths {
 		text, err := readText(path, a.Stdin)
 		if err != nil {
@@ -55,12 +55,12 @@ func (a *app) importFiles(paths []string, o importOptions) error {
 		if path == "-" {
 			path = "stdin"
 		}
-		if err := im.Add(path, string(text), o.format); err != nil {
+		if err := im.Add(path, string(text), opts.format); err != nil {
 			return &exitError{err, exitUsage}
 		}
 	}
-	if len(im.Jobs) > 0 && !o.dryRun {
-		if err := a.writeImport(im, o); err != nil {
+	if len(im.Jobs) > 0 && !opts.dryRun {
+		if err := a.writeImport(im, opts); err != nil {
 			return err
 		}
 	}
@@ -82,20 +82,20 @@ func (a *app) importFiles(paths []string, o importOptions) error {
 }
 
 // writeImport creates both the schedule file and the Go file, or neither.
-func (a *app) writeImport(im *importer.Importer, o importOptions) error {
+func (a *app) writeImport(im *importer.Importer, opts importOptions) error {
 	schedules, err := im.ScheduleFile()
 	if err != nil {
 		return err
 	}
-	commands, err := im.GoFile(o.pkg)
+	commands, err := im.GoFile(opts.pkg)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(o.dir, 0o777); err != nil {
+	if err := os.MkdirAll(opts.dir, 0o777); err != nil {
 		return err
 	}
 
-	schedulesPath, commandsPath := filepath.Join(o.dir, "schedules.yaml"), filepath.Join(o.dir, "commands.go")
+	schedulesPath, commandsPath := filepath.Join(opts.dir, "schedules.yaml"), filepath.Join(opts.dir, "commands.go")
 	if err := createFile(schedulesPath, schedules, 0o666); err != nil {
 		return err
 	}

@@ -12,14 +12,14 @@ import (
 
 func (a *app) nodesCommand() *cobra.Command {
 	return parentCommand("nodes", "List and remove cluster members",
-		a.build(apiCommand{
-			use: "list", route: "GET nodes", short: "List cluster members", view: table("nodes", "id", "address", "voter", "leader", "contact", "behind"),
+		a.buildCommand(apiCommand{
+			use: "list", route: "GET nodes", short: "List cluster members", renderer: table("nodes", "id", "address", "voter", "leader", "contact", "behind"),
 		}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{
 			use: "workers", route: "GET nodes", short: "List local and remote workers",
-			view: table("workers", "node", "remote", "connected", "runs", "slots", "tasks"),
+			renderer: table("workers", "node", "remote", "connected", "runs", "slots", "tasks"),
 		}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{
 			use: "remove NODE", route: "DELETE nodes/{id}", confirm: "Remove node %q, so that it can rejoin only with an empty data directory?",
 		}),
 	)
@@ -48,8 +48,8 @@ func (a *app) awaitHealthy(ctx context.Context, wait time.Duration) (json.RawMes
 
 	for deadline := time.Now().Add(wait); ; {
 		var health json.RawMessage
-		err := a.client.call(ctx, get("health", nil), &health)
-		if err == nil && string(member(health, "ok")) != "true" {
+		err := a.client.call(ctx, newGetRequest("health", nil), &health)
+		if err == nil && string(jsonField(health, "ok")) != "true" {
 			err = exitErrorf(exitUnavailable, "the node is unhealthy")
 		}
 		if exitCode(err) != exitUnavailable || !time.Now().Before(deadline) || !clock.Sleep(ctx, 100*time.Millisecond) {

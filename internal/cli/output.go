@@ -20,7 +20,7 @@ type tableRenderer func(doc json.RawMessage) [][]string
 
 // print writes a result to standard output, as JSON if --json is set and otherwise
 // as tables, one renderer after another.
-func (a *app) print(result any, views ...tableRenderer) error {
+func (a *app) print(result any, renderers ...tableRenderer) error {
 	var doc bytes.Buffer
 	enc := json.NewEncoder(&doc)
 	enc.SetEscapeHTML(false)
@@ -35,14 +35,14 @@ func (a *app) print(result any, views ...tableRenderer) error {
 	}
 
 	var rows [][]string
-	for _, v := range views {
-		rows = appendSection(rows, v(doc.Bytes()))
+	for _, render := range renderers {
+		rows = appendSection(rows, render(doc.Bytes()))
 	}
 	var out bytes.Buffer
 	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
-			row[i] = escape(row[i])
+			row[i] = escapeControls(row[i])
 		}
 		_, _ = fmt.Fprintln(w, strings.Join(row, "\t")) // buffer writes cannot fail
 	}
@@ -77,11 +77,11 @@ func appendSection(rows, section [][]string) [][]string {
 // object. Each column is a field path, optionally preceded by "heading=".
 func table(path string, columns ...string) tableRenderer {
 	return func(doc json.RawMessage) [][]string {
-		value := lookup(doc, path)
+		value := jsonPath(doc, path)
 		if value == nil {
 			return nil
 		}
-		items := elements(value)
+		items := jsonElements(value)
 		rows := make([][]string, len(items)+1)
 		for _, column := range columns {
 			heading, field, _ := strings.Cut(column, "=")
@@ -98,12 +98,12 @@ func table(path string, columns ...string) tableRenderer {
 const maxErrorWidth = 80
 
 func tableCell(item json.RawMessage, field string) string {
-	text := fieldText(field, lookup(item, field))
+	text := fieldText(field, jsonPath(item, field))
 	switch {
-	case field == "state" && string(lookup(item, "retrying")) == "true":
+	case field == "state" && string(jsonPath(item, "retrying")) == "true":
 		return "retrying" // the name that --state uses
 	case (field == "from" || field == "to") && text != "-": // a rounded bound could lie outside its range
-		return strings.Trim(string(lookup(item, field)), `"`)
+		return strings.Trim(string(jsonPath(item, field)), `"`)
 	case field == "error" && len([]rune(text)) > maxErrorWidth:
 		return string([]rune(text)[:maxErrorWidth]) + "..."
 	}
@@ -121,7 +121,7 @@ func details(omit ...string) tableRenderer {
 		var visit func(prefix string, object json.RawMessage)
 		visit = func(prefix string, object json.RawMessage) {
 			for _, name := range fieldNames(object) {
-				path, value := prefix+name, member(object, name)
+				path, value := prefix+name, jsonField(object, name)
 				switch {
 				case slices.Contains(omit, path):
 				case slices.Contains(userFields, name):
@@ -130,10 +130,10 @@ func details(omit ...string) tableRenderer {
 					visit(path+".", value)
 				case bytes.HasPrefix(value, []byte("[{")):
 					tables = appendSection(tables, [][]string{{path + ":"}})
-					tables = append(tables, table("", fieldNames(elements(value)...)...)(value)...)
+					tables = append(tables, table("", fieldNames(jsonElements(value)...)...)(value)...)
 				default:
 					label := path + ":"
-					for _, item := range elements(value) {
+					for _, item := range jsonElements(value) {
 						rows, label = append(rows, []string{label, fieldText(name, item)}), ""
 					}
 				}
@@ -148,18 +148,18 @@ func details(omit ...string) tableRenderer {
 // as in the console.
 func fieldText(name string, value json.RawMessage) string {
 	if name == "error" || name == "reason" {
-		return message.Display(cell(value))
+		return message.Display(formatCell(value))
 	}
-	return cell(value)
+	return formatCell(value)
 }
 
-// cell formats a JSON value for display. Times lose their fractional seconds.
-func cell(value json.RawMessage) string {
+// formatCell formats a JSON value for display. Times lose their fractional seconds.
+func formatCell(value json.RawMessage) string {
 	var text string
 	if bytes.HasPrefix(value, []byte(`["`)) {
 		var items []string
-		for _, item := range elements(value) {
-			items = append(items, cell(item))
+		for _, item := range jsonElements(value) {
+			items = append(items, formatCell(item))
 		}
 		return strings.Join(items, ", ")
 	}
@@ -172,25 +172,25 @@ func cell(value json.RawMessage) string {
 	return cmp.Or(text, "-")
 }
 
-// lookup returns the value in doc at a dotted path such as "a.b", or nil if there
+// jsonPath returns the value in doc at a dotted path such as "a.b", or nil if there
 // is none. An empty path returns doc itself.
-func lookup(doc json.RawMessage, path string) json.RawMessage {
+func jsonPath(doc json.RawMessage, path string) json.RawMessage {
 	for name := range strings.FieldsFuncSeq(path, func(r rune) bool { return r == '.' }) {
-		doc = member(doc, name)
+		doc = jsonField(doc, name)
 	}
 	return doc
 }
 
-// member returns a field of a JSON object, or nil if there is none.
-func member(object json.RawMessage, name string) json.RawMessage {
+// jsonField returns a field of a JSON object, or nil if there is none.
+func jsonField(object json.RawMessage, name string) json.RawMessage {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(object, &fields) // other values have no fields
 	return fields[name]
 }
 
-// elements returns the elements of a JSON array. Any other value except null is
+// jsonElements returns the elements of a JSON array. Any other value except null is
 // returned as a slice of one element.
-func elements(value json.RawMessage) (items []json.RawMessage) {
+func jsonElements(value json.RawMessage) (items []json.RawMessage) {
 	if value != nil && json.Unmarshal(value, &items) != nil {
 		return []json.RawMessage{value}
 	}

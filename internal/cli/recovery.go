@@ -102,7 +102,7 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 		return err
 	}
 	snapshots := func(doc json.RawMessage) (rows [][]string) {
-		for _, history := range elements(member(doc, "histories")) {
+		for _, history := range jsonElements(jsonField(doc, "histories")) {
 			rows = appendSection(rows, table("snapshots", "snapshot=name", "time", "index", "bytes")(history))
 		}
 		return rows

@@ -31,31 +31,31 @@ type runPage struct {
 func (a *app) runsCommand() *cobra.Command {
 	return parentCommand("runs", "List, inspect and control runs",
 		a.listRunsCommand(),
-		a.build(apiCommand{use: "show RUN", route: "GET runs/{id}", short: "Show a run with its input, result and attempts", view: runDetails}),
-		a.build(apiCommand{use: "explain RUN", route: "GET runs/{id}/explain", view: details("run")}),
+		a.buildCommand(apiCommand{use: "show RUN", route: "GET runs/{id}", short: "Show a run with its input, result and attempts", renderer: runDetails}),
+		a.buildCommand(apiCommand{use: "explain RUN", route: "GET runs/{id}/explain", renderer: details("run")}),
 		a.logsCommand(),
 		a.buildEnqueue(apiCommand{
 			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
 			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --wait",
 		}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{
 			use: "enqueue-many RUNS", route: "POST runs/many", hidden: []string{"runs"}, idempotent: true, run: a.enqueueMany,
 			example: `  escapement runs enqueue-many '[{"task": "invoice.send", "input": 7, "unique": "7"}]' --skip-duplicates` + "\n  escapement runs enqueue-many @runs.json",
 		}),
-		a.build(apiCommand{
-			use: "reschedule RUN", route: "POST runs/{id}/reschedule", view: table("", "id", "task", "state", "queue", "priority", "due"),
+		a.buildCommand(apiCommand{
+			use: "reschedule RUN", route: "POST runs/{id}/reschedule", renderer: table("", "id", "task", "state", "queue", "priority", "due"),
 			example: "  escapement runs reschedule 178f35 --in 2h --priority high",
 		}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{
 			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"},
 			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
-		a.build(apiCommand{use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, view: table("", runColumns...)}),
+		a.buildCommand(apiCommand{use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, renderer: table("", runColumns...)}),
 		a.bulkCommand("Cancel", "first"),
-		a.build(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", view: table("", "id", "task", "state", "paused")}),
-		a.build(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", view: table("", "id", "task", "state", "paused")}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", renderer: table("", "id", "task", "state", "paused")}),
+		a.buildCommand(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", renderer: table("", "id", "task", "state", "paused")}),
+		a.buildCommand(apiCommand{
 			use: "signal RUN NAME [VALUE]", route: "POST runs/{id}/signals/{name}", idempotent: true, run: a.sendSignal,
 			example: `  escapement runs signal 178f35 go-live '{"approved": true}'`,
 		}),
@@ -72,21 +72,21 @@ func (a *app) resolveRunID(ctx context.Context, text string) (string, error) {
 		return "", exitErrorf(exitUsage, "%q is not a run ID", text)
 	}
 	var page runPage
-	if err := a.client.call(ctx, get("runs", url.Values{"id": {text}}), &page); err != nil {
+	if err := a.client.call(ctx, newGetRequest("runs", url.Values{"id": {text}}), &page); err != nil {
 		return "", err
 	}
 	switch len(page.Runs) {
 	case 0:
 		return "", exitErrorf(exitNotFound, "no recent run has an ID that ends in %q", text)
 	case 1:
-		return cell(member(page.Runs[0], "id")), nil
+		return formatCell(jsonField(page.Runs[0], "id")), nil
 	}
 	return "", exitErrorf(exitUsage, "%q is ambiguous; list the matches with: escapement runs list --id %[1]s", text)
 }
 
 func (a *app) listRunsCommand() *cobra.Command {
 	var limit uint32
-	cmd := a.build(apiCommand{
+	cmd := a.buildCommand(apiCommand{
 		use: "list", route: "GET runs", hidden: []string{"limit"},
 		example: "  escapement runs list --state failed,retrying --from -2h\n  escapement runs list --meta order=4711",
 		run: func(ctx context.Context, r *apiRequest, _ []string) error {
@@ -134,19 +134,19 @@ func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 		if err := a.client.call(ctx, r, &run); err != nil {
 			return err
 		}
-		id := cell(member(run, "id"))
+		id := formatCell(jsonField(run, "id"))
 		if !wait {
 			return a.print(run, func(json.RawMessage) [][]string { return [][]string{{id}} })
 		}
 
 		a.notef("Enqueued run %s.", id)
-		err := a.waitForRun(ctx, get("runs/"+id, nil))
+		err := a.waitForRun(ctx, newGetRequest("runs/"+id, nil))
 		if exitCode(err) == exitUnavailable { // that code would invite a second enqueue
 			return exitErrorf(exitOutcomeUnknown, "%w; continue with: escapement runs wait %s", err, id)
 		}
 		return err
 	}
-	cmd := a.build(c)
+	cmd := a.buildCommand(c)
 	cmd.Flags().BoolVar(&wait, "wait", false, "wait for the run to finish, and fail unless it succeeds")
 	return cmd
 }
@@ -170,11 +170,11 @@ func (a *app) waitForRun(ctx context.Context, r *apiRequest) error {
 		if err := a.client.call(ctx, r, &run); err != nil {
 			return false, err
 		}
-		if next := member(run, "continued_as"); next != nil {
-			r = get("runs/"+cell(next), nil)
+		if next := jsonField(run, "continued_as"); next != nil {
+			r = newGetRequest("runs/"+formatCell(next), nil)
 			return false, nil
 		}
-		err := json.Unmarshal(member(run, "state"), &state)
+		err := json.Unmarshal(jsonField(run, "state"), &state)
 		return state.Final(), err
 	})
 	stop()

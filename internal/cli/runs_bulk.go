@@ -21,7 +21,7 @@ import (
 func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 	action := strings.ToLower(verb)
 	var dryRun bool
-	cmd := a.build(apiCommand{
+	cmd := a.buildCommand(apiCommand{
 		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"),
 		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state retrying", action),
 		run: func(ctx context.Context, r *apiRequest, ids []string) error {
@@ -74,7 +74,7 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	query := maps.Clone(r.query)
 	query.Set("action", strings.ToLower(verb))
 	var preview console.Preview
-	if err := a.client.call(ctx, get("runs/preview", query), &preview); err != nil {
+	if err := a.client.call(ctx, newGetRequest("runs/preview", query), &preview); err != nil {
 		return err
 	}
 	switch {
@@ -110,7 +110,7 @@ func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error
 	defer stop()
 
 	err := a.client.poll(ctx, func() (bool, error) {
-		err := a.client.call(ctx, get(path, nil), op)
+		err := a.client.call(ctx, newGetRequest(path, nil), op)
 		done.Store(int64(op.Done))
 		return slices.Contains([]string{"done", "stopped", "failed"}, op.State), err
 	})

@@ -17,7 +17,7 @@ import (
 
 func (a *app) logsCommand() *cobra.Command {
 	logs := &logPrinter{app: a, next: make(map[int]int64)}
-	cmd := a.build(apiCommand{
+	cmd := a.buildCommand(apiCommand{
 		use: "logs RUN", route: "GET runs/{id}/log", short: "Print or follow a run's log", hidden: []string{"as"},
 		run: func(ctx context.Context, r *apiRequest, _ []string) error { return logs.run(ctx, r) },
 	})
@@ -96,6 +96,6 @@ func (p *logPrinter) print(line scheduler.LogLine, encoded string) error {
 		source = line.Level.String()
 	}
 	text := fmt.Sprintf("%s  %d  %-6s  %s", line.Time.Format("2006-01-02T15:04:05.000Z07:00"), line.Attempt, source, line.Text)
-	_, err := fmt.Fprintln(p.app.Stdout, escape(text))
+	_, err := fmt.Fprintln(p.app.Stdout, escapeControls(text))
 	return err
 }

@@ -13,37 +13,37 @@ var scheduleColumns = []string{"id", "task", "version", "paused", "next", "trigg
 func (a *app) schedulesCommand() *cobra.Command {
 	row := table("", scheduleColumns...)
 	return parentCommand("schedules", "List, inspect and change schedules",
-		a.build(apiCommand{use: "list", route: "GET schedules", short: "List schedules", view: table("schedules", scheduleColumns...)}),
-		a.build(apiCommand{
-			use: "show SCHEDULE", route: "GET schedules/{id}", short: "Show a schedule with its definition", view: details("says", "last", "definition.id"),
+		a.buildCommand(apiCommand{use: "list", route: "GET schedules", short: "List schedules", renderer: table("schedules", scheduleColumns...)}),
+		a.buildCommand(apiCommand{
+			use: "show SCHEDULE", route: "GET schedules/{id}", short: "Show a schedule with its definition", renderer: details("says", "last", "definition.id"),
 		}),
 		a.setScheduleCommand(),
-		a.build(apiCommand{use: "delete SCHEDULE", route: "DELETE schedules/{id}", confirm: "Delete schedule %q?"}),
-		a.build(apiCommand{use: "pause SCHEDULE", route: "POST schedules/{id}/pause", view: row}),
-		a.build(apiCommand{use: "resume SCHEDULE", route: "POST schedules/{id}/resume", view: row}),
+		a.buildCommand(apiCommand{use: "delete SCHEDULE", route: "DELETE schedules/{id}", confirm: "Delete schedule %q?"}),
+		a.buildCommand(apiCommand{use: "pause SCHEDULE", route: "POST schedules/{id}/pause", renderer: row}),
+		a.buildCommand(apiCommand{use: "resume SCHEDULE", route: "POST schedules/{id}/resume", renderer: row}),
 		a.buildEnqueue(apiCommand{use: "run SCHEDULE", route: "POST schedules/{id}/run"}),
-		a.build(apiCommand{
+		a.buildCommand(apiCommand{
 			use: "backfill SCHEDULE", route: "POST schedules/{id}/backfill", confirm: "Run all ticks of schedule %q in this range that have not run?",
 			example: "  escapement schedules backfill digest --from -48h --to now", required: []string{"from", "to"},
 		}),
-		a.build(apiCommand{use: "ticks SCHEDULE", route: "GET schedules/{id}/ticks", view: table("ticks", "at", "until", "outcome", "run", "state", "reason")}),
-		a.build(apiCommand{
-			use: "explain SCHEDULE", route: "GET schedules/{id}/explain", view: details("run"),
+		a.buildCommand(apiCommand{use: "ticks SCHEDULE", route: "GET schedules/{id}/ticks", renderer: table("ticks", "at", "until", "outcome", "run", "state", "reason")}),
+		a.buildCommand(apiCommand{
+			use: "explain SCHEDULE", route: "GET schedules/{id}/explain", renderer: details("run"),
 			example: "  escapement schedules explain digest --at 2026-01-05T09:00:00Z", required: []string{"at"},
 		}),
-		a.build(apiCommand{
-			use: "versions SCHEDULE", route: "GET schedules/{id}/versions", view: table("versions", "version", "current", "at", "author", "trigger=says.en", "note"),
+		a.buildCommand(apiCommand{
+			use: "versions SCHEDULE", route: "GET schedules/{id}/versions", renderer: table("versions", "version", "current", "at", "author", "trigger=says.en", "note"),
 		}),
-		a.build(apiCommand{use: "rollback SCHEDULE VERSION", route: "POST schedules/{id}/rollback", argFields: []string{"version"}, view: row}),
-		a.build(apiCommand{use: "promote SCHEDULE", route: "POST schedules/{id}/promote", view: row}),
-		a.build(apiCommand{use: "revert SCHEDULE", route: "POST schedules/{id}/revert", view: row}),
+		a.buildCommand(apiCommand{use: "rollback SCHEDULE VERSION", route: "POST schedules/{id}/rollback", argFields: []string{"version"}, renderer: row}),
+		a.buildCommand(apiCommand{use: "promote SCHEDULE", route: "POST schedules/{id}/promote", renderer: row}),
+		a.buildCommand(apiCommand{use: "revert SCHEDULE", route: "POST schedules/{id}/revert", renderer: row}),
 	)
 }
 
 func (a *app) setScheduleCommand() *cobra.Command {
 	var unset []string
 	var version uint
-	cmd := a.build(apiCommand{
+	cmd := a.buildCommand(apiCommand{
 		use: "set SCHEDULE", route: "POST schedules", short: "Create a schedule, or update the given fields", argFields: []string{"id"},
 		example: "  escapement schedules set digest --task email.send --cron '0 9 * * MON-FRI' --zone Europe/Berlin",
 		run: func(ctx context.Context, r *apiRequest, _ []string) error {

@@ -111,7 +111,7 @@ func (s *jsonSchema) kind() string {
 		return "time"
 	case name == "" && len(s.Enum) > 0:
 		return "string"
-	case cell(member(s.AdditionalProperties, "type")) == "string":
+	case formatCell(jsonField(s.AdditionalProperties, "type")) == "string":
 		return "key=value"
 	}
 	return cmp.Or(name, "json")
@@ -121,7 +121,7 @@ func (s *jsonSchema) kind() string {
 func (s *jsonSchema) choices() (values []string) {
 	for _, value := range cmp.Or(s.Items, s).Enum {
 		if string(value) != "null" {
-			values = append(values, cell(value))
+			values = append(values, formatCell(value))
 		}
 	}
 	return values

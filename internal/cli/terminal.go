@@ -18,8 +18,8 @@ func isControl(r rune) bool {
 	return unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp)
 }
 
-// escape replaces control characters and invalid UTF-8 with Go escape sequences.
-func escape(text string) string {
+// escapeControls replaces control characters and invalid UTF-8 with Go escape sequences.
+func escapeControls(text string) string {
 	var b strings.Builder
 	for text != "" {
 		r, size := utf8.DecodeRuneInString(text)
@@ -35,7 +35,7 @@ func escape(text string) string {
 
 // notef prints one escaped line to standard error.
 func (a *app) notef(format string, args ...any) {
-	a.writeStderr(escape(fmt.Sprintf(format, args...)) + "\n")
+	a.writeStderr(escapeControls(fmt.Sprintf(format, args...)) + "\n")
 }
 
 func (a *app) writeStderr(text string) {
@@ -51,7 +51,7 @@ func (a *app) confirm(ctx context.Context, question string) error {
 		return exitErrorf(exitUsage, "%s Pass --yes to confirm", question)
 	}
 
-	a.writeStderr(escape(question) + " [y/N] ")
+	a.writeStderr(escapeControls(question) + " [y/N] ")
 	answers := make(chan string, 1)
 	go func() { // a terminal read cannot be interrupted; it ends with the process
 		line, _ := bufio.NewReader(a.Stdin).ReadString('\n')
@@ -84,7 +84,7 @@ func (a *app) showProgress(status func() string) (stop func()) {
 		for {
 			select {
 			case <-ticker.C:
-				a.writeStderr(fmt.Sprintf("%s%s (%v)%s", clearLine, escape(status()), time.Since(start).Round(time.Second), newline))
+				a.writeStderr(fmt.Sprintf("%s%s (%v)%s", clearLine, escapeControls(status()), time.Since(start).Round(time.Second), newline))
 			case <-done:
 				a.writeStderr(clearLine)
 				return

@@ -52,18 +52,18 @@ type IncidentTracker[T any] struct {
 	Delay time.Duration // how long a problem must be present to open, or absent to resolve
 	Send  func(context.Context, Incident[T]) error
 
-	changing map[string]time.Time // by key: when a problem appeared or disappeared, until Delay has passed
+	changedSince map[string]time.Time // by key: when a problem appeared or disappeared, until Delay has passed
 }
 
 // Reset restarts the delays before incidents open or resolve. Call it after a gap
 // in the calls to Observe.
-func (t *IncidentTracker[T]) Reset() { t.changing = nil }
+func (t *IncidentTracker[T]) Reset() { t.changedSince = nil }
 
 // Observe opens an incident for each problem that has lasted for t.Delay, and
 // resolves those whose problem has been absent that long.
-func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) error {
-	now, previous := time.Now(), t.changing
-	t.changing = make(map[string]time.Time)
+func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[T]) error {
+	now, previous := time.Now(), t.changedSince
+	t.changedSince = make(map[string]time.Time)
 	delayElapsed := func(key string) bool {
 		since, ok := previous[key]
 		if !ok {
@@ -72,7 +72,7 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) e
 		if now.Sub(since) >= t.Delay {
 			return true
 		}
-		t.changing[key] = since
+		t.changedSince[key] = since
 		return false
 	}
 
@@ -82,8 +82,8 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) e
 			return err
 		}
 		stored[r.Key] = true
-		_, present := o.Problems[r.Key]
-		present = present || o.KeepOpen != nil && o.KeepOpen(r.Key, r.Value.Problem)
+		_, present := active.Problems[r.Key]
+		present = present || active.KeepOpen != nil && active.KeepOpen(r.Key, r.Value.Problem)
 		if present || !r.Value.Resolved.IsZero() || !delayElapsed(r.Key) {
 			continue
 		}
@@ -93,12 +93,12 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, o ActiveProblems[T]) e
 		}
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(o.Problems)) {
+	for _, key := range slices.Sorted(maps.Keys(active.Problems)) {
 		if stored[key] || len(stored) >= MaxIncidents || !delayElapsed(key) {
 			continue
 		}
 		stored[key] = true
-		if _, err := t.Store.Put(ctx, key, Incident[T]{ID: rand.Text(), Problem: o.Problems[key], Opened: now.UTC()}, 0); err != nil {
+		if _, err := t.Store.Put(ctx, key, Incident[T]{ID: rand.Text(), Problem: active.Problems[key], Opened: now.UTC()}, 0); err != nil {
 			return err
 		}
 	}

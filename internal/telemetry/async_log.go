@@ -12,63 +12,63 @@ import (
 // The handler's level is also queried there, and cached for a second.
 type asyncLog struct {
 	*callbackQueue[logEntry]
-	to         slog.Handler
-	lowest     atomic.Int64 // cached minimum level
-	levelState atomic.Int32 // stale, refreshing or fresh
+	handler    slog.Handler
+	minLevel   atomic.Int64 // cached minimum level
+	levelState atomic.Int32 // levelStale, levelRefreshing or levelFresh
 }
 
 const (
-	stale int32 = iota // refreshed on next use
-	refreshing
-	fresh
+	levelStale int32 = iota // refreshed on next use
+	levelRefreshing
+	levelFresh
 )
 
 const (
-	maxLines  = 1024
-	levelsFor = time.Second
+	maxQueuedRecords = 1024
+	levelCacheTTL    = time.Second
 )
 
 type logEntry struct {
-	from   *logHandler
-	record slog.Record
+	handler *logHandler
+	record  slog.Record
 }
 
-func newAsyncLog(to slog.Handler) *asyncLog {
-	l := &asyncLog{to: to}
-	l.lowest.Store(math.MinInt64) // accept everything until the level is known
-	l.levelState.Store(refreshing)
-	l.callbackQueue = newQueue(maxLines, l.write)
-	l.missed, l.begin = l.logDropped, l.refreshLevel
+func newAsyncLog(handler slog.Handler) *asyncLog {
+	l := &asyncLog{handler: handler}
+	l.minLevel.Store(math.MinInt64) // accept everything until the level is known
+	l.levelState.Store(levelRefreshing)
+	l.callbackQueue = newCallbackQueue(maxQueuedRecords, l.write)
+	l.onDropped, l.beforeBatch = l.logDropped, l.refreshLevel
 	return l
 }
 
-func (l *asyncLog) logger() *slog.Logger { return slog.New(&logHandler{lines: l, made: l.to}) }
+func (l *asyncLog) logger() *slog.Logger { return slog.New(&logHandler{lines: l, derived: l.handler}) }
 
 func (l *asyncLog) enabled(level slog.Level) bool {
-	if l.levelState.Load() == stale && l.levelState.CompareAndSwap(stale, refreshing) {
+	if l.levelState.Load() == levelStale && l.levelState.CompareAndSwap(levelStale, levelRefreshing) {
 		l.wake()
 	}
-	return int64(level) >= l.lowest.Load()
+	return int64(level) >= l.minLevel.Load()
 }
 
 // refreshLevel updates the cached minimum level of the application's log handler.
 // It does nothing unless a refresh was requested.
 func (l *asyncLog) refreshLevel() {
-	if l.levelState.Load() != refreshing {
+	if l.levelState.Load() != levelRefreshing {
 		return
 	}
-	lowest := int64(math.MaxInt64)
+	minLevel := int64(math.MaxInt64)
 	for _, level := range [...]slog.Level{slog.LevelError, slog.LevelWarn, slog.LevelInfo, slog.LevelDebug} {
-		if l.to.Enabled(noSpan, level) {
-			lowest = int64(level)
+		if l.handler.Enabled(noSpan, level) {
+			minLevel = int64(level)
 		}
 	}
-	l.lowest.Store(lowest)
-	l.levelState.Store(fresh)
-	time.AfterFunc(levelsFor, func() { l.levelState.Store(stale) })
+	l.minLevel.Store(minLevel)
+	l.levelState.Store(levelFresh)
+	time.AfterFunc(levelCacheTTL, func() { l.levelState.Store(levelStale) })
 }
 
-func (l *asyncLog) write(v logEntry) { writeIfEnabled(v.from.target(), v.record) }
+func (l *asyncLog) write(entry logEntry) { writeIfEnabled(entry.handler.target(), entry.record) }
 
 const keyLines = "lines" // a count
 
@@ -76,22 +76,22 @@ const keyLines = "lines" // a count
 func (l *asyncLog) logDropped(n int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 	r.AddAttrs(slog.Int(keyLines, n))
-	writeIfEnabled(l.to, r)
+	writeIfEnabled(l.handler, r)
 }
 
-func writeIfEnabled(to slog.Handler, r slog.Record) {
-	if to.Enabled(noSpan, r.Level) {
-		_ = to.Handle(noSpan, r) // there is nowhere to report it
+func writeIfEnabled(handler slog.Handler, r slog.Record) {
+	if handler.Enabled(noSpan, r.Level) {
+		_ = handler.Handle(noSpan, r) // there is nowhere to report it
 	}
 }
 
 // A logHandler enqueues records. Values, attributes and groups are resolved on
 // delivery, since that runs application code.
 type logHandler struct {
-	lines *asyncLog
-	of    *logHandler
-	with  func(slog.Handler) slog.Handler // derives this handler from the parent's
-	made  slog.Handler                    // cached by target; accessed only by the queue's goroutine
+	lines   *asyncLog
+	parent  *logHandler
+	derive  func(slog.Handler) slog.Handler // derives this handler from the parent's
+	derived slog.Handler                    // cached by target; accessed only by the queue's goroutine
 }
 
 func (h *logHandler) Enabled(_ context.Context, level slog.Level) bool { return h.lines.enabled(level) }
@@ -102,17 +102,17 @@ func (h *logHandler) Handle(_ context.Context, r slog.Record) error {
 }
 
 func (h *logHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithAttrs(attrs) }}
+	return &logHandler{lines: h.lines, parent: h, derive: func(handler slog.Handler) slog.Handler { return handler.WithAttrs(attrs) }}
 }
 
 func (h *logHandler) WithGroup(name string) slog.Handler {
-	return &logHandler{lines: h.lines, of: h, with: func(to slog.Handler) slog.Handler { return to.WithGroup(name) }}
+	return &logHandler{lines: h.lines, parent: h, derive: func(handler slog.Handler) slog.Handler { return handler.WithGroup(name) }}
 }
 
 // target returns the application's handler with h's attributes and groups applied.
 func (h *logHandler) target() slog.Handler {
-	if h.made == nil {
-		h.made = h.with(h.of.target())
+	if h.derived == nil {
+		h.derived = h.derive(h.parent.target())
 	}
-	return h.made
+	return h.derived
 }

@@ -39,31 +39,31 @@ func newLog(t *testing.T, level slog.Leveler, before func(slog.Record)) (*teleme
 		}
 		return a
 	}})
-	tel, err := telemetry.New(nil, nil, &delayed{text, before})
+	tel, err := telemetry.New(nil, nil, &hookedHandler{text, before})
 	tel = mustNew(t, tel, err)
 	t.Cleanup(func() { _ = tel.Close() })
 	return tel, tel.Logger(), p
 }
 
-// delayed calls a function before each line.
-type delayed struct {
+// hookedHandler calls a function before each line.
+type hookedHandler struct {
 	slog.Handler
 	before func(slog.Record)
 }
 
-func (d *delayed) Handle(ctx context.Context, r slog.Record) error {
+func (d *hookedHandler) Handle(ctx context.Context, r slog.Record) error {
 	if d.before != nil {
 		d.before(r)
 	}
 	return d.Handler.Handle(ctx, r)
 }
 
-func (d *delayed) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return &delayed{d.Handler.WithAttrs(attrs), d.before}
+func (d *hookedHandler) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return &hookedHandler{d.Handler.WithAttrs(attrs), d.before}
 }
 
-func (d *delayed) WithGroup(name string) slog.Handler {
-	return &delayed{d.Handler.WithGroup(name), d.before}
+func (d *hookedHandler) WithGroup(name string) slog.Handler {
+	return &hookedHandler{d.Handler.WithGroup(name), d.before}
 }
 
 // take returns and clears the buffered lines.

@@ -16,8 +16,8 @@ import (
 func BenchmarkOff(b *testing.B) {
 	tel, err := telemetry.New(nil, nil, nil)
 	tel = mustNew(b, tel, err)
-	run(b, tel, counting)
-	run(b, tel, tracing)
+	run(b, tel, metricCalls)
+	run(b, tel, traceCalls)
 }
 
 // BenchmarkSDK measures every call with OpenTelemetry's SDK; the spans are sampled and thrown away.
@@ -27,14 +27,14 @@ func BenchmarkSDK(b *testing.B) {
 	tel = mustNew(b, tel, err)
 	tel.Start()
 	defer func() { _ = tel.Close() }()
-	run(b, tel, counting)
-	run(b, tel, tracing)
+	run(b, tel, metricCalls)
+	run(b, tel, traceCalls)
 }
 
 // BenchmarkSDK_Unsampled measures spans that the sampler drops.
 func BenchmarkSDK_Unsampled(b *testing.B) {
 	tel, err := telemetry.New(nil, sdktrace.NewTracerProvider(sdktrace.WithSampler(sdktrace.NeverSample())), nil)
-	run(b, mustNew(b, tel, err), tracing)
+	run(b, mustNew(b, tel, err), traceCalls)
 }
 
 func run(b *testing.B, tel *telemetry.Telemetry, calls []call) {

@@ -10,71 +10,71 @@ import (
 // the scheduler, on a dedicated goroutine. Producers never block: overflow is
 // dropped and counted.
 type callbackQueue[T any] struct {
-	capacity int
-	gather   time.Duration // batching delay after a wake-up
-	deliver  func(T)       // calls the application
-	missed   func(n int)   // if set, receives the number dropped
-	begin    func()        // if set, runs after each wake-up
+	capacity    int
+	batchDelay  time.Duration // batching delay after a wake-up
+	deliver     func(T)       // calls the application
+	onDropped   func(n int)   // if set, receives the number dropped
+	beforeBatch func()        // if set, runs after each wake-up
 
-	woken     chan struct{}
-	ended     chan struct{} // closed when run returns
+	wakeup    chan struct{}
+	done      chan struct{} // closed when run returns
 	abandoned atomic.Bool   // set to discard undelivered values
 
 	mu      sync.Mutex // guards all below
-	waiting []T
-	lost    int  // dropped since the last take
+	pending []T
+	dropped int  // dropped since the last take
 	closing bool // run returns once empty
 }
 
-// maxKept limits the buffer retained after a burst.
-const maxKept = 1 << 14
+// maxRetainedCapacity limits the buffer retained after a burst.
+const maxRetainedCapacity = 1 << 14
 
-func newQueue[T any](room int, deliver func(T)) *callbackQueue[T] {
-	return &callbackQueue[T]{capacity: room, deliver: deliver, woken: make(chan struct{}, 1), ended: make(chan struct{})}
+func newCallbackQueue[T any](capacity int, deliver func(T)) *callbackQueue[T] {
+	return &callbackQueue[T]{capacity: capacity, deliver: deliver, wakeup: make(chan struct{}, 1), done: make(chan struct{})}
 }
 
 // put enqueues values, dropping any overflow. It may be called under any lock.
-func (q *callbackQueue[T]) put(all ...T) {
+func (q *callbackQueue[T]) put(values ...T) {
 	q.mu.Lock()
-	before := len(q.waiting)
-	fit := min(len(all), q.capacity-before)
-	q.waiting = append(q.waiting, all[:fit]...)
-	q.lost += len(all) - fit
+	before := len(q.pending)
+	accepted := min(len(values), q.capacity-before)
+	q.pending = append(q.pending, values[:accepted]...)
+	q.dropped += len(values) - accepted
 	q.mu.Unlock()
 
 	half := q.capacity / 2 // a half-full queue ends the batching delay
-	if before == 0 || before < half && before+fit >= half {
+	if before == 0 || before < half && before+accepted >= half {
 		q.wake()
 	}
 }
 
 func (q *callbackQueue[T]) wake() {
 	select {
-	case q.woken <- struct{}{}:
+	case q.wakeup <- struct{}{}:
 	default: // already signaled
 	}
 }
 
 // run passes values to the callback until the queue is drained after close, or abandoned.
 func (q *callbackQueue[T]) run() {
-	defer close(q.ended)
+	defer close(q.done)
 	var batch []T
 	for {
-		if q.begin != nil {
-			q.guard(q.begin)
+		if q.beforeBatch != nil {
+			q.callSafely(q.beforeBatch)
 		}
 
 		// Report drops after the batch, which preserves their position.
-		var lost int
+		var dropped int
 		var closing bool
-		batch, lost, closing = q.take(batch)
+		batch, dropped, closing = q.take(batch)
 		for rest := batch; len(rest) > 0 && !q.abandoned.Load(); {
-			if !q.guard(func() { q.deliverAll(&rest) }) {
-				lost++
+			if !q.callSafely(func() { q.deliverAll(&rest) }) {
+				dropped++
 			}
 		}
-		if lost > 0 && q.missed != nil && !q.abandoned.Load() {
-			q.guard(func() { q.missed(lost) })
+		if dropped > 0 && q.onDropped != nil && !q.abandoned.Load() {
+			q.callSafely(func() { q.onDropped(dropped) })
 		}
 
 		switch {
@@ -98,34 +98,34 @@ func (q *callbackQueue[T]) deliverAll(rest *[]T) {
 
 // wait blocks until values are queued, and then briefly to let a batch form.
 func (q *callbackQueue[T]) wait() {
-	<-q.woken
-	if q.gather == 0 {
+	<-q.wakeup
+	if q.batchDelay == 0 {
 		return
 	}
-	timer := time.NewTimer(q.gather)
+	timer := time.NewTimer(q.batchDelay)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
-	case <-q.woken: // the batch is full, or the queue is closed
+	case <-q.wakeup: // the batch is full, or the queue is closed
 	}
 }
 
 // take returns the pending values and the drop count, and resets both. The previous
 // batch is reused as the queue's buffer.
-func (q *callbackQueue[T]) take(previous []T) (batch []T, lost int, closing bool) {
+func (q *callbackQueue[T]) take(previous []T) (batch []T, dropped int, closing bool) {
 	clear(previous)
-	if cap(previous) > maxKept {
+	if cap(previous) > maxRetainedCapacity {
 		previous = nil
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	batch, lost = q.waiting, q.lost
-	q.waiting, q.lost = previous[:0], 0
-	return batch, lost, q.closing
+	batch, dropped = q.pending, q.dropped
+	q.pending, q.dropped = previous[:0], 0
+	return batch, dropped, q.closing
 }
 
-// guard runs application code and returns false if it panicked.
-func (q *callbackQueue[T]) guard(call func()) (returned bool) {
+// callSafely runs application code and returns false if it panicked.
+func (q *callbackQueue[T]) callSafely(call func()) (returned bool) {
 	defer func() {
 		if !returned {
 			_ = recover() // counted as dropped

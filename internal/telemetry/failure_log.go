@@ -30,42 +30,42 @@ type suppressedFailures struct {
 type failedAttempt struct {
 	level slog.Level
 	failureDedupKey
-	stack string
-	run   *store.Run
-	next  time.Duration
+	stack      string
+	run        *store.Run
+	retryDelay time.Duration
 }
 
 const (
-	failuresEvery = time.Second
-	maxKinds      = 1000    // beyond this, failures are keyed by message only
-	maxText       = 1 << 10 // bytes of an error, and of a stack
+	failureLogInterval = time.Second
+	maxFailureKeys     = 1000    // beyond this, failures are keyed by message only
+	maxErrorBytes      = 1 << 10 // bytes of an error, and of a stack
 )
 
 const (
-	keyTask    = "task"
-	keyRun     = "run_id"
-	keyAttempt = "attempt"
-	keyOf      = "of" // the number of the last attempt, if all fail
-	keyNext    = "next"
-	keyLeftOut = "left_out"
-	keyError   = "error"
-	keyStack   = "stack"
+	keyTask        = "task"
+	keyRun         = "run_id"
+	keyAttempt     = "attempt"
+	keyLastAttempt = "of" // the number of the last attempt, if all fail
+	keyRetryDelay  = "next"
+	keySuppressed  = "left_out"
+	keyError       = "error"
+	keyStack       = "stack"
 )
 
 const (
-	workerLost  = "worker lost during attempt"
-	interrupted = "attempt interrupted; run will restart"
-	misfit      = "workflow code does not match its recorded steps"
-	unread      = "cannot decode input; attempt not counted"
+	msgWorkerLost       = "worker lost during attempt"
+	msgInterrupted      = "attempt interrupted; run will restart"
+	msgWorkflowMismatch = "workflow code does not match its recorded steps"
+	msgUndecodableInput = "cannot decode input; attempt not counted"
 )
 
 // Failed logs an unsuccessful attempt, unless it was canceled. r is the run after
-// the attempt, and next is its retry delay.
-func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Duration) {
-	if t == nil || t.lines == nil {
+// the attempt.
+func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, retryDelay time.Duration) {
+	if t == nil || t.logs == nil {
 		return
 	}
-	f := failedAttempt{level: slog.LevelWarn, run: r, next: next}
+	f := failedAttempt{level: slog.LevelWarn, run: r, retryDelay: retryDelay}
 	f.task = r.Spec.Task
 	panicked := false
 	if m := r.More; m != nil {
@@ -76,15 +76,15 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 	case r.State == store.Failed:
 		f.level, f.message = slog.LevelError, "run failed permanently"
 	case outcome == store.OutcomeCrashed:
-		f.message = workerLost
+		f.message = msgWorkerLost
 	case outcome == store.OutcomeInterrupted: // omit the previous attempt's error
-		f.level, f.message, f.text = slog.LevelInfo, interrupted, ""
+		f.level, f.message, f.text = slog.LevelInfo, msgInterrupted, ""
 	case outcome != store.OutcomeFailed && outcome != store.OutcomeRetryAfter && outcome != store.OutcomeUnreadable && outcome != store.OutcomeMisfit:
 		return
 	case outcome == store.OutcomeMisfit:
-		f.message = misfit
+		f.message = msgWorkflowMismatch
 	case outcome == store.OutcomeUnreadable:
-		f.message = unread
+		f.message = msgUndecodableInput
 	case panicked:
 		f.level, f.message = slog.LevelError, "handler panicked"
 	default:
@@ -97,19 +97,19 @@ func (t *Telemetry) Failed(r *store.Run, outcome store.Outcome, next time.Durati
 	// Stacks contain addresses, so exclude them from the key.
 	if panicked {
 		if text, stack, ok := strings.Cut(f.text, "\n\ngoroutine "); ok {
-			f.text, f.stack = text, cut("goroutine "+stack)
+			f.text, f.stack = text, truncate("goroutine "+stack)
 		}
 	}
-	f.text = cut(f.text)
+	f.text = truncate(f.text)
 	t.failures.add(f)
 }
 
-func cut(text string) string {
-	if len(text) <= maxText {
+func truncate(text string) string {
+	if len(text) <= maxErrorBytes {
 		return text
 	}
-	const mark = "…"
-	return strings.ToValidUTF8(text[:maxText-len(mark)], "") + mark
+	const ellipsis = "…"
+	return strings.ToValidUTF8(text[:maxErrorBytes-len(ellipsis)], "") + ellipsis
 }
 
 func (l *failureLog) add(f failedAttempt) {
@@ -118,32 +118,32 @@ func (l *failureLog) add(f failedAttempt) {
 	if l.recent == nil {
 		return
 	}
-	kind := f.failureDedupKey
-	if l.recent[kind] == nil && len(l.recent) >= maxKinds {
-		kind = failureDedupKey{message: f.message}
+	key := f.failureDedupKey
+	if l.recent[key] == nil && len(l.recent) >= maxFailureKeys {
+		key = failureDedupKey{message: f.message}
 	}
-	if h := l.recent[kind]; h != nil {
-		h.newest = f
-		h.n++
+	if repeats := l.recent[key]; repeats != nil {
+		repeats.newest = f
+		repeats.n++
 		return
 	}
-	l.recent[kind] = new(suppressedFailures)
-	l.write(f, 0)
-	time.AfterFunc(failuresEvery, func() { l.secondOver(kind) })
+	l.recent[key] = new(suppressedFailures)
+	l.writeLocked(f, 0)
+	time.AfterFunc(failureLogInterval, func() { l.endInterval(key) })
 }
 
-// secondOver logs the duplicates of a failure suppressed in the last second.
-func (l *failureLog) secondOver(kind failureDedupKey) {
+// endInterval logs the duplicates of a failure suppressed in the last second.
+func (l *failureLog) endInterval(key failureDedupKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	h := l.recent[kind]
+	repeats := l.recent[key]
 	switch {
-	case h == nil: // closed
-	case h.n == 0:
-		delete(l.recent, kind)
+	case repeats == nil: // closed
+	case repeats.n == 0:
+		delete(l.recent, key)
 	default:
-		l.release(h)
-		time.AfterFunc(failuresEvery, func() { l.secondOver(kind) })
+		l.flushLocked(repeats)
+		time.AfterFunc(failureLogInterval, func() { l.endInterval(key) })
 	}
 }
 
@@ -151,50 +151,50 @@ func (l *failureLog) secondOver(kind failureDedupKey) {
 func (l *failureLog) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, h := range l.recent {
-		if h.n > 0 {
-			l.release(h)
+	for _, repeats := range l.recent {
+		if repeats.n > 0 {
+			l.flushLocked(repeats)
 		}
 	}
 	l.recent = nil
 }
 
-func (l *failureLog) release(h *suppressedFailures) {
-	held := *h
-	*h = suppressedFailures{} // first, since write may recurse
-	l.write(held.newest, held.n-1)
+func (l *failureLog) flushLocked(repeats *suppressedFailures) {
+	pending := *repeats
+	*repeats = suppressedFailures{} // first, since writeLocked may recurse
+	l.writeLocked(pending.newest, pending.n-1)
 }
 
-// write logs the failed attempt f. suppressed is the number of duplicates that rate
+// writeLocked logs the failed attempt f. suppressed is the number of duplicates that rate
 // limiting dropped. If the run has failed permanently, its pending records are
 // written first, to keep the log in order.
-func (l *failureLog) write(f failedAttempt, leftOut int) {
+func (l *failureLog) writeLocked(f failedAttempt, suppressed int) {
 	r := f.run
 	if r.State == store.Failed {
-		for _, h := range l.recent {
-			if h.n > 0 && h.newest.run.ID == r.ID {
-				l.release(h)
+		for _, repeats := range l.recent {
+			if repeats.n > 0 && repeats.newest.run.ID == r.ID {
+				l.flushLocked(repeats)
 			}
 		}
 	}
 
 	attrs := []slog.Attr{slog.String(keyTask, f.task), slog.String(keyRun, r.ID.String())}
-	if f.message != misfit { // its attempt number is reused
+	if f.message != msgWorkflowMismatch { // its attempt number is reused
 		attrs = append(attrs, slog.Uint64(keyAttempt, uint64(r.Attempt)))
 	}
 
 	if r.State != store.Failed {
 		// Only handler failures count against the attempt limit.
-		if limit := r.Spec.Retry.Attempts; limit != store.Unlimited && !slices.Contains([]string{workerLost, interrupted, misfit, unread}, f.message) {
-			attrs = append(attrs, slog.Uint64(keyOf, uint64(r.Attempt)+uint64(limit-min(r.Failures, limit))))
+		if limit := r.Spec.Retry.Attempts; limit != store.Unlimited && !slices.Contains([]string{msgWorkerLost, msgInterrupted, msgWorkflowMismatch, msgUndecodableInput}, f.message) {
+			attrs = append(attrs, slog.Uint64(keyLastAttempt, uint64(r.Attempt)+uint64(limit-min(r.Failures, limit))))
 		}
 		if r.Due != store.Never { // otherwise only its cleanup remains
-			attrs = append(attrs, slog.Duration(keyNext, f.next.Round(time.Millisecond)))
+			attrs = append(attrs, slog.Duration(keyRetryDelay, f.retryDelay.Round(time.Millisecond)))
 		}
 	}
 
-	if leftOut > 0 {
-		attrs = append(attrs, slog.Int(keyLeftOut, leftOut))
+	if suppressed > 0 {
+		attrs = append(attrs, slog.Int(keySuppressed, suppressed))
 	}
 	if f.text != "" {
 		attrs = append(attrs, slog.String(keyError, f.text))

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// failed is a run of task mail after its second attempt, which has failed with the text.
-func failed(text string) *store.Run {
+// newFailedRun returns a run of task mail after its second attempt, which has failed with the text.
+func newFailedRun(text string) *store.Run {
 	return &store.Run{
 		ID: runID, Spec: &store.Spec{Task: "mail", Retry: store.Retry{Attempts: 5}}, Attempt: 2, Failures: 2,
 		More: &store.RunMore{Error: text},
@@ -29,9 +29,9 @@ func TestFailed_RateLimitsDuplicates(t *testing.T) {
 		}
 		burst := func() {
 			for range 100 {
-				tel.Failed(failed("boom"), store.OutcomeFailed, 1734567*time.Microsecond)
+				tel.Failed(newFailedRun("boom"), store.OutcomeFailed, 1734567*time.Microsecond)
 			}
-			tel.Failed(failed("greylisted"), store.OutcomeRetryAfter, 1734567*time.Microsecond)
+			tel.Failed(newFailedRun("greylisted"), store.OutcomeRetryAfter, 1734567*time.Microsecond)
 			synctest.Wait()
 		}
 
@@ -58,7 +58,7 @@ func TestFailed_FinalFailureIsLast(t *testing.T) {
 		tel, _, buf := newLog(t, slog.LevelWarn, nil)
 		tel.Start()
 		for attempt := range uint32(4) {
-			r := failed("boom")
+			r := newFailedRun("boom")
 			if r.Attempt = attempt + 1; r.Attempt == 4 {
 				r.State = store.Failed
 			}
@@ -79,7 +79,7 @@ func TestFailed_LimitsDistinctErrors(t *testing.T) {
 		tel, _, buf := newLog(t, slog.LevelWarn, nil)
 		tel.Start()
 		for i := range 50_000 {
-			tel.Failed(failed(fmt.Sprint("no customer ", i)), store.OutcomeFailed, time.Second)
+			tel.Failed(newFailedRun(fmt.Sprint("no customer ", i)), store.OutcomeFailed, time.Second)
 			if i%100 == 0 {
 				synctest.Wait()
 			}
@@ -125,7 +125,7 @@ func TestFailed_LevelAndAttributes(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				tel, _, buf := newLog(t, slog.LevelWarn, nil)
 				tel.Start()
-				r := failed("boom")
+				r := newFailedRun("boom")
 				c.run(r)
 				tel.Failed(r, c.outcome, time.Second)
 				synctest.Wait()

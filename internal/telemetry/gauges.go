@@ -24,10 +24,10 @@ type QueueGauge struct {
 // possibly concurrently, and never after [Telemetry.Close]. It may take the
 // scheduler's locks, since recording never waits for collection.
 func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
-	if t == nil || t.meters == nil {
+	if t == nil || t.metrics == nil {
 		return
 	}
-	t.meters.observe.Store(&queues)
+	t.metrics.queuesCallback.Store(new(queues)) // &queues would allocate even without metrics
 }
 
 // NodeGauge holds the leader's measurements of another node.
@@ -41,10 +41,10 @@ type NodeGauge struct {
 
 // ObserveNodes sets the callback for the node gauges; see [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveNodes(nodes func() []NodeGauge) {
-	if t == nil || t.meters == nil {
+	if t == nil || t.metrics == nil {
 		return
 	}
-	t.meters.peers.Store(&nodes)
+	t.metrics.nodesCallback.Store(&nodes)
 }
 
 // WorkerGauge holds a worker's gauge values.
@@ -57,37 +57,37 @@ type WorkerGauge struct {
 
 // ObserveWorker is like [Telemetry.ObserveQueues] for the local worker.
 func (t *Telemetry) ObserveWorker(worker func() WorkerGauge) {
-	if t == nil || t.meters == nil {
+	if t == nil || t.metrics == nil {
 		return
 	}
-	t.meters.worker.Store(&worker)
+	t.metrics.workerCallback.Store(&worker)
 }
 
 func (m *metricRegistry) reportWorker(o metric.Observer) {
-	worker := m.worker.Load()
+	worker := m.workerCallback.Load()
 	if worker == nil || *worker == nil {
 		return
 	}
 	w := (*worker)()
-	o.ObserveInt64(m.slots, int64(w.Used), m.used.observe...)
-	o.ObserveInt64(m.slots, int64(max(w.Slots-w.Used, 0)), m.free.observe...)
+	o.ObserveInt64(m.slots, int64(w.Used), m.usedSlots.observeOptions...)
+	o.ObserveInt64(m.slots, int64(max(w.Slots-w.Used, 0)), m.freeSlots.observeOptions...)
 	o.ObserveInt64(m.unreported, int64(w.Unreported))
 	if w.Remote {
-		o.ObserveFloat64(m.lost, w.Lost.Seconds())
+		o.ObserveFloat64(m.workerContactAge, w.Lost.Seconds())
 	}
 }
 
 // ObserveScheduleFiles sets the callback that reports whether the schedule files are
 // rejected; see [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {
-	if t == nil || t.meters == nil {
+	if t == nil || t.metrics == nil {
 		return
 	}
-	t.meters.scheduleFiles.Store(&rejected)
+	t.metrics.scheduleFilesCallback.Store(&rejected)
 }
 
 func (m *metricRegistry) reportScheduleFiles(o metric.Observer) {
-	if rejected := m.scheduleFiles.Load(); rejected != nil {
+	if rejected := m.scheduleFilesCallback.Load(); rejected != nil {
 		o.ObserveInt64(m.filesRejected, int64(oneIf((*rejected)())))
 	}
 }
@@ -99,9 +99,9 @@ type queueMetricAttributes struct {
 
 func newQueueMetricAttributes(name string) *queueMetricAttributes {
 	queue := attribute.String("queue", name)
-	q := &queueMetricAttributes{age: newSeries(queue).observe}
+	q := &queueMetricAttributes{age: newSeries(queue).observeOptions}
 	for state := range q.depth {
-		q.depth[state] = newSeries(queue, attribute.String("state", store.RunState(state).String())).observe
+		q.depth[state] = newSeries(queue, attribute.String("state", store.RunState(state).String())).observeOptions
 	}
 	return q
 }
@@ -119,8 +119,8 @@ func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) er
 	}
 	m.leases.report(o, m.leaseEnds)
 	m.ticks.report(o, m.tickRows)
-	m.flushErrors.report(o, m.flushFaults)
-	m.leadChanges.report(o, m.leaderChanges)
+	m.flushErrors.report(o, m.failedFlushes)
+	m.leaderChangeCount.report(o, m.leaderChanges)
 	return nil
 }
 
@@ -131,50 +131,50 @@ func (m *metricRegistry) reportGauges(_ context.Context, o metric.Observer) erro
 	m.reportScheduleFiles(o)
 	m.reportStatus(o)
 
-	queues := m.observe.Load()
+	queues := m.queuesCallback.Load()
 	if queues == nil || *queues == nil {
 		return nil
 	}
-	var rest QueueGauge
-	spilled := false
+	var overflow QueueGauge
+	overflowed := false
 	for _, q := range (*queues)() {
 		s := m.queues.get(q.Queue)
-		if s != m.queues.other {
+		if s != m.queues.overflow {
 			m.reportQueue(o, s, &q)
 			continue
 		}
 		// A gauge keeps only its last value, so sum the overflow queues first.
-		spilled = true
-		rest.Scheduled += q.Scheduled
-		rest.Ready += q.Ready
-		rest.Assigned += q.Assigned
-		rest.Running += q.Running
-		rest.OldestAge = max(rest.OldestAge, q.OldestAge)
+		overflowed = true
+		overflow.Scheduled += q.Scheduled
+		overflow.Ready += q.Ready
+		overflow.Assigned += q.Assigned
+		overflow.Running += q.Running
+		overflow.OldestAge = max(overflow.OldestAge, q.OldestAge)
 	}
-	if spilled {
-		m.reportQueue(o, m.queues.other, &rest)
+	if overflowed {
+		m.reportQueue(o, m.queues.overflow, &overflow)
 	}
 	return nil
 }
 
 func (m *metricRegistry) reportNodes(o metric.Observer) {
-	peers := m.peers.Load()
+	peers := m.nodesCallback.Load()
 	if peers == nil || *peers == nil {
 		return
 	}
 	for _, n := range (*peers)() {
 		s := m.nodes.get(n.Node)
-		o.ObserveFloat64(m.contact, n.Contact.Seconds(), s.observe...)
+		o.ObserveFloat64(m.nodeContactAge, n.Contact.Seconds(), s.observeOptions...)
 		if n.Clock {
-			o.ObserveFloat64(m.clockOffset, n.Offset.Seconds(), s.observe...)
-			o.ObserveFloat64(m.clockDrift, n.Drift, s.observe...)
+			o.ObserveFloat64(m.clockOffset, n.Offset.Seconds(), s.observeOptions...)
+			o.ObserveFloat64(m.clockDrift, n.Drift, s.observeOptions...)
 		}
 	}
 }
 
 func (m *metricRegistry) reportQueue(o metric.Observer, s *queueMetricAttributes, q *QueueGauge) {
 	for state, n := range [...]int{q.Scheduled, q.Ready, q.Assigned, q.Running} {
-		o.ObserveInt64(m.depth, int64(n), s.depth[state]...)
+		o.ObserveInt64(m.queueDepth, int64(n), s.depth[state]...)
 	}
-	o.ObserveFloat64(m.oldest, max(q.OldestAge, 0).Seconds(), s.age...)
+	o.ObserveFloat64(m.queueOldestAge, max(q.OldestAge, 0).Seconds(), s.age...)
 }

@@ -10,19 +10,19 @@ import (
 type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
-	flushFaults, leaderChanges            metric.Int64ObservableCounter
+	failedFlushes, leaderChanges          metric.Int64ObservableCounter
 	outboxDuplicates, failedAttempts      metric.Int64ObservableCounter
 
-	leader metric.Int64ObservableUpDownCounter
-	depth  metric.Int64ObservableUpDownCounter
-	oldest metric.Float64ObservableGauge
+	leader         metric.Int64ObservableUpDownCounter
+	queueDepth     metric.Int64ObservableUpDownCounter
+	queueOldestAge metric.Float64ObservableGauge
 
-	contact, clockOffset, clockDrift metric.Float64ObservableGauge
+	nodeContactAge, clockOffset, clockDrift metric.Float64ObservableGauge
 
 	filesRejected metric.Int64ObservableUpDownCounter
 
 	slots, unreported metric.Int64ObservableUpDownCounter
-	lost              metric.Float64ObservableGauge
+	workerContactAge  metric.Float64ObservableGauge
 
 	ready, diskFree, backupAge, backupFailing   metric.Float64ObservableGauge
 	successAge, scheduleFailures, scheduleSkips metric.Float64ObservableGauge
@@ -54,90 +54,90 @@ var (
 	rowsBounds  = []float64{1, 4, 16, 64, 256, 1 << 10, 4 << 10, 16 << 10, 64 << 10, 256 << 10, 1 << 20}
 )
 
-func (i *instruments) create(k *instrumentBuilder) error {
-	i.enqueued = k.counter("runs.enqueued", "{run}", "Runs enqueued by callers or schedules.")
-	i.started = k.counter("runs.started", "{run}", "Attempts whose handler was started.")
-	i.finished = k.counter("runs.finished", "{run}", "Runs that reached a final state.")
-	i.attempts = k.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
-	i.failedAttempts = k.counter("attempts.failed", "{attempt}", "Attempts that failed, whether or not they are retried.")
-	i.leaseEnds = k.counter("leases.ended", "{lease}", "Leases that ended, by outcome.")
-	i.tickRows = k.counter("ticks", "{tick}", "Entries added to the history of schedule ticks, by outcome.")
-	i.flushFaults = k.counter("flush.errors", "{error}", "Flushes to disk that failed.")
-	i.leaderChanges = k.counter("leader.changes", "{change}", "Times this process won or lost leadership.")
-	i.outboxDuplicates = k.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
+func (i *instruments) create(b *instrumentBuilder) error {
+	i.enqueued = b.counter("runs.enqueued", "{run}", "Runs enqueued by callers or schedules.")
+	i.started = b.counter("runs.started", "{run}", "Attempts whose handler was started.")
+	i.finished = b.counter("runs.finished", "{run}", "Runs that reached a final state.")
+	i.attempts = b.counter("attempts.finished", "{attempt}", "Attempts that ended, by outcome.")
+	i.failedAttempts = b.counter("attempts.failed", "{attempt}", "Attempts that failed, whether or not they are retried.")
+	i.leaseEnds = b.counter("leases.ended", "{lease}", "Leases that ended, by outcome.")
+	i.tickRows = b.counter("ticks", "{tick}", "Entries added to the history of schedule ticks, by outcome.")
+	i.failedFlushes = b.counter("flush.errors", "{error}", "Flushes to disk that failed.")
+	i.leaderChanges = b.counter("leader.changes", "{change}", "Times this process won or lost leadership.")
+	i.outboxDuplicates = b.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
 
-	i.leader = k.upDown("leader", "{leader}", "1 while this process leads, else 0.")
-	i.filesRejected = k.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
-	i.depth = k.upDown("queue.depth", "{run}", "Unfinished runs of a queue, by state.")
-	i.oldest = k.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
-	i.contact = k.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
-	i.clockOffset = k.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
-	i.clockDrift = k.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")
+	i.leader = b.upDown("leader", "{leader}", "1 while this process leads, else 0.")
+	i.filesRejected = b.upDown("schedule_files.rejected", "{node}", "1 while this node rejects its schedule files or sources, else 0.")
+	i.queueDepth = b.upDown("queue.depth", "{run}", "Unfinished runs of a queue, by state.")
+	i.queueOldestAge = b.gauge("queue.oldest_age", "s", "How long a queue's oldest ready run has been waiting.")
+	i.nodeContactAge = b.gauge("node.contact_age", "s", "Time since another node's last heartbeat.")
+	i.clockOffset = b.gauge("node.clock_offset", "s", "Another node's wall clock minus the leader's.")
+	i.clockDrift = b.gauge("node.clock_drift", "s/s", "Rate of change of a node's clock offset.")
 
-	i.slots = k.upDown("worker.slots", "{slot}", "Maximum number of concurrent handlers in this process.")
-	i.unreported = k.upDown("worker.unreported", "{attempt}", "Finished attempts whose reports are not yet committed.")
-	i.lost = k.gauge("worker.contact_age", "s", "Time since a remote worker disconnected, or 0.")
+	i.slots = b.upDown("worker.slots", "{slot}", "Maximum number of concurrent handlers in this process.")
+	i.unreported = b.upDown("worker.unreported", "{attempt}", "Finished attempts whose reports are not yet committed.")
+	i.workerContactAge = b.gauge("worker.contact_age", "s", "Time since a remote worker disconnected, or 0.")
 
-	i.ready = k.gauge("node.ready", "{node}", "1 while this node is ready, otherwise 0.")
-	i.diskFree = k.gauge("disk.free", "By", "Space available in the data directory.")
-	i.backupAge = k.gauge("backup.age", "s", "Time since the latest backup, or since startup if there is none.")
-	i.backupFailing = k.gauge("backup.failing", "{backup}", "1 if the latest backup attempt failed, otherwise 0.")
-	i.successAge = k.gauge("schedule.success_age", "s", "Time since the last successful tick, or since creation (leader only).")
-	i.scheduleFailures = k.gauge("schedule.failures", "{run}", "Failed runs since the last success (leader only).")
-	i.scheduleSkips = k.gauge("schedule.skips", "{tick}", "Consecutive ticks skipped for an unfinished run (leader only).")
+	i.ready = b.gauge("node.ready", "{node}", "1 while this node is ready, otherwise 0.")
+	i.diskFree = b.gauge("disk.free", "By", "Space available in the data directory.")
+	i.backupAge = b.gauge("backup.age", "s", "Time since the latest backup, or since startup if there is none.")
+	i.backupFailing = b.gauge("backup.failing", "{backup}", "1 if the latest backup attempt failed, otherwise 0.")
+	i.successAge = b.gauge("schedule.success_age", "s", "Time since the last successful tick, or since creation (leader only).")
+	i.scheduleFailures = b.gauge("schedule.failures", "{run}", "Failed runs since the last success (leader only).")
+	i.scheduleSkips = b.gauge("schedule.skips", "{tick}", "Consecutive ticks skipped for an unfinished run (leader only).")
 
-	i.wait = k.seconds("run.wait", "Time from when a run is due until it is leased.", attemptBounds)
-	i.lateness = k.seconds("run.start_lateness", "Time from when a run is due until it starts.", latenessBounds)
-	i.attemptTime = k.seconds("attempt.duration", "Duration of an attempt.", attemptBounds)
-	i.reportTime = k.seconds("report.delay", "Time from the end of an attempt to its commit.", latenessBounds)
-	i.commitTime = k.seconds("commit.duration", "Time from encoding a batch to responding to its callers.", commitBounds)
-	i.flushTime = k.seconds("flush.duration", "Duration of a flush to disk.", flushBounds)
-	i.batchSize = k.sizes("commit.batch_size", "{command}", "Commands per Raft log entry.", batchBounds)
-	i.entrySize = k.sizes("commit.entry_size", "By", "Encoded size of a Raft log entry.", sizeBounds)
-	i.flushRows = k.sizes("flush.rows", "{row}", "Database rows written per flush.", rowsBounds)
-	return k.err
+	i.wait = b.durationHistogram("run.wait", "Time from when a run is due until it is leased.", attemptBounds)
+	i.lateness = b.durationHistogram("run.start_lateness", "Time from when a run is due until it starts.", latenessBounds)
+	i.attemptTime = b.durationHistogram("attempt.duration", "Duration of an attempt.", attemptBounds)
+	i.reportTime = b.durationHistogram("report.delay", "Time from the end of an attempt to its commit.", latenessBounds)
+	i.commitTime = b.durationHistogram("commit.duration", "Time from encoding a batch to responding to its callers.", commitBounds)
+	i.flushTime = b.durationHistogram("flush.duration", "Duration of a flush to disk.", flushBounds)
+	i.batchSize = b.sizeHistogram("commit.batch_size", "{command}", "Commands per Raft log entry.", batchBounds)
+	i.entrySize = b.sizeHistogram("commit.entry_size", "By", "Encoded size of a Raft log entry.", sizeBounds)
+	i.flushRows = b.sizeHistogram("flush.rows", "{row}", "Database rows written per flush.", rowsBounds)
+	return b.err
 }
 
 type instrumentBuilder struct {
-	m   metric.Meter
-	err error
+	meter metric.Meter
+	err   error
 
 	counters, gauges []metric.Observable // created so far, for callback registration
 }
 
-const prefix = "escapement."
+const metricPrefix = "escapement."
 
-func (k *instrumentBuilder) counter(name, unit, what string) metric.Int64ObservableCounter {
-	c, err := k.m.Int64ObservableCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
-	k.err = errors.Join(k.err, err)
-	k.counters = append(k.counters, c)
+func (b *instrumentBuilder) counter(name, unit, description string) metric.Int64ObservableCounter {
+	c, err := b.meter.Int64ObservableCounter(metricPrefix+name, metric.WithUnit(unit), metric.WithDescription(description))
+	b.err = errors.Join(b.err, err)
+	b.counters = append(b.counters, c)
 	return c
 }
 
-func (k *instrumentBuilder) upDown(name, unit, what string) metric.Int64ObservableUpDownCounter {
-	c, err := k.m.Int64ObservableUpDownCounter(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
-	k.err = errors.Join(k.err, err)
-	k.gauges = append(k.gauges, c)
+func (b *instrumentBuilder) upDown(name, unit, description string) metric.Int64ObservableUpDownCounter {
+	c, err := b.meter.Int64ObservableUpDownCounter(metricPrefix+name, metric.WithUnit(unit), metric.WithDescription(description))
+	b.err = errors.Join(b.err, err)
+	b.gauges = append(b.gauges, c)
 	return c
 }
 
-func (k *instrumentBuilder) gauge(name, unit, what string) metric.Float64ObservableGauge {
-	g, err := k.m.Float64ObservableGauge(prefix+name, metric.WithUnit(unit), metric.WithDescription(what))
-	k.err = errors.Join(k.err, err)
-	k.gauges = append(k.gauges, g)
+func (b *instrumentBuilder) gauge(name, unit, description string) metric.Float64ObservableGauge {
+	g, err := b.meter.Float64ObservableGauge(metricPrefix+name, metric.WithUnit(unit), metric.WithDescription(description))
+	b.err = errors.Join(b.err, err)
+	b.gauges = append(b.gauges, g)
 	return g
 }
 
-func (k *instrumentBuilder) seconds(name, what string, bounds []float64) metric.Float64Histogram {
-	h, err := k.m.Float64Histogram(prefix+name, metric.WithUnit("s"), metric.WithDescription(what),
+func (b *instrumentBuilder) durationHistogram(name, description string, bounds []float64) metric.Float64Histogram {
+	h, err := b.meter.Float64Histogram(metricPrefix+name, metric.WithUnit("s"), metric.WithDescription(description),
 		metric.WithExplicitBucketBoundaries(bounds...))
-	k.err = errors.Join(k.err, err)
+	b.err = errors.Join(b.err, err)
 	return h
 }
 
-func (k *instrumentBuilder) sizes(name, unit, what string, bounds []float64) metric.Int64Histogram {
-	h, err := k.m.Int64Histogram(prefix+name, metric.WithUnit(unit), metric.WithDescription(what),
+func (b *instrumentBuilder) sizeHistogram(name, unit, description string, bounds []float64) metric.Int64Histogram {
+	h, err := b.meter.Int64Histogram(metricPrefix+name, metric.WithUnit(unit), metric.WithDescription(description),
 		metric.WithExplicitBucketBoundaries(bounds...))
-	k.err = errors.Join(k.err, err)
+	b.err = errors.Join(b.err, err)
 	return h
 }

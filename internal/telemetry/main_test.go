@@ -21,11 +21,11 @@ func newMetrics(tb testing.TB, opts ...sdkmetric.Option) (*telemetry.Telemetry, 
 	tb.Helper()
 	reader := sdkmetric.NewManualReader()
 	mp := sdkmetric.NewMeterProvider(append(opts, sdkmetric.WithReader(reader))...)
-	return newOn(tb, mp), reader
+	return newWithProvider(tb, mp), reader
 }
 
-// newOn returns a Telemetry on a provider that may have others.
-func newOn(tb testing.TB, mp metric.MeterProvider) *telemetry.Telemetry {
+// newWithProvider returns a Telemetry on a provider that may have others.
+func newWithProvider(tb testing.TB, mp metric.MeterProvider) *telemetry.Telemetry {
 	tb.Helper()
 	tel, err := telemetry.New(mp, nil, nil)
 	if err != nil {
@@ -78,19 +78,19 @@ func values(tb testing.TB, m metricdata.Metrics) map[string]float64 {
 	case nil: // not collected
 	case metricdata.Sum[int64]:
 		for _, p := range data.DataPoints {
-			got[text(p.Attributes)] = float64(p.Value)
+			got[formatAttributes(p.Attributes)] = float64(p.Value)
 		}
 	case metricdata.Gauge[float64]:
 		for _, p := range data.DataPoints {
-			got[text(p.Attributes)] = p.Value
+			got[formatAttributes(p.Attributes)] = p.Value
 		}
 	case metricdata.Histogram[float64]:
 		for _, p := range data.DataPoints {
-			got[text(p.Attributes)] = float64(p.Count)
+			got[formatAttributes(p.Attributes)] = float64(p.Count)
 		}
 	case metricdata.Histogram[int64]:
 		for _, p := range data.DataPoints {
-			got[text(p.Attributes)] = float64(p.Count)
+			got[formatAttributes(p.Attributes)] = float64(p.Count)
 		}
 	default:
 		tb.Fatalf("%s: unexpected data %T", m.Name, data)
@@ -98,7 +98,7 @@ func values(tb testing.TB, m metricdata.Metrics) map[string]float64 {
 	return got
 }
 
-func text(set attribute.Set) string {
+func formatAttributes(set attribute.Set) string {
 	var words []string
 	for _, kv := range set.ToSlice() {
 		words = append(words, string(kv.Key)+"="+kv.Value.String())

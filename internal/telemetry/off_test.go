@@ -27,8 +27,8 @@ var errDisk = errors.New("disk full")
 
 func noQueues() []telemetry.QueueGauge { return nil }
 
-// counting are the calls made for every run or commit.
-var counting = []call{
+// metricCalls are the calls made for every run or commit.
+var metricCalls = []call{
 	{"Enqueued", func(_ context.Context, t *telemetry.Telemetry) { t.Enqueued("mail", 1) }},
 	{"OutboxDuplicate", func(_ context.Context, t *telemetry.Telemetry) { t.OutboxDuplicate("mail") }},
 	{"Leased", func(_ context.Context, t *telemetry.Telemetry) { t.Leased("mail", time.Millisecond) }},
@@ -45,8 +45,8 @@ var counting = []call{
 	{"Leader", func(_ context.Context, t *telemetry.Telemetry) { t.Leader(true) }},
 }
 
-// tracing are the calls that make spans.
-var tracing = []call{
+// traceCalls are the calls that make spans.
+var traceCalls = []call{
 	{"StartEnqueue", func(ctx context.Context, t *telemetry.Telemetry) {
 		ctx, span := t.StartEnqueue(ctx, "mail", 1)
 		_ = t.Traceparent(ctx)
@@ -59,8 +59,8 @@ var tracing = []call{
 	}},
 }
 
-// rest are the calls that are made once.
-var rest = []call{
+// otherCalls are the calls that are made once.
+var otherCalls = []call{
 	{"ObserveQueues", func(_ context.Context, t *telemetry.Telemetry) { t.ObserveQueues(noQueues) }},
 	{"Close", func(_ context.Context, t *telemetry.Telemetry) { _ = t.Close() }},
 }
@@ -80,7 +80,7 @@ func TestTelemetry_DisabledDoesNotAllocate(t *testing.T) {
 	noop = mustNew(t, noop, err)
 	ctx := t.Context()
 	for name, tel := range map[string]*telemetry.Telemetry{"nil": nil, "nil providers": none, "no-op providers": noop} {
-		for _, calls := range [][]call{counting, tracing, rest} {
+		for _, calls := range [][]call{metricCalls, traceCalls, otherCalls} {
 			for _, c := range calls {
 				if got := testing.AllocsPerRun(100, func() { c.do(ctx, tel) }); got != 0 {
 					t.Errorf("%s: %s allocates %v times", name, c.name, got)
@@ -93,7 +93,7 @@ func TestTelemetry_DisabledDoesNotAllocate(t *testing.T) {
 func TestTelemetry_CountingDoesNotAllocate(t *testing.T) {
 	tel, _ := newMetrics(t)
 	ctx := t.Context()
-	for _, c := range counting {
+	for _, c := range metricCalls {
 		if got := testing.AllocsPerRun(100, func() { c.do(ctx, tel) }); got != 0 {
 			t.Errorf("%s allocates %v times", c.name, got)
 		}

@@ -185,7 +185,7 @@ func TestTelemetry_Close(t *testing.T) {
 	t.Run("preserves totals across schedulers", func(t *testing.T) {
 		reader := sdkmetric.NewManualReader()
 		mp := sdkmetric.NewMeterProvider(sdkmetric.WithReader(reader))
-		one, two := newOn(t, mp), newOn(t, mp)
+		one, two := newWithProvider(t, mp), newWithProvider(t, mp)
 		one.Enqueued("mail", 2)
 		two.Enqueued("mail", 3)
 		two.Leader(true)

@@ -18,23 +18,23 @@ type metricRegistry struct {
 	leases *enumLabeledCounters[store.Outcome]
 	ticks  *enumLabeledCounters[store.TickOutcome]
 
-	duplicates  *boundedLabelMap[*metricSeries] // outbox rows, by task
-	flushErrors *metricSeries
-	leadChanges *metricSeries
-	leading     atomic.Bool
+	duplicates        *boundedLabelMap[*metricSeries] // outbox rows, by task
+	flushErrors       *metricSeries
+	leaderChangeCount *metricSeries
+	leading           atomic.Bool
 
-	queues        *boundedLabelMap[*queueMetricAttributes]
-	observe       atomic.Pointer[func() []QueueGauge]
-	nodes         *boundedLabelMap[*metricSeries]
-	peers         atomic.Pointer[func() []NodeGauge]
-	worker        atomic.Pointer[func() WorkerGauge]
-	scheduleFiles atomic.Pointer[func() bool]
-	gauges        metric.Registration
+	queues                *boundedLabelMap[*queueMetricAttributes]
+	queuesCallback        atomic.Pointer[func() []QueueGauge]
+	nodes                 *boundedLabelMap[*metricSeries]
+	nodesCallback         atomic.Pointer[func() []NodeGauge]
+	workerCallback        atomic.Pointer[func() WorkerGauge]
+	scheduleFilesCallback atomic.Pointer[func() bool]
+	gaugeRegistration     metric.Registration
 
-	status    atomic.Pointer[func() StatusGauge]
-	schedules *boundedLabelMap[*metricSeries]
+	statusCallback atomic.Pointer[func() StatusGauge]
+	schedules      *boundedLabelMap[*metricSeries]
 
-	used, free *metricSeries
+	usedSlots, freeSlots *metricSeries
 }
 
 type taskCounters struct {
@@ -50,36 +50,36 @@ func newTaskCounters(name string) *taskCounters {
 		enqueued: newSeries(task),
 		started:  newSeries(task),
 		failed:   newSeries(task),
-		attempts: newEnumLabeledCounters[store.Outcome](outcomePlaces, "outcome", task),
-		finished: newEnumLabeledCounters[store.RunState](statePlaces, "state", task),
+		attempts: newEnumLabeledCounters[store.Outcome](numOutcomeSeries, "outcome", task),
+		finished: newEnumLabeledCounters[store.RunState](numStateSeries, "state", task),
 	}
 }
 
 func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	m := &metricRegistry{
-		tasks:       newBoundedLabelMap(maxNames, newTaskCounters),
-		leases:      newEnumLabeledCounters[store.Outcome](outcomePlaces, "outcome"),
-		ticks:       newEnumLabeledCounters[store.TickOutcome](tickPlaces, "outcome"),
-		duplicates:  newBoundedLabelMap(maxNames, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
-		flushErrors: newSeries(),
-		leadChanges: newSeries(),
-		used:        newSeries(attribute.String("state", "used")),
-		free:        newSeries(attribute.String("state", "free")),
-		queues:      newBoundedLabelMap(maxNames, newQueueMetricAttributes),
-		schedules:   newBoundedLabelMap(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
-		nodes:       newBoundedLabelMap(maxNames, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
+		tasks:             newBoundedLabelMap(maxLabelValues, newTaskCounters),
+		leases:            newEnumLabeledCounters[store.Outcome](numOutcomeSeries, "outcome"),
+		ticks:             newEnumLabeledCounters[store.TickOutcome](numTickSeries, "outcome"),
+		duplicates:        newBoundedLabelMap(maxLabelValues, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
+		flushErrors:       newSeries(),
+		leaderChangeCount: newSeries(),
+		usedSlots:         newSeries(attribute.String("state", "used")),
+		freeSlots:         newSeries(attribute.String("state", "free")),
+		queues:            newBoundedLabelMap(maxLabelValues, newQueueMetricAttributes),
+		schedules:         newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("schedule", id)) }),
+		nodes:             newBoundedLabelMap(maxLabelValues, func(id string) *metricSeries { return newSeries(attribute.String("node", id)) }),
 	}
-	m.samples = newQueue(maxSamples, m.record)
-	m.samples.gather = gatherFor
+	m.samples = newCallbackQueue(maxSamples, m.record)
+	m.samples.batchDelay = sampleBatchDelay
 
 	// Export these from the start, so that rate queries see the first increment.
 	for o := store.OutcomeSucceeded; o < store.Outcomes; o++ {
-		m.leases.at(o)
+		m.leases.get(o)
 	}
 	for o := store.TickRan; o <= store.TickBlocked; o++ {
-		m.ticks.at(o)
+		m.ticks.get(o)
 	}
-	builder := &instrumentBuilder{m: meter}
+	builder := &instrumentBuilder{meter: meter}
 	if err := m.create(builder); err != nil {
 		return nil, err
 	}
@@ -89,16 +89,16 @@ func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.gauges, err = meter.RegisterCallback(m.reportGauges, builder.gauges...); err != nil {
+	if m.gaugeRegistration, err = meter.RegisterCallback(m.reportGauges, builder.gauges...); err != nil {
 		return nil, errors.Join(err, counters.Unregister())
 	}
 	return m, nil
 }
 
 func (m *metricRegistry) close() error {
-	m.observe.Store(nil)
-	m.peers.Store(nil)
-	m.worker.Store(nil)
-	m.status.Store(nil)
-	return m.gauges.Unregister()
+	m.queuesCallback.Store(nil)
+	m.nodesCallback.Store(nil)
+	m.workerCallback.Store(nil)
+	m.statusCallback.Store(nil)
+	return m.gaugeRegistration.Unregister()
 }

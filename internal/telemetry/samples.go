@@ -5,15 +5,15 @@ import "time"
 // A histogramSample is a measurement waiting to be recorded in a histogram. Samples
 // are queued because recording calls the application's metrics provider, which may block.
 type histogramSample struct {
-	of    histogramID
-	value int64         // nanoseconds, bytes or a count
-	with  *metricSeries // nil if the histogram has no attributes
+	histogram histogramID
+	value     int64         // nanoseconds, bytes or a count
+	series    *metricSeries // nil if the histogram has no attributes
 }
 
 // Samples beyond maxSamples are dropped from the histograms; counters are unaffected.
 const (
-	maxSamples = 1 << 16
-	gatherFor  = 100 * time.Millisecond
+	maxSamples       = 1 << 16
+	sampleBatchDelay = 100 * time.Millisecond
 )
 
 type histogramID uint8
@@ -32,13 +32,13 @@ const (
 
 func (m *metricRegistry) record(s histogramSample) {
 	seconds := time.Duration(s.value).Seconds()
-	switch s.of {
+	switch s.histogram {
 	case runWait:
-		m.wait.Record(noSpan, seconds, s.with.record...)
+		m.wait.Record(noSpan, seconds, s.series.recordOptions...)
 	case startLateness:
-		m.lateness.Record(noSpan, seconds, s.with.record...)
+		m.lateness.Record(noSpan, seconds, s.series.recordOptions...)
 	case attemptDuration:
-		m.attemptTime.Record(noSpan, seconds, s.with.record...)
+		m.attemptTime.Record(noSpan, seconds, s.series.recordOptions...)
 	case reportDelay:
 		m.reportTime.Record(noSpan, seconds)
 	case commitDuration:

@@ -12,9 +12,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxStatus bounds the error text on a span, in bytes: an error may carry a stack
+// maxStatusBytes bounds the error text on a span, in bytes: an error may carry a stack
 // or a response body.
-const maxStatus = 4 << 10
+const maxStatusBytes = 4 << 10
 
 // Options shared by all spans of a kind.
 var (
@@ -33,7 +33,7 @@ func (t *Telemetry) StartEnqueue(ctx context.Context, task string, n int) (conte
 }
 
 func startEnqueue(ctx context.Context, tracer trace.Tracer, task string, n int) (context.Context, Span) {
-	task = utf8(task)
+	task = toValidUTF8(task)
 	ctx, span := tracer.Start(ctx, "enqueue "+task,
 		producer,
 		trace.WithAttributes(attribute.String("escapement.task", task), attribute.Int("escapement.enqueue.runs", n)))
@@ -73,11 +73,11 @@ func (t *Telemetry) StartAttempt(
 func startAttempt(
 	ctx context.Context, tracer trace.Tracer, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
-	task = utf8(task)
+	task = toValidUTF8(task)
 	opts := make([]trace.SpanStartOption, 0, 4)
 	opts = append(opts, newRoot, consumer, trace.WithAttributes(attribute.String("escapement.task", task)))
-	if from := parse(ctx, traceparent); from.IsValid() {
-		opts = append(opts, trace.WithLinks(trace.Link{SpanContext: from}))
+	if link := parseTraceparent(ctx, traceparent); link.IsValid() {
+		opts = append(opts, trace.WithLinks(trace.Link{SpanContext: link}))
 	}
 	ctx, span := tracer.Start(ctx, "run "+task, opts...)
 	if span.IsRecording() {
@@ -88,8 +88,8 @@ func startAttempt(
 	return ctx, Span{span}
 }
 
-// parse returns the span context that traceparent names, or an invalid one.
-func parse(ctx context.Context, traceparent string) trace.SpanContext {
+// parseTraceparent returns the span context that traceparent names, or an invalid one.
+func parseTraceparent(ctx context.Context, traceparent string) trace.SpanContext {
 	if traceparent == "" {
 		return trace.SpanContext{}
 	}
@@ -108,7 +108,7 @@ func (s Span) End(err error) {
 		return
 	}
 	if err != nil && s.span.IsRecording() {
-		s.fail(err.Error(), err)
+		s.setError(err.Error(), err)
 	}
 	s.span.End()
 }
@@ -123,27 +123,27 @@ func (s Span) EndAttempt(outcome store.Outcome, err error) {
 }
 
 func (s Span) endAttempt(outcome store.Outcome, err error) {
-	word := outcome.String()
+	text := outcome.String()
 	if outcome == 0 {
-		word = "lease_lost"
+		text = "lease_lost"
 	}
 	if s.span.IsRecording() {
-		s.span.SetAttributes(attribute.String("escapement.outcome", word))
+		s.span.SetAttributes(attribute.String("escapement.outcome", text))
 		switch outcome {
 		case store.OutcomeFailed, store.OutcomePermanent, store.OutcomeRetryAfter, store.OutcomeCrashed, store.OutcomeUnreadable, store.OutcomeMisfit:
 			if err != nil {
-				word = err.Error()
+				text = err.Error()
 			}
-			s.fail(word, err)
+			s.setError(text, err)
 		default:
 		}
 	}
 	s.span.End()
 }
 
-// fail sets the Error status, and records the type of a non-nil err.
-func (s Span) fail(text string, err error) {
-	s.span.SetStatus(codes.Error, utf8(text[:min(len(text), maxStatus)]))
+// setError sets the Error status, and records the type of a non-nil err.
+func (s Span) setError(text string, err error) {
+	s.span.SetStatus(codes.Error, toValidUTF8(text[:min(len(text), maxStatusBytes)]))
 	if err != nil {
 		s.span.SetAttributes(attribute.String("error.type", fmt.Sprintf("%T", err)))
 	}

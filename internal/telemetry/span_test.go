@@ -38,8 +38,8 @@ func newTraces(t *testing.T, sampler sdktrace.Sampler) (*telemetry.Telemetry, *t
 	return tel, spans
 }
 
-// facts returns a span's attributes as one string.
-func facts(span sdktrace.ReadOnlySpan) string {
+// describeSpan returns a span's attributes as one string.
+func describeSpan(span sdktrace.ReadOnlySpan) string {
 	var words []string
 	for _, kv := range span.Attributes() {
 		words = append(words, string(kv.Key)+"="+kv.Value.String())
@@ -68,7 +68,7 @@ func TestTelemetry_StartAttempt(t *testing.T) {
 			Root        bool
 		}
 		of := func(s sdktrace.ReadOnlySpan) shape {
-			return shape{s.Name(), facts(s), s.SpanKind(), s.Status().Code, !s.Parent().IsValid()}
+			return shape{s.Name(), describeSpan(s), s.SpanKind(), s.Status().Code, !s.Parent().IsValid()}
 		}
 		want := []shape{
 			{

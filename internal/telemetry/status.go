@@ -32,14 +32,14 @@ type ScheduleGauge struct {
 
 // ObserveStatus sets the callback for the status gauges; see [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveStatus(status func() StatusGauge) {
-	if t == nil || t.meters == nil {
+	if t == nil || t.metrics == nil {
 		return
 	}
-	t.meters.status.Store(&status)
+	t.metrics.statusCallback.Store(&status)
 }
 
 func (m *metricRegistry) reportStatus(o metric.Observer) {
-	status := m.status.Load()
+	status := m.statusCallback.Load()
 	if status == nil {
 		return
 	}
@@ -63,9 +63,9 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 		worst[series] = ScheduleGauge{SuccessAge: max(w.SuccessAge, sc.SuccessAge), Failures: max(w.Failures, sc.Failures), Skips: max(w.Skips, sc.Skips)}
 	}
 	for series, sc := range worst {
-		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observe...)
-		o.ObserveFloat64(m.scheduleFailures, float64(sc.Failures), series.observe...)
-		o.ObserveFloat64(m.scheduleSkips, float64(sc.Skips), series.observe...)
+		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observeOptions...)
+		o.ObserveFloat64(m.scheduleFailures, float64(sc.Failures), series.observeOptions...)
+		o.ObserveFloat64(m.scheduleSkips, float64(sc.Skips), series.observeOptions...)
 	}
 }
 

@@ -20,8 +20,8 @@ const Scope = "github.com/escapement-go/scheduler"
 // Other replaces task, queue, schedule and node names beyond the first 1,000 of each.
 const Other = "_OTHER"
 
-// maxNames limits the cardinality of each attribute that holds a name.
-const maxNames = 1000
+// maxLabelValues limits the cardinality of each attribute that holds a name.
+const maxLabelValues = 1000
 
 // noSpan is the context for measurements, which are taken outside of any span.
 var noSpan = context.Background() //nolint:forbidigo // see above; nothing waits on it
@@ -32,15 +32,15 @@ var noSpan = context.Background() //nolint:forbidigo // see above; nothing waits
 // Metric and log methods never block, so they may be called under locks. Span
 // methods call the application's tracer directly.
 type Telemetry struct {
-	meters *metricRegistry // nil: no metrics
-	tracer trace.Tracer    // nil: no traces
-	lines  *asyncLog       // nil: no log
+	metrics *metricRegistry // nil: no metrics
+	tracer  trace.Tracer    // nil: no traces
+	logs    *asyncLog       // nil: no log
 
 	failures failureLog
 
-	starting sync.Once
-	closing  sync.Once
-	closeErr error
+	startOnce sync.Once
+	closeOnce sync.Once
+	closeErr  error
 }
 
 // New returns a Telemetry, or the provider's joined errors. A nil or no-op provider
@@ -54,7 +54,7 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 		if err != nil {
 			return nil, fmt.Errorf("telemetry: %w", err)
 		}
-		t.meters = m
+		t.metrics = m
 	}
 	switch tp.(type) {
 	case nil, tracenoop.TracerProvider:
@@ -62,8 +62,8 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 		t.tracer = tp.Tracer(Scope)
 	}
 	if log != nil && log != slog.DiscardHandler {
-		t.lines = newAsyncLog(log)
-		t.failures.log, t.failures.recent = t.lines.logger(), make(map[failureDedupKey]*suppressedFailures)
+		t.logs = newAsyncLog(log)
+		t.failures.log, t.failures.recent = t.logs.logger(), make(map[failureDedupKey]*suppressedFailures)
 	}
 	return t, nil
 }
@@ -71,10 +71,10 @@ func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*T
 // Logger returns a non-blocking logger that drops and counts records if the handler
 // falls behind. Logged values must not be modified afterward.
 func (t *Telemetry) Logger() *slog.Logger {
-	if t == nil || t.lines == nil {
+	if t == nil || t.logs == nil {
 		return slog.New(slog.DiscardHandler)
 	}
-	return t.lines.logger()
+	return t.logs.logger()
 }
 
 // Start begins delivering logs and measurements, including those already queued.
@@ -82,12 +82,12 @@ func (t *Telemetry) Start() {
 	if t == nil {
 		return
 	}
-	t.starting.Do(func() { // the goroutines end with Close, or when the application's code returns after that
-		if t.lines != nil {
-			go t.lines.run()
+	t.startOnce.Do(func() { // the goroutines end with Close, or when the application's code returns after that
+		if t.logs != nil {
+			go t.logs.run()
 		}
-		if t.meters != nil {
-			go t.meters.samples.run()
+		if t.metrics != nil {
+			go t.metrics.samples.run()
 		}
 	})
 }
@@ -103,14 +103,14 @@ func (t *Telemetry) Close() error {
 	if t == nil {
 		return nil
 	}
-	t.closing.Do(func() {
-		t.Start()                        // to flush even if never started
-		ended := make(chan error, 1)     // buffered, since Close may time out
-		go func() { ended <- t.end() }() // ends when the application's code has returned
+	t.closeOnce.Do(func() {
+		t.Start()                            // to flush even if never started
+		drained := make(chan error, 1)       // buffered, since Close may time out
+		go func() { drained <- t.drain() }() // ends when the application's code has returned
 		timer := time.NewTimer(closeTimeout)
 		defer timer.Stop()
 		select {
-		case t.closeErr = <-ended:
+		case t.closeErr = <-drained:
 		case <-timer.C:
 			t.abandon()
 		}
@@ -118,34 +118,34 @@ func (t *Telemetry) Close() error {
 	return t.closeErr
 }
 
-// end closes the log and histogram queues and waits until both are flushed.
-func (t *Telemetry) end() (err error) {
-	if t.lines != nil {
+// drain closes the log and histogram queues and waits until both are flushed.
+func (t *Telemetry) drain() (err error) {
+	if t.logs != nil {
 		t.failures.close()
-		t.lines.close()
+		t.logs.close()
 	}
-	if t.meters != nil {
-		t.meters.samples.close()
-		if err = t.meters.close(); err != nil {
+	if t.metrics != nil {
+		t.metrics.samples.close()
+		if err = t.metrics.close(); err != nil {
 			err = fmt.Errorf("telemetry: close: %w", err)
 		}
-		<-t.meters.samples.ended
+		<-t.metrics.samples.done
 	}
-	if t.lines != nil {
-		<-t.lines.ended
+	if t.logs != nil {
+		<-t.logs.done
 	}
 	return err
 }
 
 // abandon discards undelivered log records and histogram samples.
 func (t *Telemetry) abandon() {
-	if t.lines != nil {
-		t.lines.abandoned.Store(true)
+	if t.logs != nil {
+		t.logs.abandoned.Store(true)
 	}
-	if t.meters != nil {
-		t.meters.samples.abandoned.Store(true)
+	if t.metrics != nil {
+		t.metrics.samples.abandoned.Store(true)
 	}
 }
 
-// utf8 replaces invalid UTF-8, since one invalid string fails a whole OTLP export.
-func utf8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
+// toValidUTF8 replaces invalid UTF-8, since one invalid string fails a whole OTLP export.
+func toValidUTF8(text string) string { return strings.ToValidUTF8(text, "\uFFFD") }
