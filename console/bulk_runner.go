@@ -196,6 +196,9 @@ func (b *bulkOperationRunner) awaitSuccess(op *bulkOperation, ids []scheduler.Ru
 			if r.State.Final() || isRetrying(&r) {
 				return fmt.Errorf("%w: %v: %s", errFirstBatch, id, maskText(r.Error))
 			}
+			if time.Since(op.published) > time.Second { // also notices a stop request from another node
+				b.publish(op.ctx, op)
+			}
 			if !clock.Sleep(op.ctx, 200*time.Millisecond) {
 				return context.Cause(op.ctx)
 			}

@@ -376,3 +376,21 @@ func TestBulkRetry_SkipsWorkflowSteps(t *testing.T) {
 			return err
 		}))
 }
+
+func TestBulk_SlowFirstBatchCanBeWatchedAndStoppedFromAnotherNode(t *testing.T) {
+	withPartner(t, func(w *fixture, _ *atomic.Bool) {
+		w.mustDo(nil, "POST queues/default/pause", "") // keeps the first batch waiting
+		var op console.Operation
+		w.mustDo(&op, "POST runs/retry?state=failed", `{"first": 5}`)
+		time.Sleep(2 * time.Minute)
+
+		other, path := &fixture{T: w.T, h: console.New(w.s, console.Config{})}, "operations/"+op.ID.String()
+		if other.mustDo(&op, "GET "+path, ""); op.State != "first" {
+			w.Errorf("got state %q (%s), want first", op.State, op.Reason)
+		}
+		other.mustDo(nil, "DELETE "+path, "")
+		if op = w.awaitOperation(op.ID); op.State != "stopped" || op.Done != 5 {
+			w.Errorf("got %+v, want it stopped after 5 runs", op)
+		}
+	})
+}
