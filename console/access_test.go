@@ -350,3 +350,9 @@ func TestMask_ChangesOnlySecrets(t *testing.T) {
 		}
 	}
 }
+
+func TestScope_CannotRemoveNode(t *testing.T) {
+	withConsole(t, console.Config{Scope: mailScope}, func(w *fixture) {
+		w.wantStatus(http.StatusForbidden, "DELETE nodes/a", "")
+	})
+}

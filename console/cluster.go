@@ -69,5 +69,8 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler
 }
 
 func (h *clusterHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {
+	if !q.scope.unrestricted() {
+		return noContent{}, fmt.Errorf("%w: removing a node requires an unrestricted scope", errForbidden)
+	}
 	return noContent{}, h.sched.RemoveNode(q.ctx(), in.ID)
 }
