@@ -188,7 +188,7 @@ func summarizeInput(input json.RawMessage) string {
 	dec.UseNumber()
 
 	token, err := dec.Token()
-	if err != nil {
+	if err != nil || token == nil {
 		return ""
 	}
 	if token != json.Delim('{') {

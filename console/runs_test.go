@@ -270,3 +270,12 @@ func FuzzRuns(f *testing.F) {
 		}
 	})
 }
+
+func TestRun_NullInputHasNoSummary(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		var run console.Run
+		if w.mustDo(&run, "POST runs", `{"task": "greet"}`); run.Gist != "" {
+			w.Errorf("gist = %q, want none", run.Gist)
+		}
+	})
+}
