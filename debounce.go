@@ -26,7 +26,8 @@ import (
 // After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID]
 // makes that idempotent for the cluster's next 250,000 runs and calls. A merged
 // call's ID never becomes a run, so the repeat returns the key's newest unfinished
-// run, or [ErrConflict] if there is none.
+// run. If there is none, it returns [ErrConflict], and [Scheduler.EnqueueEach]
+// reports a duplicate of the run that the call was merged into.
 //
 // Debounce requires format level 2. Using it with [Unique], [In], [At] or an
 // [ExpireAfter] within the delay, or for a step, schedule or [Signal.SendOrStart],

@@ -131,7 +131,10 @@ func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch [
 			results[i].Outcome = scheduler.EnqueueCreated
 		case batch[i].Debounce != "" && res.ID != batch[i].ID: // the original was merged
 			results[i].Outcome = scheduler.EnqueueMerged
-			run, err = reloadRun(q, h.sched, res.ID, nil)
+			if run, err = reloadRun(q, h.sched, res.ID, nil); errors.Is(err, scheduler.ErrNotFound) || err == nil && !canSeeRun(q, h.sched, res.ID) {
+				results[i].ID = scheduler.RunID{} // deleted by retention, or outside the caller's scope
+				continue
+			}
 		default:
 			if !canSeeRun(q, h.sched, res.ID) {
 				results[i].ID = scheduler.RunID{}

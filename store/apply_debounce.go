@@ -78,7 +78,13 @@ func (h *enqueueCommandHandler) mergeDebounced(r *Run, call *NewRun, spec *Spec)
 	d.Calls++
 	n.setDebounce(d)
 
-	h.runs.recent.add(call.ID) // a delayed copy of the call must not overwrite newer input
+	// A delayed copy of the call must not overwrite newer input. A client that
+	// repeats the call also needs the run's ID, even after the run has finished.
+	if call.Debounce.Redelivered && !call.Debounce.Relayed {
+		h.runs.recent.addMerged(call.ID, r.ID)
+	} else {
+		h.runs.recent.add(call.ID)
+	}
 	h.runs.publishMoved(r, &n)
 }
 

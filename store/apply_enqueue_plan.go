@@ -43,7 +43,7 @@ func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 			if !e.SkipDuplicates {
 				return Result{Code: CodeConflict, Run: n.ID}
 			}
-			res.setExisting(i, len(e.Runs), n.ID, CodeConflict)
+			res.setExisting(i, len(e.Runs), h.runs.recent.runOf(n), CodeConflict)
 		case n.Debounce != nil:
 			id, code := h.debounceTarget(n, specs[n.Spec], &seen)
 			if code == CodeConflict && !e.SkipDuplicates {
@@ -99,7 +99,7 @@ func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 	// Applying a merged call again would overwrite newer input.
 	if n.Debounce.Redelivered && h.runs.recent.addedAfter(n.ID, 0) {
 		if last.IsZero() {
-			return n.ID, CodeConflict
+			return h.runs.recent.runOf(n), CodeConflict
 		}
 		return last, CodeStale
 	}

@@ -125,6 +125,10 @@ type Arrivals struct {
 	Number  uint64    `msg:"n"` // page number
 	Runs    []RunID   `msg:"r"`
 	Entries []Arrived `msg:"e"`
+
+	// MergedInto[i], if present and nonzero, is the run that the debounced call with
+	// ID Runs[i] updated. It is set from [Level2], for calls that a client may repeat.
+	MergedInto []RunID `msg:"m,omitempty"`
 }
 
 // Arrived counts the runs that one log entry enqueued or retried; see [Arrivals].

@@ -9,31 +9,56 @@ import (
 // MarshalMsg implements msgp.Marshaler
 func (z *Arrivals) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 3
-	// string "n"
-	o = append(o, 0x83, 0xa1, 0x6e)
-	o = msgp.AppendUint64(o, z.Number)
-	// string "r"
-	o = append(o, 0xa1, 0x72)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
-	for za0001 := range z.Runs {
-		o, err = z.Runs[za0001].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Runs", za0001)
-			return
-		}
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.MergedInto == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
 	}
-	// string "e"
-	o = append(o, 0xa1, 0x65)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Entries)))
-	for za0002 := range z.Entries {
-		// map header, size 2
-		// string "i"
-		o = append(o, 0x82, 0xa1, 0x69)
-		o = msgp.AppendUint64(o, z.Entries[za0002].Index)
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "n"
+		o = append(o, 0xa1, 0x6e)
+		o = msgp.AppendUint64(o, z.Number)
 		// string "r"
 		o = append(o, 0xa1, 0x72)
-		o = msgp.AppendUint32(o, z.Entries[za0002].Runs)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+		for za0001 := range z.Runs {
+			o, err = z.Runs[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs", za0001)
+				return
+			}
+		}
+		// string "e"
+		o = append(o, 0xa1, 0x65)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Entries)))
+		for za0002 := range z.Entries {
+			// map header, size 2
+			// string "i"
+			o = append(o, 0x82, 0xa1, 0x69)
+			o = msgp.AppendUint64(o, z.Entries[za0002].Index)
+			// string "r"
+			o = append(o, 0xa1, 0x72)
+			o = msgp.AppendUint32(o, z.Entries[za0002].Runs)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.MergedInto)))
+			for za0003 := range z.MergedInto {
+				o, err = z.MergedInto[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "MergedInto", za0003)
+					return
+				}
+			}
+		}
 	}
 	return
 }
@@ -129,6 +154,25 @@ func (z *Arrivals) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "m":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "MergedInto")
+				return
+			}
+			if cap(z.MergedInto) >= int(zb0005) {
+				z.MergedInto = (z.MergedInto)[:zb0005]
+			} else {
+				z.MergedInto = make([]RunID, zb0005)
+			}
+			for za0003 := range z.MergedInto {
+				bts, err = z.MergedInto[za0003].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "MergedInto", za0003)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -147,7 +191,10 @@ func (z *Arrivals) Msgsize() (s int) {
 	for za0001 := range z.Runs {
 		s += z.Runs[za0001].Msgsize()
 	}
-	s += 2 + msgp.ArrayHeaderSize + (len(z.Entries) * (5 + msgp.Uint64Size + msgp.Uint32Size))
+	s += 2 + msgp.ArrayHeaderSize + (len(z.Entries) * (5 + msgp.Uint64Size + msgp.Uint32Size)) + 2 + msgp.ArrayHeaderSize
+	for za0003 := range z.MergedInto {
+		s += z.MergedInto[za0003].Msgsize()
+	}
 	return
 }
 

@@ -32,6 +32,7 @@ func TestFormat2_EnqueueRecordsMatchGoldens(t *testing.T) {
 	checkGoldens(t, store.Level2, map[string]record{
 		"enqueue_batch":  &store.Batch{Level: store.Level2, Commands: commands},
 		"enqueue_result": &store.Result{Runs: []store.RunID{id(1)}, Each: []store.Code{store.CodeUnique}},
+		"merged_calls":   &store.Arrivals{Runs: []store.RunID{id(1), id(2)}, MergedInto: []store.RunID{{}, id(1)}, Entries: []store.Arrived{{Index: 3, Runs: 2}}},
 		"debounced_run":  &store.RunMore{Rescheduled: 1, Debounce: &store.DebounceState{Key: "k", Calls: 2, Since: 3, Due: 4, Behind: id(5)}},
 	})
 }

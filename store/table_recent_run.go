@@ -33,7 +33,7 @@ type recentRunIDPage struct {
 
 const (
 	pageRuns = 128  // runs per page
-	maxPages = 2048 // 262,144 runs in 5 MiB
+	maxPages = 2048 // 262,144 runs in 5 MiB, plus about 4 MiB if every page has MergedInto
 )
 
 func (r *recentRunIDs) add(id RunID) {
@@ -58,6 +58,34 @@ func (r *recentRunIDs) add(id RunID) {
 		r.pages[0] = nil
 		r.pages = r.pages[1:]
 	}
+}
+
+// addMerged records the ID of a debounced call along with the run that it updated.
+func (r *recentRunIDs) addMerged(call, run RunID) {
+	r.add(call)
+	p := r.pages[len(r.pages)-1]
+	p.MergedInto = append(p.MergedInto, make([]RunID, len(p.Runs)-len(p.MergedInto))...)
+	p.MergedInto[len(p.Runs)-1] = run
+}
+
+// runOf returns the run that an already applied call created or, according to
+// addMerged, updated.
+func (r *recentRunIDs) runOf(call *NewRun) RunID {
+	if call.Debounce == nil || call.Exists {
+		return call.ID
+	}
+	for _, p := range slices.Backward(r.pages) {
+		if p.newest < idPrefix(call.ID) {
+			break
+		}
+		if len(p.MergedInto) == 0 || !p.mayContain(call.ID) {
+			continue
+		}
+		if i := slices.Index(p.Runs[:len(p.MergedInto)], call.ID); i >= 0 {
+			return cmp.Or(p.MergedInto[i], call.ID)
+		}
+	}
+	return call.ID
 }
 
 // addedAfter reports whether the run was enqueued or retried after the given log

@@ -83,3 +83,21 @@ func TestEnqueue_ReportsOutdatedAsOf(t *testing.T) {
 	}
 	m.mustApply(asOf(m.index, id(0)))
 }
+
+// The first try commits after the retry has checked that its ID is unused.
+func TestEnqueue_ConcurrentRetryReturnsMergedRun(t *testing.T) {
+	m := newMachineAt(t, store.Level2)
+	call := func(run store.RunID) store.Command {
+		c := asOf(m.index, run)
+		c.Enqueue.SkipDuplicates = true
+		c.Enqueue.Runs[0].Debounce = &store.Debounce{Key: "k", Delay: 1e9, Redelivered: true}
+		return c
+	}
+	m.mustApply(call(id(1)))
+	first, retry := call(id(2)), call(id(2))
+	m.mustApply(first)
+	res := m.do(retry)
+	if got, _ := res.Existing(0); got != id(1) {
+		t.Errorf("retry returned run %v, want %v", got, id(1))
+	}
+}

@@ -24,8 +24,8 @@ import (
 //
 // Calls fail over between nodes until one responds or the context is done, so set a
 // deadline. These retries never duplicate a run or overwrite newer debounced input.
-// If a debounced call was merged into a run that finishes before the retry, the call
-// succeeds but may return an ID that matches no run.
+// If the response to a merged, debounced call is lost, the retry returns the key's
+// newest unfinished run or, if there is none, the run that the call was merged into.
 type Client struct {
 	nodes       *failoverConn
 	ids         node.IDGenerator

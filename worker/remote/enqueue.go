@@ -92,28 +92,13 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 		switch i, id := x.Call, scheduler.RunID(runID(x.Run)); {
 		case uint64(i) >= uint64(len(results)):
 			return results, fmt.Errorf("remote: enqueue %q: malformed response: %w", calls[0].Task(), scheduler.ErrOutcomeUnknown)
-		case x.Merged, generated[i] && c.mergedEarlier(ctx, &e.Runs[i], id):
+		case x.Merged, generated[i] && e.Runs[i].Debounce != nil && id != results[i].ID: // merged by this try or an earlier one
 			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueMerged}
 		case id != results[i].ID || !generated[i]: // otherwise an earlier try created it
 			results[i] = scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueDuplicate}
 		}
 	}
 	return results, err
-}
-
-// mergedEarlier interprets the response to a retried enqueue. The node has skipped
-// the call as a duplicate of the run with the given ID. mergedEarlier reports
-// whether an earlier try merged the call into another run by debouncing, rather
-// than creating a run for it.
-func (c *Client) mergedEarlier(ctx context.Context, call *store.NewRun, existing scheduler.RunID) bool {
-	if call.Debounce == nil {
-		return false
-	}
-	if existing != scheduler.RunID(call.ID) {
-		return true
-	}
-	_, err := c.Get(ctx, existing)
-	return errors.Is(err, scheduler.ErrNotFound)
 }
 
 // commit sends an enqueue command, retrying as needed. If a retry fails because a

@@ -87,6 +87,46 @@ func TestRemoteDebounce_ReturnsRunsAfterLostResponse(t *testing.T) {
 	})
 }
 
+func TestRemoteDebounce_RetryReturnsFinishedRun(t *testing.T) {
+	run(t, func(f *fixture) {
+		client, loseResponse := remotetest.NewClient(f.t, f.Scheduler.Scheduler)
+		doc := scheduler.Debounce("doc", time.Hour)
+		want := f.enqueue("a", doc)
+
+		loseResponse()
+		var retry sync.WaitGroup
+		retry.Go(func() {
+			if got, err := client.Enqueue(f.t.Context(), save.With("b", doc)); err != nil || got != want {
+				f.t.Errorf("Enqueue = %v, %v, want %v", got, err, want)
+			}
+		})
+		for f.get(want).DebouncedCalls < 2 {
+			f.Advance(time.Millisecond) // less than the client's backoff
+		}
+		f.must(f.Cancel(f.t.Context(), want))
+		retry.Wait()
+	})
+}
+
+func TestEnqueueEach_IdentifiesMergedRunAfterRestart(t *testing.T) {
+	run(t, func(f *fixture) {
+		doc, repeated := scheduler.Debounce("doc", time.Hour), scheduler.WithID(scheduler.NewRunID())
+		id := f.enqueue("a", doc)
+		f.enqueue("b", doc, repeated)
+		for range 200 { // more than a page of recent IDs
+			f.enqueue("c", doc)
+		}
+		f.must(f.Cancel(f.t.Context(), id))
+		f.Outage(time.Second)
+
+		got, err := f.EnqueueEach(f.t.Context(), []scheduler.Call{save.With("b", doc, repeated)})
+		f.must(err)
+		if want := (scheduler.EnqueueResult{ID: id, Outcome: scheduler.EnqueueDuplicate}); got[0] != want {
+			f.t.Errorf("got %v, want %v", got[0], want)
+		}
+	}, scheduler.WithDataDir(t.TempDir()))
+}
+
 func TestRemoteDebounce_RetryKeepsNewerInput(t *testing.T) {
 	for name, finished := range map[string]bool{"pending": false, "finished": true} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +139,7 @@ func TestRemoteDebounce_RetryKeepsNewerInput(t *testing.T) {
 				var retry sync.WaitGroup
 				retry.Go(func() {
 					got, err := client.EnqueueEach(f.t.Context(), []scheduler.Call{save.With("b", doc)})
-					if err != nil || got[0].Outcome != scheduler.EnqueueMerged || !finished && got[0].ID != id {
+					if err != nil || got[0].Outcome != scheduler.EnqueueMerged || got[0].ID != id {
 						f.t.Errorf("EnqueueEach = %v, %v, want a merge into %v", got, err, id)
 					}
 				})
