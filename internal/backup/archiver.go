@@ -274,7 +274,6 @@ func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err er
 	return err
 }
 
-// appendUpTo appends the Raft log through index to the newest archive file.
 func (a *logArchiver) appendUpTo(index uint64) error {
 	for a.w.Last() < index {
 		entries, err := a.replica.Log().Entries(a.w.Last(), readBatchBytes)
@@ -297,7 +296,6 @@ func (a *logArchiver) mayRotate() bool {
 	return time.Since(a.rotatedAt) > rotationCostRatio*a.rotateCost
 }
 
-// rescan refreshes the cached list of archive files.
 func (a *logArchiver) rescan() {
 	if all, err := archive.Open(clusterDir(a.replica, a.backupDir)); err == nil {
 		all.ResolveEnds(a.replica.ID())

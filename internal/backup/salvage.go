@@ -59,6 +59,6 @@ func (s *Service) scanArchive(ctx context.Context, runs []*store.Run, found func
 	if _, isIO := errors.AsType[*fs.PathError](err); err == nil || isIO || ctx.Err() != nil {
 		return err
 	}
-	s.log.Error("failed to search the backups for corrupt inputs", keyError, err)
+	s.log.Error("failed to search the backups for intact copies of corrupt run inputs", keyError, err)
 	return nil
 }

@@ -28,8 +28,8 @@ type backgroundTaskGroup struct {
 	failures []string
 }
 
-// backgroundGrace is the minimum time that functions get to return, even past the
-// shutdown deadline.
+// backgroundGrace is the minimum time that WithBackground functions get to return,
+// even past the shutdown deadline.
 const backgroundGrace = time.Second
 
 func newBackgroundTaskGroup(functions []func(ctx context.Context) error, log *slog.Logger) backgroundTaskGroup {

@@ -55,7 +55,6 @@ type overloadSample struct {
 	overShare  map[string]bool // tenant queues with over twice their share of pending runs
 }
 
-// An overloadMetric is a load measurement and its thresholds.
 type overloadMetric struct {
 	value, yellow, red float64
 	reason             string

@@ -101,6 +101,6 @@ func (s *backupSource) awaitWriters() {
 	select {
 	case <-written:
 	case <-time.After(time.Second):
-		s.log.Warn("backup writer is blocked")
+		s.log.Warn("a backup is still being written; shutting down without waiting for it")
 	}
 }

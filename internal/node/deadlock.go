@@ -10,16 +10,16 @@ import (
 
 type waitingRunContextKey struct{}
 
-// WithWaiter marks ctx as belonging to the remote handler of a run, so that
-// [RunService.Await] can detect a deadlock. fence is the handler's [BlockedFence].
+// WithWaiter records in ctx which run's remote handler is calling, so that
+// [RunService.Await] can detect a deadlock. fence comes from [BlockedFence].
 func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
 	return context.WithValue(ctx, waitingRunContextKey{}, handlerWait{Run: run, Fence: fence})
 }
 
-// BlockedFence returns the fencing token of the calling handler's attempt if a wait
-// with ctx blocks the handler for as long as the attempt lasts. It returns 0 if the
-// handler may move on, because it waits on another goroutine or ctx has its own
-// deadline or cancellation.
+// BlockedFence returns the calling handler's fencing token, which identifies it in
+// deadlock detection. It returns 0 if a wait with ctx cannot block a handler
+// indefinitely: the caller is on another goroutine, or ctx has its own deadline or
+// cancellation.
 func BlockedFence(ctx context.Context) uint64 {
 	if x := worker.Current(ctx); x != nil && ctx.Done() == x.Context().Done() && x.OnOwnGoroutine() {
 		return x.Fence()
@@ -27,7 +27,7 @@ func BlockedFence(ctx context.Context) uint64 {
 	return 0
 }
 
-// newHandlerWait describes the caller's wait for a run. Run is zero outside a handler.
+// newHandlerWait records which run, if any, is calling to wait for the awaited run.
 func newHandlerWait(ctx context.Context, awaited *store.Run) handlerWait {
 	w, _ := ctx.Value(waitingRunContextKey{}).(handlerWait)
 	if x := worker.Current(ctx); x != nil {

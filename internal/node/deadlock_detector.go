@@ -35,7 +35,7 @@ type deadlockDetector struct {
 	waits map[*handlerWait]context.CancelCauseFunc
 }
 
-// A handlerWait is an attempt that is blocked until another run finishes; see [BlockedFence].
+// A handlerWait records that one run's handler is blocked until another run finishes.
 type handlerWait struct {
 	Run     store.RunID `json:"run"`
 	Fence   uint64      `json:"fence"`
@@ -99,8 +99,8 @@ func (d *deadlockDetector) needsPermit(w handlerWait) (needs bool) {
 	return needs
 }
 
-// check fails the local waits that are chosen to break a deadlock. Every node makes
-// the same choice, so the others fail their own.
+// check breaks each deadlock by failing one handler's wait. All nodes choose the
+// same handler, and only the node that tracks its wait fails it.
 func (d *deadlockDetector) check(ctx context.Context, waits []handlerWait) {
 	for _, node := range d.replica.otherNodes() {
 		waits = append(waits, d.peers.tryRequest(ctx, node, peerRequest{HandlerWaits: true}).HandlerWaits...)
@@ -121,7 +121,7 @@ func (d *deadlockDetector) check(ctx context.Context, waits []handlerWait) {
 	maps.DeleteFunc(d.waits, func(w *handlerWait, fail context.CancelCauseFunc) bool {
 		limit, isVictim := victims[*w]
 		if isVictim {
-			fail(fmt.Errorf("deadlock: the run cannot start because %v is used up by the calling run %v or by runs that cannot finish before it; use a step or another queue instead: %w",
+			fail(fmt.Errorf("deadlock: the awaited run cannot start because %v is used up by the calling run %v or by runs that it blocks; use a step or another queue instead: %w",
 				limit, w.Run, store.ErrInvalid))
 		}
 		return isVictim

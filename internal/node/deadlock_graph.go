@@ -7,16 +7,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A waitResource is what a handler's wait depends on: a permit of an active run
-// limit, or the completion of a run, which has a capacity of 1.
-type waitResource struct {
+// A contendedResource is something that handlers can deadlock on: a limit on active
+// runs, such as MaxActive, or an unfinished run, which is modeled as a limit of 1.
+type contendedResource struct {
 	limit    store.KeyID // only Queue is set for MaxActive; zero for a run
 	run      store.RunID
 	capacity int
 }
 
-// String names an active run limit.
-func (r waitResource) String() string {
+// String describes the limit for a deadlock error, as in `MaxActive (2) of queue "q"`.
+func (r contendedResource) String() string {
 	if r.limit.Key == "" {
 		return fmt.Sprintf("MaxActive (%d) of queue %q", r.capacity, r.limit.Queue)
 	}
@@ -24,13 +24,13 @@ func (r waitResource) String() string {
 }
 
 // reachedLimits returns the active run limits that apply to run and have no free permit.
-func reachedLimits(st *store.State, run *store.Run) (limits []waitResource) {
+func reachedLimits(st *store.State, run *store.Run) (limits []contendedResource) {
 	if run.Step != nil && (run.More == nil || !run.More.OwnAdmission) {
 		return nil
 	}
 	q := st.Queue(run.Spec.Queue)
 	if n := int(q.MaxActive); n > 0 && st.Admission(q.Name).Active >= n {
-		limits = append(limits, waitResource{limit: store.KeyID{Queue: q.Name}, capacity: n})
+		limits = append(limits, contendedResource{limit: store.KeyID{Queue: q.Name}, capacity: n})
 	}
 
 	perKey := int(q.KeyMaxActive)
@@ -38,15 +38,15 @@ func reachedLimits(st *store.State, run *store.Run) (limits []waitResource) {
 		perKey = 1
 	}
 	if perKey > 0 && run.Key != "" && st.KeyActive(run.KeyID()) >= perKey {
-		limits = append(limits, waitResource{limit: run.KeyID(), capacity: perKey})
+		limits = append(limits, contendedResource{limit: run.KeyID(), capacity: perKey})
 	}
 	return limits
 }
 
-// blockingLimits returns the active run limits that keep run, which may be nil, from
-// starting. It returns none for a run that can finish without starting: one that
-// expires, or a step, which its workflow may cancel.
-func blockingLimits(st *store.State, run *store.Run) []waitResource {
+// blockingLimits returns the MaxActive and KeyMaxActive limits that keep run
+// (which may be nil) from starting. Steps and expiring runs get none: they can be
+// canceled or expire without starting, so waiting for them is no deadlock.
+func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
 		return nil
 	}
@@ -58,9 +58,9 @@ type waitGraph []*waitingHandler
 
 type waitingHandler struct {
 	handlerWait
-	needs         []waitResource // the wait cannot end while any of them is used up
-	holds         []waitResource // until the wait ends, one element per permit
-	interruptible bool           // a timeout or an enclosing workflow may end the attempt
+	needs         []contendedResource // the wait cannot end while any of them is used up
+	holds         []contendedResource // until the wait ends, one element per permit
+	interruptible bool                // a timeout or an enclosing workflow may end the attempt
 }
 
 // newWaitGraph builds the graph of the waits that are still in progress in st.
@@ -70,7 +70,7 @@ func newWaitGraph(st *store.State, waits []handlerWait) (g waitGraph) {
 		if run == nil || awaited == nil || run.Becomes() != store.Running || run.Fence != w.Fence {
 			continue
 		}
-		h := &waitingHandler{handlerWait: w, needs: append(blockingLimits(st, awaited), waitResource{run: awaited.ID, capacity: 1})}
+		h := &waitingHandler{handlerWait: w, needs: append(blockingLimits(st, awaited), contendedResource{run: awaited.ID, capacity: 1})}
 		h.addHolder(st, run)
 		g = append(g, h)
 	}
@@ -80,9 +80,9 @@ func newWaitGraph(st *store.State, waits []handlerWait) (g waitGraph) {
 	return slices.CompactFunc(g, func(a, b *waitingHandler) bool { return a.Run == b.Run })
 }
 
-// addHolder records the resources held by run and by the workflows that wait for it.
+// addHolder records what stays blocked while h waits: run, its permits and its waiting parents.
 func (h *waitingHandler) addHolder(st *store.State, run *store.Run) {
-	h.holds = append(h.holds, waitResource{run: run.ID, capacity: 1})
+	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
 	if !run.NeedsAdmission() {
 		h.holds = append(h.holds, reachedLimits(st, run)...)
 	}
@@ -112,13 +112,13 @@ func waitsOnlyFor(st *store.State, parent, step *store.Run) bool {
 	return first != nil && first.ID == step.ID && others <= st.LateSteps(parent.ID)
 }
 
-// maxCyclesPerCheck limits the cost of a check. The next one breaks further cycles.
+// maxCyclesPerCheck limits the deadlocks resolved per pass. The rest wait for the next.
 const maxCyclesPerCheck = 100
 
 // chooseVictims returns one wait to fail per deadlock, with the limit that blocks it.
 // The other waits may then succeed. It consumes g.
-func (g waitGraph) chooseVictims() map[handlerWait]waitResource {
-	victims := make(map[handlerWait]waitResource)
+func (g waitGraph) chooseVictims() map[handlerWait]contendedResource {
+	victims := make(map[handlerWait]contendedResource)
 
 	// Interrupting a handler can unblock others, but cannot make its own wait succeed.
 	g = slices.DeleteFunc(g, func(h *waitingHandler) bool {
@@ -154,8 +154,8 @@ func (g waitGraph) chooseVictims() map[handlerWait]waitResource {
 	return victims
 }
 
-func (g waitGraph) holders() map[waitResource]waitGraph {
-	holders := make(map[waitResource]waitGraph)
+func (g waitGraph) holders() map[contendedResource]waitGraph {
+	holders := make(map[contendedResource]waitGraph)
 	for _, h := range g {
 		for _, r := range h.holds {
 			holders[r] = append(holders[r], h)
@@ -164,19 +164,19 @@ func (g waitGraph) holders() map[waitResource]waitGraph {
 	return holders
 }
 
-// findBlocker returns a resource that h needs and that the given holders use up.
-func (h *waitingHandler) findBlocker(holders map[waitResource]waitGraph) (_ waitResource, ok bool) {
+// findBlocker returns a resource that h needs but that has no capacity left.
+func (h *waitingHandler) findBlocker(holders map[contendedResource]waitGraph) (_ contendedResource, ok bool) {
 	for _, r := range h.needs {
 		if len(holders[r]) >= r.capacity {
 			return r, true
 		}
 	}
-	return waitResource{}, false
+	return contendedResource{}, false
 }
 
-// findCycle follows blocked handlers from h until one repeats, and returns the cycle,
-// newest run first. All the holders must be blocked.
-func findCycle(h *waitingHandler, holders map[waitResource]waitGraph) (path []*waitingHandler) {
+// findCycle returns a cycle of deadlocked handlers reachable from h, newest run
+// first. Every handler in holders must itself be blocked.
+func findCycle(h *waitingHandler, holders map[contendedResource]waitGraph) (path []*waitingHandler) {
 	for !slices.Contains(path, h) {
 		path = append(path, h)
 		blocker, _ := h.findBlocker(holders)

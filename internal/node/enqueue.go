@@ -45,8 +45,8 @@ func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue)
 	return err
 }
 
-// Submit is like [RunService.Enqueue], and also returns the result, which identifies the
-// calls that were skipped or merged.
+// Submit is like [RunService.Enqueue], but also reports which of the requested
+// runs were skipped or merged into existing ones.
 func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)

@@ -15,7 +15,7 @@ import (
 
 var (
 	// ErrInHandler means that a handler called Shutdown, which would wait for it forever.
-	ErrInHandler = errors.New("called from a handler without a context deadline")
+	ErrInHandler = errors.New("a handler that calls Shutdown must pass a context with a deadline")
 	// ErrInUse means that another process has locked the data directory.
 	ErrInUse = errors.New("data directory is in use")
 	// ErrNewer means that a newer version wrote the data directory.
@@ -28,7 +28,7 @@ var (
 
 	// errOutdated means that a command's AsOf index is too old. The command is
 	// retried, so callers never see it.
-	errOutdated = errors.New("command is based on stale state")
+	errOutdated = errors.New("command was validated against an outdated log index")
 )
 
 // notRunningError is a [cluster.ErrClosed] that names the lifecycle phase.

@@ -110,7 +110,7 @@ func storedEvents(storage Storage, after uint64) iter.Seq2[store.PackedEvents, e
 		first := after > 0
 		for p, err := range storage.Events(after) {
 			if first && err == nil && p.Index > after+1 && oldestEventIndex(storage) == p.Index {
-				err = fmt.Errorf("events before entry %d are no longer retained: %w", p.Index, store.ErrNotFound)
+				err = fmt.Errorf("events before log index %d are no longer retained: %w", p.Index, store.ErrNotFound)
 			}
 			first = false
 			if (err != nil || p.Index > after) && !yield(p, err) {

@@ -181,9 +181,9 @@ func retryReason(step *store.Run) string {
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether run has no due time because of a workflow: it is
-// waiting for its own steps, or is itself a step that cannot start yet. The only
-// other runs with no due time are queued behind earlier runs of their schedule.
+// waitsForSteps reports whether run is a workflow waiting for its steps, or a step
+// that cannot start yet. Neither has a due time. Any other run without one is
+// queued behind an earlier run of its schedule.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))

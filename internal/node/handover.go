@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// handoverTimeout limits how long shutdown waits for the node's removal.
+// handoverTimeout limits how long shutdown waits for this node to leave the cluster.
 const handoverTimeout = 5 * time.Second
 
 // handOver removes this node from a two-voter cluster at shutdown, so that the

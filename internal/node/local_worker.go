@@ -20,9 +20,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// drainGrace is how long handlers get to return after the shutdown deadline, and
-// again how long their results get to commit. With the default drain timeout, the
-// total fits Docker's 10-second stop timeout.
+// drainGrace is the extra time that handlers get to return after the shutdown
+// deadline. Their results then get as long to commit. With the default drain
+// timeout, the total fits Docker's 10-second stop timeout.
 const drainGrace = 2 * time.Second
 
 // A localWorker owns this node's worker pool and session. A node without a pool

@@ -80,7 +80,6 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 	return lock, nil
 }
 
-// newLockRun builds the run that represents a distributed lock for this process.
 func (l *LockService) newLockRun(id store.RunID, name string) *store.Enqueue {
 	spec := &store.Spec{
 		Task: store.Locks, Queue: store.Locks, Tenant: store.Locks, Priority: store.Normal, Exclusive: true,

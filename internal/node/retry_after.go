@@ -21,7 +21,7 @@ type queueDrainRate struct {
 	interval   time.Duration // mean time between departures in the previous window
 }
 
-// maxTrackedQueues limits the estimator's memory.
+// maxTrackedQueues limits the queues for which retry-after delays are estimated.
 const maxTrackedQueues = 1000
 
 // estimate predicts how long q needs to free capacity for the given number of runs.

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
-// routerInterval is both the period and the time limit of a scoring round.
+// routerInterval is how often workers are scored for routing, and how long that may take.
 const routerInterval = time.Second
 
 var errRouterTimeout = errors.New("timed out")
@@ -168,6 +168,6 @@ func (l *workerScoringLoop) publish(ctx context.Context, round workerScoringResu
 	l.dispatch.SetScores(round.scores)
 	if round.err != nil && ctx.Err() == nil && time.Since(l.lastWarning) >= time.Minute {
 		l.lastWarning = time.Now()
-		l.log.Warn("router failed; using the least-loaded worker", keyError, round.err)
+		l.log.Warn("custom worker router failed; using the least-loaded worker", keyError, round.err)
 	}
 }

@@ -99,7 +99,7 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 			return
 		}
 
-		r := &logReader{
+		r := &runLogReader{
 			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.Position),
 			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
@@ -140,8 +140,8 @@ type runLogRequest struct {
 	Wait bool `json:"wait,omitzero"` // long-poll for new lines
 }
 
-// A logReader merges a run's log from all nodes.
-type logReader struct {
+// A runLogReader merges a run's log from all nodes.
+type runLogReader struct {
 	replica *Replica
 	logs    *runLogService
 	query   runLogRequest
@@ -156,7 +156,7 @@ const (
 
 // next reads a page of a run's log from every node and reports whether more remain.
 // When long-polling, it returns as soon as any node has new lines or the run finishes.
-func (r *logReader) next(ctx context.Context) (more bool, err error) {
+func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 	fetchCtx, stop := context.WithCancel(ctx)
 	var fetches sync.WaitGroup
 	defer fetches.Wait()
@@ -218,7 +218,7 @@ func (r *logReader) next(ctx context.Context) (more bool, err error) {
 	return more, nil
 }
 
-func (r *logReader) fetch(ctx context.Context, node string, q runLogRequest) (runlog.Page, error) {
+func (r *runLogReader) fetch(ctx context.Context, node string, q runLogRequest) (runlog.Page, error) {
 	if node == r.replica.id {
 		return r.logs.page(ctx, q)
 	}

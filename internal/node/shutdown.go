@@ -22,7 +22,7 @@ func (n *Node) shutdownSteps() []lifecycleStep {
 	}
 }
 
-// stepDownTimeout limits how long stepping down can delay the drain.
+// stepDownTimeout limits how long shutdown waits to transfer leadership.
 const stepDownTimeout = 2 * time.Second
 
 // stepDown stops new leases to this node's worker and transfers leadership. It runs
@@ -70,7 +70,7 @@ func (n *Node) stopLoops(context.Context) error {
 	return nil
 }
 
-// closeTimeout is the minimum time allowed for the final write.
+// closeTimeout is the minimum time that shutdown allows for flushing state to disk.
 const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {

@@ -50,7 +50,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 			continue
 		case answer != nil:
 			at := time.Unix(0, answer.At).UTC().Format(time.RFC3339)
-			return id, fmt.Errorf("already answered by %s at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
+			return id, fmt.Errorf("the wait for this signal was already answered by %s at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
 		case run.State.Final():
 			return id, fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		}
@@ -78,9 +78,9 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// currentSignalWait returns the step that should receive a signal addressed to the step
-// wait. If the parent workflow has withdrawn that step and is waiting again in a
-// new one, it returns the new step. Otherwise it returns wait.
+// currentSignalWait redirects a signal that is addressed to an outdated step. If
+// the parent workflow has replaced the step wait with a new one, it returns the
+// replacement. Otherwise it returns wait.
 func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -117,7 +117,7 @@ func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
 }
 
 // ErrStillFinishing means that SignalOrStart gave up waiting and had no effect.
-var ErrStillFinishing = errors.New("the previous run is still finishing")
+var ErrStillFinishing = errors.New("a run with the same unique key or ID is still finishing")
 
 // SignalOrStart sends e.Signal to the existing run with the same unique key or ID
 // as e.Runs[0]. If there is none, it enqueues e.Runs[0] with the signal.

@@ -33,8 +33,8 @@ func (n *Node) startupSteps() []lifecycleStep {
 // workerLossTimeout is how long a disconnected worker retains its leases.
 const workerLossTimeout = 10 * time.Second
 
-// trailingBytes is how much flushed log a single node retains: one large segment,
-// so that space is reclaimed quickly.
+// trailingBytes is how much Raft log a single node retains after its entries reach
+// the database. It is one large log file, so that space is reclaimed quickly.
 const trailingBytes = 64 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {

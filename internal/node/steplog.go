@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// livePageSize is the number of steps that Live returns at a time.
+// livePageSize is how many of a workflow's unfinished steps are listed per call.
 const livePageSize = 1 << 16
 
 // workflowStepStore implements [workflow.StepLog] on this node.

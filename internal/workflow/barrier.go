@@ -11,7 +11,6 @@ import (
 // Clients call the functions in this file so that a handler never notices that
 // its steps are buffered. Outside of a workflow handler they have no effect.
 
-// currentTracker returns the StepTracker of the handler that ctx belongs to, or nil.
 func currentTracker(ctx context.Context) *StepTracker {
 	if x := worker.Current(ctx); x != nil && !x.Ended() {
 		if holder, ok := x.Flow(nil).(interface{ self() *StepTracker }); ok {

@@ -33,9 +33,9 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports the error, or writes the step without a lease
 }
 
-// markUsesInlineLocked sets [store.Waits].Inline on the run before the first step
-// executes inside its handler. If the run is then canceled, the flag makes it wait
-// for the handler, which may still declare a compensation for that step.
+// markUsesInlineLocked records that the run executes steps inside its handler,
+// before the first one starts. Canceling such a run waits for the handler to
+// return, because it may still declare a compensation for the step in progress.
 func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	if t.usesInline || t.attempt.Ended() {
 		return nil

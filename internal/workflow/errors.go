@@ -38,7 +38,7 @@ func errorKey(err error) errorTypeAndMessage {
 	return errorTypeAndMessage{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
 }
 
-// standardTargets are the targets of the standard library's Is methods.
+// standardTargets are the sentinels that standard library errors match in errors.Is.
 var standardTargets = [...]error{
 	context.Canceled, context.DeadlineExceeded, os.ErrDeadlineExceeded,
 	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
@@ -124,8 +124,8 @@ func (r *recordedError) Is(target error) bool {
 	return key == r.errorTypeAndMessage || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
-// retryRequests lists the error types that request another attempt. As ignores
-// them, because that attempt would replay the same error.
+// retryRequests lists the errors, such as Snooze, that request another attempt.
+// errors.As never finds them in a replayed error, or the run would loop forever.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
 }

@@ -103,8 +103,8 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	return t.outcomes.finalize(err, wrapped, dropped)
 }
 
-// finalize makes err permanent if it wraps a stored step failure, and rewrites
-// its message to name the failed steps.
+// finalize makes a handler's error non-retryable if it wraps a stored step failure,
+// which a retry would only replay. The new message names the failed steps.
 func (t *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string

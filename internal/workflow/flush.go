@@ -14,8 +14,8 @@ import (
 // maxResends limits how often a command is resent after its response was lost.
 const maxResends = 3
 
-// Flush writes the buffered steps and records which failures the handler has
-// handled. Errors pass through [StepTracker.Check].
+// Flush commits the buffered steps and records which step failures the handler has
+// recovered from. An error may abort the attempt; see [StepTracker.Check].
 func (t *StepTracker) Flush(ctx context.Context) error { return t.withLock(ctx, t.flushLocked) }
 
 // flushLocked writes all buffered workflow changes to the log.
@@ -66,8 +66,8 @@ func (t *StepTracker) resendLocked(ctx context.Context) error {
 	return t.flushLocked(ctx)
 }
 
-// updateWaitsLocked commits u, a change to the workflow's wait state. It leaves
-// unsent steps in the buffer, because writing them would start them early.
+// updateWaitsLocked commits u, such as the rejection of a signal, on its own.
+// Unsent steps stay buffered, because writing them would start them early.
 func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := t.resendLocked(ctx); err != nil {
 		return err
@@ -126,8 +126,8 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	return add, err
 }
 
-// sendLocked writes a command unless it is empty. Losing the connection to the leader
-// is not the handler's failure, so the command is resent.
+// sendLocked commits add unless it is empty. It resends the command if the leader's
+// response is lost, so that a dropped connection does not fail the handler.
 func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil

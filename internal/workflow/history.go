@@ -29,8 +29,8 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepNumberingMode specifies whether a step's sequence number reflects its position
-// in the handler's code.
+// A stepNumberingMode specifies whether a step was numbered in the order of the
+// handler's code, or may have been added later, as by a code change.
 type stepNumberingMode bool
 
 const (
@@ -169,11 +169,11 @@ func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	return !l.first.IsZero() && !l.revertedNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }
 
-// stepID derives the ID of a step.
+// stepID derives a step's ID from its workflow's run ID, its name and the number
+// of manual retries (generation).
 //
-// It shares the prefix of the run's ID, including the bits that order runs within a
-// millisecond. The records of a workflow are therefore adjacent in the database,
-// and a flush does not have to rewrite the pages of earlier ones.
+// The ID starts like the workflow's, so their records are adjacent in the database
+// and writing them does not rewrite the pages of older workflows.
 func stepID(run store.RunID, name string, generation uint32) store.RunID {
 	text := make([]byte, 0, 128)
 	text = append(binary.BigEndian.AppendUint32(append(text, run[:]...), generation), name...)

@@ -85,10 +85,10 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	return out, t.withLock(ctx, t.flushResultLocked)
 }
 
-// prepareInlineLocked flushes buffered changes before a step runs inside the
-// handler. Cleanup steps and the outcomes that the handler has seen must be durable
-// by then. The failure of a concurrent inline step does not force a flush, because
-// storing it would prevent that step's retry.
+// prepareInlineLocked commits buffered changes before a step runs inside the
+// handler, so that a crash during the step loses neither cleanup steps nor results
+// that the handler has acted on. It does not commit just because a concurrent
+// inline step failed: once stored, that failure would not be retried.
 func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption

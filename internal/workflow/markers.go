@@ -84,9 +84,9 @@ type failedWaitError struct{ error }
 
 func (e *failedWaitError) Unwrap() error { return e.error }
 
-// failedWaitCounter returns a counter name for subject, a step or run. A handler may wait
-// for the same subject several times, so its failed waits are numbered for replay.
-// A successful wait needs no number, since all later waits succeed too.
+// failedWaitCounter names the counter that numbers a handler's failed waits (such
+// as timeouts) for one step or run, so that a replay can repeat them in order.
+// Successful waits are not counted, since all later waits succeed too.
 func failedWaitCounter(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
@@ -143,7 +143,7 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 			t.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
 			err = t.flushLocked(logCtx)
 		} else if r.More == nil || json.Unmarshal(r.More.Result, &version) != nil || version > latest {
-			return mismatchErrorf("the run recorded version %d of change %q, but this release supports at most %d", version, change, latest)
+			return mismatchErrorf("the run recorded version %d of code change %q, but this release supports at most %d", version, change, latest)
 		}
 
 		if t.versions == nil {

@@ -25,8 +25,8 @@ type serializedErrorFields struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
 }
 
-// recordMatcher stores the data needed to reproduce m.Is on replay. v is m's
-// dereferenced value.
+// recordMatcher saves what a replay needs to reproduce the results of an error's
+// custom Is method. m is the error, and v its dereferenced value.
 func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 	targets := slices.Clone(standardTargets[:])
 	switch pkg := v.Type().PkgPath(); pkg {

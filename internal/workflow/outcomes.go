@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxCauses limits the failed steps that one attempt marks for repetition, so
-// that they fit in a log entry. The rest are repeated by the next retry.
+// maxCauses limits how many steps are recorded as causing a workflow's failure, to
+// fit in a log entry. A retry repeats those; the next retry repeats the rest.
 const maxCauses = 50_000
 
 // A failureTracker tracks the step failures that a workflow handler has seen, to
@@ -42,9 +42,9 @@ type returnedStepError struct {
 	scope    *inlineStepScope // that encloses the inline step
 }
 
-// A stepRef identifies a workflow step by ID and sequence number. The number is
-// used to mark the step's failure as handled. It is 0 for inline and internal
-// steps, which get that mark when they are written.
+// A stepRef identifies a workflow step whose failure the handler may recover from.
+// Recovery is recorded by sequence number. The number is 0 for inline and internal
+// steps, whose recovery is recorded when the step itself is written.
 type stepRef struct {
 	id     store.RunID
 	number uint32
@@ -69,9 +69,9 @@ func (t *failureTracker) markHandled(steps ...stepRef) {
 // declaring or completing another step.
 func (t *failureTracker) markProgress() { t.passed = len(t.failures) }
 
-// newlyHandled returns the numbers of the failed steps that the given command must
-// mark as handled, so that a retry does not repeat them. They include any failed
-// steps that the command itself adds.
+// newlyHandled returns the sequence numbers of failed steps that the handler has
+// recovered from since the last write, including failed steps in add. They are
+// stored so that a retry does not repeat those steps.
 func (t *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(t.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(t.unsaved))
@@ -124,13 +124,13 @@ func (t *failureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// selectCauses decides which failed steps caused the handler to fail, so that a retry
-// repeats them. It always selects the failures in the handler's error, whose
-// indexes in t.failures are passed as returned.
+// selectCauses decides which failed steps caused the handler to fail, so that a
+// retry repeats them. returned lists the failures that the handler's error wraps,
+// as indexes into t.failures. These always count.
 //
-// It also selects the failures seen since the handler's last step, with two
-// exceptions. Failures older than returned[0] are left out. During a replay, so are
-// failures already stored as handled.
+// Other failures count if the handler saw them after its last step and after
+// returned[0]. During a replay, they do not count if an earlier attempt had
+// recovered from them.
 func (t *failureTracker) selectCauses(returned []int, dropped lazySet[store.RunID], replaying bool) {
 	from := t.passed
 	if len(returned) > 0 {

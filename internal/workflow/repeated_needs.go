@@ -18,7 +18,7 @@ const keyStep = "step" // log attribute
 // With KeepDependents the payment is not repeated, but the steps after it still rely
 // on the lock, so they have to wait for the step that acquires it again.
 
-// A StepRerunPolicy overrides which steps a retry repeats after a Finally step has run.
+// A StepRerunPolicy overrides which steps a retried workflow repeats after its cleanup has run.
 type StepRerunPolicy struct {
 	KeepDependents bool // repeating this step does not repeat its dependents
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
@@ -88,8 +88,8 @@ func (t *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID
 	return slices.Compact(all)
 }
 
-// awaitRepeatedNeeds waits for the repeated steps that step id depends on. If one
-// fails, so does the run: the handler must not mistake that for a failure of id.
+// awaitRepeatedNeeds waits for the dependencies of step id that a retry restarted.
+// If one fails, the workflow fails, so that the handler cannot blame step id.
 //
 //nolint:contextcheck // the caller's deadline must not change a replayed outcome
 func (t *StepTracker) awaitRepeatedNeeds(ctx context.Context, id store.RunID) error {

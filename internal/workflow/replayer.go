@@ -83,8 +83,8 @@ func (r *replayedRun) wasForced(id store.RunID) bool {
 	return r.forced[id]
 }
 
-// claimRestart reports whether to restart the handler after step id. A nondeterministic
-// handler is not restarted, since it might declare new steps forever.
+// claimRestart reports whether a determinism test may restart the handler after
+// step id. It may not once a replay has diverged, since that could loop forever.
 func (r *replayedRun) claimRestart(id store.RunID, declared map[store.RunID]string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stepScopeTracker numbers a workflow's unnamed waits in call order, so that a
-// replay can find their records. It also counts the waits made inside each inline
-// step. A replay skips a finished inline step, so it must skip that many numbers too.
-type stepScopeTracker struct {
+// A waitNumberAllocator numbers a workflow's unnamed waits in call order, so that a
+// replay can find their records. A replay skips the functions of finished inline
+// steps, so the waits inside each are counted and their numbers skipped too.
+type waitNumberAllocator struct {
 	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence
 }
@@ -26,18 +26,18 @@ type inlineStepScope struct {
 
 type stepScopeContextKey struct{}
 
-func (s *stepScopeTracker) enter(ctx context.Context) *inlineStepScope {
+func (s *waitNumberAllocator) enter(ctx context.Context) *inlineStepScope {
 	scope := &inlineStepScope{parent: s.current(ctx)}
 	s.active = append(s.active, scope)
 	return scope
 }
 
-func (s *stepScopeTracker) exit(scope *inlineStepScope) {
+func (s *waitNumberAllocator) exit(scope *inlineStepScope) {
 	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
 }
 
 // current returns the scope of the inline step that the caller is running in, or nil.
-func (s *stepScopeTracker) current(ctx context.Context) *inlineStepScope {
+func (s *waitNumberAllocator) current(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (s *stepScopeTracker) current(ctx context.Context) *inlineStepScope {
 
 // advance adds n to a counter that numbers unnamed waits, and returns the new
 // value. The increment is also recorded in every enclosing inline step.
-func (s *stepScopeTracker) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
+func (s *waitNumberAllocator) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
 	for ; scope != nil; scope = scope.parent {
 		i := slices.IndexFunc(scope.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {

@@ -20,19 +20,19 @@ const (
 // is false, a value may match the schema and still fail to decode.
 func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	for depth := maxShapeDepth; ; depth-- {
-		var b sampleJSONBuilder
+		var b payloadSchemaBuilder
 		if data, _ := json.Marshal(b.prototype(t, depth)); len(data) <= maxShapeBytes { // plain values always encode
 			return string(data), !b.approximate
 		}
 	}
 }
 
-// A sampleJSONBuilder builds a sample JSON value that serves as a type's schema.
-type sampleJSONBuilder struct {
+// A payloadSchemaBuilder describes a Go type by an example JSON value; see [ShapeOf].
+type payloadSchemaBuilder struct {
 	approximate bool // some values match the prototype but do not decode
 }
 
-func (b *sampleJSONBuilder) prototype(t reflect.Type, depth int) any {
+func (b *payloadSchemaBuilder) prototype(t reflect.Type, depth int) any {
 	if t == reflect.TypeFor[any]() || t == reflect.TypeFor[json.RawMessage]() {
 		return nil
 	}
@@ -67,7 +67,7 @@ func (b *sampleJSONBuilder) prototype(t reflect.Type, depth int) any {
 	return nil
 }
 
-func (b *sampleJSONBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
+func (b *payloadSchemaBuilder) structPrototype(t reflect.Type, depth int) map[string]any {
 	members := make(map[string]any)
 	for field := range t.Fields() {
 		if field.Anonymous { // promoted names follow intricate rules

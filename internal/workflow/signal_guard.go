@@ -64,9 +64,9 @@ func (t *StepTracker) enableStoredValidationLocked(ctx context.Context, w *signa
 	return t.log.Step(ctx, r.ID)
 }
 
-// validateSignalsLocked validates the signals that the run holds pending a payload
-// check. It accepts a signal if the payload decodes, and rejects it otherwise. A
-// signal is skipped if the handler has not yet declared the step that waits for it.
+// validateSignalsLocked accepts or rejects each signal that awaits validation,
+// depending on whether its payload decodes. It skips signals that the handler has
+// not started to wait for.
 func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 	for done := lazySet[uint64](nil); ; {
 		run, err := t.log.Step(ctx, t.run.ID)

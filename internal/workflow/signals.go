@@ -39,13 +39,12 @@ type signalWaiterSet struct {
 	withdrawn   store.StepSet      // waits whose cancellation is stored
 }
 
-// Reasons for replacing a wait's step. They are part of stored step names.
+// Reasons why a wait for a signal gets a new step. They appear in stored step names.
 const (
 	afterRejection   = "retry"
 	afterAbandonment = "reopen"
 )
 
-// abandon records that the handler has stopped waiting for a signal.
 func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	if !w.used && !slices.Contains(s.abandoned, w) {
 		w.abandonedAt, s.abandoned = len(s.all), append(s.abandoned, w)
@@ -185,9 +184,9 @@ func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID
 	return nil
 }
 
-// bindNeedsLocked prepares the timers and signal waits that step n depends on. It
-// marks them as used, so that they are not canceled when the handler returns. If a
-// wait's step was replaced, n is changed to depend on the replacement.
+// bindNeedsLocked keeps the timers and signal waits that step n depends on from
+// being canceled when the handler returns. It also updates n's dependencies to
+// each wait's current step ID; see [signalWaiter].
 func (t *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	if len(t.signals.all)+len(t.idleTimers) == 0 {
 		return nil

@@ -32,7 +32,7 @@ type StepTracker struct {
 	batch    uncommittedStepBuffer
 	outcomes failureTracker
 	signals  signalWaiterSet
-	scopes   stepScopeTracker
+	scopes   waitNumberAllocator
 	level    uint16 // the cluster's data format version; 0 until queried
 	abortErr error  // overrides the handler's result
 	mismatch bool   // aborted because the code does not match the recorded steps
@@ -97,7 +97,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		return found, err
 	}
 	if needs := len(n.Step.Needs); needs > store.MaxNeeds {
-		return found, fmt.Errorf("a step can depend on at most %d others, got %d: declare it after WaitAll: %w", store.MaxNeeds, needs, store.ErrInvalid)
+		return found, fmt.Errorf("a step can depend on at most %d others, got %d: wait for them with WaitAll instead: %w", store.MaxNeeds, needs, store.ErrInvalid)
 	}
 	if err := t.bindNeedsLocked(ctx, &n); err != nil {
 		return found, err
@@ -195,7 +195,7 @@ func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
 	return t.level >= store.Level2, err
 }
 
-// withLock calls do with t.mu held, and passes its error through [StepTracker.Check].
+// withLock calls do with t.mu held. An error may abort the attempt; see [StepTracker.Check].
 func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
 		t.mu.Lock()
@@ -207,9 +207,9 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 	}())
 }
 
-// logContext chooses the context for [StepLog] calls. It normally returns the
-// attempt's context, so that a deadline on ctx cannot change the outcome of a
-// replay. It returns ctx only if the attempt has ended and ctx is not done.
+// logContext returns the context for reading and writing steps. This is the
+// attempt's context, so that a deadline on ctx cannot make a replay behave
+// differently. Once the attempt has ended, it is ctx, unless that is done too.
 func (t *StepTracker) logContext(ctx context.Context) context.Context {
 	if t.attempt.Ended() && ctx.Err() == nil {
 		return ctx

@@ -297,9 +297,9 @@ func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs [
 	}
 }
 
-// abandonLocked cancels the handler's interest in the given steps. It marks signal
-// waits as abandoned, and returns the steps that execute tasks. If such a step
-// fails later, it must not fail the workflow or be repeated when the workflow is retried.
+// abandonLocked records that the handler no longer waits for the given steps. It
+// returns those that execute tasks, so that the caller can keep their later
+// failures from failing the workflow or being retried with it.
 func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := t.signals.byStep[r.ID]; w != nil {

@@ -401,7 +401,7 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, evictio
 // throttleFunc returns a function that sleeps if ctx has used up its CPU budget.
 func throttleFunc(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
-// checkContext lets a throttled context pause, and returns its cause if it is done.
+// checkContext returns ctx's cause if it is done. It may sleep to limit CPU use.
 func checkContext(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil

@@ -60,7 +60,7 @@ func noArchiveError(dir string, found []*Archive) error {
 		return fmt.Errorf("%s has no archive: %w", dir, cause)
 	}
 	newest := slices.MaxFunc(backups, func(a, b File) int { return a.Started.Compare(b.Started) })
-	return fmt.Errorf("%s has no archive of the log, but Restore and `escapement restore` accept the backup %s: %w", dir, newest.Path, cause)
+	return fmt.Errorf("%s has no log archive; pass the backup %s to Restore or `escapement restore` instead: %w", dir, newest.Path, cause)
 }
 
 // OpenAll opens the nonempty archives in dir, which is a cluster's directory or

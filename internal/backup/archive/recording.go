@@ -39,7 +39,7 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 		return err
 	}
 	if after, _ := a.Covering(to); after.Dir != at.Dir { // the two logs are not contiguous
-		return fmt.Errorf("the time range spans a restore from backup; start at %s or end before it: %w", after.Segments[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
+		return fmt.Errorf("the time range spans a restore from backup at %s; choose a range before or after that time: %w", after.Segments[0].From.Format(time.RFC3339Nano), store.ErrInvalid)
 	}
 
 	compressed := gzip.NewWriter(w)

@@ -110,7 +110,6 @@ func (rd *redactor) redactSlice(x reflect.Value, rule redactionRule) {
 	}
 }
 
-// rulesFor returns the redaction rule for each field of a struct.
 func (rd *redactor) rulesFor(t reflect.Type) []redactionRule {
 	rules, known := rd.rules[t]
 	if !known {
@@ -163,7 +162,6 @@ func (rd *redactor) pseudonym(s string) string {
 	return string(word)
 }
 
-// timeProperties are the iCalendar properties that affect timing.
 var timeProperties = map[string]bool{
 	"BEGIN": true, "END": true, "DTSTART": true, "DTEND": true, "DURATION": true, "RRULE": true, "RDATE": true, "EXDATE": true,
 	"STATUS": true, "TRANSP": true, "TZID": true, "TZOFFSETFROM": true, "TZOFFSETTO": true,

@@ -233,10 +233,10 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog returns the log index to restore to when t is past the end of the
-// archived log. The arguments index and last are the final entry's index and time.
-// The result is that index, or the higher index of a backup started by t. It fails
-// if an unreadable segment may hold further changes made before t.
+// indexBeyondLog returns the log index to restore to when t is later than the
+// final archived entry, whose index and time are given. It prefers the index of a
+// newer backup started by t. It fails if an unreadable archive file may hold
+// further changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, backup := range a.Backups {
 		if backup.Index > index && !backup.Started.After(t) {

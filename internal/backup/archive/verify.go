@@ -84,7 +84,7 @@ func (s *Segment) Check(ctx context.Context) error {
 	return nil
 }
 
-// noopRunReader is the empty [store.RunSource] of a state whose payloads are never read.
+// noopRunReader is a [store.RunSource] that finds no runs, for when payloads are not needed.
 type noopRunReader struct{}
 
 func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {

@@ -45,7 +45,6 @@ func put(ctx context.Context, b Bucket, key string, r io.Reader, size int64) err
 	return b.Put(ctx, key, r, size)
 }
 
-// download reads a whole object into memory.
 func download(ctx context.Context, b Bucket, key string) ([]byte, error) {
 	r, err := b.Get(ctx, key)
 	if err != nil {

@@ -127,12 +127,12 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeoverTime returns the time, in Unix ns, that decides which backup streams s
-// supersedes. A stream last written before that time is considered abandoned.
+// takeoverTime returns a cutoff in Unix ns: any other backup in the bucket that
+// was last written before it is considered abandoned and replaced by s.
 //
-// It is normally the time of the second-newest snapshot in s, or the start of s if
-// there is none. Even an idle scheduler takes snapshots, so a scheduler that wrote
-// nothing for a whole snapshot interval must have stopped.
+// Even an idle scheduler takes snapshots, so one that wrote nothing for a whole
+// snapshot interval must have stopped. The cutoff is therefore normally the time
+// of the second-newest snapshot in s, or the start of s if there is none.
 func (s *leaderTermBackup) takeoverTime() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// formatVersion covers a stream's manifest, keys and chunks.
+// formatVersion is the version of the bucket's manifests, object keys and log chunks.
 const formatVersion = 1
 
 // Names within a stream's directory.

@@ -18,9 +18,9 @@ const holdText = "Delete this object to let the backup history of the same name 
 // streams and markers.
 func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams prevents data loss when a node starts from an outdated data
-// directory. It checks the current backup streams in lineage for changes that this
-// node lacks, and marks such streams so that they are not pruned.
+// holdDivergedStreams protects backups from pruning if they contain changes that
+// this node lacks, as when it starts from an outdated data directory. lineage
+// lists this scheduler's backups; superseded ones are ignored.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })

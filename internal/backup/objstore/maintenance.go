@@ -90,7 +90,7 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	defer spool.Close()           //nolint:errcheck // temporary file
 
 	s := snapshotObject{stream: w.id, created: w.node.Clock.Now().UnixNano()}
-	logBytes, encoder := w.logBytes.Load(), newSnapshotEncoder(spoolWriter{spool, w.node.DataDir})
+	logBytes, encoder := w.logBytes.Load(), newSnapshotEncoder(diskSpaceCheckingWriter{spool, w.node.DataDir})
 	at, err := w.node.WriteSnapshot(ctx, encoder)
 	if err := errors.Join(err, encoder.Close()); err != nil || !w.leadsIn(w.term) { // the next leader takes over
 		return err
@@ -133,15 +133,15 @@ func (w *streamWriter) checkAndPrune(ctx context.Context) error {
 	return c.ofLineage(own.lineage).prune(ctx, w.Bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano())
 }
 
-// A spoolWriter writes to a file in dir, but fails before the disk is full.
-type spoolWriter struct {
+// A diskSpaceCheckingWriter writes to a file in dir, but fails before the disk is full.
+type diskSpaceCheckingWriter struct {
 	file *os.File
 	dir  string
 }
 
-func (w spoolWriter) Write(p []byte) (int, error) {
+func (w diskSpaceCheckingWriter) Write(p []byte) (int, error) {
 	if boltstore.Free(w.dir) < spoolReserve {
-		return 0, fmt.Errorf("stage snapshot in %s: %w", w.dir, syscall.ENOSPC)
+		return 0, fmt.Errorf("write temporary snapshot file in %s: %w", w.dir, syscall.ENOSPC)
 	}
 	return w.file.Write(p)
 }

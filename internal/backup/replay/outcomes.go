@@ -13,7 +13,7 @@ type OutcomeCollector struct {
 	order []store.RunID // by first appearance
 }
 
-// A tickKey identifies a tick, or the first of a range with the same outcome.
+// A tickKey identifies one firing of a schedule, or the first of several recorded together.
 type tickKey struct {
 	schedule string
 	nominal  int64
