@@ -213,13 +213,16 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 // open returns a reader positioned at the recording's initial snapshot.
 func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
-	if err != nil {
-		return nil, h, &store.CorruptError{Reason: "file is not an exported scheduler recording: " + err.Error()}
+	if err == nil {
+		f, err = newFrameReader(unpacked, segmentBufferSize)
 	}
-	if f, err = newFrameReader(unpacked, segmentBufferSize); err != nil {
-		return nil, h, err
+	if err == nil {
+		h, err = readHeader(f)
 	}
-	h, err = readHeader(f)
+	// The data is in memory, so a read error means that it does not decompress.
+	if err != nil && !errors.Is(err, store.ErrCorrupt) && !errors.Is(err, store.ErrNewer) {
+		err = &store.CorruptError{Reason: "file is not an exported scheduler recording: " + err.Error()}
+	}
 	return f, h, err
 }
 

@@ -138,7 +138,9 @@ func TestReadRecording_RejectsInvalidInput(t *testing.T) {
 	whole := record(t, w, 30, 40)
 	changed := bytes.Clone(whole)
 	changed[len(changed)/2] ^= 1
-	for what, data := range map[string][]byte{"nothing": nil, "text": []byte("escapement"), "truncated": whole[:len(whole)-20], "modified": changed} {
+	badBlock := bytes.Clone(whole)
+	badBlock[10] |= 0b110 // a reserved block type, right after the gzip header
+	for what, data := range map[string][]byte{"nothing": nil, "text": []byte("escapement"), "truncated": whole[:len(whole)-20], "modified": changed, "invalid compression": badBlock} {
 		if _, err := archive.ReadRecording(bytes.NewReader(data)); !errors.Is(err, store.ErrCorrupt) {
 			t.Errorf("%s: got %v, want %v", what, err, store.ErrCorrupt)
 		}
