@@ -31,29 +31,6 @@ func newFrameReader(r io.Reader, bytes int) (*frames.Reader, error) {
 	return frames.NewReader(r, magic, bytes)
 }
 
-// A segmentFile reads a segment and keeps I/O errors, which may be temporary, from
-// being reported as corruption.
-type segmentFile struct {
-	errorTrackingReader
-	file *os.File
-}
-
-func openSegmentFile(path string) (*segmentFile, error) {
-	file, err := os.Open(path)
-	if err != nil {
-		return nil, err
-	}
-	return &segmentFile{errorTrackingReader{r: file}, file}, nil
-}
-
-// close closes the file, and replaces a non-nil *err with the first read error, if any.
-func (f *segmentFile) close(err *error) {
-	_ = f.file.Close() // read-only
-	if *err != nil && f.err != nil {
-		*err = f.err
-	}
-}
-
 // errCorruptFrame marks a bad frame followed by valid ones, unlike a torn write.
 var errCorruptFrame = errors.New("corrupt frame")
 
@@ -169,11 +146,11 @@ func (s *Segment) scanEnd() error {
 
 // openSegment reads the header and metadata of an archived log file.
 func openSegment(file File) (segment Segment, h segmentHeader, err error) {
-	f, err := openSegmentFile(file.Path)
+	f, err := os.Open(file.Path)
 	if err != nil {
 		return segment, h, err
 	}
-	defer f.close(&err)
+	defer f.Close() //nolint:errcheck // read-only
 	r, err := newFrameReader(f, headerBufferSize)
 	if err != nil {
 		return segment, h, err
@@ -196,8 +173,8 @@ func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 }
 
 // open returns a reader at the state snapshot that begins the archive file.
-func (s *Segment) open() (*frames.Reader, *segmentFile, error) {
-	file, err := openSegmentFile(s.Path)
+func (s *Segment) open() (*frames.Reader, *os.File, error) {
+	file, err := os.Open(s.Path)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -206,7 +183,7 @@ func (s *Segment) open() (*frames.Reader, *segmentFile, error) {
 		_, err = readHeader(f)
 	}
 	if err != nil {
-		file.close(&err)
+		_ = file.Close() // read-only
 		return nil, nil, fmt.Errorf("%s: %w", s.Path, err)
 	}
 	return f, file, nil
@@ -214,7 +191,10 @@ func (s *Segment) open() (*frames.Reader, *segmentFile, error) {
 
 func readHeader(f *frames.Reader) (h segmentHeader, err error) {
 	body, ok, err := f.Take(frames.Head)
-	if err == nil && ok {
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, frames.ErrTorn) {
+		return h, err // an I/O error may be temporary, so it is not corruption
+	}
+	if ok {
 		err = json.Unmarshal(body, &h)
 	}
 	if err != nil || !ok {
@@ -242,11 +222,11 @@ func (s *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 // Reaching the end of the file is reported as [frames.ErrTorn].
 func (s *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = s.Index
-	f, err := openSegmentFile(s.Path)
+	f, err := os.Open(s.Path)
 	if err != nil {
 		return last, err
 	}
-	defer f.close(&err)
+	defer f.Close() //nolint:errcheck // read-only
 	r, err := newFrameReader(f, segmentBufferSize)
 	if err != nil {
 		return last, err
@@ -257,7 +237,7 @@ func (s *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64,
 		if errors.Is(err, io.EOF) {
 			return last, frames.ErrTorn // the caller checks for missing entries
 		}
-		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f.file, r.End) { // otherwise it may be an append in progress
+		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f, r.End) { // otherwise it may be an append in progress
 			return last, errCorruptFrame
 		}
 		if err != nil {

@@ -82,12 +82,12 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 // writePreamble starts a recording by writing the header h and a redacted copy of
 // segment's state snapshot to w. It returns the redacted state, decoded from the
 // bytes that it wrote.
-func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Segment, h segmentHeader) (_ *store.State, err error) {
+func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Segment, h segmentHeader) (*store.State, error) {
 	f, file, err := segment.open()
 	if err != nil {
 		return nil, err
 	}
-	defer file.close(&err)
+	defer file.Close() //nolint:errcheck // read-only
 	f.Rest = throttleFunc(ctx)
 	img, err := frames.ReadImage(f)
 	if err != nil {
@@ -114,8 +114,8 @@ func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Seg
 	return state, cmp.Or(source.err, err)
 }
 
-// An errorTrackingReader retains the first read error, which a decoder reading from
-// it may misreport as corruption.
+// An errorTrackingReader retains the first read error, which a buffered reader drops
+// if it arrives with the last bytes needed.
 type errorTrackingReader struct {
 	r   io.Reader
 	err error

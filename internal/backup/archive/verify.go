@@ -92,12 +92,12 @@ func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 }
 
 // loadSnapshot loads the state snapshot that begins the archive file.
-func (s *Segment) loadSnapshot(ctx context.Context, eviction *store.Eviction) (_ *store.State, err error) {
+func (s *Segment) loadSnapshot(ctx context.Context, eviction *store.Eviction) (*store.State, error) {
 	r, file, err := s.open()
 	if err != nil {
 		return nil, err
 	}
-	defer file.close(&err)
+	defer file.Close() //nolint:errcheck // read-only
 	r.Rest = throttleFunc(ctx)
 	state, err := frames.ReadEvicting(r, eviction)
 	if err != nil {
