@@ -2,12 +2,10 @@ package cluster
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 
-	"github.com/cespare/xxhash/v2"
 	"github.com/hashicorp/raft"
 
 	"github.com/escapement-go/scheduler/store"
@@ -51,7 +49,7 @@ func readEntry(log LogStore, index uint64) (store.Entry, error) {
 
 	e := store.Entry{Index: l.Index, Term: l.Term}
 	if l.Type == raft.LogCommand {
-		if len(l.Extensions) != 8 || binary.BigEndian.Uint64(l.Extensions) != xxhash.Sum64(l.Data) {
+		if !hasValidChecksum(&l) {
 			return e, corruptf("entry %d: checksum mismatch", index)
 		}
 		e.Data = l.Data

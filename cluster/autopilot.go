@@ -188,7 +188,7 @@ func (c *raftAutopilot) checkClock(ctx context.Context, members raft.Configurati
 	}
 
 	off := median(offsets)
-	if max(off, -off) <= bound {
+	if abs(off) <= bound {
 		c.skewed.Store(false)
 		return nil
 	}

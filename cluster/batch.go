@@ -180,12 +180,7 @@ func (b *commandBatcher) release(w *pendingProposal) {
 // blocks a running handler, and KindStopSession comes from a worker that may soon
 // be killed.
 func addsWork(kind store.Kind) bool {
-	switch kind {
-	case store.KindComplete, store.KindYield, store.KindStopSession:
-		return false
-	default:
-		return true
-	}
+	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
 }
 
 // sizeOf estimates the encoded size of a command.

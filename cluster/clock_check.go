@@ -34,11 +34,11 @@ func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 		return true, isSynchronized(n.cfg.Clock)
 	}
 	bound := int64(n.cfg.Cluster.MaxClockSkew)
-	if off, leader := n.clocks.leaderOffset(); leader != "" && max(off, -off) <= bound {
+	if off, leader := n.clocks.leaderOffset(); leader != "" && abs(off) <= bound {
 		return true, false // elapsed time was inherited from the last leader
 	}
 	off, agreed := c.samplePeers(members)
-	if !agreed || max(off, -off) <= bound {
+	if !agreed || abs(off) <= bound {
 		return true, agreed
 	}
 
@@ -76,7 +76,7 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 		}
 
 		// A clock step restarts the stability period.
-		if now := n.clocks.wallAhead(); max(now-ahead, ahead-now) > maxUnverifiedLeap {
+		if now := n.clocks.wallAhead(); abs(now-ahead) > maxUnverifiedLeap {
 			steady, ahead = time.Now(), now
 		}
 		if leap != nil && n.clocks.leapRecorded() && (time.Since(steady) >= clockStablePeriod || c.verified()) {
@@ -115,7 +115,7 @@ func (c *clockSkewChecker) verified() bool {
 		return isSynchronized(n.cfg.Clock)
 	}
 	off, agreed := c.samplePeers(members)
-	return agreed && max(off, -off) <= int64(n.cfg.Cluster.MaxClockSkew)
+	return agreed && abs(off) <= int64(n.cfg.Cluster.MaxClockSkew)
 }
 
 type clockSample struct {
@@ -134,15 +134,13 @@ func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, a
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
 	samples := make(chan clockSample, len(members.Servers)) // late senders must not block
-	voters, queried := make(map[string]bool), 0
+	voters, queried := voterSet(members), 0
 	for _, s := range members.Servers {
-		voters[string(s.ID)] = s.Suffrage == raft.Voter
 		if id := string(s.ID); id != n.cfg.ID {
 			queried++
 			go func() { samples <- c.samplePeer(ctx, id) }() // exits when ctx is done
 		}
 	}
-	maps.DeleteFunc(voters, func(_ string, votes bool) bool { return !votes })
 
 	// The previous leader is probably dead, but its clock can be extrapolated.
 	offsets := map[string]int64{n.cfg.ID: 0}
@@ -193,7 +191,7 @@ func clockQuorum(offsets []int64, voters int, bound int64) (off int64, agreed bo
 	off = median(offsets)
 	near := 0
 	for _, o := range offsets {
-		if max(o-off, off-o) <= bound {
+		if abs(o-off) <= bound {
 			near++
 		}
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -52,7 +53,7 @@ func (o *clockOffsetEstimator) best() (by, bound int64) {
 	if len(have) == 0 {
 		return 0, 0
 	}
-	s := slices.MinFunc(have, func(a, b clockOffsetSample) int { return int(min(max(a.trip-b.trip, -1), 1)) })
+	s := slices.MinFunc(have, func(a, b clockOffsetSample) int { return cmp.Compare(a.trip, b.trip) })
 	return s.offset, (s.trip + 1) / 2
 }
 
@@ -95,8 +96,10 @@ func minimumOffset(offset, by int64) int64 {
 func median(offsets []int64) int64 {
 	slices.Sort(offsets)
 	low, high := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
-	if max(low, -low) < max(high, -high) {
+	if abs(low) < abs(high) {
 		return low
 	}
 	return high
 }
+
+func abs(n int64) int64 { return max(n, -n) }

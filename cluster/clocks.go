@@ -131,7 +131,7 @@ func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	}
 
 	moved := store.Moment{Wall: b.Wall, Elapsed: b.Elapsed}.Ahead() - m.Known.Ahead()
-	return max(moved, -moved) > maxUnverifiedLeap/10
+	return abs(moved) > maxUnverifiedLeap/10
 }
 
 // synchronized reports whether the wall clock is synchronized. A negative result is

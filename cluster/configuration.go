@@ -3,6 +3,7 @@ package cluster
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/hashicorp/raft"
 )
@@ -56,25 +57,22 @@ func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
 	return stored.Index, c, nil
 }
 
-func soleVoter(c raft.Configuration, id string) bool {
-	found := false
+// voterSet returns the IDs of the voting members.
+func voterSet(c raft.Configuration) map[string]bool {
+	voters := make(map[string]bool)
 	for _, s := range c.Servers {
-		if s.Suffrage != raft.Voter {
-			continue
+		if s.Suffrage == raft.Voter {
+			voters[string(s.ID)] = true
 		}
-		if string(s.ID) != id {
-			return false
-		}
-		found = true
 	}
-	return found
+	return voters
+}
+
+func soleVoter(c raft.Configuration, id string) bool {
+	voters := voterSet(c)
+	return len(voters) == 1 && voters[id]
 }
 
 func isMember(c raft.Configuration, id string) bool {
-	for _, s := range c.Servers {
-		if string(s.ID) == id {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(c.Servers, func(s raft.Server) bool { return string(s.ID) == id })
 }

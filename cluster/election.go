@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -59,14 +58,13 @@ func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 // rankOf counts the voters whose IDs sort before id, excluding the leader. It
 // returns -1 if id is not a voter.
 func rankOf(members raft.Configuration, id, leader string) (rank int) {
-	if !slices.ContainsFunc(members.Servers, func(s raft.Server) bool {
-		return string(s.ID) == id && s.Suffrage == raft.Voter
-	}) {
+	voters := voterSet(members)
+	if !voters[id] {
 		return -1
 	}
 
-	for _, s := range members.Servers {
-		if s.Suffrage == raft.Voter && string(s.ID) != leader && string(s.ID) < id {
+	for voter := range voters {
+		if voter != leader && voter < id {
 			rank++
 		}
 	}

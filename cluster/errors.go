@@ -96,8 +96,6 @@ func (e *StorageError) Unwrap() []error { return []error{ErrStorage, e.Cause} }
 // timeout from a halted node.
 func outcomeUnknown(cause error) error { return fmt.Errorf("%w: %w", ErrOutcomeUnknown, cause) }
 
-func parkedError(cause error) error { return fmt.Errorf("%w: %w", ErrParked, cause) }
-
 func corruptf(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }

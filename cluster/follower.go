@@ -12,8 +12,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -195,12 +193,9 @@ func (f *leaderConnector) knownPeers() map[string][]string {
 	if len(n.cfg.Cluster.Join) > 0 {
 		others[""] = n.cfg.Cluster.Join
 	}
-	if inst := n.inst.Load(); inst != nil {
-		for _, s := range inst.members().Servers {
-			others[string(s.ID)] = n.conns.addresses(string(s.ID))
-		}
+	for _, s := range n.latestMembers().Servers {
+		others[string(s.ID)] = n.conns.addresses(string(s.ID))
 	}
-
 	for id := range n.replica.voters() {
 		others[id] = n.conns.addresses(id)
 	}
@@ -285,13 +280,10 @@ func (f *leaderConnector) electionBlocker(failures map[string]error) unavailable
 // latestVoters returns the voters of the latest configuration, committed or not,
 // which is the one Raft uses for elections.
 func (f *leaderConnector) latestVoters() map[string]bool {
-	voters := f.node.replica.voters()
 	if inst := f.node.inst.Load(); inst != nil {
-		clear(voters)
-		for _, s := range inst.members().Servers {
-			voters[string(s.ID)] = s.Suffrage == raft.Voter
-		}
+		return voterSet(inst.members())
 	}
+	voters := f.node.replica.voters()
 	maps.DeleteFunc(voters, func(_ string, votes bool) bool { return !votes })
 	return voters
 }

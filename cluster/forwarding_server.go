@@ -160,12 +160,9 @@ func (o *forwardedCommandResult) fail(err error) {
 	}
 	o.Text = err.Error()
 
-	var over *OverloadedError
-	var large *TooLargeError
-	switch {
-	case errors.As(err, &over):
+	if over, ok := errors.AsType[*OverloadedError](err); ok {
 		o.Text, o.Retry = over.What, int64(over.RetryAfter)
-	case errors.As(err, &large):
+	} else if large, ok := errors.AsType[*TooLargeError](err); ok {
 		o.Retry = int64(large.Bytes)
 	}
 }

@@ -30,6 +30,10 @@ func checksum(data []byte) []byte {
 	return binary.BigEndian.AppendUint64(make([]byte, 0, 8), xxhash.Sum64(data))
 }
 
+func hasValidChecksum(l *raft.Log) bool {
+	return len(l.Extensions) == 8 && binary.BigEndian.Uint64(l.Extensions) == xxhash.Sum64(l.Data)
+}
+
 // Apply implements [raft.FSM]. It returns nil or an error.
 func (f *raftFSM) Apply(l *raft.Log) any {
 	n := f.node
@@ -79,7 +83,7 @@ func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err er
 		}
 	}()
 
-	if own == nil && (len(l.Extensions) != 8 || binary.BigEndian.Uint64(l.Extensions) != xxhash.Sum64(l.Data)) {
+	if own == nil && !hasValidChecksum(l) {
 		return nil, fmt.Errorf("%w: checksum mismatch", store.ErrFormat)
 	}
 	return store.DecodeBatch(l.Data)

@@ -52,13 +52,9 @@ var errPoisoned = errors.New("Raft log is disabled after a failed write")
 var errStaleTail = errors.New("Raft must restart because an installed snapshot discarded the log's tail")
 
 func newFaultHandlingLogStore(inner LogStore, keep int64) (*faultHandlingLogStore, error) {
-	first, err := inner.FirstIndex()
+	first, last, err := logBounds(inner)
 	if err != nil {
-		return nil, corruptf("read first index of the log: %v", err)
-	}
-	last, err := inner.LastIndex()
-	if err != nil {
-		return nil, corruptf("read last index of the log: %v", err)
+		return nil, err
 	}
 
 	g := &faultHandlingLogStore{inner: inner, size: newLogSizeEstimator(keep, first, last, inner.Bytes()), faulted: make(chan struct{})}
@@ -243,11 +239,7 @@ func (g *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
 
 // outside reports whether index lies outside the log. It is false on a read error.
 func (g *faultHandlingLogStore) outside(index uint64) bool {
-	first, err := g.inner.FirstIndex()
-	if err != nil {
-		return false
-	}
-	last, err := g.inner.LastIndex()
+	first, last, err := logBounds(g.inner)
 	return err == nil && (index < first || index > last)
 }
 

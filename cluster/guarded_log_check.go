@@ -35,13 +35,9 @@ func (g *faultHandlingLogStore) check(at flushedLogPosition, applied uint64) err
 // flushed to Storage, given by index and term. A mismatch is expected if a crash
 // interrupted a snapshot installation. In that case it empties the obsolete log.
 func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
-	first, err := g.inner.FirstIndex()
+	first, last, err := logBounds(g.inner)
 	if err != nil {
-		return corruptf("read first index of the log: %v", err)
-	}
-	last, err := g.inner.LastIndex()
-	if err != nil {
-		return corruptf("read last index of the log: %v", err)
+		return err
 	}
 
 	if index > last {

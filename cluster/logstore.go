@@ -162,3 +162,14 @@ func probeWritable(dir string) (err error) {
 	}
 	return errors.Join(err, f.Close(), os.Remove(path))
 }
+
+// logBounds returns the first and last index of log. Errors wrap ErrDamaged.
+func logBounds(log raft.LogStore) (first, last uint64, err error) {
+	if first, err = log.FirstIndex(); err != nil {
+		return 0, 0, corruptf("read first index of the log: %v", err)
+	}
+	if last, err = log.LastIndex(); err != nil {
+		return 0, 0, corruptf("read last index of the log: %v", err)
+	}
+	return first, last, nil
+}

@@ -211,7 +211,8 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 	if _, err := conn.Write(appendFrame(nil, frameJoin, req)); err != nil {
 		return reply, err
 	}
-	return reply, expectFrame(conn, maxHello, frameJoinReply, &reply)
+	err := expectFrame(conn, maxHello, frameJoinReply, &reply)
+	return reply, err
 }
 
 // serve handles a join or removal request. Discovery connections close without sending one.

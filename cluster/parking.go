@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"fmt"
 	"log/slog"
 	"sync"
 )
@@ -28,7 +29,7 @@ func (p *nodeHaltState) park(cause error) error {
 	defer p.mu.Unlock()
 
 	if p.reason == nil {
-		p.reason = parkedError(cause)
+		p.reason = fmt.Errorf("%w: %w", ErrParked, cause)
 		close(p.parked)
 		p.log.Error("node halted; no further entries will be applied", keyError, cause)
 	}

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"log"
 	"log/slog"
 	"slices"
 	"strings"
@@ -18,12 +16,15 @@ import (
 // raftLogger adapts hclog to slog. It demotes Raft's info messages and repetitive
 // peer warnings to debug, because the node logs those events once itself.
 type raftLogger struct {
+	hclog.Logger // discards; provides the methods that Raft does not call
+
 	to      slog.Handler
-	name    string
-	implied []any
+	implied []any // arguments of With
 }
 
-func newRaftLogger(l *slog.Logger) hclog.Logger { return &raftLogger{to: l.Handler(), name: "raft"} }
+func newRaftLogger(l *slog.Logger) hclog.Logger {
+	return &raftLogger{Logger: hclog.NewNullLogger(), to: l.Handler()}
+}
 
 // noisyPrefixes lists the Raft warnings that are logged at debug level.
 var noisyPrefixes = []string{
@@ -56,7 +57,7 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 		return
 	}
 
-	r := slog.NewRecord(time.Now(), to, l.name+": "+msg, 0)
+	r := slog.NewRecord(time.Now(), to, "raft: "+msg, 0)
 	r.AddAttrs(attrs(l.implied)...)
 	r.AddAttrs(attrs(args)...)
 	_ = l.to.Handle(ctx, r) // nowhere to report a logging error
@@ -93,52 +94,6 @@ func (l *raftLogger) Info(msg string, args ...any)  { l.Log(hclog.Info, msg, arg
 func (l *raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, args...) }
 func (l *raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
-func (l *raftLogger) is(level hclog.Level) bool {
-	return l.to.Enabled(context.Background(), l.level(level)) //nolint:forbidigo // hclog has no contexts
-}
-
-func (l *raftLogger) IsTrace() bool { return l.is(hclog.Trace) }
-func (l *raftLogger) IsDebug() bool { return l.is(hclog.Debug) }
-func (l *raftLogger) IsInfo() bool  { return l.is(hclog.Info) }
-func (l *raftLogger) IsWarn() bool  { return l.is(hclog.Warn) }
-func (l *raftLogger) IsError() bool { return l.is(hclog.Error) }
-
-func (l *raftLogger) ImpliedArgs() []any { return l.implied }
-func (l *raftLogger) Name() string       { return l.name }
-
 func (l *raftLogger) With(args ...any) hclog.Logger {
-	return &raftLogger{l.to, l.name, append(append([]any(nil), l.implied...), args...)}
-}
-
-func (l *raftLogger) Named(name string) hclog.Logger { return l.ResetNamed(l.name + "." + name) }
-
-func (l *raftLogger) ResetNamed(name string) hclog.Logger {
-	return &raftLogger{l.to, name, l.implied}
-}
-
-func (l *raftLogger) SetLevel(hclog.Level) {} // the handler decides
-
-func (l *raftLogger) GetLevel() hclog.Level {
-	for level := hclog.Debug; level <= hclog.Error; level++ {
-		if l.is(level) {
-			return level
-		}
-	}
-	return hclog.Off
-}
-
-func (l *raftLogger) StandardLogger(o *hclog.StandardLoggerOptions) *log.Logger { //nolint:forbidigo // hclog's interface; it writes to slog
-	return log.New(l.StandardWriter(o), "", 0) //nolint:forbidigo // as above
-}
-
-func (l *raftLogger) StandardWriter(*hclog.StandardLoggerOptions) io.Writer {
-	return &lineWriter{l}
-}
-
-// lineWriter logs each write as one debug message.
-type lineWriter struct{ to *raftLogger }
-
-func (w *lineWriter) Write(b []byte) (int, error) {
-	w.to.Debug(strings.TrimRight(string(b), "\n"))
-	return len(b), nil
+	return &raftLogger{l.Logger, l.to, slices.Concat(l.implied, args)}
 }

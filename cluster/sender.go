@@ -238,8 +238,6 @@ func outcomeOf(future raft.ApplyFuture) error {
 	if err := future.Error(); err != nil {
 		return err
 	}
-	if err, refused := future.Response().(error); refused {
-		return err
-	}
-	return nil
+	err, _ := future.Response().(error)
+	return err
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -128,8 +129,10 @@ func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, err
 // retry repeats try for as long as there is no leader or an attempt's outcome is
 // unknown. It stops when ctx is done or the node stops.
 func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (store.Result, error) {
-	var unknownErr error // from the last attempt with an unknown outcome
-	alone := false       // the last completed attempt found no leader
+	// An unknown outcome takes precedence over later errors, because that attempt
+	// may have committed.
+	var unknownErr error
+	alone := false // the last completed attempt found no leader
 	for {
 		changed := n.changes.wait()
 		res, err := try()
@@ -144,10 +147,8 @@ func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (sto
 		ended := ctx.Err()
 		alone = errors.Is(err, ErrNotLeader) || alone && ended != nil
 		switch {
-		case errors.Is(err, ErrClosed), errors.Is(err, ErrParked):
-			return res, preferUnknown(unknownErr, err)
-		case ended != nil && !alone:
-			return res, preferUnknown(unknownErr, err)
+		case errors.Is(err, ErrClosed), errors.Is(err, ErrParked), ended != nil && !alone:
+			return res, cmp.Or(unknownErr, err)
 		case alone, unknownErr != nil:
 			// Retry.
 		default:
@@ -160,9 +161,9 @@ func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (sto
 		switch {
 		case ended == nil:
 		case alone:
-			return res, preferUnknown(unknownErr, n.noLeaderError(ended))
+			return res, cmp.Or(unknownErr, n.noLeaderError(ended))
 		default:
-			return res, preferUnknown(unknownErr, ended)
+			return res, cmp.Or(unknownErr, ended)
 		}
 	}
 }
@@ -191,16 +192,6 @@ func (n *Node) withDiskFault(ended error) error {
 		return fmt.Errorf("%w: %w", fault, ended)
 	}
 	return ended
-}
-
-// preferUnknown chooses the error to report after retries: unknownErr if it is not
-// nil, and otherwise err. unknownErr is an earlier attempt's ErrOutcomeUnknown. It
-// takes precedence because that attempt may have committed.
-func preferUnknown(unknownErr, err error) error {
-	if unknownErr != nil {
-		return unknownErr
-	}
-	return err
 }
 
 const retryInterval = 50 * time.Millisecond

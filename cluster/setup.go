@@ -197,19 +197,19 @@ type Observe struct {
 // withDefaults applies defaults and returns all validation errors, joined.
 func (c Setup) withDefaults() (Setup, error) {
 	if c.Cluster == nil {
-		setDefault(&c.Heartbeat, singleNodeTimeout)
-		setDefault(&c.Election, singleNodeTimeout)
-		setDefault(&c.Lease, singleNodeTimeout)
+		c.Heartbeat = cmp.Or(c.Heartbeat, singleNodeTimeout)
+		c.Election = cmp.Or(c.Election, singleNodeTimeout)
+		c.Lease = cmp.Or(c.Lease, singleNodeTimeout)
 	}
-	setDefault(&c.Heartbeat, DefaultHeartbeat)
-	setDefault(&c.Election, DefaultElection)
-	setDefault(&c.Lease, DefaultLease)
-	setDefault(&c.MaxBatchBytes, DefaultMaxBatchBytes)
-	setDefault(&c.MaxLevel, store.FormatLevel)
-	setDefault(&c.Depth, DefaultDepth)
-	setDefault(&c.MaxWaiting, DefaultMaxWaiting)
-	setDefault(&c.MaxUnflushed, DefaultMaxUnflushed)
-	setDefault(&c.TrailingBytes, DefaultTrailingBytes)
+	c.Heartbeat = cmp.Or(c.Heartbeat, DefaultHeartbeat)
+	c.Election = cmp.Or(c.Election, DefaultElection)
+	c.Lease = cmp.Or(c.Lease, DefaultLease)
+	c.MaxBatchBytes = cmp.Or(c.MaxBatchBytes, DefaultMaxBatchBytes)
+	c.MaxLevel = cmp.Or(c.MaxLevel, store.FormatLevel)
+	c.Depth = cmp.Or(c.Depth, DefaultDepth)
+	c.MaxWaiting = cmp.Or(c.MaxWaiting, DefaultMaxWaiting)
+	c.MaxUnflushed = cmp.Or(c.MaxUnflushed, DefaultMaxUnflushed)
+	c.TrailingBytes = cmp.Or(c.TrailingBytes, DefaultTrailingBytes)
 	if c.Clock == nil {
 		c.Clock = clock.System
 	}
@@ -244,16 +244,10 @@ func (c Setup) withDefaults() (Setup, error) {
 func (c *Config) withTimers(heartbeat, election, lease time.Duration) *Config {
 	own := *c
 	own.Peers, own.Join = slices.Clone(own.Peers), slices.Clone(own.Join)
-	setDefault(&own.MaxClockSkew, DefaultMaxClockSkew)
+	own.MaxClockSkew = cmp.Or(own.MaxClockSkew, DefaultMaxClockSkew)
 	own.Heartbeat, own.Election, own.Lease = cmp.Or(own.Heartbeat, heartbeat), cmp.Or(own.Election, election), cmp.Or(own.Lease, lease)
 	return &own
 }
 
 // singleNodeTimeout keeps Raft's timers from waking an idle single node.
 const singleNodeTimeout = time.Hour
-
-func setDefault[T comparable](field *T, value T) {
-	if *field == *new(T) {
-		*field = value
-	}
-}

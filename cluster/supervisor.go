@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/clock"
 )
 
 // raftSupervisor restarts Raft after log faults until the node shuts down or halts. A
@@ -111,11 +113,7 @@ const (
 func (s *raftSupervisor) reopen() *raftInstance {
 	n := s.node
 	for wait := minReopenDelay; ; wait = min(2*wait, maxReopenDelay) {
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-n.stop:
-			timer.Stop()
+		if !clock.Sleep(n.ctx, wait) {
 			return nil
 		}
 

@@ -89,7 +89,7 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 		{outcomeUnknown(ErrNotLeader), []error{ErrOutcomeUnknown}},
 		{ErrNotLeader, []error{ErrNotLeader}},
 		{ErrClosed, []error{ErrNotLeader}}, // the leader closed, not the caller's node
-		{parkedError(errors.New("why")), []error{ErrNotLeader}},
+		{errors.Join(ErrParked, errors.New("why")), []error{ErrNotLeader}},
 		{&OverloadedError{"log", time.Second}, []error{ErrOverloaded}},
 		{&TooLargeError{Bytes: 5 << 20, Limit: MaxEntryBytes}, []error{ErrTooLarge}},
 		{&StorageError{errors.New("full")}, []error{ErrStorage}},

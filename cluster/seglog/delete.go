@@ -3,6 +3,7 @@ package seglog
 import (
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // DeleteRange implements [github.com/hashicorp/raft.LogStore]. It durably deletes a
@@ -69,7 +70,7 @@ func (l *Log) deleteHead(first uint64) error {
 
 	l.mu.Lock()
 	l.first = first
-	l.segments = append([]*segment(nil), l.segments[gone:]...)
+	l.segments = slices.Clone(l.segments[gone:])
 	l.mu.Unlock()
 	return l.unlink(dropped)
 }

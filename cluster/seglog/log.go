@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 
@@ -141,16 +142,8 @@ func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 		return nil, entryLocation{}, false
 	}
 
-	lo, hi := 0, len(l.segments)-1 // find the first segment with last() >= index
-	for lo < hi {
-		if mid := (lo + hi) / 2; l.segments[mid].last() < index {
-			lo = mid + 1
-		} else {
-			hi = mid
-		}
-	}
-
-	s := l.segments[lo]
+	i := sort.Search(len(l.segments)-1, func(i int) bool { return l.segments[i].last() >= index })
+	s := l.segments[i]
 	s.acquire()
 	return s, s.spans[index-s.base], true
 }

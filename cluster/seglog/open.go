@@ -3,7 +3,6 @@ package seglog
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"slices"
 	"strings"
@@ -33,15 +32,12 @@ func openIn(in logDirectory, opts ...Option) (*Log, error) {
 	l.prealloc = segmentPreallocator{dir: in, sizes: newSizes(opts), nextID: l.nextID, adopt: l.adopt}
 
 	if err := l.load(); err != nil {
-		closers := []io.Closer{lock}
+		err = errors.Join(err, lock.Close())
 		if l.meta.file != nil {
-			closers = append(closers, l.meta.file.f)
+			err = errors.Join(err, l.meta.file.f.Close())
 		}
 		for _, s := range slices.Concat(l.segments, l.prealloc.queue) {
-			closers = append(closers, s.f)
-		}
-		for _, c := range closers {
-			err = errors.Join(err, c.Close())
+			err = errors.Join(err, s.f.Close())
 		}
 		return nil, err
 	}

@@ -75,7 +75,7 @@ func CheckBolt(f *os.File) (BoltFileSummary, error) {
 		return BoltFileSummary{}, err
 	}
 	c := &pageChecker{
-		pages: newPages(f, m.pageSize),
+		pages: &pageCache{f: f, pageSize: m.pageSize},
 		end:   m.end,
 		seen:  make([]uint64, m.end/64+1),
 		rows:  make(map[string]uint64),

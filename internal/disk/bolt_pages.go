@@ -21,8 +21,6 @@ type cachedPages struct {
 	at   int64
 }
 
-func newPages(f io.ReaderAt, pageSize int) *pageCache { return &pageCache{f: f, pageSize: pageSize} }
-
 // read returns n pages. They are valid until the next call.
 func (p *pageCache) read(id, n uint64) ([]byte, error) {
 	size := int64(n) * int64(p.pageSize)

@@ -52,12 +52,10 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 			return err
 		}
 		config, err := lookup(tx.Bucket([]byte(configBucket)), configBucket, configKey)
-		if config != nil {
-			h.config = bytes.Clone(config)
-		}
 		if err != nil {
 			return err
 		}
+		h.config = bytes.Clone(config)
 
 		size = tx.Size()
 		if free := Free(s.dir); size > free/4*3 {

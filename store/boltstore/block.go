@@ -169,7 +169,7 @@ func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, e
 		err = errBlock
 	}
 	if err != nil {
-		return runs, &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
+		return runs, corruptRow(path, key, err)
 	}
 	return runs, nil
 }
@@ -191,7 +191,7 @@ func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 		}
 	}
 	if err != nil {
-		return nil, &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
+		return nil, corruptRow(path, key, err)
 	}
 	return nil, nil
 }
@@ -306,7 +306,7 @@ func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	}
 
 	if err != nil {
-		return &CorruptError{Bucket: pathText(path), Key: keyText(p.id), Reason: err.Error()}
+		return corruptRow(path, p.id, err)
 	}
 	r.Spec = spec
 	return nil

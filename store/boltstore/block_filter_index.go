@@ -64,7 +64,7 @@ func (w *runScanner) seekIndexed(p *blockCursor) {
 		key, filter, rest, ok := cutIndexEntry(p.index)
 		if !ok {
 			p.index = nil
-			p.below(p.bound)
+			p.key, p.row = seekBefore(p.c, p.bound)
 			return
 		}
 

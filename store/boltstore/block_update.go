@@ -52,12 +52,7 @@ func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 		k, row = c.First()
 	}
 
-	if k != nil {
-		if _, err := open(pathText(path), k, row); err != nil {
-			return nil, err
-		}
-	}
-	return nil, nil
+	return nil, checkRow(path, k, row)
 }
 
 func searchRun(runs []encodedRun, id []byte) (int, bool) {

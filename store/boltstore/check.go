@@ -12,6 +12,10 @@ func corruptf(format string, args ...any) error {
 	return &CorruptError{Reason: fmt.Sprintf(format, args...)}
 }
 
+func corruptRow(path string, key []byte, err error) error {
+	return &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
+}
+
 // lock takes the file's lock, without waiting. Errors: [ErrInUse].
 func lock(f *os.File) error {
 	err := disk.Lock(f)

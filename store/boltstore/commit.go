@@ -175,12 +175,7 @@ func (w *flushTransaction) table(path string, fill float64) (*checksummedBucket,
 	}
 
 	b.FillPercent = fill
-	t := &checksummedBucket{b: b, sum: w.known[path]}
-
-	// A bucket dropped in this transaction starts empty.
-	if last, gone := w.tables[path]; gone && last == nil {
-		t.sum = bucketChecksum{}
-	}
+	t := &checksummedBucket{b: b, sum: w.sum(path)}
 	if k, _ := b.Cursor().Last(); k != nil {
 		t.last = bytes.Clone(k)
 	}

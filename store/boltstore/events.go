@@ -62,15 +62,9 @@ type eventScanResult struct {
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()
-	name, _ := buckets.Seek(seek)
-	if !bytes.Equal(name, seek) { // the previous bucket may overlap the range
-		if name == nil {
-			name, _ = buckets.Last()
-		} else if prev, _ := buckets.Prev(); prev != nil {
-			name = prev
-		} else {
-			name, _ = buckets.First()
-		}
+	name, _ := floor(buckets, seek) // an earlier bucket may overlap the range
+	if name == nil {
+		name, _ = buckets.First()
 	}
 
 	bytesRead := 0

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/escapement-go/scheduler/store"
@@ -47,7 +48,7 @@ var liveBuckets = []string{
 var groupBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
 func topBuckets() []string {
-	return append(append([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets...), groupBuckets...)
+	return slices.Concat([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets, groupBuckets)
 }
 
 // The keys of the meta and config buckets.

@@ -63,7 +63,7 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 // unpackLegacyBlock returns the runs packed in a value in the first release's
 // layout. They alias body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
-	r := legacyRowReader{rest: body}
+	r := fieldReader{rest: body}
 	var specs [][]byte
 	for n := r.uvarint(); n > 0; n-- {
 		rest, err := msgp.Skip(r.rest)
@@ -82,7 +82,7 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 		}
 		runs = append(runs, encodedRun{id: id, spec: specs[spec], body: run})
 	}
-	if r.truncated || len(r.rest) > 0 {
+	if r.malformed || len(r.rest) > 0 {
 		return nil, errBlock
 	}
 	return runs, nil
@@ -90,7 +90,7 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 
 // convertLegacyEvents adds the task name to each run event encoded by the first release.
 func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) ([]byte, error) {
-	r := legacyRowReader{rest: body}
+	r := fieldReader{rest: body}
 	r.take(1)   // version
 	r.uvarint() // wall time
 
@@ -109,7 +109,7 @@ func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) 
 			r.take(1)   // outcome
 			r.uvarint() // nominal time
 		case store.EventEnqueued, store.EventLeased, store.EventRescheduled, store.EventFinished, store.EventCheckpointed:
-			task, err := taskOf(r.runEvent())
+			task, err := taskOf(skipLegacyRunEvent(&r))
 			if err != nil {
 				return nil, err
 			}
@@ -124,36 +124,14 @@ func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) 
 			return nil, store.ErrJournal
 		}
 	}
-	if r.truncated {
+	if r.malformed {
 		return nil, store.ErrJournal
 	}
 	return append(out, body...), nil
 }
 
-// A legacyRowReader decodes fields stored by the first release. Past the end it returns zeros.
-type legacyRowReader struct {
-	rest      []byte
-	truncated bool
-}
-
-func (r *legacyRowReader) take(n uint64) (b []byte) {
-	if n > uint64(len(r.rest)) {
-		r.rest, r.truncated = nil, true
-		return nil
-	}
-	b, r.rest = r.rest[:n], r.rest[n:]
-	return b
-}
-
-func (r *legacyRowReader) uvarint() uint64 {
-	v, rest, err := cutUvarint(r.rest)
-	r.rest, r.truncated = rest, r.truncated || err != nil
-	return v
-}
-
-func (r *legacyRowReader) bytes() []byte { return r.take(r.uvarint()) }
-
-func (r *legacyRowReader) runEvent() (id store.RunID) {
+// skipLegacyRunEvent consumes a run event and returns its run ID.
+func skipLegacyRunEvent(r *fieldReader) (id store.RunID) {
 	r.take(1) // state
 	copy(id[:], r.take(uint64(len(id))))
 	r.uvarint() // attempt

@@ -18,26 +18,36 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 // their checksums verified. A nil high is unbounded.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
-	var row []byte
-	k, _ := c.Seek(low)
-	if k == nil {
-		k, row = c.Last()
-	} else {
-		k, row = c.Prev()
+	k, row := seekBefore(c, low)
+	if err := checkRow(path, k, row); err != nil || high == nil {
+		return err
 	}
-	if k != nil {
-		if _, err := open(pathText(path), k, row); err != nil {
-			return err
-		}
-	}
+	k, row = c.Seek(high)
+	return checkRow(path, k, row)
+}
 
-	if high == nil {
-		return nil
+// checkRow verifies the checksum of a row returned by a cursor, unless key is nil.
+func checkRow(path string, key, row []byte) (err error) {
+	if key != nil {
+		_, err = open(pathText(path), key, row)
 	}
-	if k, row = c.Seek(high); k != nil {
-		if _, err := open(pathText(path), k, row); err != nil {
-			return err
-		}
+	return err
+}
+
+// seekBefore moves c to the last row with a key below key and returns it, or nil.
+func seekBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
+	if k, _ = c.Seek(key); k == nil {
+		return c.Last()
 	}
-	return nil
+	return c.Prev()
+}
+
+// bucketAt returns the top-level or nested bucket at path, or nil.
+func bucketAt(tx *bbolt.Tx, path string) *bbolt.Bucket {
+	parent, child := split(path)
+	b := tx.Bucket([]byte(parent))
+	if b != nil && child != "" {
+		return b.Bucket([]byte(child))
+	}
+	return b
 }

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"sync"
 
@@ -97,7 +96,7 @@ func (m *migration) replace(old *databaseFile, path string) error {
 	}
 	m.report()
 
-	if runtime.GOOS == "windows" { // cannot replace an open file
+	if !canRenameOpenFiles {
 		_ = old.close(false)
 	}
 	if err := os.Rename(temp.Name(), path); err != nil {
@@ -167,14 +166,9 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	if want.rows == 0 {
 		return nil
 	}
-	parent, child := split(path)
-	b := tx.Bucket([]byte(parent))
-	if child != "" {
-		b = b.Bucket([]byte(child))
-	}
 
 	got := bucketChecksum{runs: want.runs}
-	c := b.Cursor()
+	c := bucketAt(tx, path).Cursor()
 	for key, row := c.First(); key != nil; releasePages(tx) {
 		err := m.commit(func(w *flushTransaction) error {
 			var runs store.Flush
@@ -316,8 +310,4 @@ func reencode[T any, P interface {
 	}
 	convert(rec)
 	return rec.MarshalMsg(nil)
-}
-
-func corruptRow(path string, key []byte, err error) error {
-	return &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
 }

@@ -26,8 +26,7 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 	}
 
 	path := segmentPath(key)
-	parent, child := split(path)
-	b := w.tx.Bucket([]byte(parent)).Bucket([]byte(child))
+	b := bucketAt(w.tx, path)
 	if b == nil {
 		return nil
 	}
@@ -41,13 +40,8 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 	var runs []encodedRun
 	for _, at := range slices.CompactFunc(times, bytes.Equal) {
 		c := b.Cursor()
-		var row []byte
-		k, _ := c.Seek(at)
+		k, row := seekBefore(c, at) // the previous block may contain the prefix
 		if k == nil {
-			k, row = c.Last()
-		} else if before, older := c.Prev(); before != nil { // the previous block may contain the prefix
-			k, row = before, older
-		} else {
 			k, row = c.First()
 		}
 

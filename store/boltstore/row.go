@@ -104,3 +104,27 @@ func parseSum(b []byte) bucketChecksum {
 		runs:   binary.LittleEndian.Uint64(b[24:]),
 	}
 }
+
+// A fieldReader decodes the fields of a row. After an error it sets malformed and
+// returns zeros.
+type fieldReader struct {
+	rest      []byte
+	malformed bool
+}
+
+func (r *fieldReader) take(n uint64) (b []byte) {
+	if n > uint64(len(r.rest)) {
+		r.rest, r.malformed = nil, true
+		return nil
+	}
+	b, r.rest = r.rest[:n], r.rest[n:]
+	return b
+}
+
+func (r *fieldReader) uvarint() uint64 {
+	v, rest, err := cutUvarint(r.rest)
+	r.rest, r.malformed = rest, r.malformed || err != nil
+	return v
+}
+
+func (r *fieldReader) bytes() []byte { return r.take(r.uvarint()) }

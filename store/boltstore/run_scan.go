@@ -181,14 +181,7 @@ func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bo
 
 	// The last run before the hour's end is in the last block that begins before it.
 	end := runKeyAt(int64(upTo+1) * msPerHour)
-	c := tx.Bucket([]byte(runsBucket)).Cursor()
-	var row []byte
-	key, _ := c.Seek(end[:])
-	if key == nil {
-		key, row = c.Last()
-	} else {
-		key, row = c.Prev()
-	}
+	key, row := seekBefore(tx.Bucket([]byte(runsBucket)).Cursor(), end[:])
 	if key == nil {
 		return hour, left
 	}
@@ -208,13 +201,8 @@ func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketC
 	if w.q.FinishedSince == 0 {
 		return false
 	}
-	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: p.number})
-	row := tx.Bucket([]byte(segmentsBucket)).Get(key)
-	if row == nil {
-		return false
-	}
-	seg, err := read[store.Segment](segmentsBucket, key, row)
-	return err == nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
+	seg := readRunSegment(tx, hour, p.number)
+	return seg != nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
 }
 
 // full reports whether the scan has read enough for one transaction and should
@@ -300,16 +288,7 @@ func (p *blockCursor) skip(from []byte) {
 		p.bound = from
 	}
 	if p.key != nil && bytes.Compare(p.key, from) >= 0 {
-		p.below(from)
-	}
-}
-
-// below moves the cursor to the last block of runs that starts below the run ID key.
-func (p *blockCursor) below(key []byte) {
-	if p.key, p.row = p.c.Seek(key); p.key == nil {
-		p.key, p.row = p.c.Last()
-	} else {
-		p.key, p.row = p.c.Prev()
+		p.key, p.row = seekBefore(p.c, from)
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"go.etcd.io/bbolt"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A period is an hour of finished runs or a day of ticks, stored as one bucket per
@@ -64,17 +66,14 @@ func partsOf(group *bbolt.Bucket, parent string, period uint32) []*historyBucket
 
 // seek moves the cursor to the first key in [low, high) or, with reverse, to the last.
 func (p *historyBucketCursor) seek(low, high []byte, reverse bool) {
-	if !reverse {
+	switch {
+	case !reverse:
 		p.k, p.row = p.c.Seek(low)
-		return
+	case high == nil:
+		p.k, p.row = p.c.Last()
+	default:
+		p.k, p.row = seekBefore(p.c, high)
 	}
-	if high != nil {
-		if p.k, p.row = p.c.Seek(high); p.k != nil {
-			p.k, p.row = p.c.Prev()
-			return
-		}
-	}
-	p.k, p.row = p.c.Last()
 }
 
 func (p *historyBucketCursor) move(reverse bool) {
@@ -118,4 +117,12 @@ func merge(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func
 			}
 		}
 	}
+}
+
+// readRunSegment returns the metadata of a bucket of finished runs, or nil if it is
+// missing or unreadable.
+func readRunSegment(tx *bbolt.Tx, hour, part uint32) *store.Segment {
+	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
+	seg, _ := read[store.Segment](segmentsBucket, key, tx.Bucket([]byte(segmentsBucket)).Get(key))
+	return seg
 }

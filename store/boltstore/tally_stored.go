@@ -76,13 +76,8 @@ func (s *Store) persistTallies(w *flushTransaction, written int) error {
 // settled reports whether a history bucket has had no writes for settleTime.
 func (w *flushTransaction) settled(name []byte) bool {
 	hour, part := parseSegmentName(name)
-	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
-	row := w.tx.Bucket([]byte(segmentsBucket)).Get(key)
-	if row == nil {
-		return false
-	}
-	seg, err := read[store.Segment](segmentsBucket, key, row)
-	return err == nil && w.next.meta.Elapsed-seg.Last >= int64(settleTime)
+	seg := readRunSegment(w.tx, hour, part)
+	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(settleTime)
 }
 
 // complete returns a bucket's cached run counts, or nil if they are stale or partial.
@@ -201,14 +196,14 @@ func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) 
 		return nil, false
 	}
 
-	r := uvarintReader{b: body[sumSize:]}
+	r := fieldReader{rest: body[sumSize:]}
 	for _, fields := range storedGroupings {
-		one := r.cut(r.next())
+		one := r.bytes()
 		if by&^fields != 0 {
 			continue
 		}
 		if len(one) == 0 {
-			return nil, !r.bad
+			return nil, !r.malformed
 		}
 		return readTally(one, by)
 	}
@@ -217,15 +212,15 @@ func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) 
 
 // readTally decodes run counts and aggregates them by the given fields.
 func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
-	r := uvarintReader{b: b}
-	names := make([]string, min(r.next(), uint64(len(b))))
+	r := fieldReader{rest: b}
+	names := make([]string, min(r.uvarint(), uint64(len(b))))
 	for i := range names {
-		names[i] = string(r.cut(r.next()))
+		names[i] = string(r.bytes())
 	}
 	name := func() string {
-		n := r.next()
+		n := r.uvarint()
 		if n >= uint64(len(names)) {
-			r.bad = true
+			r.malformed = true
 			return ""
 		}
 		return names[n]
@@ -234,50 +229,25 @@ func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	t = make(store.Tally)
 	var took store.Histogram
 	var counters []*store.Counted // by group index
-	for left := r.next(); left > 0 && !r.bad; left-- {
-		g := store.Group{Time: int64(r.next()), Task: name(), Queue: name(), Tenant: name(), State: store.RunState(r.next()), Cause: store.Cause(r.next())}
-		n, bins, at := int64(r.next()), r.next(), uint16(0)
+	for left := r.uvarint(); left > 0 && !r.malformed; left-- {
+		g := store.Group{Time: int64(r.uvarint()), Task: name(), Queue: name(), Tenant: name(), State: store.RunState(r.uvarint()), Cause: store.Cause(r.uvarint())}
+		n, bins, at := int64(r.uvarint()), r.uvarint(), uint16(0)
 		took = took[:0]
-		for ; bins > 0 && !r.bad; bins-- {
-			at += uint16(r.next())
-			took = append(took, store.Bin{At: at, N: int64(r.next())})
+		for ; bins > 0 && !r.malformed; bins-- {
+			at += uint16(r.uvarint())
+			took = append(took, store.Bin{At: at, N: int64(r.uvarint())})
 		}
 		c := t.Of(by.Of(g))
 		c.Merge(&store.Counted{N: n, Took: took})
 		counters = append(counters, c)
 	}
 
-	for len(r.b) > 0 && !r.bad {
-		index := r.next()
+	for len(r.rest) > 0 && !r.malformed {
+		index := r.uvarint()
 		if index >= uint64(len(counters)) {
 			return nil, false
 		}
-		counters[index].Merge(&store.Counted{FailedAttempts: int64(r.next()), EverFailed: int64(r.next())})
+		counters[index].Merge(&store.Counted{FailedAttempts: int64(r.uvarint()), EverFailed: int64(r.uvarint())})
 	}
-	return t, !r.bad
-}
-
-// uvarintReader decodes uvarints. Past the end it returns 0 and sets bad.
-type uvarintReader struct {
-	b   []byte
-	bad bool
-}
-
-func (r *uvarintReader) next() uint64 {
-	v, n := binary.Uvarint(r.b)
-	if n <= 0 {
-		r.bad = true
-		return 0
-	}
-	r.b = r.b[n:]
-	return v
-}
-
-func (r *uvarintReader) cut(n uint64) (b []byte) {
-	if n > uint64(len(r.b)) {
-		r.bad = true
-		return nil
-	}
-	b, r.b = r.b[:n], r.b[n:]
-	return b
+	return t, !r.malformed
 }

@@ -155,10 +155,7 @@ func (l *tickScanner) begin(parts []*historyBucketCursor) {
 // has moved it out of the scanned range.
 func (l *tickScanner) end(parts []*historyBucketCursor) {
 	for _, p := range parts {
-		if p.k == nil {
-			continue
-		}
-		if _, err := open(pathText(p.path), p.k, p.row); err != nil {
+		if err := checkRow(p.path, p.k, p.row); err != nil {
 			l.found = append(l.found, tickScanResult{err: err})
 		}
 	}

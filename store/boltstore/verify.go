@@ -64,11 +64,7 @@ const verifyResidentBytes = 16 << 20
 
 // verifyBucket checks a bucket's checksums, stopping early if interrupted returns an error.
 func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted func() error) error {
-	parent, child := split(path)
-	b := tx.Bucket([]byte(parent))
-	if b != nil && child != "" {
-		b = b.Bucket([]byte(child))
-	}
+	b := bucketAt(tx, path)
 	if b == nil { // Open has checked that no rows are expected
 		return nil
 	}

@@ -263,8 +263,7 @@ func (w *flushTransaction) events(f *store.Flush) error {
 	var t *checksummedBucket
 	for _, e := range f.Events {
 		if len(chunks) == 0 || w.sum(chunks[len(chunks)-1]).bytes >= uint64(w.journalBytes/journalChunks) {
-			name := binary.BigEndian.AppendUint64(nil, e.Index)
-			chunks, t = append(chunks, journalBucket+"/"+string(name)), nil
+			chunks, t = append(chunks, journalBucket+"/"+string(numberKey(e.Index))), nil
 		}
 
 		if t == nil {
