@@ -37,33 +37,33 @@ const (
 
 // limit returns the commit index to report to Raft. It lowers the leader's value,
 // commit, if Raft would otherwise load too many unapplied entries into memory.
-func (w *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) uint64 {
+func (b *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) uint64 {
 	if commit <= applied+applyWindowEntries {
 		return commit
 	}
 
-	w.last = max(w.last, applied)
-	for uint64(len(w.sizes)) > w.last-applied {
-		w.bytes, w.sizes = w.bytes-w.sizes[0], w.sizes[1:]
+	b.last = max(b.last, applied)
+	for uint64(len(b.sizes)) > b.last-applied {
+		b.bytes, b.sizes = b.bytes-b.sizes[0], b.sizes[1:]
 	}
-	for len(w.batches) > 0 && w.batches[0] <= applied {
-		w.batches = w.batches[1:]
+	for len(b.batches) > 0 && b.batches[0] <= applied {
+		b.batches = b.batches[1:]
 	}
 
-	for added := 0; w.last < commit && w.bytes < applyWindowBytes && len(w.batches) < applyWindowBatches; {
+	for added := 0; b.last < commit && b.bytes < applyWindowBytes && len(b.batches) < applyWindowBatches; {
 		var l raft.Log
-		if log.GetLog(w.last+1, &l) != nil {
+		if log.GetLog(b.last+1, &l) != nil {
 			return commit // the rest is in the current request, or Raft gets the same error
 		}
 		size := int64(len(l.Data))
-		w.last, w.bytes, w.sizes = w.last+1, w.bytes+size, append(w.sizes, size)
+		b.last, b.bytes, b.sizes = b.last+1, b.bytes+size, append(b.sizes, size)
 		if size > 0 {
 			if added%maxAppendEntries == 0 {
-				w.batches = append(w.batches, 0)
+				b.batches = append(b.batches, 0)
 			}
-			w.batches[len(w.batches)-1] = w.last
+			b.batches[len(b.batches)-1] = b.last
 			added++
 		}
 	}
-	return min(commit, w.last)
+	return min(commit, b.last)
 }

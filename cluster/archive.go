@@ -20,7 +20,7 @@ var ErrTruncated = errors.New("log entry has been compacted")
 // Entries returns the applied log entries that follow index after, in order, up to
 // about the given number of bytes. It fails with [ErrTruncated], [ErrDamaged] or an
 // error from the log.
-func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) {
+func (n *Node) Entries(after uint64, bytes int) (entries []store.Entry, err error) {
 	applied, inst := n.Applied(), n.inst.Load()
 	if inst == nil || applied <= after {
 		return nil, nil
@@ -29,12 +29,12 @@ func (n *Node) Entries(after uint64, bytes int) (list []store.Entry, err error) 
 	for index := after + 1; index <= applied && bytes > 0; index++ {
 		e, err := readEntry(inst.guard.inner, index)
 		if err != nil {
-			return list, err
+			return entries, err
 		}
-		list = append(list, e)
+		entries = append(entries, e)
 		bytes -= len(e.Data)
 	}
-	return list, nil
+	return entries, nil
 }
 
 func readEntry(log LogStore, index uint64) (store.Entry, error) {
@@ -61,7 +61,7 @@ func readEntry(log LogStore, index uint64) (store.Entry, error) {
 // truncation are blocked meanwhile, so fn must not wait for anything but local I/O.
 // It returns the error of ctx, Storage or fn.
 func (n *Node) Image(ctx context.Context, fn func(img *store.Image) error) error {
-	if err := n.flusher.busy.lock(ctx); err != nil {
+	if err := n.flusher.commitLock.lock(ctx); err != nil {
 		return err
 	}
 	defer n.flusher.unlock()
@@ -80,15 +80,15 @@ const TemporaryFiles = tempFilePattern
 const MaxHeldBack = 1 << 30
 
 // truncationLimit returns the index up to which the log may be truncated. Normally
-// that is durable, the last index flushed to Storage. The result is lower if the
+// that is flushed, the last index written to Storage. The result is lower if the
 // archive still needs older entries, unless those exceed [MaxHeldBack].
-func (n *Node) truncationLimit(g *faultHandlingLogStore, durable uint64) uint64 {
+func (n *Node) truncationLimit(g *faultHandlingLogStore, flushed uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
-		return durable
+		return flushed
 	}
 	archived := n.cfg.Archived()
 	if archived > math.MaxUint64-minTrailing {
-		return durable
+		return flushed
 	}
-	return min(durable, archived+minTrailing) // truncate subtracts minTrailing
+	return min(flushed, archived+minTrailing) // truncate subtracts minTrailing
 }

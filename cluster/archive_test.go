@@ -26,7 +26,7 @@ func TestEntries_RetainedUntilArchived(t *testing.T) {
 	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10, Archived: archived.Load}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range 3000 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 200)); err != nil {
 			t.Fatal(err)

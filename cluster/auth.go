@@ -51,29 +51,29 @@ var (
 // rejectionPreamble is sent when authentication fails. It does not depend on the secret.
 var rejectionPreamble = append(magic[:len(magic):len(magic)], make([]byte, sha256.Size)...)
 
-// authenticate verifies that both ends of conn have the cluster secret. dials is
+// authenticate verifies that both ends of conn have the cluster secret. isDialer is
 // true on the side that opened the connection. That side sends its proof first. The
 // other side checks it against Secret and AcceptSecrets, and replies with its own
 // proof of the matching secret.
-func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bool) error {
+func (m *connManager) authenticate(ctx context.Context, conn *tls.Conn, isDialer bool) error {
 	if err := conn.HandshakeContext(ctx); err != nil {
 		return err
 	}
 
-	secrets := []string{l.cfg.Secret}
-	if !dials {
-		secrets = append(secrets, l.cfg.AcceptSecrets...)
+	secrets := []string{m.cfg.Secret}
+	if !isDialer {
+		secrets = append(secrets, m.cfg.AcceptSecrets...)
 	}
-	dialer, err := preambles(conn, dialerLabel, secrets)
+	dialer, err := buildPreambles(conn, dialerLabel, secrets)
 	if err != nil {
 		return err
 	}
-	acceptor, err := preambles(conn, acceptorLabel, secrets)
+	acceptor, err := buildPreambles(conn, acceptorLabel, secrets)
 	if err != nil {
 		return err
 	}
 
-	if dials {
+	if isDialer {
 		if _, err := conn.Write(dialer[0][:]); err != nil {
 			return err
 		}
@@ -89,12 +89,12 @@ func (l *connManager) authenticate(ctx context.Context, conn *tls.Conn, dials bo
 	return err
 }
 
-// preambles returns, for each secret, the message that proves knowledge of it on
+// buildPreambles returns, for each secret, the message that proves knowledge of it on
 // this TLS connection. label distinguishes the dialing side from the accepting
 // side. With an empty secret, only the TLS certificates authenticate the peers.
-func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
+func buildPreambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, error) {
 	state := conn.ConnectionState()
-	unique, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
+	keyMaterial, err := state.ExportKeyingMaterial(label, nil, sha256.Size)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +102,7 @@ func preambles(conn *tls.Conn, label string, secrets []string) ([]authPreamble, 
 	list := make([]authPreamble, len(secrets))
 	for i, secret := range secrets {
 		mac := hmac.New(sha256.New, []byte(secret))
-		mac.Write(unique)
+		mac.Write(keyMaterial)
 		copy(list[i][:], magic[:])
 		mac.Sum(list[i][:len(magic)])
 	}
@@ -130,8 +130,8 @@ func expectPreamble(r io.Reader, accepted ...authPreamble) (int, error) {
 // verifyCertificate checks that a connecting peer's certificate is valid for the
 // node it claims to be. A trusted signature is not enough, because the CA may also
 // issue certificates to other services.
-func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) error {
-	t := l.cfg.TLS
+func (m *connManager) verifyCertificate(conn *tls.Conn, req *handshakeRequest) error {
+	t := m.cfg.TLS
 	if t == nil || t.InsecureSkipVerify {
 		return nil // covered by the secret or by custom verification
 	}
@@ -148,9 +148,9 @@ func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) err
 
 	// A node that has the secret may be new or have moved, so trust the address it
 	// advertises.
-	known := l.addresses(h.From)
-	if l.cfg.Secret != "" {
-		known = append(known, h.Address)
+	known := m.addresses(req.From)
+	if m.cfg.Secret != "" {
+		known = append(known, req.Address)
 	}
 	if slices.ContainsFunc(known, func(address string) bool {
 		host, _, err := net.SplitHostPort(address)
@@ -159,7 +159,7 @@ func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) err
 		return nil
 	}
 	return fmt.Errorf("%w: not valid for the host of node %q; add the new host to Peers, or set Secret or ServerName",
-		errCertificate, h.From)
+		errCertificate, req.From)
 }
 
 // mayLead reports whether to accept Raft traffic from node id. Without this check,
@@ -168,14 +168,14 @@ func (l *connManager) verifyCertificate(conn *tls.Conn, h *handshakeRequest) err
 // Known members are accepted. So is a leader reported by a peer, because it may
 // have joined too recently to be known here. Until this node belongs to a cluster,
 // every authenticated peer is accepted.
-func (l *connManager) mayLead(meta *store.Meta, id string) bool {
-	l.mu.Lock()
-	leads := l.leaderHint == id
-	l.mu.Unlock()
-	if _, known := meta.Node(id); known || leads || id == l.node.cfg.ID {
+func (m *connManager) mayLead(meta *store.Meta, id string) bool {
+	m.mu.Lock()
+	isHintedLeader := m.leaderHint == id
+	m.mu.Unlock()
+	if _, known := meta.Node(id); known || isHintedLeader || id == m.node.cfg.ID {
 		return true
 	}
-	if inst := l.node.inst.Load(); inst != nil {
+	if inst := m.node.inst.Load(); inst != nil {
 		members := inst.members()
 		return len(members.Servers) == 0 || isMember(members, id)
 	}
@@ -193,26 +193,26 @@ const maxPendingHandshakes = 64
 
 // add tracks conn, closing the oldest pending connection if the limit is reached.
 // Real peers authenticate within milliseconds, so they are rarely evicted.
-func (s *pendingHandshakes) add(conn net.Conn) {
+func (p *pendingHandshakes) add(conn net.Conn) {
 	var oldest net.Conn
 
-	s.mu.Lock()
-	if len(s.conns) == maxPendingHandshakes {
-		oldest = s.conns[0]
-		s.conns = slices.Delete(s.conns, 0, 1)
+	p.mu.Lock()
+	if len(p.conns) == maxPendingHandshakes {
+		oldest = p.conns[0]
+		p.conns = slices.Delete(p.conns, 0, 1)
 	}
-	s.conns = append(s.conns, conn)
-	s.mu.Unlock()
+	p.conns = append(p.conns, conn)
+	p.mu.Unlock()
 
 	if oldest != nil {
 		_ = oldest.Close()
 	}
 }
 
-func (s *pendingHandshakes) remove(conn net.Conn) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.conns = slices.DeleteFunc(s.conns, func(c net.Conn) bool { return c == conn })
+func (p *pendingHandshakes) remove(conn net.Conn) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.conns = slices.DeleteFunc(p.conns, func(c net.Conn) bool { return c == conn })
 }
 
 // selfSignedCert creates a certificate used only for encryption when TLS is not
@@ -231,14 +231,14 @@ func selfSignedCert() (*tls.Certificate, error) {
 	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private}, nil
 }
 
-func (l *connManager) serverTLS() *tls.Config {
-	if l.cfg.TLS == nil {
+func (m *connManager) serverTLS() *tls.Config {
+	if m.cfg.TLS == nil {
 		return &tls.Config{
-			MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*l.selfSigned},
+			MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*m.selfSigned},
 			SessionTicketsDisabled: true, DynamicRecordSizingDisabled: true,
 		}
 	}
-	t := l.cfg.TLS.Clone()
+	t := m.cfg.TLS.Clone()
 	t.ClientAuth = tls.RequireAndVerifyClientCert
 	if t.ClientCAs == nil {
 		t.ClientCAs = t.RootCAs
@@ -246,14 +246,14 @@ func (l *connManager) serverTLS() *tls.Config {
 	return t
 }
 
-func (l *connManager) clientTLS(address string) *tls.Config {
-	if l.cfg.TLS == nil {
+func (m *connManager) clientTLS(address string) *tls.Config {
+	if m.cfg.TLS == nil {
 		return &tls.Config{
 			MinVersion: tls.VersionTLS13, DynamicRecordSizingDisabled: true,
 			InsecureSkipVerify: true, // authenticate verifies the secret instead
 		}
 	}
-	t := l.cfg.TLS.Clone()
+	t := m.cfg.TLS.Clone()
 	if t.ServerName == "" {
 		t.ServerName, _, _ = net.SplitHostPort(address) // the handshake rejects ""
 	}

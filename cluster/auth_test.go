@@ -31,11 +31,11 @@ func (c *simCluster) assertLockedOut(intruder cluster.Intruder, as string) {
 	trans := intruder.Transport()
 	for _, p := range c.peers {
 		for _, kind := range "RCSJPA" {
-			if hint, err := intruder.Dial(ctx, p.Address, byte(kind)); err == nil || hint != "" {
-				c.t.Errorf("stream %c as %q: error %v, revealed %q", kind, as, err, hint)
+			if revealed, err := intruder.Dial(ctx, p.Address, byte(kind)); err == nil || revealed != "" {
+				c.t.Errorf("stream %c as %q: error %v, revealed %q", kind, as, err, revealed)
 			}
 		}
-		if err := intruder.Expel(ctx, p.Address, "c"); err == nil {
+		if err := intruder.RequestRemoval(ctx, p.Address, "c"); err == nil {
 			c.t.Errorf("removal as %q succeeded", as)
 		}
 		req := &raft.AppendEntriesRequest{RPCHeader: header(as), Term: maxTerm}
@@ -92,7 +92,7 @@ func TestAuth_RaftAndRemovalRequireMembership(t *testing.T) {
 		lead, other := c.leader().Status().ID+":1", c.followers()[0]
 		for _, as := range []string{"new", "b"} {
 			intruder := c.intruder(as, cluster.Config{Secret: secret})
-			if err := intruder.Expel(deadline(t), lead, other); err == nil {
+			if err := intruder.RequestRemoval(deadline(t), lead, other); err == nil {
 				t.Errorf("removal as %q succeeded", as)
 			}
 			if _, err := intruder.Dial(deadline(t), "a:1", 'R'); err == nil {
@@ -145,9 +145,9 @@ func TestAuth_ProofCannotBeReplayedOrReflected(t *testing.T) {
 		if _, err := replay.Write(reported); err != nil {
 			t.Fatal(err)
 		}
-		hint, err := io.ReadAll(replay)
-		if err != nil || string(hint) != "ESC\x01"+strings.Repeat("\x00", 32) {
-			t.Errorf("replay: got %q, %v, want the rejection preamble", hint, err)
+		revealed, err := io.ReadAll(replay)
+		if err != nil || string(revealed) != "ESC\x01"+strings.Repeat("\x00", 32) {
+			t.Errorf("replay: got %q, %v, want the rejection preamble", revealed, err)
 		}
 		_ = replay.Close()
 
@@ -263,7 +263,7 @@ func TestAuth_FollowsLeaderThatJoinedDuringPartition(t *testing.T) {
 			if c.nodes["d"].Leading() {
 				break
 			}
-			if err := lead.Wire().TimeoutNow("d", "d", &raft.TimeoutNowRequest{RPCHeader: header("d")}, new(raft.TimeoutNowResponse)); err != nil {
+			if err := lead.RawTransport().TimeoutNow("d", "d", &raft.TimeoutNowRequest{RPCHeader: header("d")}, new(raft.TimeoutNowResponse)); err != nil {
 				t.Fatal(err)
 			}
 		}

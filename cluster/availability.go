@@ -19,9 +19,9 @@ import (
 type availabilityTracker struct {
 	log *slog.Logger
 
-	mu     sync.Mutex
-	reason string    // "" if available
-	next   time.Time // earliest time of the next warning
+	mu          sync.Mutex
+	reason      string    // "" if available
+	nextWarning time.Time // earliest time of the next warning
 }
 
 const (
@@ -31,34 +31,34 @@ const (
 )
 
 // set records why the node is unavailable and reports whether the reason changed.
-// It logs a warning once the node has been unavailable for timeout.
-func (w *availabilityTracker) set(reason string, timeout time.Duration) (updated bool) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+// It logs a warning once the node has been unavailable for warnAfter.
+func (t *availabilityTracker) set(reason string, warnAfter time.Duration) (updated bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 
 	now := time.Now()
-	if w.reason == "" {
-		w.next = now.Add(timeout)
+	if t.reason == "" {
+		t.nextWarning = now.Add(warnAfter)
 	}
-	updated, w.reason = w.reason != reason, reason
+	updated, t.reason = t.reason != reason, reason
 
-	if !now.Before(w.next) {
-		w.next = now.Add(waitWarnInterval)
-		w.log.Warn("node is unavailable", keyReason, reason)
+	if !now.Before(t.nextWarning) {
+		t.nextWarning = now.Add(waitWarnInterval)
+		t.log.Warn("node is unavailable", keyReason, reason)
 	}
 	return updated
 }
 
-func (w *availabilityTracker) clear() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.reason = ""
+func (t *availabilityTracker) clear() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.reason = ""
 }
 
-func (w *availabilityTracker) current() string {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.reason
+func (t *availabilityTracker) current() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.reason
 }
 
 type dialError struct {
@@ -73,25 +73,25 @@ func (e *dialError) Unwrap() error { return e.err }
 // describeUnreachable formats a dial error, as in "b at 10.0.0.2:7400: connection
 // refused". id may be empty.
 func describeUnreachable(id string, err error) string {
-	var at string
-	if dial, is := errors.AsType[*dialError](err); is {
-		at, err = dial.address, dial.err
+	var address string
+	if dial, ok := errors.AsType[*dialError](err); ok {
+		address, err = dial.address, dial.err
 	}
-	if op, is := errors.AsType[*net.OpError](err); is {
+	if op, ok := errors.AsType[*net.OpError](err); ok {
 		err = op.Err
 	}
-	if call, is := errors.AsType[*os.SyscallError](err); is {
-		err = call.Err
+	if syscallErr, ok := errors.AsType[*os.SyscallError](err); ok {
+		err = syscallErr.Err
 	}
 
 	name := id
-	if id != "" && at != "" {
+	if id != "" && address != "" {
 		name += " at "
 	}
-	return name + at + ": " + err.Error()
+	return name + address + ": " + err.Error()
 }
 
-func describeReachable(here, needed int, missing []string) string {
+func describeReachable(reachable, needed int, missing []string) string {
 	slices.Sort(missing)
-	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, here, needed)}, missing...), "; ")
+	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, reachable, needed)}, missing...), "; ")
 }

@@ -35,7 +35,7 @@ type commandBatcher struct {
 
 	mu           sync.Mutex
 	intake       proposalQueue // calls that add work
-	reports      proposalQueue // calls exempt from backpressure
+	reports      proposalQueue // workers' results, which are exempt from backpressure
 	kicked       bool          // Kick requested an entry
 	raft         *raft.Raft    // nil unless this node is the leader
 	remote       *peerConn     // connection to the leader, or nil
@@ -44,7 +44,7 @@ type commandBatcher struct {
 	drained      chan struct{}    // closed when inflight becomes empty, if not nil
 	senders      *batchSenderPool // nil before start
 	lastReleased chan struct{}    // the released field of the senders' last batch, or nil
-	progress     proposalStallDetector
+	stall        proposalStallDetector
 
 	commitLatency atomic.Int64 // moving average, ns
 	pool          sync.Pool    // of *pendingProposal
@@ -55,14 +55,14 @@ type commandBatcher struct {
 // Raft. The pool is then replaced, so that commands can still reach the next leader.
 type batchSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
-	retired chan struct{} // closed when another group takes over
+	retired chan struct{} // closed when another pool takes over
 }
 
 // proposalQueue holds commands waiting to be batched into a Raft log entry.
 type proposalQueue struct {
-	waiters []*pendingProposal
-	bytes   int
-	taken   int // number of batches that took from the queue
+	waiters      []*pendingProposal
+	bytes        int
+	batchesTaken int // number of batches that took from the queue
 }
 
 // maxWaitingBytes limits the memory a proposalQueue can use while the disk hangs.
@@ -70,11 +70,11 @@ const maxWaitingBytes = 64 << 20
 
 // pendingProposal is a proposed command awaiting its result. Values are pooled.
 type pendingProposal struct {
-	cmd    store.Command
-	size   int
-	adds   bool // see addsWork
-	queued bool // in a proposalQueue; guarded by commandBatcher.mu
-	done   chan proposalResult
+	cmd      store.Command
+	size     int
+	addsWork bool // see addsWork
+	queued   bool // in a proposalQueue; guarded by commandBatcher.mu
+	done     chan proposalResult
 }
 
 type proposalResult struct {
@@ -107,12 +107,12 @@ func (b *commandBatcher) start() {
 	s.token <- struct{}{}
 
 	b.mu.Lock()
-	before := b.senders
+	previous := b.senders
 	b.senders, b.lastReleased = s, nil
 	b.mu.Unlock()
 
-	if before != nil {
-		close(before.retired)
+	if previous != nil {
+		close(previous.retired)
 	}
 	for range b.node.cfg.Depth {
 		b.node.senders.Go(func() { b.run(s) })
@@ -124,16 +124,16 @@ func (b *commandBatcher) start() {
 // replaces the blocked sender goroutines.
 func (b *commandBatcher) abandon(err error) {
 	b.mu.Lock()
-	var left []*proposalBatch
+	var abandoned []*proposalBatch
 	for _, bt := range b.inflight {
 		if bt.data != nil && !bt.claimed && !bt.abandoned { // forwarded batches have no data and are unaffected
 			bt.abandoned = true
-			left = append(left, bt)
+			abandoned = append(abandoned, bt)
 		}
 	}
 	b.mu.Unlock()
 
-	for _, bt := range left {
+	for _, bt := range abandoned {
 		bt.fail(err)
 	}
 	b.start()
@@ -143,36 +143,36 @@ func (b *commandBatcher) propose(ctx context.Context, cmd store.Command) (store.
 	if err := ctx.Err(); err != nil {
 		return store.Result{}, err
 	}
-	w, err := b.enqueue(cmd, false)
+	p, err := b.enqueue(cmd, false)
 	if err != nil {
 		return store.Result{}, err
 	}
 
 	select {
-	case out := <-w.done:
-		b.release(w)
+	case out := <-p.done:
+		b.release(p)
 		return out.result, out.err
 	case <-ctx.Done():
 	}
 
 	// A call that is still queued can be withdrawn without effect. Once it is in a
 	// batch, its outcome is unknown.
-	if b.withdraw(w) {
-		b.release(w)
+	if b.withdraw(p) {
+		b.release(p)
 		return store.Result{}, b.node.withDiskFault(ctx.Err())
 	}
 	select { // prefer a result that has just arrived
-	case out := <-w.done:
-		b.release(w)
+	case out := <-p.done:
+		b.release(p)
 		return out.result, out.err
 	default:
-		return store.Result{}, outcomeUnknown(b.node.withDiskFault(ctx.Err())) // the batch still owns w
+		return store.Result{}, outcomeUnknown(b.node.withDiskFault(ctx.Err())) // the batch still owns p
 	}
 }
 
-func (b *commandBatcher) release(w *pendingProposal) {
-	w.cmd = store.Command{}
-	b.pool.Put(w)
+func (b *commandBatcher) release(p *pendingProposal) {
+	p.cmd = store.Command{}
+	b.pool.Put(p)
 }
 
 // addsWork reports whether commands of this kind must wait when flushing to Storage
@@ -183,12 +183,12 @@ func addsWork(kind store.Kind) bool {
 	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
 }
 
-// sizeOf estimates the encoded size of a command.
-func sizeOf(cmd *store.Command) (int, error) {
+// estimateSize estimates the encoded size of a command.
+func estimateSize(cmd *store.Command) (int, error) {
 	size := cmd.Msgsize()
 	if size <= MaxEntryBytes {
-		if cmd.Steps != nil && !carriesRows(cmd.Steps) {
-			size = min(size, sizeOfSteps(cmd.Steps))
+		if cmd.Steps != nil && !embedsRecords(cmd.Steps) {
+			size = min(size, estimateStepsSize(cmd.Steps))
 		}
 		return size, nil
 	}
@@ -204,16 +204,16 @@ func sizeOf(cmd *store.Command) (int, error) {
 	return size, nil
 }
 
-// sizeOfSteps estimates the encoded size of workflow steps. Most step fields are
+// estimateStepsSize estimates the encoded size of workflow steps. Most step fields are
 // omitted, so Msgsize would overestimate severalfold and keep batches small.
-func sizeOfSteps(a *store.AddSteps) int {
-	const each = 64 // ID, field names and small integers
-	size := each * (1 + len(a.Steps))
+func estimateStepsSize(a *store.AddSteps) int {
+	const stepOverhead = 64 // ID, field names and small integers
+	size := stepOverhead * (1 + len(a.Steps))
 	if a.Publish != nil {
 		size += len(a.Publish.Value)
 	}
-	if w := a.Waits; w != nil && (w.Next != nil || len(w.Handled)+len(w.Causes)+len(w.Withdraw) > 0) {
-		size += w.Msgsize()
+	if p := a.Waits; p != nil && (p.Next != nil || len(p.Handled)+len(p.Causes)+len(p.Withdraw) > 0) {
+		size += p.Msgsize()
 	}
 	for _, spec := range a.Specs {
 		size += len(spec)
@@ -232,58 +232,58 @@ func sizeOfSteps(a *store.AddSteps) int {
 // node and is not passed on again. It fails with ErrTooLarge, ErrOverloaded,
 // ErrStorage, ErrNotLeader, ErrParked or ErrClosed.
 func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingProposal, error) {
-	size, err := sizeOf(&cmd)
+	size, err := estimateSize(&cmd)
 	if err != nil {
 		return nil, err
 	}
-	w := b.pool.Get().(*pendingProposal)
-	w.cmd, w.size, w.adds = cmd, size, addsWork(cmd.Kind)
+	p := b.pool.Get().(*pendingProposal)
+	p.cmd, p.size, p.addsWork = cmd, size, addsWork(cmd.Kind)
 
-	var busy *OverloadedError
+	var overload *OverloadedError
 	if admit := b.node.cfg.Admit; admit != nil && cmd.Kind == store.KindEnqueue && !cmd.Again { // a retry must get through to learn its outcome
-		busy = admit(cmd.Enqueue)
+		overload = admit(cmd.Enqueue)
 	}
-	first, err := b.admit(w, forwarded, busy)
+	first, err := b.admit(p, forwarded, overload)
 	if err != nil {
-		b.release(w)
+		b.release(p)
 		return nil, err
 	}
 	if first {
 		b.wakeup.wake()
 	}
-	return w, nil
+	return p, nil
 }
 
 // admit queues a proposed command and reports whether it is first in its queue. A
-// non-nil busy means that this node is overloaded. admit then returns busy as the
-// error, unless this node will only forward the command to the leader.
-func (b *commandBatcher) admit(w *pendingProposal, forwarded bool, busy *OverloadedError) (first bool, err error) {
+// non-nil overload is the Admit hook's rejection. It is returned as the error,
+// unless this node will only forward the command to the leader.
+func (b *commandBatcher) admit(p *pendingProposal, forwarded bool, overload *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
 	// Local faults do not affect a call that will be forwarded.
-	l := b.queueOf(w)
+	q := b.queueFor(p)
 	forwarding := b.raft == nil && b.remote != nil && !forwarded && errors.Is(b.rejectErr, ErrNotLeader)
 	switch {
 	case b.raft == nil && !forwarding:
 		return false, b.rejectErr
 	case fault != nil && !forwarding:
 		return false, b.node.storageRejection(fault)
-	case busy != nil && !forwarding:
-		return false, busy
-	case len(l.waiters) >= b.node.cfg.MaxWaiting || l.bytes > maxWaitingBytes:
-		return false, b.overloadedLocked(w)
+	case overload != nil && !forwarding:
+		return false, overload
+	case len(q.waiters) >= b.node.cfg.MaxWaiting || q.bytes > maxWaitingBytes:
+		return false, b.overloadErrorLocked(p)
 	}
 
-	l.waiters = append(l.waiters, w)
-	l.bytes += w.size
-	w.queued = true
-	return len(l.waiters) == 1, nil
+	q.waiters = append(q.waiters, p)
+	q.bytes += p.size
+	p.queued = true
+	return len(q.waiters) == 1, nil
 }
 
-func (b *commandBatcher) queueOf(w *pendingProposal) *proposalQueue {
-	if w.adds {
+func (b *commandBatcher) queueFor(p *pendingProposal) *proposalQueue {
+	if p.addsWork {
 		return &b.intake
 	}
 	return &b.reports
@@ -302,44 +302,44 @@ func (b *commandBatcher) kick() {
 	}
 }
 
-func (b *commandBatcher) overloadedLocked(w *pendingProposal) error {
-	entries := int64(b.queueOf(w).bytes/b.node.cfg.MaxBatchBytes + 1)
+func (b *commandBatcher) overloadErrorLocked(p *pendingProposal) error {
+	entries := int64(b.queueFor(p).bytes/b.node.cfg.MaxBatchBytes + 1)
 	delay := min(max(time.Duration(entries*b.commitLatency.Load()), 10*time.Millisecond), 5*time.Second)
 
-	if w.adds && b.node.flusher.full() {
+	if p.addsWork && b.node.flusher.throttlesIntake() {
 		return &OverloadedError{"too many requests are waiting for a storage flush", max(delay, flushInterval)}
 	}
 	return &OverloadedError{"too many requests are waiting to be written to the Raft log", delay}
 }
 
-// load returns the number of queued commands and in-flight log entries.
-func (b *commandBatcher) load() (waiting, inflight int) {
+// queueLengths returns the number of queued commands and in-flight log entries.
+func (b *commandBatcher) queueLengths() (waiting, inflight int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return len(b.intake.waiters) + len(b.reports.waiters), len(b.inflight)
 }
 
 // withdraw dequeues a proposal and reports whether it was still queued.
-func (b *commandBatcher) withdraw(w *pendingProposal) bool {
+func (b *commandBatcher) withdraw(p *pendingProposal) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
-	if !w.queued {
+	if !p.queued {
 		return false
 	}
-	l := b.queueOf(w)
-	at := slices.Index(l.waiters, w)
-	l.waiters = slices.Delete(l.waiters, at, at+1)
-	l.bytes -= w.size
-	w.queued = false
+	q := b.queueFor(p)
+	at := slices.Index(q.waiters, p)
+	q.waiters = slices.Delete(q.waiters, at, at+1)
+	q.bytes -= p.size
+	p.queued = false
 	return true
 }
 
-func (l *proposalQueue) drain() []*pendingProposal {
-	waiters := l.waiters
-	*l = proposalQueue{}
-	for _, w := range waiters {
-		w.queued = false
+func (q *proposalQueue) drain() []*pendingProposal {
+	waiters := q.waiters
+	*q = proposalQueue{}
+	for _, p := range waiters {
+		p.queued = false
 	}
 	return waiters
 }

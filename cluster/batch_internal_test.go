@@ -26,7 +26,7 @@ func TestSizeOf_ApproximatesSteps(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := sizeOf(&cmd); err != nil || got < len(data)*3/4 || got > len(data)*3/2 {
+	if got, err := estimateSize(&cmd); err != nil || got < len(data)*3/4 || got > len(data)*3/2 {
 		t.Errorf("sizeOf = %d, %v, want about %d", got, err, len(data))
 	}
 }
@@ -57,7 +57,7 @@ func TestBatcher_LargeCallSharesEntryWithReports(t *testing.T) {
 				}
 			}
 
-			bt, _, _ := b.take()
+			bt, _, _ := b.takeBatch()
 			var got []int
 			for _, w := range bt.waiters {
 				got = append(got, w.size)

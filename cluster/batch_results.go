@@ -34,14 +34,14 @@ func (b *commandBatcher) claim(data []byte) *proposalBatch {
 
 // deliver sends the results of an applied batch to its waiting callers.
 func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
-	for i, w := range bt.waiters {
-		w.done <- proposalResult{result: results[i]}
+	for i, p := range bt.waiters {
+		p.done <- proposalResult{result: results[i]}
 	}
 
-	took := time.Since(bt.started)
-	b.commitLatency.Store((7*b.commitLatency.Load() + int64(took)) / 8) // only the apply goroutine writes this
-	if seen := b.node.cfg.Observe.Batch; seen != nil {
-		seen(len(results), len(bt.data), took)
+	latency := time.Since(bt.started)
+	b.commitLatency.Store((7*b.commitLatency.Load() + int64(latency)) / 8) // only the apply goroutine writes this
+	if observe := b.node.cfg.Observe.Batch; observe != nil {
+		observe(len(results), len(bt.data), latency)
 	}
 }
 
@@ -49,7 +49,7 @@ func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 // fails its commands with err and returns true. Such a batch may still commit later.
 func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	b.mu.Lock()
-	claimed, left := bt.claimed, bt.abandoned
+	claimed, abandoned := bt.claimed, bt.abandoned
 	if !claimed {
 		close(bt.released)
 	}
@@ -62,7 +62,7 @@ func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	}
 	b.mu.Unlock()
 
-	if !claimed && !left {
+	if !claimed && !abandoned {
 		bt.fail(err)
 	}
 	return !claimed
@@ -71,14 +71,14 @@ func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 func (bt *proposalBatch) fail(err error) { failAll(bt.waiters, err) }
 
 func failAll(waiters []*pendingProposal, err error) {
-	for _, w := range waiters {
-		w.done <- proposalResult{err: err}
+	for _, p := range waiters {
+		p.done <- proposalResult{err: err}
 	}
 }
 
-// classify maps a Raft error to ErrNotLeader if the entry was certainly not
+// classifyRaftError maps a Raft error to ErrNotLeader if the entry was certainly not
 // appended, and to ErrOutcomeUnknown otherwise.
-func classify(err error) error {
+func classifyRaftError(err error) error {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader),
 		errors.Is(err, raft.ErrEnqueueTimeout),
@@ -118,14 +118,14 @@ func (b *commandBatcher) reject(err error) {
 // that can forward them to the leader.
 func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
-	var held []*pendingProposal
+	var throttled []*pendingProposal
 	if b.raft != nil || b.remote == nil {
-		held = b.intake.drain()
+		throttled = b.intake.drain()
 	}
 	b.mu.Unlock()
 
 	b.wakeup.wake()
-	failAll(held, err)
+	failAll(throttled, err)
 }
 
 // idle returns a channel that is closed once no batch is in flight. Call reject

@@ -124,7 +124,7 @@ func benchmarkFull(b *testing.B, log string) {
 	n := open(b, cluster.Setup{Dir: benchDir(b, log), OpenLog: logOf(log), MaxUnflushed: 1 << 30, Observe: cluster.Observe{
 		Batch: func(_, size int, _ time.Duration) { entries.Add(1); bytes.Add(int64(size)) },
 	}})
-	callSequencer(b, n)
+	openSession(b, n)
 	var left atomic.Int64
 	left.Store(int64(b.N))
 	var wg sync.WaitGroup
@@ -167,7 +167,7 @@ func BenchmarkStart(b *testing.B) {
 	b.Run("restart", func(b *testing.B) {
 		cfg := cluster.Setup{Dir: b.TempDir()}
 		n := open(b, cfg)
-		callSequencer(b, n)
+		openSession(b, n)
 		for i := range 10_000 / 100 {
 			if _, err := n.Propose(b.Context(), enqueueMany(i*100, 100, 256)); err != nil {
 				b.Fatal(err)

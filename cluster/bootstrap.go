@@ -35,10 +35,10 @@ type bootstrapper struct {
 // that returns with a different one has lost its log, and must not vote until it rejoins.
 var incarnationKey = []byte("escapement.incarnation")
 
-// read loads the bootstrap state, assigns the data directory an ID if it has none,
+// loadState loads the bootstrap state, assigns the data directory an ID if it has none,
 // and reports whether the directory is empty.
-func (f *bootstrapper) read() (empty bool, err error) {
-	n := f.node
+func (b *bootstrapper) loadState() (empty bool, err error) {
+	n := b.node
 	log, err := n.supervisor.log.open()
 	if err != nil {
 		return false, err
@@ -51,11 +51,11 @@ func (f *bootstrapper) read() (empty bool, err error) {
 	meta := n.replica.meta()
 	empty = empty && meta.Index == 0
 	if meta.Cluster == "" {
-		if err := f.loadInitialMembers(log); err != nil {
+		if err := b.loadInitialMembers(log); err != nil {
 			return false, err
 		}
 	}
-	f.joined.Store(!empty)
+	b.joined.Store(!empty)
 
 	stored, err := log.Get(incarnationKey)
 	if err != nil && !isNotFound(err) {
@@ -88,11 +88,11 @@ func isEmpty(log LogStore) (bool, error) {
 // it compares the error text.
 func isNotFound(err error) bool { return err.Error() == "not found" }
 
-// begin waits until a node without data can bootstrap or join a cluster, and starts
+// bootstrapOrJoin waits until a node without data can bootstrap or join a cluster, and starts
 // Raft. It returns nil on shutdown, or after halting the node on a permanent error.
-func (f *bootstrapper) begin() *raftInstance {
-	n := f.node
-	initial, err := f.discover(n.ctx)
+func (b *bootstrapper) bootstrapOrJoin() *raftInstance {
+	n := b.node
+	initial, err := b.discover(n.ctx)
 	if len(initial) > 0 {
 		var restored bool
 		if restored, err = n.beforeBootstrap(n.ctx); restored {
@@ -100,16 +100,16 @@ func (f *bootstrapper) begin() *raftInstance {
 		}
 	}
 	if err == nil {
-		f.initialMembers = initial
-		f.joined.Store(true)
-		n.waits.clear()
+		b.initialMembers = initial
+		b.joined.Store(true)
+		n.availability.clear()
 		var inst *raftInstance
 		if inst, err = n.supervisor.open(); err == nil {
 			return inst
 		}
 	}
 	if !n.stopping() {
-		n.stepDown(n.parking.park(err))
+		n.stepDown(n.haltState.halt(err))
 	}
 	return nil
 }
@@ -118,20 +118,20 @@ const discoveryInterval = 200 * time.Millisecond
 
 // discover polls the peers until this node can create a cluster or has joined one.
 // It returns the members of the cluster to create, or nil if the node has joined.
-func (f *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord, err error) {
-	n := f.node
+func (b *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord, err error) {
+	n := b.node
 	if cfg := n.cfg.Cluster; len(cfg.Peers) == 0 && len(cfg.Join) == 0 {
-		return []store.NodeRecord{n.record()}, nil
+		return []store.NodeRecord{n.localRecord()}, nil
 	}
 
 	for {
-		initial, waits, err := f.pollPeers(ctx)
+		initial, waitReason, err := b.pollPeers(ctx)
 		switch {
 		case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrOtherCluster):
 			return nil, err
-		case waits == "":
+		case waitReason == "":
 			return initial, nil
-		case n.waits.set(waits, waitWarnDelay):
+		case n.availability.set(waitReason, waitWarnDelay):
 			n.changes.send()
 		}
 
@@ -144,20 +144,20 @@ func (f *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord
 type dialResult struct {
 	peer Peer
 	conn net.Conn // nil after an error
-	w    handshakeResponse
+	resp handshakeResponse
 	err  error
 }
 
 // dialAll dials the given peers concurrently and delivers one result per peer.
-// Calling end cancels pending dials and closes any connections still in the channel.
-func (f *bootstrapper) dialAll(ctx context.Context, queried []Peer) (results <-chan dialResult, end func()) {
+// Calling cleanup cancels pending dials and closes any connections still in the channel.
+func (b *bootstrapper) dialAll(ctx context.Context, peers []Peer) (results <-chan dialResult, cleanup func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var dialing sync.WaitGroup
-	out := make(chan dialResult, len(queried)) // one per peer
-	for _, p := range queried {
+	out := make(chan dialResult, len(peers)) // one per peer
+	for _, p := range peers {
 		dialing.Go(func() {
-			conn, w, err := f.node.conns.dialAddress(ctx, p.Address, p.ID, streamJoin)
-			out <- dialResult{p, conn, w, err}
+			conn, resp, err := b.node.conns.dialAddress(ctx, p.Address, p.ID, streamJoin)
+			out <- dialResult{p, conn, resp, err}
 		})
 	}
 
@@ -165,9 +165,9 @@ func (f *bootstrapper) dialAll(ctx context.Context, queried []Peer) (results <-c
 		cancel()
 		dialing.Wait()
 		close(out)
-		for g := range out {
-			if g.conn != nil {
-				_ = g.conn.Close()
+		for result := range out {
+			if result.conn != nil {
+				_ = result.conn.Close()
 			}
 		}
 	}
@@ -181,109 +181,109 @@ type discoveryResult struct {
 
 // pollPeers contacts every configured peer once, to create or join a cluster. If
 // this node should create the cluster, initial lists its members. If the node must
-// poll again, waits gives the reason. If it has joined, all results are zero.
-func (f *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waits string, err error) {
-	n := f.node
-	queried := slices.DeleteFunc(slices.Clone(n.cfg.Cluster.Peers), func(p Peer) bool { return p.ID == n.cfg.ID })
+// poll again, waitReason explains why. If it has joined, all results are zero.
+func (b *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waitReason string, err error) {
+	n := b.node
+	peers := slices.DeleteFunc(slices.Clone(n.cfg.Cluster.Peers), func(p Peer) bool { return p.ID == n.cfg.ID })
 	for _, address := range n.cfg.Cluster.Join {
-		queried = append(queried, Peer{Address: address})
+		peers = append(peers, Peer{Address: address})
 	}
-	results, end := f.dialAll(ctx, queried)
-	defer end()
+	results, cleanup := b.dialAll(ctx, peers)
+	defer cleanup()
 
-	reported := discoveryResult{empty: []store.NodeRecord{n.record()}}
-	for range queried {
-		g := <-results
+	found := discoveryResult{empty: []store.NodeRecord{n.localRecord()}}
+	for range peers {
+		result := <-results
 		switch {
-		case g.err != nil:
-			reported.unreachable = append(reported.unreachable, describeUnreachable(g.peer.ID, g.err))
-			if errors.Is(g.err, ErrDuplicateID) || errors.Is(g.err, ErrOtherCluster) {
-				err = g.err
+		case result.err != nil:
+			found.unreachable = append(found.unreachable, describeUnreachable(result.peer.ID, result.err))
+			if errors.Is(result.err, ErrDuplicateID) || errors.Is(result.err, ErrOtherCluster) {
+				err = result.err
 			}
 			continue
-		case !g.w.Bootstrapped && !g.w.Member:
-			reported.empty = append(reported.empty, store.NodeRecord{ID: g.w.From, Incarnation: g.w.Incarnation, Address: g.peer.Address, Level: g.w.Level})
-			_ = g.conn.Close()
+		case !result.resp.Bootstrapped && !result.resp.Member:
+			found.empty = append(found.empty, store.NodeRecord{ID: result.resp.From, Incarnation: result.resp.Incarnation, Address: result.peer.Address, Level: result.resp.Level})
+			_ = result.conn.Close()
 			continue
 		}
 
-		text, done := "", g.w.Member
-		if !done {
-			text, done = f.requestJoin(ctx, g.conn, &g.w)
+		reason, joined := "", result.resp.Member
+		if !joined {
+			reason, joined = b.requestJoin(ctx, result.conn, &result.resp)
 		}
-		_ = g.conn.Close()
-		if done {
+		_ = result.conn.Close()
+		if joined {
 			return nil, "", nil
 		}
-		reported.rejected = append(reported.rejected, describeUnreachable(g.w.From, &dialError{g.peer.Address, errors.New(text)}))
+		found.rejected = append(found.rejected, describeUnreachable(result.resp.From, &dialError{result.peer.Address, errors.New(reason)}))
 	}
 	if err != nil {
 		return nil, err.Error(), err
 	}
 
-	if waits = f.blocker(&reported); waits != "" {
-		return nil, waits, nil
+	if waitReason = b.describeBlocker(&found); waitReason != "" {
+		return nil, waitReason, nil
 	}
-	return reported.empty, "", nil
+	return found.empty, "", nil
 }
 
-// blocker explains why the node cannot bootstrap, or returns "" if it can.
-func (f *bootstrapper) blocker(reported *discoveryResult) string {
-	cfg := f.node.cfg.Cluster
-	slices.Sort(reported.unreachable)
-	slices.Sort(reported.rejected)
+// describeBlocker explains why the node cannot bootstrap, or returns "" if it can.
+func (b *bootstrapper) describeBlocker(found *discoveryResult) string {
+	cfg := b.node.cfg.Cluster
+	slices.Sort(found.unreachable)
+	slices.Sort(found.rejected)
 	lowest := ""
 	if len(cfg.Peers) > 0 {
 		lowest = slices.MinFunc(cfg.Peers, func(a, b Peer) int { return strings.Compare(a.ID, b.ID) }).ID
 	}
 
 	switch {
-	case len(reported.rejected) > 0:
-		return fmt.Sprintf(message.AwaitingAdmission, strings.Join(append(reported.rejected, reported.unreachable...), "; "))
-	case len(cfg.Join) > 0 && len(reported.unreachable) > 0:
-		return fmt.Sprintf(message.AwaitingMember, strings.Join(reported.unreachable, "; "))
+	case len(found.rejected) > 0:
+		return fmt.Sprintf(message.AwaitingAdmission, strings.Join(append(found.rejected, found.unreachable...), "; "))
+	case len(cfg.Join) > 0 && len(found.unreachable) > 0:
+		return fmt.Sprintf(message.AwaitingMember, strings.Join(found.unreachable, "; "))
 	case len(cfg.Join) > 0:
 		return message.AwaitingCluster
-	case len(reported.unreachable) > 0:
-		return fmt.Sprintf(message.AwaitingPeers, describeReachable(len(reported.empty), len(cfg.Peers), reported.unreachable))
-	case lowest != f.node.cfg.ID:
+	case len(found.unreachable) > 0:
+		return fmt.Sprintf(message.AwaitingPeers, describeReachable(len(found.empty), len(cfg.Peers), found.unreachable))
+	case lowest != b.node.cfg.ID:
 		return fmt.Sprintf(message.AwaitingBootstrap, lowest)
 	}
 	return ""
 }
 
-// requestJoin asks the leader to add this node to the cluster. conn and w are a
+// requestJoin asks the leader to add this node to the cluster. conn and resp are a
 // connection to any member and its handshake response, which names the leader. If
-// the node was not added, done is false and text gives the reason.
-func (f *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, w *handshakeResponse) (text string, done bool) {
-	if w.Leader == "" {
+// the node was not added, reason explains why.
+func (b *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, resp *handshakeResponse) (reason string, joined bool) {
+	if resp.Leader == "" {
 		return "no known leader", false
 	}
-	if w.Leader != w.From {
-		to, _, err := f.node.conns.dialAddress(ctx, w.LeaderAddress, w.Leader, streamJoin)
+	if resp.Leader != resp.From {
+		leaderConn, _, err := b.node.conns.dialAddress(ctx, resp.LeaderAddress, resp.Leader, streamJoin)
 		if err != nil {
 			return err.Error(), false
 		}
-		defer to.Close() //nolint:errcheck // no writes are pending
-		conn = to
+		defer leaderConn.Close() //nolint:errcheck // no writes are pending
+		conn = leaderConn
 	}
 
-	reply, err := requestMembership(ctx, conn, &joinRequest{Level: f.node.cfg.MaxLevel, Observer: f.node.cfg.Cluster.Observer})
+	reply, err := requestMembership(ctx, conn, &joinRequest{Level: b.node.cfg.MaxLevel, Observer: b.node.cfg.Cluster.Observer})
 	if err != nil {
 		return err.Error(), false
 	}
 	return reply.Text, reply.Done
 }
 
-// foundersKey stores the initial members until the replicated state has them.
-var foundersKey = []byte("escapement.founders")
+// initialMembersKey stores the initial members until the replicated state has them.
+var initialMembersKey = []byte("escapement.founders")
 
 // saveInitialMembers persists the initial members. Call it before writing the first
 // log entry.
-func (f *bootstrapper) saveInitialMembers(log LogStore) error {
-	b, err := (&store.SetCluster{Put: f.initialMembers}).MarshalMsg(nil)
+func (b *bootstrapper) saveInitialMembers(log LogStore) error {
+	data, err := (&store.SetCluster{Put: b.initialMembers}).MarshalMsg(nil)
 	if err == nil {
-		err = log.Set(foundersKey, b)
+		err = log.Set(initialMembersKey, data)
 	}
 	if err != nil {
 		return fmt.Errorf("write initial members: %w", err)
@@ -291,26 +291,26 @@ func (f *bootstrapper) saveInitialMembers(log LogStore) error {
 	return nil
 }
 
-func (f *bootstrapper) loadInitialMembers(log LogStore) error {
+func (b *bootstrapper) loadInitialMembers(log LogStore) error {
 	var set store.SetCluster
-	b, err := log.Get(foundersKey)
+	data, err := log.Get(initialMembersKey)
 	switch {
 	case err != nil && !isNotFound(err):
 		return corruptf("read initial members: %v", err)
-	case len(b) == 0:
+	case len(data) == 0:
 		return nil
 	}
-	if _, err := set.UnmarshalMsg(b); err != nil {
+	if _, err := set.UnmarshalMsg(data); err != nil {
 		return corruptf("read initial members: %v", err)
 	}
-	f.initialMembers = set.Put
+	b.initialMembers = set.Put
 	return nil
 }
 
-// includes reports whether the connecting peer is an initial member of the cluster
+// isInitialMember reports whether the connecting peer is an initial member of the cluster
 // and still has its original data directory.
-func (f *bootstrapper) includes(h *handshakeRequest) bool {
-	return f.joined.Load() && slices.ContainsFunc(f.initialMembers, func(r store.NodeRecord) bool {
-		return r.ID == h.From && r.Incarnation == h.Incarnation
+func (b *bootstrapper) isInitialMember(req *handshakeRequest) bool {
+	return b.joined.Load() && slices.ContainsFunc(b.initialMembers, func(r store.NodeRecord) bool {
+		return r.ID == req.From && r.Incarnation == req.Incarnation
 	})
 }

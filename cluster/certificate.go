@@ -13,10 +13,10 @@ import (
 
 // checkCertificates detects certificates that peers would reject, which the
 // handshake would report only as "bad certificate".
-func (f *validationErrors) checkCertificates(c *Config) {
+func (v *validationErrors) checkCertificates(c *Config) {
 	t := c.TLS
-	f.addIf(len(t.Certificates) == 0 && t.GetCertificate == nil, "TLS requires a certificate")
-	f.addIf(len(t.Certificates) == 0 && t.GetCertificate != nil && t.GetClientCertificate == nil,
+	v.addIf(len(t.Certificates) == 0 && t.GetCertificate == nil, "TLS requires a certificate")
+	v.addIf(len(t.Certificates) == 0 && t.GetCertificate != nil && t.GetClientCertificate == nil,
 		"TLS with GetCertificate also requires GetClientCertificate")
 
 	now := time.Now()
@@ -25,32 +25,32 @@ func (f *validationErrors) checkCertificates(c *Config) {
 	}
 	for i := range t.Certificates {
 		cert := &t.Certificates[i]
-		leaf, err := leafOf(cert)
+		leaf, err := parseLeaf(cert)
 		if err != nil {
-			f.addIf(true, "parse certificate %d: %v", i+1, err)
+			v.addIf(true, "parse certificate %d: %v", i+1, err)
 			continue
 		}
 		name := cmp.Or(leaf.Subject.CommonName, "serial "+leaf.SerialNumber.String())
-		f.addIf(!matchesKey(leaf, cert.PrivateKey), "certificate %q does not match its private key", name)
-		f.addIf(now.After(leaf.NotAfter), "certificate %q expired at %v", name, leaf.NotAfter)
-		f.addIf(now.Before(leaf.NotBefore), "certificate %q is not valid before %v", name, leaf.NotBefore)
+		v.addIf(!matchesKey(leaf, cert.PrivateKey), "certificate %q does not match its private key", name)
+		v.addIf(now.After(leaf.NotAfter), "certificate %q expired at %v", name, leaf.NotAfter)
+		v.addIf(now.Before(leaf.NotBefore), "certificate %q is not valid before %v", name, leaf.NotBefore)
 
-		f.addIf(t.GetClientCertificate == nil && !allowsUsage(leaf, x509.ExtKeyUsageClientAuth),
+		v.addIf(t.GetClientCertificate == nil && !allowsUsage(leaf, x509.ExtKeyUsageClientAuth),
 			"certificate %q lacks client authentication: nodes dial each other, so it needs both extended key usages, serverAuth and clientAuth", name)
 
 		if t.InsecureSkipVerify || t.GetCertificate != nil || t.GetConfigForClient != nil {
 			continue // peers use custom verification or get another certificate
 		}
-		f.addIf(!allowsUsage(leaf, x509.ExtKeyUsageServerAuth), "certificate %q lacks server authentication", name)
+		v.addIf(!allowsUsage(leaf, x509.ExtKeyUsageServerAuth), "certificate %q lacks server authentication", name)
 
 		host, _, err := net.SplitHostPort(cmp.Or(c.Advertise, c.Bind))
 		host = cmp.Or(t.ServerName, host)
-		f.addIf(err == nil && !isUnspecified(host) && leaf.VerifyHostname(host) != nil,
-			"certificate %q is not valid for %s, the name that peers verify; it covers %v", name, host, hostsOf(leaf))
+		v.addIf(err == nil && !isUnspecified(host) && leaf.VerifyHostname(host) != nil,
+			"certificate %q is not valid for %s, the name that peers verify; it covers %v", name, host, certificateHosts(leaf))
 	}
 }
 
-func leafOf(cert *tls.Certificate) (*x509.Certificate, error) {
+func parseLeaf(cert *tls.Certificate) (*x509.Certificate, error) {
 	switch {
 	case cert.Leaf != nil:
 		return cert.Leaf, nil
@@ -74,7 +74,7 @@ func allowsUsage(leaf *x509.Certificate, usage x509.ExtKeyUsage) bool {
 		slices.Contains(leaf.ExtKeyUsage, usage) || slices.Contains(leaf.ExtKeyUsage, x509.ExtKeyUsageAny)
 }
 
-func hostsOf(leaf *x509.Certificate) []string {
+func certificateHosts(leaf *x509.Certificate) []string {
 	hosts := slices.Clone(leaf.DNSNames)
 	for _, ip := range leaf.IPAddresses {
 		hosts = append(hosts, ip.String())

@@ -30,20 +30,20 @@ type clockSkewChecker struct {
 // peer would delay failover by probeTimeout.
 func (c *clockSkewChecker) beforeLeading() (leads, verified bool) {
 	n, members := c.node, c.inst.members()
-	if n.conns == nil || soleVoter(members, n.cfg.ID) {
+	if n.conns == nil || isSoleVoter(members, n.cfg.ID) {
 		return true, isSynchronized(n.cfg.Clock)
 	}
-	bound := int64(n.cfg.Cluster.MaxClockSkew)
-	if off, leader := n.clocks.leaderOffset(); leader != "" && abs(off) <= bound {
+	maxSkew := int64(n.cfg.Cluster.MaxClockSkew)
+	if offset, leader := n.clocks.leaderOffset(); leader != "" && abs(offset) <= maxSkew {
 		return true, false // elapsed time was inherited from the last leader
 	}
-	off, agreed := c.samplePeers(members)
-	if !agreed || abs(off) <= bound {
+	offset, agreed := c.samplePeers(members)
+	if !agreed || abs(offset) <= maxSkew {
 		return true, agreed
 	}
 
 	n.skewed.Store(true)
-	n.log.Error("clock skew exceeds the limit; declining leadership", keyBound, time.Duration(bound), keyOffset, time.Duration(off))
+	n.log.Error("clock skew exceeds the limit; declining leadership", keyBound, time.Duration(maxSkew), keyOffset, time.Duration(offset))
 	ctx, cancel := context.WithTimeout(n.ctx, membershipTimeout)
 	defer cancel()
 	if err := c.inst.await(ctx, c.inst.raft.LeadershipTransfer); err != nil {
@@ -67,19 +67,19 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	ticker := time.NewTicker(clockCheckInterval)
 	defer ticker.Stop()
 
-	steady, ahead := time.Now(), n.clocks.wallAhead()
+	stableSince, ahead := time.Now(), n.clocks.wallMinusElapsed()
 	for n.Leading() && n.Term() == term {
-		meta := c.baseline()
+		meta := c.downtimeBaseline()
 		leap := meta.Leap
 		if leap == nil && meta.Correction == nil && n.clocks.leapEnd.Load() == 0 {
 			return
 		}
 
 		// A clock step restarts the stability period.
-		if now := n.clocks.wallAhead(); abs(now-ahead) > maxUnverifiedLeap {
-			steady, ahead = time.Now(), now
+		if now := n.clocks.wallMinusElapsed(); abs(now-ahead) > maxUnverifiedLeap {
+			stableSince, ahead = time.Now(), now
 		}
-		if leap != nil && n.clocks.leapRecorded() && (time.Since(steady) >= clockStablePeriod || c.verified()) {
+		if leap != nil && n.clocks.leapRecorded() && (time.Since(stableSince) >= clockStablePeriod || c.verifyWallClock()) {
 			n.clocks.settle(meta)
 		}
 		n.Kick() // record the leap or its correction
@@ -88,34 +88,34 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 		case <-ticker.C:
 		case <-n.stop:
 			return
-		case <-n.parking.parked:
+		case <-n.haltState.halted:
 			return
 		}
 	}
 }
 
-// baseline returns the metadata from which to measure how long the cluster was
+// downtimeBaseline returns the metadata from which to measure how long the cluster was
 // down. With several voters it clears the Known field, the last synchronized clock
 // reading. That reading may come from an old leader, and peers may have verified
 // newer timestamps since.
-func (c *clockSkewChecker) baseline() *store.Meta {
+func (c *clockSkewChecker) downtimeBaseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
-	if n.conns != nil && !soleVoter(c.inst.members(), n.cfg.ID) {
+	if n.conns != nil && !isSoleVoter(c.inst.members(), n.cfg.ID) {
 		meta.Known = nil
 	}
 	return meta
 }
 
-// verified reports whether a quorum agrees with the local wall clock or, for a sole
+// verifyWallClock reports whether a quorum agrees with the local wall clock or, for a sole
 // voter, whether the clock is synchronized.
-func (c *clockSkewChecker) verified() bool {
+func (c *clockSkewChecker) verifyWallClock() bool {
 	n, members := c.node, c.inst.members()
-	if n.conns == nil || soleVoter(members, n.cfg.ID) {
+	if n.conns == nil || isSoleVoter(members, n.cfg.ID) {
 		return isSynchronized(n.cfg.Clock)
 	}
-	off, agreed := c.samplePeers(members)
-	return agreed && abs(off) <= int64(n.cfg.Cluster.MaxClockSkew)
+	offset, agreed := c.samplePeers(members)
+	return agreed && abs(offset) <= int64(n.cfg.Cluster.MaxClockSkew)
 }
 
 type clockSample struct {
@@ -125,11 +125,11 @@ type clockSample struct {
 	ok            bool  // the peer responded
 }
 
-// samplePeers compares the local wall clock with those of the peers. off is how far
+// samplePeers compares the local wall clock with those of the peers. offset is how far
 // it is ahead of the median, in ns. agreed reports whether a quorum of clocks is
 // close to that median. The responses also update this node's estimate of the
 // cluster's monotonic time.
-func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, agreed bool) {
+func (c *clockSkewChecker) samplePeers(members raft.Configuration) (offset int64, agreed bool) {
 	n := c.node
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)
 	defer cancel()
@@ -149,51 +149,51 @@ func (c *clockSkewChecker) samplePeers(members raft.Configuration) (off int64, a
 	}
 
 	for range queried {
-		w := <-samples
-		if !w.ok {
+		resp := <-samples
+		if !resp.ok {
 			continue
 		}
 		// A follower may have been suspended, so its elapsed time is only a lower bound.
-		n.clocks.observe(w.node, w.elapsed, w.wall, math.MaxInt64-w.elapsed)
-		if voters[w.node] {
-			offsets[w.node] = w.offset
+		n.clocks.observe(resp.node, resp.elapsed, resp.wall, math.MaxInt64-resp.elapsed)
+		if voters[resp.node] {
+			offsets[resp.node] = resp.offset
 		}
-		off, agreed = clockQuorum(slices.Collect(maps.Values(offsets)), len(voters), int64(n.cfg.Cluster.MaxClockSkew))
+		offset, agreed = clockQuorum(slices.Collect(maps.Values(offsets)), len(voters), int64(n.cfg.Cluster.MaxClockSkew))
 		if agreed && n.clocks.elapsed() != 0 {
 			break
 		}
 	}
-	return off, agreed
+	return offset, agreed
 }
 
 func (c *clockSkewChecker) samplePeer(ctx context.Context, id string) clockSample {
 	n := c.node
 	for _, address := range n.conns.addresses(id) {
 		sent := n.cfg.Clock.Now().UnixNano()
-		conn, w, err := n.conns.dialAddress(ctx, address, id, streamProbe)
+		conn, resp, err := n.conns.dialAddress(ctx, address, id, streamProbe)
 		if err != nil {
 			continue
 		}
 		_ = conn.Close()
 
-		trip := n.cfg.Clock.Now().UnixNano() - sent
-		if trip < 0 {
+		roundTrip := n.cfg.Clock.Now().UnixNano() - sent
+		if roundTrip < 0 {
 			continue // the local clock stepped back
 		}
-		return clockSample{id, w.Now, w.Elapsed, minimumOffset(sent+trip/2-w.Now, (trip+1)/2), true}
+		return clockSample{id, resp.Now, resp.Elapsed, minimumOffset(sent+roundTrip/2-resp.Now, (roundTrip+1)/2), true}
 	}
 	return clockSample{}
 }
 
 // clockQuorum returns the median of the clock offsets, and whether a majority of
-// the voters are within bound ns of that median.
-func clockQuorum(offsets []int64, voters int, bound int64) (off int64, agreed bool) {
-	off = median(offsets)
-	near := 0
+// the voters are within maxSkew ns of that median.
+func clockQuorum(offsets []int64, voters int, maxSkew int64) (offset int64, agreed bool) {
+	offset = median(offsets)
+	agreeing := 0
 	for _, o := range offsets {
-		if abs(o-off) <= bound {
-			near++
+		if abs(o-offset) <= maxSkew {
+			agreeing++
 		}
 	}
-	return off, 2*near > voters
+	return offset, 2*agreeing > voters
 }

@@ -16,7 +16,7 @@ type clockOffsetEstimator struct {
 	n       int
 
 	// Earlier estimates, one driftSpan apart, for measuring drift.
-	old, older clockOffsetEstimate
+	recent, older clockOffsetEstimate
 }
 
 type clockOffsetEstimate struct {
@@ -28,67 +28,67 @@ type clockOffsetEstimate struct {
 // about 100 µs, it resolves about 2 ppm.
 const driftSpan = time.Minute
 
-type clockOffsetSample struct{ offset, trip int64 } // ns
+type clockOffsetSample struct{ offset, roundTrip int64 } // ns
 
 // add records a round trip: the local send time, the peer's wall time and the local
 // receive time, in ns. The sample is ignored if the local clock stepped back.
-func (o *clockOffsetEstimator) add(sent, theirs, received int64) {
-	trip := received - sent
-	if trip < 0 {
+func (e *clockOffsetEstimator) add(sent, peerTime, received int64) {
+	roundTrip := received - sent
+	if roundTrip < 0 {
 		return
 	}
 
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.samples[o.n%len(o.samples)] = clockOffsetSample{sent + trip/2 - theirs, max(trip, 1)}
-	o.n++
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.samples[e.n%len(e.samples)] = clockOffsetSample{sent + roundTrip/2 - peerTime, max(roundTrip, 1)}
+	e.n++
 }
 
 // best returns the clock offset and its error in ns, or zeros without samples.
-func (o *clockOffsetEstimator) best() (by, bound int64) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
+func (e *clockOffsetEstimator) best() (offset, margin int64) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
-	have := o.samples[:min(o.n, len(o.samples))]
-	if len(have) == 0 {
+	samples := e.samples[:min(e.n, len(e.samples))]
+	if len(samples) == 0 {
 		return 0, 0
 	}
-	s := slices.MinFunc(have, func(a, b clockOffsetSample) int { return cmp.Compare(a.trip, b.trip) })
-	return s.offset, (s.trip + 1) / 2
+	s := slices.MinFunc(samples, func(a, b clockOffsetSample) int { return cmp.Compare(a.roundTrip, b.roundTrip) })
+	return s.offset, (s.roundTrip + 1) / 2
 }
 
 // drift returns how fast the clock offset is changing, in seconds per second. It
 // compares the current offset with one saved by an earlier call, so it returns 0
 // until driftSpan has passed since the first call.
-func (o *clockOffsetEstimator) drift(at time.Time) float64 {
-	by, bound := o.best()
-	if bound == 0 {
+func (e *clockOffsetEstimator) drift(at time.Time) float64 {
+	offset, margin := e.best()
+	if margin == 0 {
 		return 0
 	}
 
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	e.mu.Lock()
+	defer e.mu.Unlock()
 
 	switch {
-	case o.old.at.IsZero():
-		o.old = clockOffsetEstimate{at, by}
-	case at.Sub(o.old.at) >= driftSpan:
-		o.older, o.old = o.old, clockOffsetEstimate{at, by}
+	case e.recent.at.IsZero():
+		e.recent = clockOffsetEstimate{at, offset}
+	case at.Sub(e.recent.at) >= driftSpan:
+		e.older, e.recent = e.recent, clockOffsetEstimate{at, offset}
 	}
 
-	if o.older.at.IsZero() {
+	if e.older.at.IsZero() {
 		return 0
 	}
-	return float64(by-o.older.offset) / float64(at.Sub(o.older.at))
+	return float64(offset-e.older.offset) / float64(at.Sub(e.older.at))
 }
 
 // minimumOffset returns the smallest clock offset consistent with a measurement of
-// offset ± by, so that measurement error is not mistaken for clock skew.
-func minimumOffset(offset, by int64) int64 {
+// offset ± margin, so that measurement error is not mistaken for clock skew.
+func minimumOffset(offset, margin int64) int64 {
 	if offset < 0 {
-		return min(offset+by, 0)
+		return min(offset+margin, 0)
 	}
-	return max(offset-by, 0)
+	return max(offset-margin, 0)
 }
 
 // median returns the median clock offset. For an even count it picks the middle

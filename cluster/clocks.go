@@ -23,8 +23,8 @@ type clusterClock struct {
 	mu      sync.Mutex // serializes updates and guards leading
 	leading bool       // while set, peers' readings are ignored
 
-	leapEnd atomic.Int64          // elapsed time after this node added unverified downtime, or 0
-	settled atomic.Pointer[int64] // ns by which the downtime was overestimated; nil until known
+	leapEnd    atomic.Int64          // elapsed time after this node added unverified downtime, or 0
+	leapExcess atomic.Pointer[int64] // ns by which the downtime was overestimated; nil until known
 
 	lastWall, lastElapsed atomic.Int64 // from the last applied entry
 
@@ -38,14 +38,14 @@ type clusterClockReading struct {
 	at            time.Time
 }
 
-func (k *clusterClockReading) elapsedAt(now time.Time) int64 { return k.elapsed + int64(now.Sub(k.at)) }
+func (r *clusterClockReading) elapsedAt(now time.Time) int64 { return r.elapsed + int64(now.Sub(r.at)) }
 
 // observe updates a follower's estimate of the cluster's clocks from a peer's
-// readings. The readings are up to trip ns old, so the true monotonic time lies in
-// [elapsed, elapsed+trip]. The estimate moves only if it is outside that range,
+// readings. The readings are up to roundTrip ns old, so the true monotonic time lies in
+// [elapsed, elapsed+roundTrip]. The estimate moves only if it is outside that range,
 // which corrects drift without adding network delay.
-func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
-	if elapsed == 0 || trip < 0 {
+func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
+	if elapsed == 0 || roundTrip < 0 {
 		return
 	}
 	c.mu.Lock()
@@ -55,8 +55,8 @@ func (c *clusterClock) observe(node string, elapsed, wall, trip int64) {
 	}
 
 	now := time.Now()
-	if k := c.anchor.Load(); k != nil {
-		elapsed = min(max(k.elapsedAt(now), elapsed), elapsed+trip)
+	if anchor := c.anchor.Load(); anchor != nil {
+		elapsed = min(max(anchor.elapsedAt(now), elapsed), elapsed+roundTrip)
 	}
 	c.anchor.Store(&clusterClockReading{elapsed, wall, node, now})
 }
@@ -76,13 +76,13 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.leading = true
-	c.settled.Store(nil)
+	c.leapExcess.Store(nil)
 
 	next := &clusterClockReading{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
 
-	switch k := c.anchor.Load(); {
-	case k != nil:
-		next.elapsed = k.elapsedAt(next.at)
+	switch anchor := c.anchor.Load(); {
+	case anchor != nil:
+		next.elapsed = anchor.elapsedAt(next.at)
 	case m.Elapsed != 0 || m.Wall != 0:
 		since := store.Moment{Wall: m.Wall, Elapsed: m.Elapsed}
 		if verified && m.Known != nil {
@@ -107,7 +107,7 @@ func (c *clusterClock) stop() {
 	defer c.mu.Unlock()
 
 	c.leading = false
-	if !c.leapRecorded() { // never pass on an unrecorded leap
+	if !c.leapRecorded() { // peers must not adopt downtime that is not in the log
 		c.anchor.Store(nil)
 	}
 	c.leapEnd.Store(0)
@@ -123,21 +123,21 @@ func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.le
 // needed if there is none, or if the wall and monotonic clocks have drifted apart.
 func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
-		return false // the old point is needed to settle the leap
+		return false // the old reading is needed to correct the downtime
 	}
 
 	if m.Known == nil {
 		return true
 	}
 
-	moved := store.Moment{Wall: b.Wall, Elapsed: b.Elapsed}.Ahead() - m.Known.Ahead()
-	return abs(moved) > maxUnverifiedLeap/10
+	drift := store.Moment{Wall: b.Wall, Elapsed: b.Elapsed}.Ahead() - m.Known.Ahead()
+	return abs(drift) > maxUnverifiedLeap/10
 }
 
 // synchronized reports whether the wall clock is synchronized. A negative result is
 // cached for a second to avoid a system call per entry.
 func (c *clusterClock) synchronized(b *store.Batch) bool {
-	if past := b.Elapsed - c.unsyncedAt.Load(); past >= 0 && past < int64(time.Second) {
+	if age := b.Elapsed - c.unsyncedAt.Load(); age >= 0 && age < int64(time.Second) {
 		return false
 	}
 	synced := isSynchronized(c.wall)
@@ -154,11 +154,11 @@ func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
 
-	if leapt := c.leapEnd.Load(); leapt != 0 && (m.Leap == nil || m.Leap.To() < leapt) {
+	if leapEnd := c.leapEnd.Load(); leapEnd != 0 && (m.Leap == nil || m.Leap.To() < leapEnd) {
 		b.Leap = store.LeapInDoubt
 	} else if m.Correction != nil {
 		b.Leap = store.LeapCorrecting
-	} else if excess := c.settled.Load(); excess != nil && m.Leap != nil {
+	} else if excess := c.leapExcess.Load(); excess != nil && m.Leap != nil {
 		b.Leap, b.False = store.LeapSettled, *excess
 	}
 }
@@ -173,22 +173,22 @@ func (c *clusterClock) settle(m *store.Meta) {
 	}
 
 	c.leapEnd.Store(0)
-	c.settled.Store(&excess)
+	c.leapExcess.Store(&excess)
 }
 
 // elapsed returns the cluster's monotonic time in ns. It returns 0 until this
 // process becomes leader or receives the time from a peer.
 func (c *clusterClock) elapsed() int64 {
-	if k := c.anchor.Load(); k != nil {
-		return k.elapsedAt(time.Now())
+	if anchor := c.anchor.Load(); anchor != nil {
+		return anchor.elapsedAt(time.Now())
 	}
 	return 0
 }
 
-// shareable returns the cluster's monotonic time to send to peers, or 0 to send
+// elapsedForPeers returns the cluster's monotonic time to send to peers, or 0 to send
 // none. After a full cluster restart, that time includes an estimate of the
 // downtime. Peers must not adopt the estimate before the log records it.
-func (c *clusterClock) shareable() int64 {
+func (c *clusterClock) elapsedForPeers() int64 {
 	if !c.leapRecorded() {
 		return 0
 	}
@@ -199,14 +199,14 @@ func (c *clusterClock) shareable() int64 {
 // in ns, and that leader's ID ("" if unknown). It estimates the leader's clock from
 // the last reading received.
 func (c *clusterClock) leaderOffset() (off int64, leader string) {
-	k := c.anchor.Load()
-	if k == nil {
+	anchor := c.anchor.Load()
+	if anchor == nil {
 		return 0, ""
 	}
-	return c.wall.Now().UnixNano() - k.wall - int64(time.Since(k.at)), k.node
+	return c.wall.Now().UnixNano() - anchor.wall - int64(time.Since(anchor.at)), anchor.node
 }
 
-func (c *clusterClock) applied(wall, elapsed int64) {
+func (c *clusterClock) recordApplied(wall, elapsed int64) {
 	c.lastWall.Store(wall)
 	c.lastElapsed.Store(elapsed)
 }
@@ -218,8 +218,8 @@ func (c *clusterClock) now() (wall, elapsed int64) {
 	wall = c.wall.Now().UnixNano()
 
 	last := c.lastElapsed.Load()
-	if stored := c.elapsed(); stored != 0 {
-		return wall, max(stored, last)
+	if current := c.elapsed(); current != 0 {
+		return wall, max(current, last)
 	}
 	if last == 0 {
 		return wall, wall
@@ -227,7 +227,7 @@ func (c *clusterClock) now() (wall, elapsed int64) {
 	return wall, last + max(0, wall-c.lastWall.Load())
 }
 
-func (c *clusterClock) wallAhead() int64 {
+func (c *clusterClock) wallMinusElapsed() int64 {
 	wall, elapsed := c.now()
 	return wall - elapsed
 }

@@ -26,20 +26,20 @@ type logPosition struct{ index, term uint64 }
 
 // notify schedules a message telling followers that the given log position is
 // committed. This node must have proposed the entry at that position.
-func (c *commitNotifier) notify(at logPosition) {
+func (c *commitNotifier) notify(pos logPosition) {
 	if c.node.conns == nil {
 		return
 	}
-	c.committed.Store(&at)
+	c.committed.Store(&pos)
 	c.wakeup.wake()
 }
 
 func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
-	round := &commitIndexSender{commitNotifier: c, inst: inst, busy: make(map[raft.ServerID]bool)}
+	sender := &commitIndexSender{commitNotifier: c, inst: inst, inflight: make(map[raft.ServerID]bool)}
 	for {
 		select {
 		case <-c.wakeup:
-			round.send()
+			sender.send()
 		case <-ctx.Done():
 			return
 		}
@@ -50,15 +50,15 @@ type commitIndexSender struct {
 	*commitNotifier
 	inst *raftInstance
 
-	mu   sync.Mutex
-	busy map[raft.ServerID]bool
+	mu       sync.Mutex
+	inflight map[raft.ServerID]bool
 }
 
 // send sends the commit index to the followers. A follower whose previous message
 // is still in flight gets the latest index afterward.
 func (r *commitIndexSender) send() {
-	at := r.committed.Load()
-	if at == nil || r.inst.raft.LastIndex() != at.index {
+	pos := r.committed.Load()
+	if pos == nil || r.inst.raft.LastIndex() != pos.index {
 		return // the next entry carries the commit index
 	}
 
@@ -67,9 +67,9 @@ func (r *commitIndexSender) send() {
 			continue
 		}
 		r.inst.notices.Go(func() { // bounded by maxNoticeAttempts
-			r.sendTo(s, at)
+			r.sendTo(s, pos)
 			r.end(s.ID)
-			if r.committed.Load() != at {
+			if r.committed.Load() != pos {
 				r.wakeup.wake()
 			}
 		})
@@ -82,15 +82,15 @@ func (r *commitIndexSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	free := !r.busy[id]
-	r.busy[id] = true
+	free := !r.inflight[id]
+	r.inflight[id] = true
 	return free
 }
 
 func (r *commitIndexSender) end(id raft.ServerID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.busy[id] = false
+	r.inflight[id] = false
 }
 
 // A follower outside the quorum may not have the entry yet, so notices are retried.
@@ -100,14 +100,14 @@ const (
 )
 
 // sendTo tells follower s that an entry is committed, retrying briefly if s lacks it.
-func (r *commitIndexSender) sendTo(s raft.Server, at *logPosition) {
+func (r *commitIndexSender) sendTo(s raft.Server, pos *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {
-		taken, err := r.inst.trans.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{
+		accepted, err := r.inst.transport.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
-			Term:      at.term, PrevLogEntry: at.index, PrevLogTerm: at.term, LeaderCommitIndex: at.index,
+			Term:      pos.term, PrevLogEntry: pos.index, PrevLogTerm: pos.term, LeaderCommitIndex: pos.index,
 		})
-		if taken || err != nil || r.committed.Load() != at {
+		if accepted || err != nil || r.committed.Load() != pos {
 			return
 		}
 		timer := time.NewTimer(noticeRetryDelay)

@@ -104,8 +104,8 @@ type Peer struct {
 	Address string // "host:port"
 }
 
-// minSecret is the minimum length of [Config.Secret] in bytes.
-const minSecret = 16
+// minSecretBytes is the minimum length of [Config.Secret] in bytes.
+const minSecretBytes = 16
 
 // A Network provides connections between nodes. The node layers TLS on top.
 type Network interface {
@@ -119,8 +119,8 @@ const DefaultMaxClockSkew = 500 * time.Millisecond
 // Validate returns all validation errors in c, joined. id is the node's ID, or ""
 // if it is not known yet.
 func (c *Config) Validate(id string) error {
-	var found validationErrors
-	rejectIf := found.addIf
+	var errs validationErrors
+	rejectIf := errs.addIf
 	rejectIf(c.Bind == "", "Bind is required")
 	rejectIf(c.MaxClockSkew < 0 || c.RemoveDead < 0, "MaxClockSkew and RemoveDead must not be negative")
 	rejectIf(len(c.Peers) > 0 && len(c.Join) > 0, "Peers and Join are mutually exclusive: use Peers to bootstrap a cluster and Join to enter one")
@@ -133,21 +133,21 @@ func (c *Config) Validate(id string) error {
 		seen[p.ID] = true
 	}
 
-	found.checkTimeouts(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
+	errs.checkTimeouts(cmp.Or(c.Heartbeat, DefaultHeartbeat), cmp.Or(c.Election, DefaultElection), cmp.Or(c.Lease, DefaultLease))
 	rejectIf(id != "" && len(c.Peers) > 0 && !seen[id], "Peers must include this node, %q", id)
 	rejectIf(c.lacksCredentials() && !c.Insecure && !c.allowsLocalSecret(),
 		"Secret or TLS is required unless Bind is a loopback address; give all nodes the same Secret")
-	rejectIf(c.Secret != "" && len(c.Secret) < minSecret, "Secret is %d bytes long, must be at least %d", len(c.Secret), minSecret)
+	rejectIf(c.Secret != "" && len(c.Secret) < minSecretBytes, "Secret is %d bytes long, must be at least %d", len(c.Secret), minSecretBytes)
 	rejectIf(c.Secret == "" && len(c.AcceptSecrets) > 0, "AcceptSecrets requires Secret")
 	for i, secret := range c.AcceptSecrets {
-		rejectIf(len(secret) < minSecret, "AcceptSecrets[%d] is %d bytes long, must be at least %d", i, len(secret), minSecret)
+		rejectIf(len(secret) < minSecretBytes, "AcceptSecrets[%d] is %d bytes long, must be at least %d", i, len(secret), minSecretBytes)
 	}
 
 	if c.TLS != nil {
 		rejectIf(c.TLS.InsecureSkipVerify && c.TLS.VerifyConnection == nil && c.TLS.VerifyPeerCertificate == nil,
 			"TLS with InsecureSkipVerify requires VerifyConnection or VerifyPeerCertificate")
 		rejectIf(c.TLS.RootCAs == nil, "TLS requires RootCAs")
-		found.checkCertificates(c)
+		errs.checkCertificates(c)
 	}
 
 	if c.Bind != "" && c.Network == nil {
@@ -156,22 +156,22 @@ func (c *Config) Validate(id string) error {
 		rejectIf(err == nil && c.Advertise == "" && isUnspecified(host), "Advertise is required because Bind %q has no specific host", c.Bind)
 	}
 
-	return errors.Join(found...)
+	return errors.Join(errs...)
 }
 
 type validationErrors []error
 
-func (f *validationErrors) addIf(is bool, format string, args ...any) {
-	if is {
-		*f = append(*f, fmt.Errorf("configuration: "+format, args...))
+func (v *validationErrors) addIf(invalid bool, format string, args ...any) {
+	if invalid {
+		*v = append(*v, fmt.Errorf("configuration: "+format, args...))
 	}
 }
 
 // checkTimeouts enforces Raft's constraints on its timeouts.
-func (f *validationErrors) checkTimeouts(heartbeat, election, lease time.Duration) {
-	f.addIf(lease < 5*time.Millisecond, "Lease must be at least 5ms, got %v", lease)
-	f.addIf(lease > heartbeat, "Lease (%v) must not exceed Heartbeat (%v)", lease, heartbeat)
-	f.addIf(heartbeat > election, "Heartbeat (%v) must not exceed Election (%v)", heartbeat, election)
+func (v *validationErrors) checkTimeouts(heartbeat, election, lease time.Duration) {
+	v.addIf(lease < 5*time.Millisecond, "Lease must be at least 5ms, got %v", lease)
+	v.addIf(lease > heartbeat, "Lease (%v) must not exceed Heartbeat (%v)", lease, heartbeat)
+	v.addIf(heartbeat > election, "Heartbeat (%v) must not exceed Election (%v)", heartbeat, election)
 }
 
 func isUnspecified(host string) bool {

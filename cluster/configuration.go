@@ -68,7 +68,7 @@ func voterSet(c raft.Configuration) map[string]bool {
 	return voters
 }
 
-func soleVoter(c raft.Configuration, id string) bool {
+func isSoleVoter(c raft.Configuration, id string) bool {
 	voters := voterSet(c)
 	return len(voters) == 1 && voters[id]
 }

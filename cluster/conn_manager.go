@@ -21,19 +21,19 @@ const handshakeTimeout = 5 * time.Second
 
 // connManager dials, accepts and authenticates a node's peer connections.
 type connManager struct {
-	node    *Node
-	cfg     *Config
-	network Network
-	ln      net.Listener
-	address string // advertised address
-	process string // random ID of this process
+	node      *Node
+	cfg       *Config
+	network   Network
+	ln        net.Listener
+	address   string // advertised address
+	processID string // random ID of this process
 
 	selfSigned *tls.Certificate // nil if TLS is configured
 	handshakes pendingHandshakes
 
-	ctx  context.Context //nolint:containedctx // the node's lifetime
-	stop context.CancelFunc
-	work sync.WaitGroup // accept loop and connection handlers
+	ctx      context.Context //nolint:containedctx // the node's lifetime
+	stop     context.CancelFunc
+	handlers sync.WaitGroup // accept loop and connection handlers
 
 	open connSet // raw connections, since closing TLS can block
 
@@ -50,45 +50,45 @@ type connManager struct {
 // can serve them.
 func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
-	l := &connManager{
-		node: n, cfg: cfg, network: cfg.Network, process: uuid.NewString(),
+	m := &connManager{
+		node: n, cfg: cfg, network: cfg.Network, processID: uuid.NewString(),
 		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*peerQueryConn),
 	}
 
-	if l.network == nil {
-		l.network = tcpNetwork{}
+	if m.network == nil {
+		m.network = tcpNetwork{}
 	}
 	if cfg.TLS == nil {
-		own, err := selfSignedCert()
+		cert, err := selfSignedCert()
 		if err != nil {
 			return err
 		}
-		l.selfSigned = own
+		m.selfSigned = cert
 	}
 
-	ln, err := l.network.Listen(cfg.Bind)
+	ln, err := m.network.Listen(cfg.Bind)
 	if err != nil {
 		return fmt.Errorf("listen on %s: %w", cfg.Bind, err)
 	}
-	l.ln = ln
-	if l.address = cfg.Advertise; l.address == "" {
-		l.address = ln.Addr().String()
+	m.ln = ln
+	if m.address = cfg.Advertise; m.address == "" {
+		m.address = ln.Addr().String()
 	}
 
-	l.ctx, l.stop = context.WithCancel(context.Background()) //nolint:forbidigo // root of the node's context
-	n.conns = l                                              // handlers read this
-	l.work.Go(l.accept)
+	m.ctx, m.stop = context.WithCancel(context.Background()) //nolint:forbidigo // root of the node's context
+	n.conns = m                                              // handlers read this
+	m.handlers.Go(m.accept)
 	return nil
 }
 
 // close closes all connections and waits for their handlers.
-func (l *connManager) close() error {
-	l.mu.Lock()
-	l.stop()
-	l.mu.Unlock()
-	err := l.ln.Close()
-	l.open.close()
-	l.work.Wait()
+func (m *connManager) close() error {
+	m.mu.Lock()
+	m.stop()
+	m.mu.Unlock()
+	err := m.ln.Close()
+	m.open.close()
+	m.handlers.Wait()
 	if errors.Is(err, net.ErrClosed) {
 		return nil
 	}
@@ -98,7 +98,7 @@ func (l *connManager) close() error {
 // addresses returns the addresses to try for a node, in order: the one in Peers,
 // the one the node last advertised, and the one in the replicated state. Any may be
 // outdated, so the address that failed most recently is moved to the end.
-func (l *connManager) addresses(id string) []string {
+func (m *connManager) addresses(id string) []string {
 	var list []string
 	add := func(address string) {
 		if address != "" && !slices.Contains(list, address) {
@@ -106,21 +106,21 @@ func (l *connManager) addresses(id string) []string {
 		}
 	}
 
-	if id == l.node.cfg.ID {
-		add(l.address)
+	if id == m.node.cfg.ID {
+		add(m.address)
 	}
-	for _, p := range l.cfg.Peers {
+	for _, p := range m.cfg.Peers {
 		if p.ID == id {
 			add(p.Address)
 		}
 	}
 
-	l.mu.Lock()
-	reported, failed := l.advertised[id], l.failed[id]
-	l.mu.Unlock()
+	m.mu.Lock()
+	reported, failed := m.advertised[id], m.failed[id]
+	m.mu.Unlock()
 	add(reported)
 
-	rec, _ := l.node.replica.meta().Node(id)
+	rec, _ := m.node.replica.meta().Node(id)
 	add(rec.Address)
 
 	if at := slices.Index(list, failed); at >= 0 {
@@ -129,39 +129,39 @@ func (l *connManager) addresses(id string) []string {
 	return list
 }
 
-func (l *connManager) lookUp(id string) string {
-	if id == l.node.cfg.ID {
-		return l.address
+func (m *connManager) preferredAddress(id string) string {
+	if id == m.node.cfg.ID {
+		return m.address
 	}
-	if list := l.addresses(id); len(list) > 0 {
+	if list := m.addresses(id); len(list) > 0 {
 		return list[0]
 	}
 	return ""
 }
 
-func (l *connManager) recordAddress(id, address string) {
-	if id == "" || address == "" || id == l.node.cfg.ID {
+func (m *connManager) recordAddress(id, address string) {
+	if id == "" || address == "" || id == m.node.cfg.ID {
 		return
 	}
-	l.mu.Lock()
-	l.advertised[id] = address
-	l.mu.Unlock()
+	m.mu.Lock()
+	m.advertised[id] = address
+	m.mu.Unlock()
 }
 
 // dial tries a node's addresses until that node responds.
-func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net.Conn, error) {
+func (m *connManager) dial(ctx context.Context, id string, kind streamKind) (net.Conn, error) {
 	err := fmt.Errorf("no known address for node %q", id)
-	for _, address := range l.addresses(id) {
+	for _, address := range m.addresses(id) {
 		var conn net.Conn
-		var w handshakeResponse
-		conn, w, err = l.dialAddress(ctx, address, id, kind)
+		var resp handshakeResponse
+		conn, resp, err = m.dialAddress(ctx, address, id, kind)
 
-		if w.From == id { // right node, even if it rejected the connection
+		if resp.From == id { // right node, even if it rejected the connection
 			return conn, err
 		}
-		l.mu.Lock()
-		l.failed[id] = address
-		l.mu.Unlock()
+		m.mu.Lock()
+		m.failed[id] = address
+		m.mu.Unlock()
 		if ctx.Err() != nil {
 			break
 		}
@@ -171,30 +171,30 @@ func (l *connManager) dial(ctx context.Context, id string, kind streamKind) (net
 
 // dialAddress connects to address and performs the handshake. id is the expected
 // node, or "" for any. The peer's response is returned even if it is a rejection.
-func (l *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, handshakeResponse, error) {
+func (m *connManager) dialAddress(ctx context.Context, address, id string, kind streamKind) (net.Conn, handshakeResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	var w handshakeResponse
-	conn, err := l.connect(ctx, address)
+	var resp handshakeResponse
+	conn, err := m.connect(ctx, address)
 	if err != nil {
-		return nil, w, &dialError{address, err}
+		return nil, resp, &dialError{address, err}
 	}
 
 	// A peer that accepts and stays silent must not block the caller or shutdown.
 	release := interruptOnDone(ctx, conn)
-	if err = l.authenticate(ctx, conn, true); err == nil {
-		h := l.newHello(kind)
-		h.To = id
-		_, err = conn.Write(appendFrame(nil, frameHandshakeRequest, &h))
+	if err = m.authenticate(ctx, conn, true); err == nil {
+		req := m.newHandshakeRequest(kind)
+		req.To = id
+		_, err = conn.Write(appendFrame(nil, frameHandshakeRequest, &req))
 	}
 	if err == nil {
-		err = expectFrame(conn, maxHello, frameHandshakeResponse, &w)
+		err = expectFrame(conn, maxHandshakeFrame, frameHandshakeResponse, &resp)
 	}
 	if err == nil {
-		err = w.err(address)
+		err = resp.err(address)
 	}
-	if w.Rejection == rejectedReplaced {
-		l.node.fence(w.Text)
+	if resp.Rejection == rejectedReplaced {
+		m.node.fence(resp.Text)
 	}
 
 	if !release() && err == nil {
@@ -202,16 +202,16 @@ func (l *connManager) dialAddress(ctx context.Context, address, id string, kind 
 	}
 	if err != nil {
 		_ = conn.Close()
-		return nil, w, &dialError{address, err}
+		return nil, resp, &dialError{address, err}
 	}
 
-	l.recordAddress(w.Leader, w.LeaderAddress)
-	if w.Leader != "" {
-		l.mu.Lock()
-		l.leaderHint = w.Leader
-		l.mu.Unlock()
+	m.recordAddress(resp.Leader, resp.LeaderAddress)
+	if resp.Leader != "" {
+		m.mu.Lock()
+		m.leaderHint = resp.Leader
+		m.mu.Unlock()
 	}
-	return conn, w, nil
+	return conn, resp, nil
 }
 
 // interruptOnDone makes I/O on conn fail once ctx is done. Calling release stops
@@ -223,120 +223,120 @@ func interruptOnDone(ctx context.Context, conn net.Conn) (release func() bool) {
 }
 
 // connect opens a tracked connection without starting the handshake.
-func (l *connManager) connect(ctx context.Context, address string) (*tls.Conn, error) {
-	raw, err := l.network.Dial(ctx, address)
+func (m *connManager) connect(ctx context.Context, address string) (*tls.Conn, error) {
+	raw, err := m.network.Dial(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	conn := l.open.track(raw)
+	conn := m.open.track(raw)
 	if conn == nil {
 		return nil, ErrClosed
 	}
-	return tls.Client(conn, l.clientTLS(address)), nil
+	return tls.Client(conn, m.clientTLS(address)), nil
 }
 
-func (l *connManager) newHello(kind streamKind) handshakeRequest {
-	n := l.node
+func (m *connManager) newHandshakeRequest(kind streamKind) handshakeRequest {
+	n := m.node
 	return handshakeRequest{
-		Stream: uint8(kind), Cluster: n.replica.meta().Cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: l.process, Address: l.address,
+		Stream: uint8(kind), Cluster: n.replica.meta().Cluster, From: n.cfg.ID, Incarnation: n.incarnation, Process: m.processID, Address: m.address,
 	}
 }
 
-func (l *connManager) accept() {
+func (m *connManager) accept() {
 	for wait := time.Duration(0); ; {
-		conn, err := l.ln.Accept()
+		conn, err := m.ln.Accept()
 		if err == nil {
 			wait = 0
-			l.work.Go(func() { l.handleConn(conn) })
+			m.handlers.Go(func() { m.handleConn(conn) })
 			continue
 		}
-		if l.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
+		if m.ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
 
 		// Back off: the process may be temporarily out of file descriptors.
 		wait = min(max(2*wait, 10*time.Millisecond), time.Second)
-		l.node.log.Warn("failed to accept peer connection", keyError, err)
-		clock.Sleep(l.ctx, wait)
+		m.node.log.Warn("failed to accept peer connection", keyError, err)
+		clock.Sleep(m.ctx, wait)
 	}
 }
 
-func (l *connManager) handleConn(raw net.Conn) {
-	held := l.open.track(raw)
-	if held == nil {
+func (m *connManager) handleConn(raw net.Conn) {
+	tracked := m.open.track(raw)
+	if tracked == nil {
 		return
 	}
-	conn := tls.Server(held, l.serverTLS())
-	h, ok := l.handshake(conn)
+	conn := tls.Server(tracked, m.serverTLS())
+	req, ok := m.handshake(conn)
 	if !ok {
 		_ = conn.Close()
 		return
 	}
-	l.serve(conn, h)
+	m.serve(conn, req)
 }
 
 // handshake authenticates and authorizes a dialer, and reports whether to serve the
 // connection.
-func (l *connManager) handshake(conn *tls.Conn) (*handshakeRequest, bool) {
-	ctx, cancel := context.WithTimeout(l.ctx, handshakeTimeout)
+func (m *connManager) handshake(conn *tls.Conn) (*handshakeRequest, bool) {
+	ctx, cancel := context.WithTimeout(m.ctx, handshakeTimeout)
 	defer cancel()
 	release := interruptOnDone(ctx, conn)
-	h, err := l.identify(ctx, conn)
+	req, err := m.identify(ctx, conn)
 	if err != nil {
-		l.node.log.Debug("peer connection rejected", keyPeer, conn.RemoteAddr().String(), keyError, err)
+		m.node.log.Debug("peer connection rejected", keyPeer, conn.RemoteAddr().String(), keyError, err)
 		return nil, false
 	}
 
-	w := l.authorize(h)
-	w.Now, w.Elapsed = l.node.cfg.Clock.Now().UnixNano(), l.node.clocks.shareable()
-	_, err = conn.Write(appendFrame(nil, frameHandshakeResponse, &w))
-	return h, release() && err == nil && w.Rejection == accepted && streamKind(h.Stream) != streamProbe
+	resp := m.authorize(req)
+	resp.Now, resp.Elapsed = m.node.cfg.Clock.Now().UnixNano(), m.node.clocks.elapsedForPeers()
+	_, err = conn.Write(appendFrame(nil, frameHandshakeResponse, &resp))
+	return req, release() && err == nil && resp.Rejection == accepted && streamKind(req.Stream) != streamProbe
 }
 
 // identify authenticates an incoming connection and reads its handshake request,
 // without revealing anything about the cluster.
-func (l *connManager) identify(ctx context.Context, conn *tls.Conn) (*handshakeRequest, error) {
-	l.handshakes.add(conn.NetConn())
-	defer l.handshakes.remove(conn.NetConn())
-	if err := l.authenticate(ctx, conn, false); err != nil {
+func (m *connManager) identify(ctx context.Context, conn *tls.Conn) (*handshakeRequest, error) {
+	m.handshakes.add(conn.NetConn())
+	defer m.handshakes.remove(conn.NetConn())
+	if err := m.authenticate(ctx, conn, false); err != nil {
 		return nil, err
 	}
 
-	h := new(handshakeRequest)
-	if err := expectFrame(conn, maxHello, frameHandshakeRequest, h); err != nil {
+	req := new(handshakeRequest)
+	if err := expectFrame(conn, maxHandshakeFrame, frameHandshakeRequest, req); err != nil {
 		return nil, err
 	}
 
-	err := l.verifyCertificate(conn, h)
+	err := m.verifyCertificate(conn, req)
 	if err != nil {
-		w := handshakeResponse{Rejection: rejectedCertificate, Text: err.Error()}
-		_, _ = conn.Write(appendFrame(nil, frameHandshakeResponse, &w))
+		resp := handshakeResponse{Rejection: rejectedCertificate, Text: err.Error()}
+		_, _ = conn.Write(appendFrame(nil, frameHandshakeResponse, &resp))
 	}
-	return h, err
+	return req, err
 }
 
 // serve routes a peer connection to the handler for its purpose. It blocks until
 // the connection ends or Raft takes it over.
-func (l *connManager) serve(conn net.Conn, h *handshakeRequest) {
-	switch streamKind(h.Stream) {
+func (m *connManager) serve(conn net.Conn, req *handshakeRequest) {
+	switch streamKind(req.Stream) {
 	case streamRaft:
-		l.mu.Lock()
-		to := l.layer
-		l.mu.Unlock()
-		if to != nil {
-			to.offer(conn)
+		m.mu.Lock()
+		layer := m.layer
+		m.mu.Unlock()
+		if layer != nil {
+			layer.offer(conn)
 			return
 		}
 	case streamCalls:
-		l.node.serveCalls(conn, h.From)
+		m.node.serveCalls(conn, req.From)
 	case streamJoin:
-		l.node.membership.serve(conn, h)
+		m.node.membership.serve(conn, req)
 	case streamProbe: // the handshake was the whole exchange
 	case streamQueries:
-		l.node.cfg.serveQueries(conn)
+		m.node.cfg.serveQueries(conn)
 	case streamSession:
-		if serve := l.node.cfg.OnSession; serve != nil {
-			serve(l.ctx, conn, h.From)
+		if serve := m.node.cfg.OnSession; serve != nil {
+			serve(m.ctx, conn, req.From)
 		}
 	}
 
@@ -353,9 +353,9 @@ func (n *Node) DialLeader(ctx context.Context) (net.Conn, error) {
 	return n.conns.dial(ctx, id, streamSession)
 }
 
-func (l *connManager) raftTransport() raft.Transport {
+func (m *connManager) raftTransport() raft.Transport {
 	return raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: l.newLayer(), MaxPool: 3, MaxRPCsInFlight: 1, Timeout: 10 * l.node.cfg.Heartbeat,
-		Logger: newRaftLogger(l.node.log), MsgpackUseNewTimeFormat: true,
+		Stream: m.newStreamLayer(), MaxPool: 3, MaxRPCsInFlight: 1, Timeout: 10 * m.node.cfg.Heartbeat,
+		Logger: newRaftLogger(m.node.log), MsgpackUseNewTimeFormat: true,
 	})
 }

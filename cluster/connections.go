@@ -31,7 +31,7 @@ func (c *trackedConn) Close() error {
 
 // track adds conn to the set. If the set is closed, it closes conn and returns nil.
 func (c *connSet) track(conn net.Conn) net.Conn {
-	held := &trackedConn{conn, c}
+	tracked := &trackedConn{conn, c}
 
 	c.mu.Lock()
 	closed := c.closed
@@ -39,7 +39,7 @@ func (c *connSet) track(conn net.Conn) net.Conn {
 		c.open = make(map[*trackedConn]bool)
 	}
 	if !closed {
-		c.open[held] = true
+		c.open[tracked] = true
 	}
 	c.mu.Unlock()
 
@@ -47,7 +47,7 @@ func (c *connSet) track(conn net.Conn) net.Conn {
 		_ = conn.Close()
 		return nil
 	}
-	return held
+	return tracked
 }
 
 // close closes all current and future connections.
@@ -64,12 +64,14 @@ func (c *connSet) close() {
 
 // frameWriter serializes the writing of messages to one peer connection.
 type frameWriter struct {
-	conn net.Conn
-	busy chanLock
-	buf  []byte // guarded by busy
+	conn      net.Conn
+	writeLock chanLock
+	buf       []byte // guarded by writeLock
 }
 
-func newFrameWriter(conn net.Conn) *frameWriter { return &frameWriter{conn: conn, busy: newChanLock()} }
+func newFrameWriter(conn net.Conn) *frameWriter {
+	return &frameWriter{conn: conn, writeLock: newChanLock()}
+}
 
 const (
 	// writeTimeout is how long a frame write may block before the connection is dropped.
@@ -81,8 +83,8 @@ const (
 
 // send writes a message to the peer and closes the connection on error.
 func (f *frameWriter) send(kind frameKind, body msgpMarshaler) error {
-	f.busy <- struct{}{}
-	defer f.busy.unlock()
+	f.writeLock <- struct{}{}
+	defer f.writeLock.unlock()
 
 	f.buf = appendFrame(f.buf[:0], kind, body)
 	_ = f.conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // Write reports any failure

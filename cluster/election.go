@@ -28,12 +28,12 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 
 		// A late timer means this process was starved and heartbeats may be unread,
 		// so wait a little longer.
-		again := timeout / 10
-		if time.Since(due) < again {
-			again = checkLeader(r, id, timeout)
+		delay := timeout / 10
+		if time.Since(due) < delay {
+			delay = checkLeader(r, id, timeout)
 		}
-		due = time.Now().Add(again)
-		timer.Reset(again)
+		due = time.Now().Add(delay)
+		timer.Reset(delay)
 	}
 }
 
@@ -42,7 +42,7 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 // It returns how long to wait before calling it again.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
-	rank := rankOf(r.GetConfiguration().Configuration(), id, string(leader))
+	rank := electionRank(r.GetConfiguration().Configuration(), id, string(leader))
 	if leader == "" || rank < 0 || r.State() != raft.Follower {
 		return timeout
 	}
@@ -51,13 +51,13 @@ func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	if silent := time.Since(r.LastContact()); silent < due {
 		return due - silent
 	}
-	restartTimer(r)
+	forceHeartbeatCheck(r)
 	return timeout
 }
 
-// rankOf counts the voters whose IDs sort before id, excluding the leader. It
+// electionRank counts the voters whose IDs sort before id, excluding the leader. It
 // returns -1 if id is not a voter.
-func rankOf(members raft.Configuration, id, leader string) (rank int) {
+func electionRank(members raft.Configuration, id, leader string) (rank int) {
 	voters := voterSet(members)
 	if !voters[id] {
 		return -1
@@ -71,9 +71,9 @@ func rankOf(members raft.Configuration, id, leader string) (rank int) {
 	return rank
 }
 
-// restartTimer forces a heartbeat check. Raft has no API for that, but checks
+// forceHeartbeatCheck forces a heartbeat check. Raft has no API for that, but checks
 // whenever the timeout is lowered.
-func restartTimer(r *raft.Raft) {
+func forceHeartbeatCheck(r *raft.Raft) {
 	timers := r.ReloadableConfig()
 	longer := timers
 	longer.HeartbeatTimeout++
@@ -92,7 +92,7 @@ func restartTimer(r *raft.Raft) {
 // and clock skew.
 func (n *Node) StepAside(ctx context.Context) error {
 	inst := n.inst.Load()
-	if inst == nil || !n.Leading() || soleVoter(inst.members(), n.cfg.ID) {
+	if inst == nil || !n.Leading() || isSoleVoter(inst.members(), n.cfg.ID) {
 		return nil
 	}
 

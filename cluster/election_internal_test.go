@@ -16,7 +16,7 @@ func TestRankOf(t *testing.T) {
 	}{
 		{"a", "b", 0}, {"b", "d", 1}, {"d", "a", 1}, {"d", "", 2}, {"c", "a", -1}, {"x", "a", -1},
 	} {
-		if got := rankOf(members, c.id, c.leader); got != c.want {
+		if got := electionRank(members, c.id, c.leader); got != c.want {
 			t.Errorf("rank of %q under %q: got %d, want %d", c.id, c.leader, got, c.want)
 		}
 	}

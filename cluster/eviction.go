@@ -30,7 +30,7 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 
 	// Tell an outdated record from corruption: the current record must match
 	// Storage while no commit or snapshot installation is in progress.
-	if n.flusher.busy.lock(n.ctx) != nil {
+	if n.flusher.commitLock.lock(n.ctx) != nil {
 		return ErrClosed
 	}
 	defer n.flusher.unlock()
@@ -57,9 +57,9 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 	return err
 }
 
-// exceeds reports whether bytes is above a threshold, which is given as a multiple
+// exceedsCacheMultiple reports whether bytes is above a threshold, which is given as a multiple
 // of the payload cache size (Eviction.CacheBytes). It is false if eviction is off.
-func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
+func (f *stateFlusher) exceedsCacheMultiple(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
 }
@@ -69,10 +69,10 @@ func (f *stateFlusher) exceeds(bytes, threshold int64) bool {
 // goroutines blocked by backpressure.
 func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	before := f.dirtyBytes.Swap(bytes)
-	if f.exceeds(bytes, flushNowAt) && !f.exceeds(before, flushNowAt) {
+	if f.exceedsCacheMultiple(bytes, flushNowAt) && !f.exceedsCacheMultiple(before, flushNowAt) {
 		f.wakeup.wake()
 	}
-	if bytes < before && f.exceeds(before, blockIntakeAt) {
+	if bytes < before && f.exceedsCacheMultiple(before, blockIntakeAt) {
 		f.capacityFreed.send()
 		f.node.batcher.wakeup.wake()
 	}
@@ -85,7 +85,7 @@ func (f *stateFlusher) setDirtyBytes(bytes int64) {
 // Throttling API calls would not be enough to limit memory. Entries also come from
 // the leader or from log replay, and one small entry can change many large runs.
 func (f *stateFlusher) awaitCapacity() {
-	blocked := func() bool { return f.exceeds(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
+	blocked := func() bool { return f.exceedsCacheMultiple(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
 	for blocked() {
 		freed := f.capacityFreed.wait()
 		if !blocked() {
@@ -95,7 +95,7 @@ func (f *stateFlusher) awaitCapacity() {
 		case <-freed:
 		case <-f.quit:
 			return
-		case <-f.node.parking.parked:
+		case <-f.node.haltState.halted:
 			return
 		}
 	}

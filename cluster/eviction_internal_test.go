@@ -20,7 +20,7 @@ func TestReplica_MetaIsReadableDuringOnLead(t *testing.T) {
 
 	var index uint64
 	r.cfg = &Setup{OnLead: func(*store.State, bool) { index = r.meta().Index }}
-	if r.lead(true, func() {}); index != 7 {
+	if r.setLeading(true, func() {}); index != 7 {
 		t.Errorf("got index %d, want 7", index)
 	}
 }
@@ -141,7 +141,7 @@ func TestFlusher_RequestsEntriesDuringClockCorrection(t *testing.T) {
 	} {
 		st.Apply(uint64(i+1), 1, &b)
 		n.batcher.kicked = false
-		n.flusher.changed(st)
+		n.flusher.noteChange(st)
 		if got, want := n.batcher.kicked, b.Leap == store.LeapSettled; got != want {
 			t.Errorf("entry %d: requested another entry: got %v, want %v", i+1, got, want)
 		}
@@ -153,7 +153,7 @@ func TestFlusher_DoesNotRescheduleOnHaltedNode(t *testing.T) {
 	n := newNode(t.Context(), Setup{Logger: slog.New(slog.DiscardHandler)})
 	defer n.cancel()
 	n.flusher.dirty.Store(true)
-	_ = n.parking.park(store.ErrCorrupt)
+	_ = n.haltState.halt(store.ErrCorrupt)
 
 	if err := n.flusher.flush(); err != nil || len(n.flusher.wakeup) > 0 {
 		t.Errorf("flush returned %v and scheduled %d more", err, len(n.flusher.wakeup))

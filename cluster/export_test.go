@@ -24,7 +24,7 @@ func OpenLog(dir string) (LogStore, error) { return openLog(dir, nil) }
 func (n *Node) Raft() *raft.Raft { return n.inst.Load().raft }
 
 // Snapshots returns the node's snapshot store.
-func (n *Node) Snapshots() raft.SnapshotStore { return n.snaps }
+func (n *Node) Snapshots() raft.SnapshotStore { return n.snapshots }
 
 // CanSkipDecode reports whether a leader would apply b without decoding it.
 func CanSkipDecode(b *store.Batch) bool { return canSkipDecode(b) }
@@ -40,7 +40,7 @@ func (n *Node) Entry(index uint64) error { return n.inst.Load().guard.GetLog(ind
 // Deliver injects an RPC into a single node and returns the response.
 func (n *Node) Deliver(command any, body io.Reader) (any, error) {
 	response := make(chan raft.RPCResponse, 1)
-	n.inst.Load().trans.Transport.(*loopbackTransport).rpcs <- raft.RPC{Command: command, Reader: body, RespChan: response}
+	n.inst.Load().transport.Transport.(*loopbackTransport).rpcs <- raft.RPC{Command: command, Reader: body, RespChan: response}
 	a := <-response
 	return a.Response, a.Error
 }
@@ -50,8 +50,8 @@ func SaveInitialMembers(log LogStore, initial ...store.NodeRecord) error {
 	return (&bootstrapper{initialMembers: initial}).saveInitialMembers(log)
 }
 
-// Wire returns the unguarded transport, for sending invalid RPCs.
-func (n *Node) Wire() raft.Transport { return n.inst.Load().trans.Transport }
+// RawTransport returns the unguarded transport, for sending invalid RPCs.
+func (n *Node) RawTransport() raft.Transport { return n.inst.Load().transport.Transport }
 
 // An Intruder dials nodes with arbitrary credentials and identity.
 type Intruder struct{ *Node }
@@ -62,13 +62,13 @@ func NewIntruder(ctx context.Context, cfg *Config, cluster, incarnation string) 
 	n.incarnation = incarnation
 	n.replica.state = store.NewState()
 	n.replica.state.Apply(1, 1, &store.Batch{Level: 1, Commands: []store.Command{{Kind: store.KindSetCluster, Cluster: &store.SetCluster{ID: cluster}}}})
-	n.conns = &connManager{node: n, cfg: cfg, network: cfg.Network, process: "intruder", address: cfg.Advertise, advertised: make(map[string]string), failed: make(map[string]string)}
+	n.conns = &connManager{node: n, cfg: cfg, network: cfg.Network, processID: "intruder", address: cfg.Advertise, advertised: make(map[string]string), failed: make(map[string]string)}
 	n.conns.ctx, n.conns.stop = context.WithCancel(ctx)
 	return Intruder{n}
 }
 
-// Dial opens a stream and returns the identifying fields of the welcome.
-func (i Intruder) Dial(ctx context.Context, address string, kind byte) (hint string, err error) {
+// Dial opens a stream and returns the identifying fields of the handshake response.
+func (i Intruder) Dial(ctx context.Context, address string, kind byte) (revealed string, err error) {
 	conn, w, err := i.conns.dialAddress(ctx, address, "", streamKind(kind))
 	if err == nil {
 		_ = conn.Close()
@@ -76,8 +76,8 @@ func (i Intruder) Dial(ctx context.Context, address string, kind byte) (hint str
 	return w.Cluster + w.From + w.Incarnation + w.Process + w.Leader + w.LeaderAddress, err
 }
 
-// Expel requests the removal of node id.
-func (i Intruder) Expel(ctx context.Context, address, id string) error {
+// RequestRemoval requests the removal of node id.
+func (i Intruder) RequestRemoval(ctx context.Context, address, id string) error {
 	conn, _, err := i.conns.dialAddress(ctx, address, "", streamJoin)
 	if err != nil {
 		return err

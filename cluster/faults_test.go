@@ -90,7 +90,7 @@ func TestPropose_CancelDuringWriteIsUnknown(t *testing.T) {
 	var cfg cluster.Setup
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	entered, release := log.hold()
 
 	ctx, cancel := context.WithCancel(t.Context())
@@ -117,7 +117,7 @@ func TestPropose_CancelWhileQueuedHasNoEffect(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	entered, release := log.hold()
 	first := make(chan error, 1)
 	go func() {
@@ -156,7 +156,7 @@ func TestNode_FailedWriteDisablesLogUntilReopened(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		before := n.Status().Term
 		tried := 0
 		log.onStore(func([]*raft.Log, func() error) error {
@@ -198,7 +198,7 @@ func TestCall_RecoversLostResult(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		log.onStore(func(_ []*raft.Log, store func() error) error {
 			log.heal()
 			return errors.Join(store(), errors.New("fsync failed"))
@@ -223,7 +223,7 @@ func TestCall_RetriesUnwrittenEntry(t *testing.T) {
 		t.Helper()
 		log := injectLogFaults(&cfg)
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		log.onStore(func([]*raft.Log, func() error) error {
 			log.heal()
 			return errFull
@@ -250,7 +250,7 @@ func TestCall_RetryBypassesAdmit(t *testing.T) {
 		return nil
 	}
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	log.onStore(func([]*raft.Log, func() error) error {
 		full.Store(true)
 		log.heal()
@@ -270,7 +270,7 @@ func TestCall_UnknownIfCanceledBeforeRetry(t *testing.T) {
 	var cfg cluster.Setup
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	ctx, cancel := context.WithCancel(t.Context())
 	log.onStore(func([]*raft.Log, func() error) error {
 		cancel()
@@ -300,7 +300,7 @@ func TestNode_SurvivesFailureToSaveTerm(t *testing.T) {
 			return set()
 		}
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		log.set.Store(&failing)
 		log.onStore(func([]*raft.Log, func() error) error { // forces a restart
 			log.store.Store(nil)
@@ -321,20 +321,20 @@ func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	cfg := cluster.Setup{Storage: memstore.New(memstore.Options{})}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range 10 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	rejectIf := n.Status().Applied - 3
+	badIndex := n.Status().Applied - 3
 	shutdown(t, n)
 
 	cfg = cluster.Setup{Storage: memstore.New(memstore.Options{})} // replay the whole log
 	unreadable := &faultyLog{log, new(logFaults)}
 	reads := 0
 	get := func(index uint64, _ *raft.Log, get func() error) error {
-		if index == rejectIf {
+		if index == badIndex {
 			if reads++; reads > 1 { // the first read is Raft's startup scan
 				return syscall.EIO
 			}
@@ -348,7 +348,7 @@ func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	if !errors.Is(err, cluster.ErrParked) || !errors.Is(err, cluster.ErrDamaged) {
 		t.Errorf("ready: got %v, want %v and %v", err, cluster.ErrParked, cluster.ErrDamaged)
 	}
-	if got := n.Status().Applied; got >= rejectIf {
-		t.Errorf("applied: got %d, want less than %d, the unreadable one", got, rejectIf)
+	if got := n.Status().Applied; got >= badIndex {
+		t.Errorf("applied: got %d, want less than %d, the unreadable one", got, badIndex)
 	}
 }

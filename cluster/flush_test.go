@@ -51,7 +51,7 @@ func newFaultyStorage() *faultyStorage {
 func TestFlush_FailureRejectsCallsUntilRecovery(t *testing.T) {
 	s := newFaultyStorage()
 	n := open(t, cluster.Setup{Storage: s})
-	callSequencer(t, n)
+	openSession(t, n)
 	var failed *store.Flush
 	s.onCommit(func(f *store.Flush, commit func() error) error {
 		if failed != nil && f != failed {
@@ -271,7 +271,7 @@ func runVirtual(t *testing.T, cfg cluster.Setup, test func(t *testing.T, n *clus
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		test(t, n)
 		shutdown(t, n)
 		time.Sleep(time.Minute) // let Raft's timers expire
@@ -388,7 +388,7 @@ func TestFlush_TruncatesLog(t *testing.T) {
 	cfg := cluster.Setup{Storage: reusableStorage{memstore.New(memstore.Options{})}, TrailingBytes: 64 << 10}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range 3000 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 200)); err != nil {
 			t.Fatal(err)
@@ -418,7 +418,7 @@ func TestFlush_TruncatesLog(t *testing.T) {
 
 func TestSnapshot_FlushesStorage(t *testing.T) {
 	n := open(t, cluster.Setup{})
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range 20 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
 			t.Fatal(err)

@@ -41,8 +41,8 @@ type stateFlusher struct {
 	wakeup   wakeSignal                         // makes run reschedule
 	quit     chan struct{}                      // closed to stop run
 	dirty    atomic.Bool                        // something changed since the last flush began
-	rows     atomic.Int64                       // not yet flushed
-	at       atomic.Pointer[flushedLogPosition] // never nil
+	rows     atomic.Int64                       // records not yet flushed
+	flushed  atomic.Pointer[flushedLogPosition] // never nil
 	fault    atomic.Pointer[StorageError]
 	watchdog writeWatchdog // detects hung commits
 
@@ -50,18 +50,18 @@ type stateFlusher struct {
 	capacityFreed broadcastSignal // wakes awaitCapacity
 	correcting    atomic.Bool     // a [store.LeapCorrection] is rewriting the live runs
 
-	busy     chanLock // guards the fields below; held across Commit
-	pending  *store.Flush
-	loaded   *store.Flush // pending with its evicted payloads, or nil
-	config   []byte       // Raft configuration for pending
-	size     int          // rows in pending
-	took     time.Duration
-	ended    time.Time // end of the last commit
-	failures int
+	commitLock   chanLock // guards the fields below; held across Commit
+	pending      *store.Flush
+	loaded       *store.Flush // pending with its evicted payloads, or nil
+	config       []byte       // Raft configuration for pending
+	pendingRows  int          // rows in pending
+	lastDuration time.Duration
+	lastEnd      time.Time // end of the last commit
+	failures     int
 
-	repairAfter time.Time // earliest time of the next repair; guarded by busy
+	repairAfter time.Time // earliest time of the next repair
 
-	copying sync.RWMutex // read-locked for Backup, write-locked for Restore
+	snapshotMu sync.RWMutex // read-locked for Backup, write-locked for Restore
 }
 
 // flushedLogPosition is the log position that Storage has reached.
@@ -71,18 +71,18 @@ type flushedLogPosition struct {
 }
 
 func newStateFlusher(n *Node) *stateFlusher {
-	f := &stateFlusher{node: n, wakeup: newWakeSignal(), busy: newChanLock(), quit: make(chan struct{})}
-	f.at.Store(&flushedLogPosition{})
+	f := &stateFlusher{node: n, wakeup: newWakeSignal(), commitLock: newChanLock(), quit: make(chan struct{})}
+	f.flushed.Store(&flushedLogPosition{})
 	f.watchdog.limit = flushTimeout
 	f.watchdog.onTimeout = func() { f.recordFailure(errHung) }
 	return f
 }
 
-func (f *stateFlusher) lock()   { f.busy <- struct{}{} }
-func (f *stateFlusher) unlock() { f.busy.unlock() }
+func (f *stateFlusher) lock()   { f.commitLock <- struct{}{} }
+func (f *stateFlusher) unlock() { f.commitLock.unlock() }
 
-// changed notes a state change and how many records are not yet on disk.
-func (f *stateFlusher) changed(st *store.State) {
+// noteChange notes a state change and how many records are not yet on disk.
+func (f *stateFlusher) noteChange(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
 		f.node.batcher.wakeup.wake()
@@ -92,27 +92,27 @@ func (f *stateFlusher) changed(st *store.State) {
 	rows := st.Unflushed()
 	before := int(f.rows.Swap(int64(rows)))
 	first := !f.dirty.Swap(true)
-	urgent, lag := f.limits()
+	urgent, lag := f.rowThresholds()
 	if first || before < urgent && rows >= urgent || before < lag && rows >= lag {
 		f.wakeup.wake()
 	}
 }
 
-// limits returns the numbers of unflushed records at which flushing speeds up. The
+// rowThresholds returns the numbers of unflushed records at which flushing speeds up. The
 // first, urgent, starts a flush without waiting for flushInterval. The second, lag,
 // also cuts the pause between flushes to its minimum.
-func (f *stateFlusher) limits() (urgent, lag int) {
-	bound := f.node.cfg.MaxUnflushed
-	return min(flushRows, bound/2), min(flushLag, bound/4*3)
+func (f *stateFlusher) rowThresholds() (urgent, lag int) {
+	limit := f.node.cfg.MaxUnflushed
+	return min(flushRows, limit/2), min(flushLag, limit/4*3)
 }
 
 func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
-// full reports whether new work, such as enqueues, must wait. That is the case when
+// throttlesIntake reports whether new work, such as enqueues, must wait. That is the case when
 // too many records or payload bytes are unflushed, and while the cluster's clock is
 // being corrected. It is false while Storage is failing, because calls are then
 // rejected rather than delayed.
-func (f *stateFlusher) full() bool {
+func (f *stateFlusher) throttlesIntake() bool {
 	return (f.overLimit(blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
 }
 
@@ -128,7 +128,7 @@ func (f *stateFlusher) applyPaused() bool {
 // overLimit reports whether the unflushed changes have reached MaxUnflushed rows or
 // exceed the given multiple of the payload cache size.
 func (f *stateFlusher) overLimit(cacheMultiple int64) bool {
-	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceeds(f.dirtyBytes.Load(), cacheMultiple)
+	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceedsCacheMultiple(f.dirtyBytes.Load(), cacheMultiple)
 }
 
 func (f *stateFlusher) run() {
@@ -138,7 +138,7 @@ func (f *stateFlusher) run() {
 	for {
 		select {
 		case <-f.wakeup:
-			timer.Reset(time.Until(f.due()))
+			timer.Reset(time.Until(f.nextFlushTime()))
 		case <-timer.C:
 			_ = f.flush() // recorded in f.fault
 		case <-f.quit:
@@ -147,29 +147,29 @@ func (f *stateFlusher) run() {
 	}
 }
 
-func (f *stateFlusher) due() time.Time {
+func (f *stateFlusher) nextFlushTime() time.Time {
 	f.lock()
 	defer f.unlock()
 
 	if f.failures > 0 {
-		return f.ended.Add(min(flushPause<<min(f.failures, 10), flushBackoff))
+		return f.lastEnd.Add(min(flushPause<<min(f.failures, 10), flushBackoff))
 	}
-	if f.exceeds(f.dirtyBytes.Load(), flushNowAt) {
+	if f.exceedsCacheMultiple(f.dirtyBytes.Load(), flushNowAt) {
 		return time.Now()
 	}
 
 	// Storage shares the disk with the latency-critical log, so limit its duty
 	// cycle unless memory is running short.
 	rows := int(f.rows.Load())
-	urgent, lag := f.limits()
-	due, rest := time.Now(), flushPause
+	urgent, lag := f.rowThresholds()
+	due, pause := time.Now(), flushPause
 	if rows < urgent {
 		due = due.Add(flushInterval)
 	}
 	if rows < lag {
-		rest = max(rest, flushDuty*f.took)
+		pause = max(pause, flushDuty*f.lastDuration)
 	}
-	if earliest := f.ended.Add(rest); earliest.After(due) {
+	if earliest := f.lastEnd.Add(pause); earliest.After(due) {
 		return earliest
 	}
 	return due
@@ -183,7 +183,7 @@ func (f *stateFlusher) flush() error {
 }
 
 func (f *stateFlusher) flushContext(ctx context.Context) error {
-	if err := f.busy.lock(ctx); err != nil {
+	if err := f.commitLock.lock(ctx); err != nil {
 		return err
 	}
 	done := make(chan error, 1)
@@ -201,7 +201,7 @@ func (f *stateFlusher) flushContext(ctx context.Context) error {
 }
 
 func (f *stateFlusher) flushLocked() error {
-	f.takeLocked()
+	f.collectLocked()
 	if f.pending != nil {
 		if err := f.commitLocked(); err != nil {
 			f.wakeup.wake()
@@ -209,7 +209,7 @@ func (f *stateFlusher) flushLocked() error {
 		}
 	}
 
-	if f.dirty.Load() && f.node.parking.err() == nil { // changed since pending was taken
+	if f.dirty.Load() && f.node.haltState.err() == nil { // changed since pending was taken
 		f.wakeup.wake()
 	}
 	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index)) {
@@ -218,11 +218,11 @@ func (f *stateFlusher) flushLocked() error {
 	return nil
 }
 
-// takeLocked collects the state's unflushed changes in f.pending, unless an earlier
+// collectLocked collects the state's unflushed changes in f.pending, unless an earlier
 // set is still waiting to be written. It does nothing on a halted node, whose state
 // may be inconsistent.
-func (f *stateFlusher) takeLocked() {
-	if f.pending != nil || f.node.parking.err() != nil {
+func (f *stateFlusher) collectLocked() {
+	if f.pending != nil || f.node.haltState.err() != nil {
 		return
 	}
 
@@ -230,7 +230,7 @@ func (f *stateFlusher) takeLocked() {
 	f.dirty.Store(false)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	f.size = r.state.Unflushed()
+	f.pendingRows = r.state.Unflushed()
 	f.pending = r.state.TakeFlush()
 	f.setDirtyBytes(0)
 	f.config = r.configuration
@@ -244,11 +244,11 @@ func (f *stateFlusher) commitLocked() error {
 		err = f.writeLocked()
 	}
 	f.watchdog.end()
-	f.ended = time.Now()
-	f.took = f.ended.Sub(started)
+	f.lastEnd = time.Now()
+	f.lastDuration = f.lastEnd.Sub(started)
 
-	if seen := f.node.cfg.Observe.Flush; seen != nil {
-		seen(f.size, f.took, err)
+	if observe := f.node.cfg.Observe.Flush; observe != nil {
+		observe(f.pendingRows, f.lastDuration, err)
 	}
 	if err != nil {
 		f.failures++
@@ -257,18 +257,18 @@ func (f *stateFlusher) commitLocked() error {
 	}
 	if f.fault.Swap(nil) != nil {
 		f.node.log.Info("storage recovered", keyFailures, f.failures)
-		f.node.health.recovered()
+		f.node.health.recordRecovery()
 	}
 
 	f.failures = 0
-	f.at.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
-	f.flushedLocked()
+	f.flushed.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
+	f.releaseFlushedLocked()
 	f.node.batcher.wakeup.wake() // release throttled calls
 	return nil
 }
 
-// flushedLocked lets the in-memory state release the records now on disk.
-func (f *stateFlusher) flushedLocked() {
+// releaseFlushedLocked lets the in-memory state release the records now on disk.
+func (f *stateFlusher) releaseFlushedLocked() {
 	f.pending.Rest()
 
 	r := f.node.replica
@@ -285,7 +285,7 @@ func (f *stateFlusher) recordFailure(err error) {
 	fault := &StorageError{fmt.Errorf("flush: %w", err)}
 	if f.fault.Swap(fault) == nil {
 		f.node.log.Error("storage failed; rejecting calls until it recovers", keyError, err)
-		f.node.health.failed(fault)
+		f.node.health.recordFailure(fault)
 	}
 	f.capacityFreed.send()
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
@@ -293,7 +293,7 @@ func (f *stateFlusher) recordFailure(err error) {
 
 // position returns the last log position flushed to Storage. It never blocks.
 func (f *stateFlusher) position() flushedLogPosition {
-	return *f.at.Load()
+	return *f.flushed.Load()
 }
 
 // flushThrough flushes until Storage has reached index.
@@ -305,7 +305,7 @@ func (f *stateFlusher) flushThrough(ctx context.Context, index uint64) error {
 		if f.position().index >= index {
 			return nil
 		}
-		if err := f.node.parking.err(); err != nil {
+		if err := f.node.haltState.err(); err != nil {
 			return err
 		}
 		if err := f.flushContext(ctx); err != nil {
@@ -322,7 +322,7 @@ func (f *stateFlusher) load() error {
 	}
 
 	f.pending, f.loaded, f.config = nil, nil, nil
-	f.at.Store(&flushedLogPosition{state.Meta().Index, state.Meta().Term, config})
+	f.flushed.Store(&flushedLogPosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
 	f.correcting.Store(state.CorrectingLeap())
 	f.setDirtyBytes(0)
@@ -332,8 +332,8 @@ func (f *stateFlusher) load() error {
 
 // replace installs a snapshot in Storage and reloads the state.
 func (f *stateFlusher) replace(r io.Reader) error {
-	f.copying.Lock()
-	defer f.copying.Unlock()
+	f.snapshotMu.Lock()
+	defer f.snapshotMu.Unlock()
 	f.lock()
 	defer f.unlock()
 
@@ -342,7 +342,7 @@ func (f *stateFlusher) replace(r io.Reader) error {
 		return fmt.Errorf("install snapshot: %w", err)
 	}
 	if err := f.load(); err != nil {
-		return n.parking.park(fmt.Errorf("load installed snapshot: %w", err))
+		return n.haltState.halt(fmt.Errorf("load installed snapshot: %w", err))
 	}
 	n.batcher.wakeup.wake()
 	return nil

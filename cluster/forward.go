@@ -10,12 +10,12 @@ import (
 // wakeup per call would cost the leader more than the call itself.
 
 // follow sets or clears the connection to the leader, and reports whether it changed.
-func (b *commandBatcher) follow(r *peerConn) (updated bool) {
+func (b *commandBatcher) follow(conn *peerConn) (updated bool) {
 	b.mu.Lock()
-	updated = b.remote != r
-	b.remote = r
+	updated = b.remote != conn
+	b.remote = conn
 	var waiting []*pendingProposal
-	if r == nil && b.raft == nil {
+	if conn == nil && b.raft == nil {
 		waiting = append(b.reports.drain(), b.intake.drain()...)
 	}
 	b.mu.Unlock()
@@ -27,7 +27,7 @@ func (b *commandBatcher) follow(r *peerConn) (updated bool) {
 	return updated
 }
 
-func (b *commandBatcher) leader() *peerConn {
+func (b *commandBatcher) leaderConn() *peerConn {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.remote
@@ -35,11 +35,11 @@ func (b *commandBatcher) leader() *peerConn {
 
 // forward sends a batch to the leader and returns a function that waits for the
 // reply and delivers the results. The caller must hold batchSenderPool.token.
-func (b *commandBatcher) forward(bt *proposalBatch, r *peerConn) (settle func()) {
-	req, err := b.request(bt)
+func (b *commandBatcher) forward(bt *proposalBatch, conn *peerConn) (awaitReply func()) {
+	req, err := b.buildForwardRequest(bt)
 	var response <-chan *forwardResponse
 	if err == nil {
-		response, err = r.sendRequest(req)
+		response, err = conn.sendRequest(req)
 	}
 	if err != nil {
 		return func() { b.finish(bt, outcomeUnknown(err)) }
@@ -49,26 +49,26 @@ func (b *commandBatcher) forward(bt *proposalBatch, r *peerConn) (settle func())
 		select {
 		case reply := <-response:
 			b.deliverReply(bt, reply)
-		case <-r.closed:
+		case <-conn.closed:
 			select { // prefer a reply that has just arrived
 			case reply := <-response:
 				b.deliverReply(bt, reply)
 			default:
-				b.finish(bt, outcomeUnknown(r.err))
+				b.finish(bt, outcomeUnknown(conn.err))
 			}
 		}
 	}
 }
 
-// request builds the message that forwards bt to the leader. Each call is encoded
+// buildForwardRequest builds the message that forwards bt to the leader. Each call is encoded
 // separately, at the cluster's format level because the leader may run an older build.
-func (b *commandBatcher) request(bt *proposalBatch) (*forwardRequest, error) {
+func (b *commandBatcher) buildForwardRequest(bt *proposalBatch) (*forwardRequest, error) {
 	level := b.node.replica.meta().Level
 	req := &forwardRequest{Calls: make([][]byte, len(bt.waiters))}
-	for i, w := range bt.waiters {
+	for i, p := range bt.waiters {
 		var err error
 		body := store.Batch{Level: level, Commands: bt.body.Commands[i : i+1]}
-		if req.Calls[i], err = store.EncodeBatch(make([]byte, 0, w.size+64), &body); err != nil {
+		if req.Calls[i], err = store.EncodeBatch(make([]byte, 0, p.size+64), &body); err != nil {
 			return nil, err
 		}
 	}
@@ -85,25 +85,25 @@ func (b *commandBatcher) deliverReply(bt *proposalBatch, reply *forwardResponse)
 	bt.claimed = true // keeps finish from failing the callers
 	b.mu.Unlock()
 
-	for i, w := range bt.waiters {
-		sent := &reply.Outcomes[i]
-		out := proposalResult{err: sent.err()}
+	for i, p := range bt.waiters {
+		outcome := &reply.Outcomes[i]
+		out := proposalResult{err: outcome.err()}
 		switch {
 		case out.err != nil:
-		case len(sent.Results) != 1:
+		case len(outcome.Results) != 1:
 			out.err = outcomeUnknown(errFrame)
 		default:
-			out.result = sent.Results[0]
+			out.result = outcome.Results[0]
 		}
-		w.done <- out
+		p.done <- out
 	}
 	b.finish(bt, nil)
 }
 
 func storeMax(v *atomic.Uint64, n uint64) {
 	for {
-		have := v.Load()
-		if have >= n || v.CompareAndSwap(have, n) {
+		current := v.Load()
+		if current >= n || v.CompareAndSwap(current, n) {
 			return
 		}
 	}

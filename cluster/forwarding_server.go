@@ -18,15 +18,15 @@ type forwardingServer struct {
 	conn net.Conn
 	out  *frameWriter
 
-	work sync.WaitGroup
-	slot chan struct{} // semaphore of maxConcurrentRequests
+	handlers  sync.WaitGroup
+	semaphore chan struct{} // semaphore of maxConcurrentRequests
 }
 
 // maxConcurrentRequests limits the requests served at once for each follower.
 const maxConcurrentRequests = 8
 
 func (n *Node) serveCalls(conn net.Conn, from string) {
-	s := &forwardingServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), slot: make(chan struct{}, maxConcurrentRequests)}
+	s := &forwardingServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}
 	for {
 		kind, body, err := receiveFrame(conn)
 		if err != nil {
@@ -38,7 +38,7 @@ func (n *Node) serveCalls(conn net.Conn, from string) {
 		}
 	}
 	_ = conn.Close() // unblocks pending writes
-	s.work.Wait()
+	s.handlers.Wait()
 }
 
 // handleFrame handles a status report or request from the follower. Requests are
@@ -50,10 +50,10 @@ func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 		if err := parseFrame(body, &status); err != nil {
 			return err
 		}
-		s.node.contacts.record(s.from, &status, s.node.Applied())
+		s.node.peerStatuses.record(s.from, &status, s.node.Applied())
 		s.node.conns.recordAddress(s.from, status.Address)
 		s.reply(frameStatusReply, &statusReply{
-			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.shareable(), Leads: s.node.Leading(),
+			Sent: status.Sent, Now: s.node.cfg.Clock.Now().UnixNano(), Elapsed: s.node.clocks.elapsedForPeers(), Leads: s.node.Leading(),
 		})
 		return nil
 
@@ -62,10 +62,10 @@ func (s *forwardingServer) handleFrame(kind frameKind, body []byte) error {
 		if err := parseFrame(body, req); err != nil {
 			return err
 		}
-		s.slot <- struct{}{}
-		s.work.Go(func() {
+		s.semaphore <- struct{}{}
+		s.handlers.Go(func() {
 			s.reply(frameForwardResponse, s.handleRequest(req))
-			<-s.slot
+			<-s.semaphore
 		})
 		return nil
 	}
@@ -88,7 +88,7 @@ func (s *forwardingServer) handleRequest(req *forwardRequest) *forwardResponse {
 		reply.Outcomes = s.commit(req.Calls)
 		reply.Index = s.node.Applied()
 	}
-	reply.Failure = failureOf(err)
+	reply.Failure = failureCode(err)
 	return reply
 }
 
@@ -105,7 +105,7 @@ func (s *forwardingServer) commit(calls [][]byte) []forwardedCommandResult {
 		if err == nil {
 			waiters[i], err = b.enqueue(body.Commands[0], true)
 		}
-		outcomes[i].fail(err)
+		outcomes[i].setError(err)
 	}
 
 	for i, w := range waiters {
@@ -118,7 +118,7 @@ func (s *forwardingServer) commit(calls [][]byte) []forwardedCommandResult {
 			results[i] = out.result
 			outcomes[i].Results = results[i : i+1]
 		}
-		outcomes[i].fail(out.err)
+		outcomes[i].setError(out.err)
 	}
 	return outcomes
 }
@@ -134,7 +134,7 @@ const (
 	failOther // no effect and not retryable
 )
 
-func failureOf(err error) uint8 {
+func failureCode(err error) uint8 {
 	switch {
 	case err == nil:
 		return failNone
@@ -153,35 +153,35 @@ func failureOf(err error) uint8 {
 	}
 }
 
-func (o *forwardedCommandResult) fail(err error) {
-	o.Failure = failureOf(err)
+func (r *forwardedCommandResult) setError(err error) {
+	r.Failure = failureCode(err)
 	if err == nil {
 		return
 	}
-	o.Text = err.Error()
+	r.Text = err.Error()
 
-	if over, ok := errors.AsType[*OverloadedError](err); ok {
-		o.Text, o.Retry = over.What, int64(over.RetryAfter)
+	if overloaded, ok := errors.AsType[*OverloadedError](err); ok {
+		r.Text, r.Retry = overloaded.What, int64(overloaded.RetryAfter)
 	} else if large, ok := errors.AsType[*TooLargeError](err); ok {
-		o.Retry = int64(large.Bytes)
+		r.Retry = int64(large.Bytes)
 	}
 }
 
-func (o *forwardedCommandResult) err() error {
-	switch o.Failure {
+func (r *forwardedCommandResult) err() error {
+	switch r.Failure {
 	case failNone:
 		return nil
 	case failUnknown:
-		return outcomeUnknown(errors.New(o.Text))
+		return outcomeUnknown(errors.New(r.Text))
 	case failNotLeader:
 		return ErrNotLeader
 	case failOverloaded:
-		return &OverloadedError{o.Text, time.Duration(o.Retry)}
+		return &OverloadedError{r.Text, time.Duration(r.Retry)}
 	case failTooLarge:
-		return &TooLargeError{int(o.Retry), MaxEntryBytes}
+		return &TooLargeError{int(r.Retry), MaxEntryBytes}
 	case failStorage:
-		return &StorageError{errors.New(o.Text)}
+		return &StorageError{errors.New(r.Text)}
 	default:
-		return fmt.Errorf("rejected by peer: %s", o.Text)
+		return fmt.Errorf("rejected by peer: %s", r.Text)
 	}
 }

@@ -38,9 +38,9 @@ func hasValidChecksum(l *raft.Log) bool {
 func (f *raftFSM) Apply(l *raft.Log) any {
 	n := f.node
 	if f.guard.readFailed.Load() {
-		return errPoisoned // an earlier entry was unreadable; this one is replayed later
+		return errLogDisabled // an earlier entry was unreadable; this one is replayed later
 	}
-	if err := n.parking.err(); err != nil {
+	if err := n.haltState.err(); err != nil {
 		return err
 	}
 	if l.Index <= n.replica.applied.Load() {
@@ -48,8 +48,8 @@ func (f *raftFSM) Apply(l *raft.Log) any {
 	}
 
 	n.flusher.awaitCapacity()
-	own := n.batcher.claim(l.Data)
-	b, err := f.batch(l, own)
+	proposed := n.batcher.claim(l.Data)
+	b, err := f.decodeBatch(l, proposed)
 	var results []store.Result
 	if err == nil {
 		results, err = n.replica.apply(l, b)
@@ -57,25 +57,25 @@ func (f *raftFSM) Apply(l *raft.Log) any {
 
 	// Other nodes may have applied the entry, so skipping it would diverge.
 	if err != nil {
-		err = n.parking.park(fmt.Errorf("apply entry %d: %w", l.Index, err))
-		if own != nil {
-			own.fail(outcomeUnknown(err))
+		err = n.haltState.halt(fmt.Errorf("apply entry %d: %w", l.Index, err))
+		if proposed != nil {
+			proposed.fail(outcomeUnknown(err))
 		}
 		return err
 	}
 
-	if own != nil {
-		n.batcher.deliver(own, results)
+	if proposed != nil {
+		n.batcher.deliver(proposed, results)
 		n.commits.notify(logPosition{l.Index, l.Term})
 	}
 	return nil
 }
 
-// batch returns the commands of log entry l. If this node proposed the entry, own
-// is the original batch, which is reused where possible to avoid decoding.
-func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err error) {
-	if own != nil && canSkipDecode(&own.body) {
-		return &own.body, nil
+// decodeBatch returns the commands of log entry l. If this node proposed the entry,
+// proposed is the original batch, reused where possible to avoid decoding.
+func (f *raftFSM) decodeBatch(l *raft.Log, proposed *proposalBatch) (b *store.Batch, err error) {
+	if proposed != nil && canSkipDecode(&proposed.body) {
+		return &proposed.body, nil
 	}
 	defer func() {
 		if r := recover(); r != nil {
@@ -83,7 +83,7 @@ func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err er
 		}
 	}()
 
-	if own == nil && !hasValidChecksum(l) {
+	if proposed == nil && !hasValidChecksum(l) {
 		return nil, fmt.Errorf("%w: checksum mismatch", store.ErrFormat)
 	}
 	return store.DecodeBatch(l.Data)
@@ -97,7 +97,7 @@ func (f *raftFSM) batch(l *raft.Log, own *proposalBatch) (b *store.Batch, err er
 // proposed command must never be modified, even after an error.
 func canSkipDecode(b *store.Batch) bool {
 	for i := range b.Commands {
-		if c := &b.Commands[i]; c.Steps != nil && carriesRows(c.Steps) || c.Enqueue != nil && c.Enqueue.Signal != nil {
+		if c := &b.Commands[i]; c.Steps != nil && embedsRecords(c.Steps) || c.Enqueue != nil && c.Enqueue.Signal != nil {
 			return false
 		}
 		switch b.Commands[i].Kind {
@@ -110,13 +110,13 @@ func canSkipDecode(b *store.Batch) bool {
 	return true
 }
 
-func carriesRows(a *store.AddSteps) bool {
+func embedsRecords(a *store.AddSteps) bool {
 	return a.Late != nil || a.Waits != nil && len(a.Waits.Resume) > 0
 }
 
 func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r := f.node.replica
-	if f.guard.readFailed.Load() || f.node.parking.err() != nil || index <= r.applied.Load() {
+	if f.guard.readFailed.Load() || f.node.haltState.err() != nil || index <= r.applied.Load() {
 		return
 	}
 
@@ -125,14 +125,14 @@ func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	if f.guard.inner.GetLog(index, &entry) != nil {
 		entry.Term = 0
 	}
-	r.configure(index, entry.Term, c)
+	r.applyConfiguration(index, entry.Term, c)
 }
 
 func (f *raftFSM) Snapshot() (raft.FSMSnapshot, error) { return storageSnapshot{f.node}, nil }
 
 // Restore implements [raft.FSM] by installing a leader's snapshot.
 func (f *raftFSM) Restore(r io.ReadCloser) error {
-	err := f.node.parking.err()
+	err := f.node.haltState.err()
 	if err == nil {
 		err = f.node.flusher.replace(r)
 	}

@@ -29,7 +29,7 @@ func TestNode_SurvivesFullDisk(t *testing.T) {
 	}
 	cfg := cluster.Setup{Dir: filepath.Join(dir, "node")}
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 
 	acked := make(map[int]bool)
 	var err error

@@ -10,18 +10,18 @@ import (
 // which Storage may be ahead of the log.
 var installedKey = []byte("escapement.installed")
 
-// check returns ErrDamaged unless the log is consistent with Storage, covers all
+// checkConsistency returns ErrDamaged unless the log is consistent with Storage, covers all
 // applied entries and has a plausible term.
-func (g *faultHandlingLogStore) check(at flushedLogPosition, applied uint64) error {
-	if err := g.checkStorage(at.index, at.term); err != nil {
+func (s *faultHandlingLogStore) checkConsistency(at flushedLogPosition, applied uint64) error {
+	if err := s.checkStorage(at.index, at.term); err != nil {
 		return err
 	}
-	if err := g.checkStoredTerm(at.term); err != nil {
+	if err := s.checkStoredTerm(at.term); err != nil {
 		return err
 	}
 
 	// A reopened log lacks applied entries only if the disk lost synced writes.
-	last, err := g.inner.LastIndex()
+	last, err := s.inner.LastIndex()
 	if err != nil {
 		return corruptf("read last index of the log: %v", err)
 	}
@@ -34,15 +34,15 @@ func (g *faultHandlingLogStore) check(at flushedLogPosition, applied uint64) err
 // checkStorage verifies that the log continues without a gap from the last entry
 // flushed to Storage, given by index and term. A mismatch is expected if a crash
 // interrupted a snapshot installation. In that case it empties the obsolete log.
-func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
-	first, last, err := logBounds(g.inner)
+func (s *faultHandlingLogStore) checkStorage(index, term uint64) error {
+	first, last, err := logBounds(s.inner)
 	if err != nil {
 		return err
 	}
 
 	if index > last {
-		if g.installed(index) {
-			return g.discard(first, last)
+		if s.isInstalledSnapshot(index) {
+			return s.discard(first, last)
 		}
 		return corruptf("stored state is at index %d, but the Raft log ends at %d", index, last)
 	}
@@ -54,11 +54,11 @@ func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	}
 
 	var l raft.Log
-	if err := g.GetLog(index, &l); err != nil {
+	if err := s.GetLog(index, &l); err != nil {
 		return err
 	}
-	if l.Term != term && g.installed(index) {
-		return g.discard(first, last)
+	if l.Term != term && s.isInstalledSnapshot(index) {
+		return s.discard(first, last)
 	}
 	if l.Term != term {
 		return corruptf("entry %d has term %d in the log and %d in storage", index, l.Term, term)
@@ -66,18 +66,18 @@ func (g *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	return nil
 }
 
-// installed reports whether the last snapshot that this node began to install has
+// isInstalledSnapshot reports whether the last snapshot that this node began to install has
 // the given log index.
-func (g *faultHandlingLogStore) installed(index uint64) bool {
-	at, err := g.inner.GetUint64(installedKey)
+func (s *faultHandlingLogStore) isInstalledSnapshot(index uint64) bool {
+	at, err := s.inner.GetUint64(installedKey)
 	return err == nil && at == index
 }
 
-func (g *faultHandlingLogStore) discard(first, last uint64) error {
+func (s *faultHandlingLogStore) discard(first, last uint64) error {
 	if last == 0 {
 		return nil
 	}
-	if err := g.inner.DeleteRange(first, last); err != nil {
+	if err := s.inner.DeleteRange(first, last); err != nil {
 		return fmt.Errorf("discard log: %w", err)
 	}
 	return nil

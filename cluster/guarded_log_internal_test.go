@@ -70,8 +70,8 @@ func TestGuardedLog_LatchesOnFirstFailedWrite(t *testing.T) {
 		"candidate": g.Set([]byte("LastVoteCand"), nil),
 		"vote":      g.SetUint64([]byte("LastVoteTerm"), 2),
 	} {
-		if !errors.Is(err, errPoisoned) {
-			t.Errorf("%s after the failure: got %v, want %v", what, err, errPoisoned)
+		if !errors.Is(err, errLogDisabled) {
+			t.Errorf("%s after the failure: got %v, want %v", what, err, errLogDisabled)
 		}
 	}
 	if err := g.SetUint64([]byte("CurrentTerm"), 2); err != nil {
@@ -80,28 +80,28 @@ func TestGuardedLog_LatchesOnFirstFailedWrite(t *testing.T) {
 	if term, _ := g.GetUint64([]byte("CurrentTerm")); term != 0 {
 		t.Errorf("term %d was stored after the failure", term)
 	}
-	if err := g.failed(); !errors.Is(err, broken) {
+	if err := g.failure(); !errors.Is(err, broken) {
 		t.Errorf("cause: got %v, want %v", err, broken)
 	}
 }
 
 func TestGuardedLog_DistinguishesMissingFromCorrupt(t *testing.T) {
 	log, g := newBrokenLog(t)
-	g.opened.Store(true)
+	g.raftStarted.Store(true)
 	if err := g.StoreLogs(logs(5, 6, 7)); err != nil {
 		t.Fatal(err)
 	}
 	var l raft.Log
 	for _, i := range []uint64{0, 4, 8} {
-		if err := g.GetLog(i, &l); !errors.Is(err, raft.ErrLogNotFound) || g.failed() != nil {
-			t.Errorf("entry %d: got %v with fault %v, want %v", i, err, g.failed(), raft.ErrLogNotFound)
+		if err := g.GetLog(i, &l); !errors.Is(err, raft.ErrLogNotFound) || g.failure() != nil {
+			t.Errorf("entry %d: got %v with fault %v, want %v", i, err, g.failure(), raft.ErrLogNotFound)
 		}
 	}
 	log.logs[1].Type = 77 // Raft would panic on this
 	if err := g.GetLog(6, &l); err != nil || l.Type != raft.LogNoop || l.Index != 6 {
 		t.Errorf("corrupt entry: got %+v, %v, want a no-op", l, err)
 	}
-	if err := g.failed(); !errors.Is(err, ErrDamaged) {
+	if err := g.failure(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("fault: got %v, want %v", err, ErrDamaged)
 	}
 	if err := g.GetLog(5, &l); err != nil || l.Type != raft.LogNoop {
@@ -138,7 +138,7 @@ func TestTransport_SilentWhileWriteIsOverdue(t *testing.T) {
 		for _, step := range []struct {
 			after time.Duration
 			want  error
-		}{{900 * time.Millisecond, nil}, {200 * time.Millisecond, errWithheld}, {2 * time.Second, errWithheld}, {time.Second, nil}} {
+		}{{900 * time.Millisecond, nil}, {200 * time.Millisecond, errRPCNotSent}, {2 * time.Second, errRPCNotSent}, {time.Second, nil}} {
 			time.Sleep(step.after)
 			synctest.Wait()
 			if err := trans.AppendEntries("b", "b", new(raft.AppendEntriesRequest), new(raft.AppendEntriesResponse)); !errors.Is(err, step.want) {
@@ -179,27 +179,27 @@ func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 		"vote":      trans.RequestVote("b", "b", nil, nil),
 		"snapshot":  trans.InstallSnapshot("b", "b", nil, nil, nil),
 	} {
-		if !errors.Is(err, errWithheld) {
-			t.Errorf("%s of a latched node: got %v, want %v", what, err, errWithheld)
+		if !errors.Is(err, errRPCNotSent) {
+			t.Errorf("%s of a latched node: got %v, want %v", what, err, errRPCNotSent)
 		}
 	}
 }
 
 func TestLogSize_CutsExcess(t *testing.T) {
 	s := newLogSizeEstimator(1<<20, 1, 1000, 2<<20)
-	if got := s.cut(); got < 450 || got > 500 {
+	if got := s.trimToLimit(); got < 450 || got > 500 {
 		t.Errorf("cut of a log of twice the size: got %d, want nearly 500", got)
 	}
-	if got := s.cut(); got != 0 {
+	if got := s.trimToLimit(); got != 0 {
 		t.Errorf("second cut: got %d, want 0", got)
 	}
 	for i := uint64(1001); i <= 2000; i++ {
 		s.append([]*raft.Log{{Index: i, Data: make([]byte, 1<<10)}})
 	}
-	if got := s.cut(); got < 950 || got > 1050 {
+	if got := s.trimToLimit(); got < 950 || got > 1050 {
 		t.Errorf("cut after another MiB: got %d, want about 1000", got)
 	}
-	if got := newLogSizeEstimator(1<<20, 0, 0, 0).cut(); got != 0 {
+	if got := newLogSizeEstimator(1<<20, 0, 0, 0).trimToLimit(); got != 0 {
 		t.Errorf("cut of an empty log: got %d, want 0", got)
 	}
 }
@@ -210,16 +210,16 @@ func TestGuardedLog_LatchesOnMissingCommittedEntry(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.opened.Store(true)
+	g.raftStarted.Store(true)
 	expects := func(index uint64) bool { return index > 10 && index <= 20 }
-	g.expects.Store(&expects)
+	g.awaitsApplyFunc.Store(&expects)
 	var l raft.Log
 	for _, i := range []uint64{10, 21} {
-		if err := g.GetLog(i, &l); !errors.Is(err, raft.ErrLogNotFound) || g.failed() != nil {
-			t.Errorf("entry %d: got %v with fault %v, want %v", i, err, g.failed(), raft.ErrLogNotFound)
+		if err := g.GetLog(i, &l); !errors.Is(err, raft.ErrLogNotFound) || g.failure() != nil {
+			t.Errorf("entry %d: got %v with fault %v, want %v", i, err, g.failure(), raft.ErrLogNotFound)
 		}
 	}
-	if err := g.GetLog(11, &l); err != nil || l.Type != raft.LogNoop || !errors.Is(g.failed(), ErrDamaged) {
-		t.Errorf("entry 11: got %v, %v with fault %v, want a no-op and %v", l.Type, err, g.failed(), ErrDamaged)
+	if err := g.GetLog(11, &l); err != nil || l.Type != raft.LogNoop || !errors.Is(g.failure(), ErrDamaged) {
+		t.Errorf("entry 11: got %v, %v with fault %v, want a no-op and %v", l.Type, err, g.failure(), ErrDamaged)
 	}
 }

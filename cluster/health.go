@@ -12,14 +12,14 @@ const faultClearDelay = 5 * time.Second
 // diskHealth tracks the disk fault that a node reports. A full disk accepts
 // occasional writes, so the first fault stays for faultClearDelay to avoid flapping.
 type diskHealth struct {
-	mu      sync.Mutex
-	first   *StorageError // nil if healthy
-	failing int           // failing components: log, Storage or both
-	since   time.Time     // time of the last recovery
+	mu          sync.Mutex
+	first       *StorageError // nil if healthy
+	failing     int           // failing components: log, Storage or both
+	recoveredAt time.Time     // time of the last recovery
 }
 
-// failed records that the log or Storage has started failing.
-func (h *diskHealth) failed(fault *StorageError) {
+// recordFailure records that the log or Storage has started failing.
+func (h *diskHealth) recordFailure(fault *StorageError) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
@@ -29,13 +29,13 @@ func (h *diskHealth) failed(fault *StorageError) {
 	h.failing++
 }
 
-// recovered records that the log or Storage works again after a call to failed.
-func (h *diskHealth) recovered() {
+// recordRecovery records that the log or Storage works again after a call to failed.
+func (h *diskHealth) recordRecovery() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
 	h.failing--
-	h.since = time.Now()
+	h.recoveredAt = time.Now()
 }
 
 // fault returns the current or recent disk fault, or nil if the disk is healthy.
@@ -50,5 +50,5 @@ func (h *diskHealth) fault() *StorageError {
 }
 
 func (h *diskHealth) clearedLocked() bool {
-	return h.first == nil || h.failing == 0 && time.Since(h.since) >= faultClearDelay
+	return h.first == nil || h.failing == 0 && time.Since(h.recoveredAt) >= faultClearDelay
 }

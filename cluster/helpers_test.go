@@ -120,8 +120,8 @@ func storage(tb testing.TB, dir string) cluster.Storage {
 	return s
 }
 
-// callSequencer opens a session that handles the test task.
-func callSequencer(tb testing.TB, n *cluster.Node) uint64 {
+// openSession opens a session that handles the test task.
+func openSession(tb testing.TB, n *cluster.Node) uint64 {
 	tb.Helper()
 	id, err := n.OpenSession(deadline(tb), store.OpenSession{Node: "worker", Tasks: []string{"test"}})
 	if err != nil {

@@ -24,7 +24,7 @@ func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) 
 	n.cancel()
 	n.batcher.rejectErr = rejection
 	n.session.Store(&proposalSequencer{low: 1})
-	n.flusher.at.Store(&flushedLogPosition{index: math.MaxUint64}) // there is nothing to flush
+	n.flusher.flushed.Store(&flushedLogPosition{index: math.MaxUint64}) // there is nothing to flush
 	n.replica.replace(state, nil)
 	n.replica.leading.Store(true)
 	return n, nil
@@ -43,7 +43,7 @@ func (n *Node) Rehearse() (end func()) {
 func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 	b := &store.Batch{Commands: commands}
 	if !n.replica.prepare(b) {
-		return nil, n.parking.err()
+		return nil, n.haltState.err()
 	}
 	if len(b.Commands) == 0 && b.Leap == 0 {
 		return nil, nil
@@ -57,11 +57,11 @@ func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := n.replica.meta()
-	return n.replica.apply(&raft.Log{Index: at.Index + 1, Term: at.Term}, b)
+	meta := n.replica.meta()
+	return n.replica.apply(&raft.Log{Index: meta.Index + 1, Term: meta.Term}, b)
 }
 
-func (n *Node) enterOne(cmd store.Command) (store.Result, error) {
+func (n *Node) replayCommand(cmd store.Command) (store.Result, error) {
 	results, err := n.Enter(cmd)
 	if err != nil || len(results) == 0 {
 		return store.Result{}, fmt.Errorf("replay: %w", err)

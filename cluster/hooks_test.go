@@ -32,7 +32,7 @@ func TestPrepare_AppendsCommands(t *testing.T) {
 			entries = append(entries, kinds)
 		},
 	})
-	callSequencer(t, n)
+	openSession(t, n)
 	res, err := n.Propose(t.Context(), enqueue(1, 10))
 	if err != nil || res.Code != store.OK {
 		t.Errorf("propose: got %+v, %v", res, err)
@@ -93,7 +93,7 @@ func TestOnLead_BracketsPrepare(t *testing.T) {
 	}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	log.onStore(func([]*raft.Log, func() error) error {
 		log.heal()
 		return errFull
@@ -176,7 +176,7 @@ func TestPropose_EnforcesMaxWaiting(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1, MaxWaiting: 2}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	entered, release := log.hold()
 	responses := make(chan error, 3)
 	propose := func(i int) {
@@ -211,7 +211,7 @@ func TestPropose_LargeCallGetsOwnEntry(t *testing.T) {
 	}}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	entered, release := log.hold()
 	var wg sync.WaitGroup
 	propose := func(i, bytes int) {
@@ -260,7 +260,7 @@ func TestShutdown_RejectsQueuedCalls(t *testing.T) {
 	cfg := cluster.Setup{Depth: 1}
 	log := injectLogFaults(&cfg)
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	entered, release := log.hold()
 	first, second := make(chan error, 1), make(chan error, 1)
 	go func() {
@@ -332,7 +332,7 @@ func TestOnApply_EntryIsIncludedInFlushAndRead(t *testing.T) {
 					}
 				},
 			})
-			callSequencer(t, n)
+			openSession(t, n)
 			if err := n.Flush(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -249,7 +249,7 @@ func TestBootstrap_ResumesAfterCrash(t *testing.T) {
 				setup.Cluster = withShortTimeouts(cluster.Config{Bind: "127.0.0.1:0"})
 			}
 			n := open(t, setup)
-			callSequencer(t, n)
+			openSession(t, n)
 		})
 	}
 }

@@ -26,13 +26,13 @@ func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 		case rpc := <-in:
 
 			// Drain bodies on other goroutines so that they do not block other RPCs.
-			if err := t.guard.checkCommand(rpc.Command); err != nil {
+			if err := t.guard.checkRPC(rpc.Command); err != nil {
 				go rejectRPC(rpc, err) // exits with the body or the connection
 				continue
 			}
 			switch req := rpc.Command.(type) {
 			case *raft.InstallSnapshotRequest:
-				if t.has(req.LastLogIndex, req.LastLogTerm) {
+				if t.hasEntriesThrough(req.LastLogIndex, req.LastLogTerm) {
 					go t.skipSnapshot(rpc, req, out) // exits with the body or the connection
 					continue
 				}
@@ -41,7 +41,7 @@ func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 				if t.paused() {
 					req.LeaderCommitIndex = 0 // store the entries without applying them
 				}
-				req.LeaderCommitIndex = t.window.limit(t.guard.inner, t.applied(), req.LeaderCommitIndex)
+				req.LeaderCommitIndex = t.backlog.limit(t.guard.inner, t.applied(), req.LeaderCommitIndex)
 			case *raft.RequestPreVoteRequest:
 				acceptPromotedCandidate(&req.RPCHeader, t.members())
 			case *raft.RequestVoteRequest:
@@ -59,9 +59,9 @@ func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 	}
 }
 
-// has reports whether the node already has every entry of a snapshot.
-func (t *raftTransport) has(index, term uint64) bool {
-	return index <= t.applied() || t.guard.has(index, term)
+// hasEntriesThrough reports whether the node already has every entry of a snapshot.
+func (t *raftTransport) hasEntriesThrough(index, term uint64) bool {
+	return index <= t.applied() || t.guard.hasEntry(index, term)
 }
 
 // skipSnapshot discards a snapshot that this node does not need, and passes Raft a
@@ -75,20 +75,20 @@ func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapsho
 	}
 
 	response := make(chan raft.RPCResponse, 1)
-	beat := &raft.AppendEntriesRequest{RPCHeader: snapshot.RPCHeader, Term: snapshot.Term}
+	heartbeat := &raft.AppendEntriesRequest{RPCHeader: snapshot.RPCHeader, Term: snapshot.Term}
 
 	select {
-	case out <- raft.RPC{Command: beat, RespChan: response}:
+	case out <- raft.RPC{Command: heartbeat, RespChan: response}:
 	case <-t.done:
 		return
 	}
 
 	select {
-	case a := <-response:
-		if hint, ok := a.Response.(*raft.AppendEntriesResponse); ok {
-			a.Response = &raft.InstallSnapshotResponse{RPCHeader: hint.RPCHeader, Term: hint.Term, Success: hint.Success}
+	case result := <-response:
+		if resp, ok := result.Response.(*raft.AppendEntriesResponse); ok {
+			result.Response = &raft.InstallSnapshotResponse{RPCHeader: resp.RPCHeader, Term: resp.Term, Success: resp.Success}
 		}
-		rpc.Respond(a.Response, a.Error)
+		rpc.Respond(result.Response, result.Error)
 	case <-t.done:
 	}
 }
@@ -106,7 +106,7 @@ func (t *raftTransport) adjustAppend(req *raft.AppendEntriesRequest) {
 	req.LeaderCommitIndex = min(req.LeaderCommitIndex, req.PrevLogEntry+uint64(len(req.Entries)))
 
 	applied := t.applied()
-	if req.PrevLogEntry == 0 || req.PrevLogEntry > applied || t.guard.startsBy(req.PrevLogEntry) {
+	if req.PrevLogEntry == 0 || req.PrevLogEntry > applied || t.guard.startsAtOrBefore(req.PrevLogEntry) {
 		return
 	}
 

@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/store/memstore"
 )
 
-// leaderConnector is a node for which the test acts as leader.
-type leaderConnector struct {
+// testFollower is a node for which the test acts as leader.
+type testFollower struct {
 	*cluster.Node
 	t    *testing.T
 	cfg  cluster.Setup
@@ -32,15 +32,15 @@ type leaderConnector struct {
 type opener = func(dir string) (cluster.LogStore, error)
 
 // runFollower runs a test on a node that has n runs.
-func runFollower(t *testing.T, open opener, n int, run func(t *testing.T, f *leaderConnector)) {
+func runFollower(t *testing.T, open opener, n int, run func(t *testing.T, f *testFollower)) {
 	t.Helper()
 	runFollowerWith(t, cluster.Setup{ID: "one", Dir: t.TempDir(), OpenLog: open, Storage: reusableStorage{memstore.New(memstore.Options{})}}, n, run)
 }
 
-func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing.T, f *leaderConnector)) {
+func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing.T, f *testFollower)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := &leaderConnector{t: t, cfg: cfg, logFaults: new(logFaults)}
+		f := &testFollower{t: t, cfg: cfg, logFaults: new(logFaults)}
 		f.cfg.Heartbeat, f.cfg.Election, f.cfg.Lease = cluster.DefaultHeartbeat, cluster.DefaultElection, cluster.DefaultLease
 		cluster.WrapLog(&f.cfg, func(l cluster.LogStore) cluster.LogStore {
 			f.log = l
@@ -50,7 +50,7 @@ func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing
 		if err := f.Ready(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		callSequencer(t, f.Node)
+		openSession(t, f.Node)
 		for i := range n {
 			if _, err := f.Propose(t.Context(), enqueue(i, 10)); err != nil {
 				t.Fatal(err)
@@ -66,53 +66,53 @@ func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing
 	})
 }
 
-func (f *leaderConnector) header() raft.RPCHeader {
+func (c *testFollower) header() raft.RPCHeader {
 	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("two"), Addr: []byte("two")}
 }
 
 // append sends n no-op entries following prev.
-func (f *leaderConnector) append(prev, prevTerm uint64, n int, commit uint64) {
-	f.t.Helper()
+func (c *testFollower) append(prev, prevTerm uint64, n int, commit uint64) {
+	c.t.Helper()
 	req := &raft.AppendEntriesRequest{
-		RPCHeader: f.header(), Term: f.term, PrevLogEntry: prev, PrevLogTerm: prevTerm, LeaderCommitIndex: commit,
+		RPCHeader: c.header(), Term: c.term, PrevLogEntry: prev, PrevLogTerm: prevTerm, LeaderCommitIndex: commit,
 	}
 	for i := range n {
-		req.Entries = append(req.Entries, &raft.Log{Index: prev + 1 + uint64(i), Term: f.term, Type: raft.LogNoop})
+		req.Entries = append(req.Entries, &raft.Log{Index: prev + 1 + uint64(i), Term: c.term, Type: raft.LogNoop})
 	}
-	a, err := f.Deliver(req, nil)
+	a, err := c.Deliver(req, nil)
 	if err != nil || !a.(*raft.AppendEntriesResponse).Success {
-		f.t.Fatalf("append after %d: got %+v, %v, want success", prev, a, err)
+		c.t.Fatalf("append after %d: got %+v, %v, want success", prev, a, err)
 	}
 }
 
 // mustSendSnapshot sends a snapshot and requires success.
-func (f *leaderConnector) mustSendSnapshot(meta *raft.SnapshotMeta, body []byte) {
-	f.t.Helper()
-	a, err := f.sendSnapshot(meta, body)
+func (c *testFollower) mustSendSnapshot(meta *raft.SnapshotMeta, body []byte) {
+	c.t.Helper()
+	a, err := c.sendSnapshot(meta, body)
 	if err != nil || !a.Success {
-		f.t.Fatalf("snapshot at %d: got %+v, %v, want success", meta.Index, a, err)
+		c.t.Fatalf("snapshot at %d: got %+v, %v, want success", meta.Index, a, err)
 	}
 }
 
-func (f *leaderConnector) sendSnapshot(meta *raft.SnapshotMeta, body []byte) (*raft.InstallSnapshotResponse, error) {
-	f.t.Helper()
+func (c *testFollower) sendSnapshot(meta *raft.SnapshotMeta, body []byte) (*raft.InstallSnapshotResponse, error) {
+	c.t.Helper()
 	from := bytes.NewReader(body)
-	a, err := f.Deliver(&raft.InstallSnapshotRequest{
-		RPCHeader: f.header(), SnapshotVersion: meta.Version, Term: f.term, Size: int64(len(body)),
+	a, err := c.Deliver(&raft.InstallSnapshotRequest{
+		RPCHeader: c.header(), SnapshotVersion: meta.Version, Term: c.term, Size: int64(len(body)),
 		LastLogIndex: meta.Index, LastLogTerm: meta.Term, ConfigurationIndex: meta.ConfigurationIndex,
 		Configuration: raft.EncodeConfiguration(meta.Configuration),
 	}, from)
 	if from.Len() > 0 {
-		f.t.Errorf("snapshot at %d: %d bytes were not drained", meta.Index, from.Len())
+		c.t.Errorf("snapshot at %d: %d bytes were not drained", meta.Index, from.Len())
 	}
 	return a.(*raft.InstallSnapshotResponse), err
 }
 
-func (f *leaderConnector) lastIndex() uint64 {
-	f.t.Helper()
-	last, err := f.log.LastIndex()
+func (c *testFollower) lastIndex() uint64 {
+	c.t.Helper()
+	last, err := c.log.LastIndex()
 	if err != nil {
-		f.t.Fatal(err)
+		c.t.Fatal(err)
 	}
 	return last
 }
@@ -120,7 +120,7 @@ func (f *leaderConnector) lastIndex() uint64 {
 // newerSnapshot returns the snapshot and digest of a node with 40 runs.
 func newerSnapshot(t *testing.T) (meta *raft.SnapshotMeta, body []byte, sum uint64) {
 	t.Helper()
-	runFollowerWith(t, cluster.Setup{ID: "one", Storage: reusableStorage{memstore.New(memstore.Options{})}}, 40, func(t *testing.T, f *leaderConnector) {
+	runFollowerWith(t, cluster.Setup{ID: "one", Storage: reusableStorage{memstore.New(memstore.Options{})}}, 40, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		meta, body = snapshot(t, f.Node)
 		sum = digest(f.Node)
@@ -145,7 +145,7 @@ func snapshot(t *testing.T, n *cluster.Node) (*raft.SnapshotMeta, []byte) {
 
 // Plain Raft would install it, delete later entries and panic with "log not found".
 func TestSnapshot_StaleIsIgnored(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		for i := range 10 {
@@ -170,7 +170,7 @@ func TestSnapshot_StaleIsIgnored(t *testing.T) {
 // A leader with a compacted log may send a snapshot to a follower that is ahead of
 // it. Acknowledged entries must survive.
 func TestSnapshot_CoveredByLogIsIgnored(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		last := f.lastIndex()
 		f.term++
@@ -187,7 +187,7 @@ func TestSnapshot_CoveredByLogIsIgnored(t *testing.T) {
 
 // A success would confirm the sender's leadership.
 func TestSnapshot_StaleStillChecksTerm(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		f.term += 5
@@ -205,7 +205,7 @@ func TestSnapshot_StaleStillChecksTerm(t *testing.T) {
 
 // Plain Raft would commit a tail written by another leader.
 func TestAppend_CommitsOnlyVerifiedEntries(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		last, term := f.lastIndex(), f.term
 		f.term++
@@ -222,7 +222,7 @@ func TestAppend_CommitsOnlyVerifiedEntries(t *testing.T) {
 // from the snapshot itself.
 func TestAppend_ContinuesFromSnapshot(t *testing.T) {
 	meta, body, _ := newerSnapshot(t)
-	runFollower(t, nil, 1, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 1, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		f.term += 10
 		meta.Term = f.term
@@ -245,7 +245,7 @@ func TestAppend_ContinuesFromSnapshot(t *testing.T) {
 // A replicator from this node's last term may read a conflicting entry that was
 // just truncated.
 func TestAppend_TruncatedEntryIsNotAFault(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		last, term := f.lastIndex(), f.term
 		f.term++
@@ -281,7 +281,7 @@ func (b *failingRestore) Restore(r io.Reader) error {
 
 func TestSnapshot_FailedInstallPreservesLog(t *testing.T) {
 	storage := &failingRestore{Storage: memstore.New(memstore.Options{})}
-	runFollowerWith(t, cluster.Setup{ID: "one", Dir: t.TempDir(), Storage: storage}, 20, func(t *testing.T, f *leaderConnector) {
+	runFollowerWith(t, cluster.Setup{ID: "one", Dir: t.TempDir(), Storage: storage}, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		last, term, raftBefore := f.lastIndex(), f.term, f.Raft()
 		f.term++
@@ -311,7 +311,7 @@ func TestSnapshot_FailedInstallPreservesLog(t *testing.T) {
 func TestSnapshot_ReplacesLongerLog(t *testing.T) {
 	for name, beyond := range map[string]int{"longer": 70, "equal": 0} {
 		t.Run(name, func(t *testing.T) {
-			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *leaderConnector, meta *raft.SnapshotMeta, body []byte) {
+			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *testFollower, meta *raft.SnapshotMeta, body []byte) {
 				t.Helper()
 				f.mustSendSnapshot(meta, body)
 				synctest.Wait() // Raft may restart
@@ -336,7 +336,7 @@ func TestSnapshot_ReportsFailedRaftRestart(t *testing.T) {
 		}
 		return log, nil
 	}}
-	runFollowerWith(t, cfg, 1, func(t *testing.T, f *leaderConnector) {
+	runFollowerWith(t, cfg, 1, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		last := f.lastIndex()
 		f.term++
@@ -367,7 +367,7 @@ func TestSnapshot_ReportsFailedRaftRestart(t *testing.T) {
 func TestSnapshot_CrashBeforeLogIsEmptied(t *testing.T) {
 	for name, beyond := range map[string]int{"shorter": -20, "equal": 0, "longer": 70} {
 		t.Run(name, func(t *testing.T) {
-			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *leaderConnector, meta *raft.SnapshotMeta, body []byte) {
+			testSnapshotOverConflict(t, beyond, func(t *testing.T, f *testFollower, meta *raft.SnapshotMeta, body []byte) {
 				t.Helper()
 				meta.Size = int64(len(body))
 				install(t, f.Node, meta, io.NopCloser(bytes.NewReader(body)))
@@ -380,12 +380,12 @@ func TestSnapshot_CrashBeforeLogIsEmptied(t *testing.T) {
 
 // testSnapshotOverConflict installs a snapshot on a node whose conflicting log ends
 // beyond entries after it.
-func testSnapshotOverConflict(t *testing.T, beyond int, replace func(t *testing.T, f *leaderConnector, meta *raft.SnapshotMeta, body []byte)) {
+func testSnapshotOverConflict(t *testing.T, beyond int, replace func(t *testing.T, f *testFollower, meta *raft.SnapshotMeta, body []byte)) {
 	t.Helper()
 	for name, open := range map[string]opener{"segments": nil, "bolt": boltlog.Open} {
 		t.Run(name, func(t *testing.T) {
 			meta, body, want := newerSnapshot(t)
-			runFollower(t, open, 10, func(t *testing.T, f *leaderConnector) {
+			runFollower(t, open, 10, func(t *testing.T, f *testFollower) {
 				t.Helper()
 				last := f.lastIndex()
 				f.term += 5
@@ -396,7 +396,7 @@ func testSnapshotOverConflict(t *testing.T, beyond int, replace func(t *testing.
 				if s := f.Status(); s.Applied != meta.Index || digest(f.Node) != want {
 					t.Fatalf("after install: applied %d, want %d and a matching digest", s.Applied, meta.Index)
 				}
-				callSequencer(t, f.Node)
+				openSession(t, f.Node)
 				if _, err := f.Call(deadline(t), enqueue(500, 10)); err != nil { // it elects itself
 					t.Fatal(err)
 				}
@@ -410,7 +410,7 @@ func testSnapshotOverConflict(t *testing.T, beyond int, replace func(t *testing.
 
 // A snapshot can become stale after passing the transport's filter.
 func TestSnapshot_SinkRejectsStale(t *testing.T) {
-	runFollower(t, nil, 20, func(t *testing.T, f *leaderConnector) {
+	runFollower(t, nil, 20, func(t *testing.T, f *testFollower) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		sink, err := f.Snapshots().Create(meta.Version, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)

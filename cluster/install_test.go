@@ -15,7 +15,7 @@ import (
 // This follows Raft's path: snapshot store, sink, FSM.
 func TestSnapshot_InstallsOnAnotherNode(t *testing.T) {
 	from := open(t, cluster.Setup{})
-	callSequencer(t, from)
+	openSession(t, from)
 	for i := range 50 {
 		if _, err := from.Propose(t.Context(), enqueue(i, 10)); err != nil {
 			t.Fatal(err)

@@ -15,13 +15,13 @@ import (
 
 // raftInstance is a running Raft with its open log. It is replaced after a log fault.
 type raftInstance struct {
-	raft     *raft.Raft
-	guard    *faultHandlingLogStore
-	trans    *raftTransport
-	leaders  chan raft.Observation // signals a leader change
-	observer *raft.Observer
-	pending  *refCount      // unresolved Raft futures
-	notices  sync.WaitGroup // commit notices in flight
+	raft          *raft.Raft
+	guard         *faultHandlingLogStore
+	transport     *raftTransport
+	leaderChanges chan raft.Observation // signals a leader change
+	observer      *raft.Observer
+	pending       *refCount      // unresolved Raft futures
+	notices       sync.WaitGroup // commit notices in flight
 }
 
 // members returns the latest configuration, committed or not.
@@ -37,24 +37,24 @@ func (n *Node) latestMembers() raft.Configuration {
 	return raft.Configuration{}
 }
 
-// await calls ask to start a Raft operation, and waits until it completes, ctx is
+// await calls start to begin a Raft operation, and waits until it completes, ctx is
 // done or the log fails. Even if await returns early, [raftInstance.stop] waits for
 // the operation, because Raft never resolves a future after shutdown.
-func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) error {
+func (inst *raftInstance) await(ctx context.Context, start func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown
 	}
 	response := make(chan error, 1)
 	go func() { // awaited by stop
 		defer inst.pending.end()
-		response <- ask().Error()
+		response <- start().Error()
 	}()
 
 	select {
 	case err := <-response:
 		return err
 	case <-inst.guard.faulted:
-		return errPoisoned
+		return errLogDisabled
 	case <-ctx.Done():
 		return ctx.Err()
 	}
@@ -64,7 +64,7 @@ func (inst *raftInstance) await(ctx context.Context, ask func() raft.Future) err
 // that a frozen peer cannot block it.
 func (inst *raftInstance) stop(clustered bool) {
 	if clustered {
-		_ = inst.trans.Close() // never fails
+		_ = inst.transport.Close() // never fails
 	}
 	<-inst.pending.close()
 	inst.notices.Wait()
@@ -79,12 +79,12 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 	if err != nil {
 		return nil, err
 	}
-	at := n.flusher.position()
-	if err := g.check(at, n.Applied()); err != nil {
+	flushed := n.flusher.position()
+	if err := g.checkConsistency(flushed, n.Applied()); err != nil {
 		return nil, err
 	}
 
-	trans := &raftTransport{
+	transport := &raftTransport{
 		guard: g, lease: n.cfg.Lease, done: make(chan struct{}),
 		applied: n.Applied, members: n.latestMembers, paused: n.flusher.applyPaused,
 	}
@@ -93,47 +93,47 @@ func (n *Node) startRaft(log LogStore) (inst *raftInstance, err error) {
 			inst, err = nil, fmt.Errorf("%w: start raft: %v", ErrDamaged, r)
 		}
 		if err != nil {
-			_ = trans.Close() // stops the relay goroutine
+			_ = transport.Close() // stops the relay goroutine
 		}
-		if cause := errors.Join(g.failed(), g.startupErr); err != nil && cause != nil {
+		if cause := errors.Join(g.failure(), g.startupErr); err != nil && cause != nil {
 			err = fmt.Errorf("start raft: %w", cause)
 		}
 	}()
 	if n.conns == nil {
-		trans.Transport = newLoopback(raft.ServerAddress(n.cfg.ID))
+		transport.Transport = newLoopback(raft.ServerAddress(n.cfg.ID))
 	} else {
-		trans.Transport = n.conns.raftTransport()
+		transport.Transport = n.conns.raftTransport()
 	}
 
-	if at.index == 0 {
+	if flushed.index == 0 {
 		if err := n.bootstrap(g); err != nil {
 			return nil, err
 		}
 	}
-	r, err := raft.NewRaft(raftConfig(&n.cfg, n.log), &raftFSM{n, g}, g, g, n.snaps, trans)
+	r, err := raft.NewRaft(raftConfig(&n.cfg, n.log), &raftFSM{n, g}, g, g, n.snapshots, transport)
 	if err != nil {
 		return nil, fmt.Errorf("start raft: %w", err)
 	}
 
 	// Replicators may request uncommitted entries that were just truncated.
-	expects := func(index uint64) bool { return index > r.AppliedIndex() && index <= r.CommitIndex() }
-	g.expects.Store(&expects)
+	awaitsApply := func(index uint64) bool { return index > r.AppliedIndex() && index <= r.CommitIndex() }
+	g.awaitsApplyFunc.Store(&awaitsApply)
 
 	members := r.GetConfiguration().Configuration()
 	if err := checkMembership(members, n.cfg.ID, n.conns != nil); err != nil {
 		_ = r.Shutdown().Error() // never fails
 		return nil, err
 	}
-	inst = &raftInstance{raft: r, guard: g, trans: trans, leaders: make(chan raft.Observation, 1), pending: newRefCount()}
-	inst.observe()
-	if soleVoter(members, n.cfg.ID) {
-		trans.elect(raft.ServerID(n.cfg.ID))
+	inst = &raftInstance{raft: r, guard: g, transport: transport, leaderChanges: make(chan raft.Observation, 1), pending: newRefCount()}
+	inst.observeLeaderChanges()
+	if isSoleVoter(members, n.cfg.ID) {
+		transport.startElection(raft.ServerID(n.cfg.ID))
 	}
 	return inst, nil
 }
 
-func (inst *raftInstance) observe() {
-	inst.observer = raft.NewObserver(inst.leaders, false, func(o *raft.Observation) bool {
+func (inst *raftInstance) observeLeaderChanges() {
+	inst.observer = raft.NewObserver(inst.leaderChanges, false, func(o *raft.Observation) bool {
 		_, ok := o.Data.(raft.LeaderObservation)
 		return ok
 	})
@@ -179,8 +179,8 @@ func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 	members := []string{n.cfg.ID}
 	if n.conns != nil {
 		members = members[:0]
-		for _, f := range n.bootstrapper.initialMembers {
-			members = append(members, f.ID)
+		for _, member := range n.bootstrapper.initialMembers {
+			members = append(members, member.ID)
 		}
 		if err := n.bootstrapper.saveInitialMembers(g.inner); err != nil {
 			return err
@@ -191,14 +191,14 @@ func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 
 // bootstrap writes the first log entry. Unlike raft.BootstrapCluster, it resumes
 // after a crash between its two writes.
-func (g *faultHandlingLogStore) bootstrap(members []string) error {
-	term, err := g.GetUint64(termKey)
+func (s *faultHandlingLogStore) bootstrap(members []string) error {
+	term, err := s.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read the stored Raft term: %v", err)
 	}
 	if term == 0 {
 		term = 1
-		if err := g.SetUint64(termKey, term); err != nil {
+		if err := s.SetUint64(termKey, term); err != nil {
 			return fmt.Errorf("bootstrap: %w", err)
 		}
 	}
@@ -208,7 +208,7 @@ func (g *faultHandlingLogStore) bootstrap(members []string) error {
 		first.Servers = append(first.Servers, raft.Server{ID: raft.ServerID(id), Address: raft.ServerAddress(id), Suffrage: raft.Voter})
 	}
 	entry := &raft.Log{Index: 1, Term: term, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(first)}
-	if err := g.StoreLog(entry); err != nil {
+	if err := s.StoreLog(entry); err != nil {
 		return fmt.Errorf("bootstrap: %w", err)
 	}
 	return nil

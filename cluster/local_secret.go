@@ -79,8 +79,8 @@ func loadOrCreateSecret(path string) (string, error) {
 		return "", err
 	}
 	secret := strings.TrimSpace(string(data))
-	if len(secret) < minSecret {
-		return "", fmt.Errorf("%s must hold at least %d bytes, got %d; delete it and restart all nodes", path, minSecret, len(secret))
+	if len(secret) < minSecretBytes {
+		return "", fmt.Errorf("%s must hold at least %d bytes, got %d; delete it and restart all nodes", path, minSecretBytes, len(secret))
 	}
 	return secret, nil
 }

@@ -18,10 +18,10 @@ const truncateStep = 1024
 // logSizeEstimator estimates the size of the log to decide where to truncate it. It groups
 // entries into chunks of 1/256 of the bytes to retain.
 type logSizeEstimator struct {
-	mu     sync.Mutex
-	keep   int64
-	total  int64
-	chunks []logRangeSize // oldest first
+	mu          sync.Mutex
+	retainBytes int64
+	total       int64
+	chunks      []logRangeSize // oldest first
 }
 
 type logRangeSize struct {
@@ -31,9 +31,8 @@ type logRangeSize struct {
 
 // newLogSizeEstimator returns an estimator for a log whose entries, first through
 // last, total the given number of bytes. It assumes that they are equal in size.
-// keep is the number of bytes to retain when truncating.
-func newLogSizeEstimator(keep int64, first, last uint64, bytes int64) *logSizeEstimator {
-	s := &logSizeEstimator{keep: keep}
+func newLogSizeEstimator(retainBytes int64, first, last uint64, bytes int64) *logSizeEstimator {
+	s := &logSizeEstimator{retainBytes: retainBytes}
 	if first == 0 || last < first {
 		return s
 	}
@@ -57,7 +56,7 @@ func (s *logSizeEstimator) append(logs []*raft.Log) {
 
 func (s *logSizeEstimator) add(last uint64, bytes int64) {
 	s.total += bytes
-	if n := len(s.chunks); n > 0 && (s.chunks[n-1].bytes < s.keep/256 || s.chunks[n-1].last >= last) {
+	if n := len(s.chunks); n > 0 && (s.chunks[n-1].bytes < s.retainBytes/256 || s.chunks[n-1].last >= last) {
 		s.chunks[n-1].last = last
 		s.chunks[n-1].bytes += bytes
 		return
@@ -66,8 +65,8 @@ func (s *logSizeEstimator) add(last uint64, bytes int64) {
 	s.chunks = append(s.chunks, logRangeSize{last, bytes})
 }
 
-// between estimates the size of the retained log entries in (after, upTo].
-func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
+// bytesBetween estimates the size of the retained log entries in (after, upTo].
+func (s *logSizeEstimator) bytesBetween(after, upTo uint64) (bytes int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, c := range s.chunks {
@@ -78,15 +77,15 @@ func (s *logSizeEstimator) between(after, upTo uint64) (bytes int64) {
 	return bytes
 }
 
-// cut returns the index up to which the log should be truncated so that about
-// s.keep bytes remain, or 0 if it is small enough. It subtracts the entries to be
+// trimToLimit returns the index up to which the log should be truncated so that about
+// s.retainBytes remain, or 0 if it is small enough. It subtracts the entries to be
 // deleted from the size estimate.
-func (s *logSizeEstimator) cut() uint64 {
+func (s *logSizeEstimator) trimToLimit() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
 	var upTo uint64
-	for len(s.chunks) > 1 && s.total-s.chunks[0].bytes >= s.keep {
+	for len(s.chunks) > 1 && s.total-s.chunks[0].bytes >= s.retainBytes {
 		upTo = s.chunks[0].last
 		s.total -= s.chunks[0].bytes
 		s.chunks = s.chunks[1:]

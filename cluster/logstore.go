@@ -31,15 +31,15 @@ const (
 
 // logStoreOpener opens a node's log and reopens it after faults.
 type logStoreOpener struct {
-	dir  string
-	from func(dir string) (LogStore, error) // Setup.OpenLog; nil selects seglog
-	mem  *memoryLogStore                    // used when there is no directory
-	wrap func(LogStore) LogStore            // optional test hook
-	stop <-chan struct{}                    // closed on shutdown
+	dir      string
+	openFunc func(dir string) (LogStore, error) // Setup.OpenLog; nil selects seglog
+	mem      *memoryLogStore                    // used when there is no directory
+	wrap     func(LogStore) LogStore            // optional test hook
+	stop     <-chan struct{}                    // closed on shutdown
 }
 
 func newLogStoreOpener(cfg *Setup, stop <-chan struct{}) logStoreOpener {
-	s := logStoreOpener{dir: cfg.Dir, from: cfg.OpenLog, wrap: cfg.wrapLog, stop: stop}
+	s := logStoreOpener{dir: cfg.Dir, openFunc: cfg.OpenLog, wrap: cfg.wrapLog, stop: stop}
 	if cfg.Dir == "" && cfg.OpenLog == nil {
 		s.mem = newMemoryLogStore()
 	}
@@ -63,16 +63,16 @@ func (s *logStoreOpener) open() (log LogStore, err error) {
 const lockReleaseTimeout = time.Second
 
 func (s *logStoreOpener) openWhenUnlocked() (log LogStore, err error) {
-	again := time.NewTicker(lockReleaseTimeout / 20)
-	defer again.Stop()
+	ticker := time.NewTicker(lockReleaseTimeout / 20)
+	defer ticker.Stop()
 	for started := time.Now(); ; {
-		log, err = openLog(s.dir, s.from)
+		log, err = openLog(s.dir, s.openFunc)
 		if !errors.Is(err, ErrFolderInUse) || time.Since(started) >= lockReleaseTimeout {
 			return log, err
 		}
 
 		select {
-		case <-again.C:
+		case <-ticker.C:
 		case <-s.stop:
 			return nil, err
 		}

@@ -32,38 +32,38 @@ func newPeerStatusTracker() *peerStatusTracker {
 	return &peerStatusTracker{byID: make(map[string]lastPeerStatus)}
 }
 
-func (c *peerStatusTracker) record(id string, s *peerStatus, leaderApplied uint64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.byID[id] = lastPeerStatus{*s, time.Now(), leaderApplied}
+func (t *peerStatusTracker) record(id string, s *peerStatus, leaderApplied uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.byID[id] = lastPeerStatus{*s, time.Now(), leaderApplied}
 }
 
-func (c *peerStatusTracker) reset() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	clear(c.byID)
+func (t *peerStatusTracker) reset() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	clear(t.byID)
 }
 
-func (c *peerStatusTracker) last(id string) (lastPeerStatus, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	last, ok := c.byID[id]
+func (t *peerStatusTracker) last(id string) (lastPeerStatus, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	last, ok := t.byID[id]
 	return last, ok
 }
 
 // recent returns a node's last status and whether it arrived within contactTimeout.
-func (c *peerStatusTracker) recent(id string) (peerStatus, bool) {
-	last, ok := c.last(id)
+func (t *peerStatusTracker) recent(id string) (peerStatus, bool) {
+	last, ok := t.last(id)
 	return last.status, ok && time.Since(last.at) < contactTimeout
 }
 
 // caughtUp reports whether a node has applied enough of the log to become a voter.
 // It compares the node's last reported index with the leader's index at the time of
 // that report. Against the current index, a node would always seem behind under load.
-func (c *peerStatusTracker) caughtUp(id string, log *logSizeEstimator) bool {
-	last, _ := c.last(id)
+func (t *peerStatusTracker) caughtUp(id string, log *logSizeEstimator) bool {
+	last, _ := t.last(id)
 	return last.status.Applied > 0 && last.status.Applied+maxPromotionLag >= last.leaderApplied &&
-		log.between(last.status.Applied, last.leaderApplied) <= maxPromotionBytes
+		log.bytesBetween(last.status.Applied, last.leaderApplied) <= maxPromotionBytes
 }
 
 // Member is one node's view of a cluster member.
@@ -98,10 +98,10 @@ func (n *Node) Members() []Member {
 		rec, _ := meta.Node(m.ID)
 		m.Observer = rec.Observer
 		if n.conns != nil {
-			m.Address = n.conns.lookUp(m.ID)
+			m.Address = n.conns.preferredAddress(m.ID)
 		}
 
-		switch last, ok := n.contacts.last(m.ID); {
+		switch last, ok := n.peerStatuses.last(m.ID); {
 		case m.ID == n.cfg.ID:
 			m.Contact, m.Applied = 0, n.Applied()
 		case ok && n.Leading():
@@ -121,7 +121,7 @@ func (n *Node) Members() []Member {
 // on the leader.
 func (n *Node) outOfContactFor(id string) time.Duration {
 	since := *n.leaderSince.Load()
-	if last, ok := n.contacts.last(id); ok {
+	if last, ok := n.peerStatuses.last(id); ok {
 		since = last.at
 	}
 	if d := time.Since(since); id != n.cfg.ID && d > contactTimeout {
@@ -130,8 +130,8 @@ func (n *Node) outOfContactFor(id string) time.Duration {
 	return 0
 }
 
-// record describes this node for the replicated list of cluster members.
-func (n *Node) record() store.NodeRecord {
+// localRecord describes this node for the replicated list of cluster members.
+func (n *Node) localRecord() store.NodeRecord {
 	return store.NodeRecord{
 		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.conns.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,
 	}

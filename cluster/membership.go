@@ -56,7 +56,7 @@ func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) err
 			return err
 		}
 	}
-	if err := m.set(ctx, &store.SetCluster{Remove: []string{rec.ID}}); err != nil {
+	if err := m.updateMetadata(ctx, &store.SetCluster{Remove: []string{rec.ID}}); err != nil {
 		return err
 	}
 
@@ -66,7 +66,7 @@ func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) err
 	if err != nil {
 		return fmt.Errorf("add node %q: %w", rec.ID, err)
 	}
-	if err := m.set(ctx, &store.SetCluster{Put: []store.NodeRecord{rec}}); err != nil {
+	if err := m.updateMetadata(ctx, &store.SetCluster{Put: []store.NodeRecord{rec}}); err != nil {
 		return err
 	}
 	n.log.Info("node joined", keyPeer, rec.ID)
@@ -93,8 +93,8 @@ func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 	if !known && !isMember(members, id) {
 		return fmt.Errorf("%w: %q", ErrNotMember, id)
 	}
-	if alive, left := m.alive(members, id); 2*alive <= left {
-		return fmt.Errorf("remove node %q: quorum would be lost: %d voters would remain, %d of them reachable", id, left, alive)
+	if reachable, voters := m.countReachableVoters(members, id); 2*reachable <= voters {
+		return fmt.Errorf("remove node %q: quorum would be lost: %d voters would remain, %d of them reachable", id, voters, reachable)
 	}
 
 	// A leader that has removed itself cannot write the audit record, so it leaves an
@@ -109,25 +109,25 @@ func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 	if id == n.cfg.ID {
 		return nil // the next leader updates the state
 	}
-	return m.set(ctx, &store.SetCluster{Remove: []string{id}})
+	return m.updateMetadata(ctx, &store.SetCluster{Remove: []string{id}})
 }
 
-// alive returns how many voters are reachable and how many there are in total.
+// countReachableVoters returns how many voters are reachable and how many there are in total.
 // Neither count includes the node with the given ID.
-func (m *membershipManager) alive(members raft.Configuration, without string) (alive, voters int) {
+func (m *membershipManager) countReachableVoters(members raft.Configuration, without string) (reachable, voters int) {
 	for _, s := range members.Servers {
 		if s.Suffrage != raft.Voter || string(s.ID) == without {
 			continue
 		}
 		voters++
-		if _, ok := m.node.contacts.recent(string(s.ID)); ok || string(s.ID) == m.node.cfg.ID {
-			alive++
+		if _, ok := m.node.peerStatuses.recent(string(s.ID)); ok || string(s.ID) == m.node.cfg.ID {
+			reachable++
 		}
 	}
-	return alive, voters
+	return reachable, voters
 }
 
-func (m *membershipManager) set(ctx context.Context, set *store.SetCluster) error {
+func (m *membershipManager) updateMetadata(ctx context.Context, set *store.SetCluster) error {
 	res, err := m.node.Propose(ctx, store.Command{Kind: store.KindSetCluster, Cluster: set, By: AuthorOf(ctx)})
 	if err == nil && res.Code != store.OK {
 		err = fmt.Errorf("cluster metadata update rejected: %s", res.Text)
@@ -155,21 +155,21 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 	}
 
 	_, known := n.replica.meta().Node(id)
-	for again := false; ; again = true {
+	for retried := false; ; retried = true {
 		changed := n.changes.wait()
 		err := n.remove(ctx, id)
 		switch {
-		case again && known && errors.Is(err, ErrNotMember):
+		case retried && known && errors.Is(err, ErrNotMember):
 			return nil // an earlier attempt succeeded but its reply was lost
 		case err == nil || errors.Is(err, ErrNotMember) || n.stopErr() != nil:
 			return err
 		}
 
-		switch ended := awaitChange(ctx, changed); {
-		case ended != nil && errors.Is(err, ErrNotLeader):
-			return n.noLeaderError(ended)
-		case ended != nil:
-			return fmt.Errorf("%w: %w", err, ended)
+		switch ctxErr := awaitChange(ctx, changed); {
+		case ctxErr != nil && errors.Is(err, ErrNotLeader):
+			return n.noLeaderError(ctxErr)
+		case ctxErr != nil:
+			return fmt.Errorf("%w: %w", err, ctxErr)
 		}
 	}
 }
@@ -211,7 +211,7 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 	if _, err := conn.Write(appendFrame(nil, frameJoin, req)); err != nil {
 		return reply, err
 	}
-	err := expectFrame(conn, maxHello, frameJoinReply, &reply)
+	err := expectFrame(conn, maxHandshakeFrame, frameJoinReply, &reply)
 	return reply, err
 }
 
@@ -219,7 +219,7 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	_ = conn.SetDeadline(time.Now().Add(membershipTimeout)) // the read reports any failure
 	var req joinRequest
-	if err := expectFrame(conn, maxHello, frameJoin, &req); err != nil {
+	if err := expectFrame(conn, maxHandshakeFrame, frameJoin, &req); err != nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(m.node.conns.ctx, membershipTimeout)
@@ -227,7 +227,7 @@ func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 
 	var err error
 	switch meta := m.node.replica.meta(); {
-	case req.Remove != "" && (!m.isCurrentMember(meta, h) || m.removed(meta, h)):
+	case req.Remove != "" && (!m.isCurrentMember(meta, h) || m.isRemoved(meta, h)):
 		err = fmt.Errorf("node %q is not a member and cannot remove nodes", h.From)
 	case req.Remove != "":
 		err = m.remove(By(ctx, req.By), req.Remove)
@@ -250,12 +250,12 @@ func (m *membershipManager) isCurrentMember(meta *store.Meta, h *handshakeReques
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation
 	}
-	return meta.Cluster == "" && m.node.bootstrapper.includes(h)
+	return meta.Cluster == "" && m.node.bootstrapper.isInitialMember(h)
 }
 
-// removed reports whether the connecting peer is not a member or has lost its data
+// isRemoved reports whether the connecting peer is not a member or has lost its data
 // directory. Only the leader can be sure, so other nodes return false.
-func (m *membershipManager) removed(meta *store.Meta, h *handshakeRequest) bool {
+func (m *membershipManager) isRemoved(meta *store.Meta, h *handshakeRequest) bool {
 	inst := m.node.inst.Load()
 	if inst == nil || !m.node.Leading() {
 		return false

@@ -88,9 +88,9 @@ func (m *memoryLogStore) DeleteRange(lo, hi uint64) error {
 		return nil
 	}
 
-	gone := hi - m.first + 1
-	clear(m.logs[:gone])
-	m.logs = m.logs[gone:] // a later append frees the prefix
+	deleted := hi - m.first + 1
+	clear(m.logs[:deleted])
+	m.logs = m.logs[deleted:] // a later append frees the prefix
 	m.first = hi + 1
 	return nil
 }

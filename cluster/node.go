@@ -46,20 +46,20 @@ type Node struct {
 	cfg Setup
 	log *slog.Logger
 
-	batcher *commandBatcher
-	inst    atomic.Pointer[raftInstance] // nil while the log is closed
-	replica *replica
-	flusher *stateFlusher
-	snaps   *snapshotStore
-	clocks  *clusterClock
+	batcher   *commandBatcher
+	inst      atomic.Pointer[raftInstance] // nil while the log is closed
+	replica   *replica
+	flusher   *stateFlusher
+	snapshots *snapshotStore
+	clocks    *clusterClock
 
 	session    atomic.Pointer[proposalSequencer] // deduplicates this node's calls
 	ackedIndex atomic.Uint64                     // highest index acknowledged for forwarded calls
 
-	health  diskHealth
-	parking *nodeHaltState
-	waits   *availabilityTracker // why the node is unavailable
-	changes broadcastSignal      // role, leader, fault or parking changed
+	health       diskHealth
+	haltState    *nodeHaltState
+	availability *availabilityTracker // why the node is unavailable
+	changes      broadcastSignal      // role, leader, fault or halt state changed
 
 	supervisor  *raftSupervisor
 	term        atomic.Uint64 // current or last term as leader
@@ -71,22 +71,22 @@ type Node struct {
 	conns        *connManager // nil on a single node
 	incarnation  string       // random ID of the data directory
 	bootstrapper *bootstrapper
-	follower     *leaderConnector
+	connector    *leaderConnector
 	commits      *commitNotifier
-	contacts     *peerStatusTracker
+	peerStatuses *peerStatusTracker
 	membership   *membershipManager
 
 	replacedClusters []string // see FenceCluster
 	fenceOnce        sync.Once
 
-	ctx      context.Context //nolint:containedctx // canceled by stop
-	cancel   context.CancelFunc
-	stop     chan struct{} // closed by Shutdown
-	stopped  chan struct{} // closed when shutdown is complete
-	once     sync.Once
-	closeErr error          // set before stopped is closed
-	workers  sync.WaitGroup // supervisor and flusher
-	senders  sync.WaitGroup
+	ctx          context.Context //nolint:containedctx // canceled by Shutdown
+	cancel       context.CancelFunc
+	stop         chan struct{} // closed by Shutdown
+	stopped      chan struct{} // closed when shutdown is complete
+	shutdownOnce sync.Once
+	closeErr     error          // set before stopped is closed
+	workers      sync.WaitGroup // background goroutines other than senders
+	senders      sync.WaitGroup
 }
 
 func newNode(ctx context.Context, cfg Setup) *Node {
@@ -96,15 +96,15 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	n.parking, n.waits = newNodeHaltState(n.log), &availabilityTracker{log: n.log}
+	n.haltState, n.availability = newNodeHaltState(n.log), &availabilityTracker{log: n.log}
 
-	n.batcher, n.flusher, n.snaps = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
-	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.parking, onChange: n.flusher.changed}
+	n.batcher, n.flusher, n.snapshots = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
+	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.haltState, onChange: n.flusher.noteChange}
 	n.supervisor = newRaftSupervisor(n)
 
-	n.bootstrapper, n.follower = &bootstrapper{node: n}, &leaderConnector{node: n}
+	n.bootstrapper, n.connector = &bootstrapper{node: n}, &leaderConnector{node: n}
 	n.commits = &commitNotifier{node: n, wakeup: newWakeSignal()}
-	n.contacts, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: newChanLock()}
+	n.peerStatuses, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: newChanLock()}
 	return n
 }
 
@@ -160,7 +160,7 @@ func (n *Node) start() error {
 		return n.supervisor.start()
 	}
 
-	empty, err := n.bootstrapper.read()
+	empty, err := n.bootstrapper.loadState()
 	if err != nil {
 		return err
 	}
@@ -169,12 +169,12 @@ func (n *Node) start() error {
 	}
 
 	if empty {
-		n.workers.Go(func() { n.supervisor.run(n.bootstrapper.begin()) })
+		n.workers.Go(func() { n.supervisor.run(n.bootstrapper.bootstrapOrJoin()) })
 	} else if err := n.supervisor.start(); err != nil {
 		return errors.Join(err, n.conns.close())
 	}
 
-	n.workers.Go(n.follower.run)
+	n.workers.Go(n.connector.run)
 	return nil
 }
 
@@ -182,11 +182,11 @@ func (n *Node) start() error {
 // closes Raft, the log and Storage. It returns nil if nothing was lost. If ctx is
 // done first, shutdown continues in the background and a later call waits for it.
 func (n *Node) Shutdown(ctx context.Context) error {
-	n.once.Do(func() {
+	n.shutdownOnce.Do(func() {
 		close(n.stop)
 		n.cancel()
 		n.batcher.reject(ErrClosed)
-		go n.finish() // closes stopped
+		go n.completeShutdown() // closes stopped
 	})
 
 	select {
@@ -197,27 +197,27 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 }
 
-// finish completes a shutdown. The batch senders stop only after Raft has, because
+// completeShutdown completes a shutdown. The batch senders stop only after Raft has, because
 // they must collect the results of in-flight entries. The final flush comes last,
 // so that every applied entry is stored.
-func (n *Node) finish() {
+func (n *Node) completeShutdown() {
 	defer close(n.stopped)
 	close(n.flusher.quit)
 	n.workers.Wait()
 
-	var unlinked error
+	var connErr error
 	if n.conns != nil {
-		unlinked = n.conns.close()
+		connErr = n.conns.close()
 	}
 	close(n.batcher.quit)
 	n.senders.Wait()
 
-	var flushed error
-	if n.parking.err() == nil {
-		flushed = n.flusher.flush()
+	var flushErr error
+	if n.haltState.err() == nil {
+		flushErr = n.flusher.flush()
 	}
 	n.flusher.lock() // an abandoned flush may still be running
-	n.closeErr = errors.Join(flushed, unlinked, n.cfg.Storage.Close())
+	n.closeErr = errors.Join(flushErr, connErr, n.cfg.Storage.Close())
 	n.flusher.unlock()
 	n.changes.send()
 }
@@ -230,16 +230,16 @@ func (n *Node) stopErr() error {
 	case <-n.stop:
 		return ErrClosed
 	default:
-		return n.parking.err()
+		return n.haltState.err()
 	}
 }
 
 // stepDown ends local leadership and rejects calls with err.
 func (n *Node) stepDown(err error) {
 	n.batcher.reject(err)
-	led := n.Leading()
-	n.replica.lead(false, n.clocks.stop)
-	if led {
+	wasLeader := n.Leading()
+	n.replica.setLeading(false, n.clocks.stop)
+	if wasLeader {
 		n.log.Info("stepped down as leader")
 	}
 	n.changes.send()
@@ -277,7 +277,7 @@ func (n *Node) LeaderNow() (wall, elapsed int64) {
 	if n.Leading() {
 		return wall, elapsed
 	}
-	if r := n.batcher.leader(); r != nil {
+	if r := n.batcher.leaderConn(); r != nil {
 		ahead, _ := r.clock.best()
 		wall -= ahead
 	}
@@ -297,4 +297,4 @@ func (n *Node) Flush(ctx context.Context) error {
 
 // Parked returns a channel that is closed when the node permanently stops applying
 // entries. [Node.Status] reports the cause.
-func (n *Node) Parked() <-chan struct{} { return n.parking.parked }
+func (n *Node) Parked() <-chan struct{} { return n.haltState.halted }

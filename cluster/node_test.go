@@ -23,7 +23,7 @@ func TestPropose_ReturnsEachCallersResult(t *testing.T) {
 	forEachBackend(t, func(t *testing.T, cfg cluster.Setup) {
 		t.Helper()
 		n := open(t, cfg)
-		callSequencer(t, n)
+		openSession(t, n)
 		const callers, calls = 64, 32
 		var wg sync.WaitGroup
 		for c := range callers {
@@ -55,7 +55,7 @@ func TestPropose_ReturnsEachCallersResult(t *testing.T) {
 func TestNode_RestartSkipsFlushedEntries(t *testing.T) {
 	cfg := cluster.Setup{Dir: t.TempDir()}
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range 100 {
 		if _, err := n.Propose(t.Context(), enqueue(i, 50)); err != nil {
 			t.Fatal(err)

@@ -40,7 +40,7 @@ func TestNode_ParksOnInvalidEntry(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			led := make(chan bool, 2)
 			n := open(t, cluster.Setup{OnLead: func(_ *store.State, leading bool) { led <- leading }})
-			callSequencer(t, n)
+			openSession(t, n)
 			before := n.Status().Applied
 			if err, _ := n.Raft().ApplyLog(log, 0).Error(), 0; err != nil {
 				t.Fatalf("append: %v", err)
@@ -86,7 +86,7 @@ func TestNode_ParksOnPanicInApply(t *testing.T) {
 			}
 		},
 	})
-	callSequencer(t, n)
+	openSession(t, n)
 	if err := n.Flush(deadline(t)); err != nil {
 		t.Fatal(err)
 	}
@@ -110,7 +110,7 @@ func preloaded(t *testing.T, storage cluster.Storage, runs int) cluster.LogStore
 	cfg := cluster.Setup{Storage: storage}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	for i := range runs {
 		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
 			t.Fatal(err)

@@ -13,35 +13,35 @@ import (
 // because it may be partially updated.
 type nodeHaltState struct {
 	log    *slog.Logger
-	parked chan struct{} // closed once reason is set
+	halted chan struct{} // closed once reason is set
 
 	mu     sync.Mutex
 	reason error
 }
 
 func newNodeHaltState(log *slog.Logger) *nodeHaltState {
-	return &nodeHaltState{log: log, parked: make(chan struct{})}
+	return &nodeHaltState{log: log, halted: make(chan struct{})}
 }
 
-// park stops the node and returns the error for all later calls. The first cause wins.
-func (p *nodeHaltState) park(cause error) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+// halt stops the node and returns the error for all later calls. The first cause wins.
+func (h *nodeHaltState) halt(cause error) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 
-	if p.reason == nil {
-		p.reason = fmt.Errorf("%w: %w", ErrParked, cause)
-		close(p.parked)
-		p.log.Error("node halted; no further entries will be applied", keyError, cause)
+	if h.reason == nil {
+		h.reason = fmt.Errorf("%w: %w", ErrParked, cause)
+		close(h.halted)
+		h.log.Error("node halted; no further entries will be applied", keyError, cause)
 	}
-	return p.reason
+	return h.reason
 }
 
-func (p *nodeHaltState) err() error {
+func (h *nodeHaltState) err() error {
 	select {
-	case <-p.parked:
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		return p.reason
+	case <-h.halted:
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		return h.reason
 	default:
 		return nil
 	}

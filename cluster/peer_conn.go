@@ -20,7 +20,7 @@ type peerConn struct {
 
 	mu      sync.Mutex
 	err     error
-	next    uint64
+	lastID  uint64
 	pending map[uint64]chan *forwardResponse // by request ID
 
 	clock clockOffsetEstimator // local clock relative to the peer's
@@ -33,57 +33,57 @@ func newPeerConn(n *Node, conn net.Conn, peer string) *peerConn {
 }
 
 // fail closes the connection. Pending requests get no reply.
-func (r *peerConn) fail(err error) {
-	r.mu.Lock()
-	first := r.err == nil
+func (p *peerConn) fail(err error) {
+	p.mu.Lock()
+	first := p.err == nil
 	if first {
-		r.err = err
-		close(r.closed)
+		p.err = err
+		close(p.closed)
 	}
-	r.mu.Unlock()
+	p.mu.Unlock()
 
 	if first {
-		_ = r.conn.Close()
+		_ = p.conn.Close()
 	}
 }
 
-func (r *peerConn) isClosed() bool {
+func (p *peerConn) isClosed() bool {
 	select {
-	case <-r.closed:
+	case <-p.closed:
 		return true
 	default:
 		return false
 	}
 }
 
-func (r *peerConn) send(kind frameKind, body msgpMarshaler) error {
-	err := r.out.send(kind, body)
+func (p *peerConn) send(kind frameKind, body msgpMarshaler) error {
+	err := p.out.send(kind, body)
 	if err != nil {
-		r.fail(err)
+		p.fail(err)
 	}
 	return err
 }
 
 // sendRequest sends req and returns a channel for the reply, which never arrives if
 // the connection closes first.
-func (r *peerConn) sendRequest(req *forwardRequest) (<-chan *forwardResponse, error) {
+func (p *peerConn) sendRequest(req *forwardRequest) (<-chan *forwardResponse, error) {
 	response := make(chan *forwardResponse, 1)
-	r.mu.Lock()
-	if r.err != nil {
-		defer r.mu.Unlock()
-		return nil, r.err
+	p.mu.Lock()
+	if p.err != nil {
+		defer p.mu.Unlock()
+		return nil, p.err
 	}
-	r.next++
-	req.ID = r.next
-	r.pending[req.ID] = response
-	r.mu.Unlock()
+	p.lastID++
+	req.ID = p.lastID
+	p.pending[req.ID] = response
+	p.mu.Unlock()
 
-	return response, r.send(frameForwardRequest, req)
+	return response, p.send(frameForwardRequest, req)
 }
 
 // roundTrip sends a read-only request and waits for the reply.
-func (r *peerConn) roundTrip(ctx context.Context, req *forwardRequest) (*forwardResponse, error) {
-	response, err := r.sendRequest(req)
+func (p *peerConn) roundTrip(ctx context.Context, req *forwardRequest) (*forwardResponse, error) {
+	response, err := p.sendRequest(req)
 	if err != nil {
 		return nil, err
 	}
@@ -94,14 +94,14 @@ func (r *peerConn) roundTrip(ctx context.Context, req *forwardRequest) (*forward
 			return nil, (&forwardedCommandResult{Failure: reply.Failure, Text: "peer could not serve the query"}).err()
 		}
 		return reply, nil
-	case <-r.closed:
-		return nil, r.err
+	case <-p.closed:
+		return nil, p.err
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// readTimeout closes idle connections. Status frames keep a call stream alive.
+// readTimeout closes idle connections. Status reports keep the leader's open.
 const readTimeout = 10 * time.Second
 
 func receiveFrame(conn net.Conn) (frameKind, []byte, error) {
@@ -109,30 +109,30 @@ func receiveFrame(conn net.Conn) (frameKind, []byte, error) {
 	return readFrame(conn, maxFrame)
 }
 
-func (r *peerConn) read() {
+func (p *peerConn) readLoop() {
 	for {
-		kind, body, err := receiveFrame(r.conn)
+		kind, body, err := receiveFrame(p.conn)
 		if err == nil {
-			err = r.handleFrame(kind, body)
+			err = p.handleFrame(kind, body)
 		}
 		if err != nil {
-			r.fail(err)
+			p.fail(err)
 			return
 		}
 	}
 }
 
-func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
+func (p *peerConn) handleFrame(kind frameKind, body []byte) error {
 	switch kind { //nolint:exhaustive // only the dialer sends the other kinds
 	case frameForwardResponse:
 		reply := new(forwardResponse)
 		if err := parseFrame(body, reply); err != nil {
 			return err
 		}
-		r.mu.Lock()
-		response := r.pending[reply.ID]
-		delete(r.pending, reply.ID)
-		r.mu.Unlock()
+		p.mu.Lock()
+		response := p.pending[reply.ID]
+		delete(p.pending, reply.ID)
+		p.mu.Unlock()
 		if response != nil {
 			response <- reply
 		}
@@ -143,10 +143,10 @@ func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
 		if err := parseFrame(body, &s); err != nil {
 			return err
 		}
-		now := r.node.cfg.Clock.Now().UnixNano()
-		r.clock.add(s.Sent, s.Now, now)
-		r.node.clocks.observe(r.peer, s.Elapsed, s.Now, now-s.Sent)
-		if !s.Leads && !r.node.raftRunning() { // Raft is down and cannot report the change
+		now := p.node.cfg.Clock.Now().UnixNano()
+		p.clock.add(s.Sent, s.Now, now)
+		p.node.clocks.observe(p.peer, s.Elapsed, s.Now, now-s.Sent)
+		if !s.Leads && !p.node.raftRunning() { // Raft is down and cannot report the change
 			return ErrNotLeader
 		}
 		return nil
@@ -158,26 +158,26 @@ func (r *peerConn) handleFrame(kind frameKind, body []byte) error {
 // contactTimeout and readTimeout.
 const statusInterval = time.Second
 
-func (r *peerConn) reportStatus() {
-	n := r.node
+func (p *peerConn) reportStatus() {
+	n := p.node
 	ticker := time.NewTicker(min(n.cfg.Heartbeat, statusInterval))
 	defer ticker.Stop()
 
 	for {
-		offset, bound := r.clock.best()
-		me := n.record()
+		offset, margin := p.clock.best()
+		self := n.localRecord()
 		s := peerStatus{
-			Incarnation: me.Incarnation, Applied: n.Applied(), Level: me.Level, Address: me.Address, Observer: me.Observer,
-			Sent: n.cfg.Clock.Now().UnixNano(), Offset: offset, Error: bound, Drift: r.clock.drift(time.Now()),
+			Incarnation: self.Incarnation, Applied: n.Applied(), Level: self.Level, Address: self.Address, Observer: self.Observer,
+			Sent: n.cfg.Clock.Now().UnixNano(), Offset: offset, Error: margin, Drift: p.clock.drift(time.Now()),
 			DiskFails: n.health.fault() != nil,
 		}
-		if r.send(frameStatus, &s) != nil {
+		if p.send(frameStatus, &s) != nil {
 			return
 		}
 
 		select {
 		case <-ticker.C:
-		case <-r.closed:
+		case <-p.closed:
 			return
 		}
 	}

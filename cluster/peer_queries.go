@@ -14,7 +14,7 @@ import (
 // slow application code, such as a custom trigger.
 type peerQueryConn struct {
 	dialing chanLock
-	r       *peerConn // guarded by dialing; nil before the first query
+	peer    *peerConn // guarded by dialing; nil before the first query
 }
 
 // AskNode sends a query to the OnAsk hook of any node. The query must be read-only,
@@ -42,66 +42,66 @@ func (n *Node) queryNode(ctx context.Context, id string, query []byte) ([]byte, 
 	if n.conns == nil || len(n.conns.addresses(id)) == 0 {
 		return nil, ErrNotMember
 	}
-	for again := false; ; again = true {
+	for retried := false; ; retried = true {
 		if err := n.stopErr(); err != nil {
 			return nil, err
 		}
-		r, err := n.conns.dialQueries(ctx, id)
+		peer, err := n.conns.dialQueries(ctx, id)
 		if err != nil {
 			return nil, err
 		}
 
 		// The peer may have just closed an idle connection, so retry once on a new one.
-		reply, err := r.roundTrip(ctx, &forwardRequest{Query: query})
+		reply, err := peer.roundTrip(ctx, &forwardRequest{Query: query})
 		switch {
 		case err == nil:
 			return reply.Response, nil
-		case again || !r.isClosed():
+		case retried || !peer.isClosed():
 			return nil, err
 		}
 	}
 }
 
-func (l *connManager) dialQueries(ctx context.Context, id string) (*peerConn, error) {
-	l.mu.Lock()
-	q := l.queries[id]
+func (m *connManager) dialQueries(ctx context.Context, id string) (*peerConn, error) {
+	m.mu.Lock()
+	q := m.queries[id]
 	if q == nil {
 		q = &peerQueryConn{dialing: newChanLock()}
-		l.queries[id] = q
+		m.queries[id] = q
 	}
-	l.mu.Unlock()
+	m.mu.Unlock()
 
 	if err := q.dialing.lock(ctx); err != nil {
 		return nil, err
 	}
 	defer q.dialing.unlock()
-	if q.r != nil && !q.r.isClosed() {
-		_ = q.r.conn.SetReadDeadline(time.Now().Add(readTimeout)) // give the reply the full timeout
-		return q.r, nil
+	if q.peer != nil && !q.peer.isClosed() {
+		_ = q.peer.conn.SetReadDeadline(time.Now().Add(readTimeout)) // give the reply the full timeout
+		return q.peer, nil
 	}
 
-	conn, err := l.dial(ctx, id, streamQueries)
+	conn, err := m.dial(ctx, id, streamQueries)
 	if err != nil {
 		return nil, err
 	}
-	r := newPeerConn(l.node, conn, id)
-	if !l.spawn(r.read) {
-		r.fail(ErrClosed)
+	peer := newPeerConn(m.node, conn, id)
+	if !m.spawn(peer.readLoop) {
+		peer.fail(ErrClosed)
 		return nil, ErrClosed
 	}
-	q.r = r
-	return r, nil
+	q.peer = peer
+	return peer, nil
 }
 
 // spawn runs work on a goroutine that close waits for. It returns false after close.
-func (l *connManager) spawn(work func()) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
+func (m *connManager) spawn(work func()) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 
-	if l.ctx.Err() != nil {
+	if m.ctx.Err() != nil {
 		return false
 	}
-	l.work.Go(work)
+	m.handlers.Go(work)
 	return true
 }
 
@@ -110,7 +110,7 @@ const maxConcurrentQueries = 1024
 
 func (c *Setup) serveQueries(conn net.Conn) {
 	var work sync.WaitGroup
-	slot := make(chan struct{}, maxConcurrentQueries)
+	semaphore := make(chan struct{}, maxConcurrentQueries)
 	out := newFrameWriter(conn)
 	for {
 		kind, body, err := receiveFrame(conn)
@@ -123,15 +123,15 @@ func (c *Setup) serveQueries(conn net.Conn) {
 		}
 
 		select {
-		case slot <- struct{}{}:
+		case semaphore <- struct{}{}:
 		default:
 			_ = out.send(frameForwardResponse, &forwardResponse{ID: req.ID, Failure: failOverloaded}) // a failure also ends the read loop
 			continue
 		}
 		work.Go(func() {
-			defer func() { <-slot }()
+			defer func() { <-semaphore }()
 			response, err := c.handleQuery(req.Query)
-			_ = out.send(frameForwardResponse, &forwardResponse{ID: req.ID, Response: response, Failure: failureOf(err)})
+			_ = out.send(frameForwardResponse, &forwardResponse{ID: req.ID, Response: response, Failure: failureCode(err)})
 		})
 	}
 	_ = conn.Close() // unblocks pending writes

@@ -15,7 +15,7 @@ func (n *Node) awaitsPromotion() bool {
 	}
 
 	// A replacement node replays configurations in which its predecessor voted
-	// under the same ID. Its own incarnation is recorded after the predecessor's
+	// under the same ID. Its data directory ID is recorded after the predecessor's
 	// removal, so check that first.
 	rec, known := n.replica.meta().Node(n.cfg.ID)
 	if !known || rec.Incarnation != n.incarnation || !n.replica.voters()[n.cfg.ID] {

@@ -19,12 +19,12 @@ func (n *Node) Strain() time.Duration {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.intake.bytes <= n.cfg.MaxBatchBytes {
-		b.progress = proposalStallDetector{}
+		b.stall = proposalStallDetector{}
 		return 0
 	}
-	if b.progress.since.IsZero() || b.progress.taken != b.intake.taken {
-		b.progress = proposalStallDetector{time.Now(), b.intake.taken}
+	if b.stall.since.IsZero() || b.stall.taken != b.intake.batchesTaken {
+		b.stall = proposalStallDetector{time.Now(), b.intake.batchesTaken}
 	}
 	ahead := time.Duration(int64(b.intake.bytes/n.cfg.MaxBatchBytes) * b.commitLatency.Load())
-	return max(ahead, time.Since(b.progress.since))
+	return max(ahead, time.Since(b.stall.since))
 }

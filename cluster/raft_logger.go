@@ -18,12 +18,12 @@ import (
 type raftLogger struct {
 	hclog.Logger // discards; provides the methods that Raft does not call
 
-	to      slog.Handler
+	handler slog.Handler
 	implied []any // arguments of With
 }
 
 func newRaftLogger(l *slog.Logger) hclog.Logger {
-	return &raftLogger{Logger: hclog.NewNullLogger(), to: l.Handler()}
+	return &raftLogger{Logger: hclog.NewNullLogger(), handler: l.Handler()}
 }
 
 // noisyPrefixes lists the Raft warnings that are logged at debug level.
@@ -48,31 +48,31 @@ func (l *raftLogger) level(level hclog.Level) slog.Level {
 
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	ctx := context.Background() //nolint:forbidigo // hclog has no contexts
-	to := l.level(level)
-	if slices.ContainsFunc(noisyPrefixes, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }) || slices.ContainsFunc(args, compacted) {
-		to = slog.LevelDebug
+	slogLevel := l.level(level)
+	if slices.ContainsFunc(noisyPrefixes, func(prefix string) bool { return strings.HasPrefix(msg, prefix) }) || slices.ContainsFunc(args, isCompactedError) {
+		slogLevel = slog.LevelDebug
 	}
 
-	if !l.to.Enabled(ctx, to) {
+	if !l.handler.Enabled(ctx, slogLevel) {
 		return
 	}
 
-	r := slog.NewRecord(time.Now(), to, "raft: "+msg, 0)
-	r.AddAttrs(attrs(l.implied)...)
-	r.AddAttrs(attrs(args)...)
-	_ = l.to.Handle(ctx, r) // nowhere to report a logging error
+	r := slog.NewRecord(time.Now(), slogLevel, "raft: "+msg, 0)
+	r.AddAttrs(convertAttrs(l.implied)...)
+	r.AddAttrs(convertAttrs(args)...)
+	_ = l.handler.Handle(ctx, r) // nowhere to report a logging error
 }
 
-// compacted reports whether value is the error for a compacted log entry, which is
+// isCompactedError reports whether value is the error for a compacted log entry, which is
 // routine: the peer gets a snapshot.
-func compacted(value any) bool {
+func isCompactedError(value any) bool {
 	err, ok := value.(error)
 	return ok && errors.Is(err, raft.ErrLogNotFound)
 }
 
-// attrs converts hclog pairs to snake_case attributes. Values are formatted
+// convertAttrs converts hclog pairs to snake_case attributes. Values are formatted
 // immediately because Raft may mutate them before the record is written.
-func attrs(args []any) []slog.Attr {
+func convertAttrs(args []any) []slog.Attr {
 	var out []slog.Attr
 	for i := 0; i+1 < len(args); i += 2 {
 		value := args[i+1]
@@ -80,7 +80,7 @@ func attrs(args []any) []slog.Attr {
 			value = fmt.Sprintf(fmt.Sprint(f[0]), f[1:]...)
 		}
 		v := slog.AnyValue(value)
-		if _, failed := value.(error); v.Kind() == slog.KindAny && !failed {
+		if _, isError := value.(error); v.Kind() == slog.KindAny && !isError {
 			v = slog.StringValue(fmt.Sprint(value))
 		}
 		out = append(out, slog.Any(strings.ReplaceAll(fmt.Sprint(args[i]), "-", "_"), v)) //nolint:sloglint // Raft chooses the keys
@@ -95,5 +95,5 @@ func (l *raftLogger) Warn(msg string, args ...any)  { l.Log(hclog.Warn, msg, arg
 func (l *raftLogger) Error(msg string, args ...any) { l.Log(hclog.Error, msg, args...) }
 
 func (l *raftLogger) With(args ...any) hclog.Logger {
-	return &raftLogger{l.Logger, l.to, slices.Concat(l.implied, args)}
+	return &raftLogger{l.Logger, l.handler, slices.Concat(l.implied, args)}
 }

@@ -30,7 +30,7 @@ func TestNode_SoleVoterLeadsImmediately(t *testing.T) {
 			if took := time.Since(started); took != 0 {
 				t.Errorf("election took %v, want 0", took)
 			}
-			callSequencer(t, n)
+			openSession(t, n)
 			shutdown(t, n)
 		}
 		time.Sleep(3 * time.Hour) // let Raft's timers expire

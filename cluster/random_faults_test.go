@@ -37,7 +37,7 @@ func runRandomFaults(t *testing.T, seed uint64) {
 	cfg.Storage = reusableStorage{storage}
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
-	callSequencer(t, n)
+	openSession(t, n)
 	log.onStore(func(_ []*raft.Log, store func() error) error {
 		time.Sleep(time.Millisecond)
 		switch {

@@ -53,17 +53,17 @@ func (n *Node) Ask(ctx context.Context, query []byte) (response []byte, err erro
 }
 
 // retryOnLeader retries a read-only request on ErrNotLeader until ctx is done.
-func (n *Node) retryOnLeader(ctx context.Context, ask func() error) error {
+func (n *Node) retryOnLeader(ctx context.Context, request func() error) error {
 	for {
 		changed := n.changes.wait()
 		if err := n.stopErr(); err != nil {
 			return err
 		}
-		if err := ask(); !errors.Is(err, ErrNotLeader) {
+		if err := request(); !errors.Is(err, ErrNotLeader) {
 			return err
 		}
-		if ended := awaitChange(ctx, changed); ended != nil {
-			return n.noLeaderError(ended)
+		if ctxErr := awaitChange(ctx, changed); ctxErr != nil {
+			return n.noLeaderError(ctxErr)
 		}
 	}
 }
@@ -78,11 +78,11 @@ func (n *Node) handleQuery(query []byte) ([]byte, error) {
 // queryLeader sends a read-only request to the leader. It fails with ErrNotLeader
 // or the error of ctx.
 func (n *Node) queryLeader(ctx context.Context, req *forwardRequest) (*forwardResponse, error) {
-	r := n.batcher.leader()
-	if r == nil {
+	conn := n.batcher.leaderConn()
+	if conn == nil {
 		return nil, ErrNotLeader
 	}
-	reply, err := r.roundTrip(ctx, req)
+	reply, err := conn.roundTrip(ctx, req)
 	if err != nil {
 		return nil, cmp.Or(ctx.Err(), ErrNotLeader)
 	}
@@ -121,7 +121,7 @@ func (inst *raftInstance) quorumAckedSince(id string, term uint64, since time.Ti
 			continue
 		}
 		voters++
-		if string(s.ID) == id || inst.trans.ackedSince(s.ID, term, since) {
+		if string(s.ID) == id || inst.transport.ackedSince(s.ID, term, since) {
 			acks++
 		}
 	}
@@ -137,7 +137,7 @@ func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 	n.replica.watchers.Add(1)
 	defer n.replica.watchers.Add(-1)
 	for {
-		moved := n.replica.advanced.wait()
+		advanced := n.replica.advanced.wait()
 		if n.Applied() >= index {
 			return nil
 		}
@@ -146,9 +146,9 @@ func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 		}
 
 		select {
-		case <-moved:
+		case <-advanced:
 		case <-n.stop:
-		case <-n.parking.parked:
+		case <-n.haltState.halted:
 		case <-ctx.Done():
 			return n.withDiskFault(ctx.Err())
 		}

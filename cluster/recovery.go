@@ -20,7 +20,7 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		g, err := newFaultHandlingLogStore(log, DefaultTrailingBytes)
 		if err == nil {
-			err = g.check(flushedLogPosition{index: at.Index, term: at.Term}, at.Index)
+			err = g.checkConsistency(flushedLogPosition{index: at.Index, term: at.Term}, at.Index)
 		}
 		var last uint64
 		if err == nil {
@@ -101,7 +101,7 @@ func (n *Node) fence(reason string) {
 		if n.cfg.Dir != "" {
 			err = errors.Join(err, disk.WriteFile(filepath.Join(n.cfg.Dir, fencedFile), strings.NewReader(reason)))
 		}
-		_ = n.parking.park(err) // the supervisor steps down
+		_ = n.haltState.halt(err) // the supervisor steps down
 	})
 }
 
@@ -124,7 +124,7 @@ func (n *Node) beforeBootstrap(ctx context.Context) (restored bool, err error) {
 		return false, err
 	}
 
-	n.waits.clear()
+	n.availability.clear()
 	n.flusher.lock()
 	defer n.flusher.unlock()
 	if err := n.cfg.BeforeBootstrap(ctx, log); err != nil {

@@ -33,7 +33,7 @@ const (
 // [store.Run.PayloadLost]). If the search fails or the node has peers, the repair
 // fails instead, and a later read or flush retries it.
 func (n *Node) Repair(ctx context.Context, cause error) bool {
-	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.busy.lock(ctx) != nil {
+	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.commitLock.lock(ctx) != nil {
 		return false
 	}
 	defer n.flusher.unlock()
@@ -42,7 +42,7 @@ func (n *Node) Repair(ctx context.Context, cause error) bool {
 
 func (f *stateFlusher) repairLocked(cause error) bool {
 	n := f.node
-	if !errors.Is(cause, store.ErrCorrupt) || n.cfg.Eviction == nil || n.parking.err() != nil || time.Now().Before(f.repairAfter) {
+	if !errors.Is(cause, store.ErrCorrupt) || n.cfg.Eviction == nil || n.haltState.err() != nil || time.Now().Before(f.repairAfter) {
 		return false
 	}
 	storage, ok := n.cfg.Eviction.Source.(runRepairer)

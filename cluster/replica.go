@@ -122,8 +122,8 @@ func (r *replica) prepare(b *store.Batch) (leading bool) {
 // initSingleNode appends a command to b that gives a single node its cluster ID and
 // raises its data format version to level. It does nothing if the node already has
 // an ID and at least that version.
-func initSingleNode(b *store.Batch, known store.Meta, level uint16) {
-	if known.Cluster != "" && known.Level >= level {
+func initSingleNode(b *store.Batch, meta store.Meta, level uint16) {
+	if meta.Cluster != "" && meta.Level >= level {
 		return
 	}
 	set := &store.SetCluster{ID: uuid.NewString(), Level: level}
@@ -131,8 +131,8 @@ func initSingleNode(b *store.Batch, known store.Meta, level uint16) {
 }
 
 func isSynchronized(c Clock) bool {
-	s, knows := c.(clock.SyncStatusReporter)
-	return knows && s.Synchronised()
+	s, ok := c.(clock.SyncStatusReporter)
+	return ok && s.Synchronised()
 }
 
 // apply applies a log entry to the state, converting a panic into an error.
@@ -152,14 +152,14 @@ func (r *replica) apply(l *raft.Log, b *store.Batch) (results []store.Result, er
 	}
 
 	r.setApplied(l.Index)
-	r.clocks.applied(b.Wall, r.state.Meta().Elapsed)
+	r.clocks.recordApplied(b.Wall, r.state.Meta().Elapsed)
 	r.onChange(r.state)
 	return results, nil
 }
 
-// configure applies the Raft membership change at the given log position. A term of
+// applyConfiguration applies the Raft membership change at the given log position. A term of
 // 0 means unknown: the members are then stored without advancing the applied index.
-func (r *replica) configure(index, term uint64, c raft.Configuration) {
+func (r *replica) applyConfiguration(index, term uint64, c raft.Configuration) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
@@ -189,7 +189,7 @@ func (r *replica) replace(state *store.State, configuration []byte) {
 	r.state, r.configuration = state, configuration
 	meta := state.Meta()
 	r.setApplied(meta.Index)
-	r.clocks.applied(meta.Wall, meta.Elapsed)
+	r.clocks.recordApplied(meta.Wall, meta.Elapsed)
 	if !first && r.cfg.OnReplace != nil {
 		r.cfg.OnReplace()
 	}
@@ -203,24 +203,24 @@ func (r *replica) setApplied(index uint64) {
 	}
 }
 
-// lead records whether this node is the leader, and calls the OnLead hook if that
-// changed. The given function runs before the hook, under the same state lock. If
-// the function or the hook panics, the node halts and lead returns false.
-func (r *replica) lead(leading bool, first func()) (ok bool) {
+// setLeading records whether this node is the leader, and calls the OnLead hook if that
+// changed. beforeHook runs first, under the same state lock. If
+// either panics, the node halts and setLeading returns false.
+func (r *replica) setLeading(leading bool, beforeHook func()) (ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	ok = true
 	defer r.recoverHook("OnLead", &ok)
 
-	first()
+	beforeHook()
 	if r.leading.Swap(leading) != leading && r.cfg.OnLead != nil {
 		r.cfg.OnLead(r.state, leading)
 	}
 	return ok
 }
 
-// drop calls the OnDrop hook after a proposed log entry failed to commit.
-func (r *replica) drop() {
+// notifyDropped calls the OnDrop hook after a proposed log entry failed to commit.
+func (r *replica) notifyDropped() {
 	if r.cfg.OnDrop == nil {
 		return
 	}
@@ -239,6 +239,6 @@ func (r *replica) drop() {
 func (r *replica) recoverHook(hook string, ok *bool) {
 	if p := recover(); p != nil {
 		*ok = false
-		_ = r.parking.park(fmt.Errorf("%s panicked: %v\n%s", hook, p, debug.Stack())) // reported by Status
+		_ = r.parking.halt(fmt.Errorf("%s panicked: %v\n%s", hook, p, debug.Stack())) // reported by Status
 	}
 }

@@ -24,17 +24,17 @@ func Alone(configuration []byte) (nodeID string, err error) {
 // nodeID as the only member.
 //
 // It fails with [ErrConflict] if dir already has a log, or with [ErrDamaged].
-func Restored(dir string, at store.Meta, nodeID string) (configuration []byte, err error) {
+func Restored(dir string, meta store.Meta, nodeID string) (configuration []byte, err error) {
 	log, err := openLog(dir, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, log.Close()) }()
-	return RestoredLog(log, at, nodeID)
+	return RestoredLog(log, meta, nodeID)
 }
 
 // RestoredLog is like [Restored] for an open log.
-func RestoredLog(log LogStore, at store.Meta, nodeID string) (configuration []byte, err error) {
+func RestoredLog(log LogStore, meta store.Meta, nodeID string) (configuration []byte, err error) {
 	last, err := log.LastIndex()
 	if err != nil {
 		return nil, corruptf("read last index of the log: %v", err)
@@ -45,15 +45,15 @@ func RestoredLog(log LogStore, at store.Meta, nodeID string) (configuration []by
 
 	// Start in the backup's term, and mark the backup as an installed snapshot so
 	// that the empty log is accepted.
-	if err := log.SetUint64(termKey, at.Term); err != nil {
+	if err := log.SetUint64(termKey, meta.Term); err != nil {
 		return nil, fmt.Errorf("write term: %w", err)
 	}
-	if err := log.SetUint64(installedKey, at.Index); err != nil {
+	if err := log.SetUint64(installedKey, meta.Index); err != nil {
 		return nil, fmt.Errorf("write snapshot index to the log: %w", err)
 	}
 
-	alone := raft.Server{ID: raft.ServerID(nodeID), Address: raft.ServerAddress(nodeID), Suffrage: raft.Voter}
-	return encodeConfiguration(at.Index, raft.Configuration{Servers: []raft.Server{alone}}), nil
+	server := raft.Server{ID: raft.ServerID(nodeID), Address: raft.ServerAddress(nodeID), Suffrage: raft.Voter}
+	return encodeConfiguration(meta.Index, raft.Configuration{Servers: []raft.Server{server}}), nil
 }
 
 // termKey is Raft's stable store key for the current term.

@@ -21,15 +21,15 @@ func (b *commandBatcher) run(s *batchSenderPool) {
 			return
 		}
 
-		bt, r, to := b.nextBatch(s)
+		bt, r, remote := b.nextBatch(s)
 		if bt == nil {
 			s.token <- struct{}{} // let the other senders exit
 			return
 		}
 		if r == nil {
-			settle := b.forward(bt, to)
+			awaitReply := b.forward(bt, remote)
 			s.token <- struct{}{}
-			settle()
+			awaitReply()
 			continue
 		}
 
@@ -38,11 +38,11 @@ func (b *commandBatcher) run(s *batchSenderPool) {
 		future, err := b.send(s, bt, r)
 		s.token <- struct{}{}
 		if future != nil {
-			err = classify(outcomeOf(future))
+			err = classifyRaftError(awaitOutcome(future))
 		}
 
 		if dropped := b.finish(bt, err); dropped && len(bt.body.Commands) > 0 {
-			b.node.replica.drop()
+			b.node.replica.notifyDropped()
 			if errors.Is(err, ErrNotLeader) && !b.backOff() {
 				return
 			}
@@ -70,11 +70,11 @@ func (b *commandBatcher) backOff() bool {
 // nextBatch waits for queued commands and returns them as a batch, along with its
 // destination. That is the local Raft on the leader, and the connection to the
 // leader on a follower. A nil batch means that the sender must exit.
-func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, to *peerConn) {
+func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
 	for {
 		select {
 		case <-s.retired:
-			b.wakeup.wake() // pass the signal on to the next group
+			b.wakeup.wake() // pass the signal on to the next pool
 			return nil, nil, nil
 		default:
 		}
@@ -82,8 +82,8 @@ func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *ra
 		if b.hasWork() {
 			// Yield so that callers who just got results can join this batch.
 			runtime.Gosched()
-			if bt, r, to = b.take(); bt != nil {
-				return bt, r, to
+			if bt, r, remote = b.takeBatch(); bt != nil {
+				return bt, r, remote
 			}
 		}
 
@@ -107,11 +107,11 @@ func (b *commandBatcher) hasWorkLocked() bool {
 	if b.raft == nil && b.remote == nil {
 		return false
 	}
-	return b.kicked || len(b.reports.waiters) > 0 || len(b.intake.waiters) > 0 && !b.node.flusher.full()
+	return b.kicked || len(b.reports.waiters) > 0 || len(b.intake.waiters) > 0 && !b.node.flusher.throttlesIntake()
 }
 
-// take builds a batch from the queued calls, or returns nil if there is no work.
-func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) {
+// takeBatch builds a batch from the queued calls, or returns nil if there is no work.
+func (b *commandBatcher) takeBatch() (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 
@@ -121,60 +121,60 @@ func (b *commandBatcher) take() (bt *proposalBatch, r *raft.Raft, to *peerConn) 
 	b.kicked = false
 
 	bt = &proposalBatch{started: time.Now(), released: make(chan struct{})}
-	left := b.reports.move(bt, b.node.cfg.MaxBatchBytes)
-	if !b.node.flusher.full() {
-		b.intake.move(bt, b.intakeCapacityLocked(left))
+	remaining := b.reports.moveTo(bt, b.node.cfg.MaxBatchBytes)
+	if !b.node.flusher.throttlesIntake() {
+		b.intake.moveTo(bt, b.intakeCapacityLocked(remaining))
 	}
 
 	bt.body.Commands = make([]store.Command, len(bt.waiters))
-	for i, w := range bt.waiters {
-		w.queued = false
-		bt.body.Commands[i] = w.cmd
+	for i, p := range bt.waiters {
+		p.queued = false
+		bt.body.Commands[i] = p.cmd
 	}
 	b.inflight = append(b.inflight, bt)
 	return bt, b.raft, b.remote
 }
 
-// sharedBatchFactor limits the size of a batch of reports and one large call, as a
+// sharedBatchFactor limits the size of a batch of results and one large call, as a
 // multiple of MaxBatchBytes. Beyond it, a separate fsync adds little to the write.
 const sharedBatchFactor = 4
 
 // intakeCapacityLocked returns how many bytes of new work, such as enqueues, may be
-// added to a batch. The results of finished attempts are added first. left is the
-// space that remains after them, and may be negative.
+// added to a batch. The results of finished attempts are added first. remaining is
+// the space left after them, and may be negative.
 //
 // If no more results are waiting, the batch may exceed its normal size to fit one
 // command of new work. Otherwise bulk enqueues and their results would go in
 // alternate batches, doubling the fsyncs.
-func (b *commandBatcher) intakeCapacityLocked(left int) int {
+func (b *commandBatcher) intakeCapacityLocked(remaining int) int {
 	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
-		return left
+		return remaining
 	}
 	limit := b.node.cfg.MaxBatchBytes
-	used, oldest := limit-left, b.intake.waiters[0].size
+	used, oldest := limit-remaining, b.intake.waiters[0].size
 	if used+oldest > min(sharedBatchFactor*limit, MaxEntryBytes) {
-		return left
+		return remaining
 	}
-	return max(left, oldest)
+	return max(remaining, oldest)
 }
 
-// move transfers queued commands to bt while they fit in capacity bytes, and
+// moveTo transfers queued commands to bt while they fit in capacity bytes, and
 // returns the capacity left. An empty batch accepts its first command whatever the size.
-func (l *proposalQueue) move(bt *proposalBatch, capacity int) (left int) {
+func (q *proposalQueue) moveTo(bt *proposalBatch, capacity int) (remaining int) {
 	n := 0
-	for _, w := range l.waiters {
-		if w.size > capacity && (n > 0 || len(bt.waiters) > 0) {
+	for _, p := range q.waiters {
+		if p.size > capacity && (n > 0 || len(bt.waiters) > 0) {
 			break
 		}
-		capacity -= w.size
-		l.bytes -= w.size
+		capacity -= p.size
+		q.bytes -= p.size
 		n++
 	}
 
-	bt.waiters = append(bt.waiters, l.waiters[:n]...)
-	clear(l.waiters[:n])
-	l.waiters = l.waiters[n:]
-	l.taken += min(n, 1)
+	bt.waiters = append(bt.waiters, q.waiters[:n]...)
+	clear(q.waiters[:n])
+	q.waiters = q.waiters[n:]
+	q.batchesTaken += min(n, 1)
 	return capacity
 }
 
@@ -209,12 +209,12 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 		return
 	}
 	b.mu.Lock()
-	past := b.lastReleased
+	previous := b.lastReleased
 	b.mu.Unlock()
 
-	if past != nil {
+	if previous != nil {
 		select {
-		case <-past:
+		case <-previous:
 		case <-s.retired:
 		}
 	}
@@ -233,8 +233,8 @@ func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, da
 	return true
 }
 
-// outcomeOf waits for a Raft log entry and returns its commit or apply error.
-func outcomeOf(future raft.ApplyFuture) error {
+// awaitOutcome waits for a Raft log entry and returns its commit or apply error.
+func awaitOutcome(future raft.ApplyFuture) error {
 	if err := future.Error(); err != nil {
 		return err
 	}

@@ -40,8 +40,8 @@ func (s *proposalSequencer) end(seq uint64) {
 	}
 }
 
-// acked returns the lowest sequence number whose command may still be retried.
-func (s *proposalSequencer) acked() uint64 {
+// lowestUnfinished returns the lowest sequence number whose command may still be retried.
+func (s *proposalSequencer) lowestUnfinished() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.low
@@ -61,7 +61,7 @@ func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, er
 		return store.Result{}, err
 	}
 	if n.replaying.Load() {
-		return n.enterOne(cmd)
+		return n.replayCommand(cmd)
 	}
 	return n.batcher.propose(ctx, cmd)
 }
@@ -76,9 +76,9 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 		// An abandoned attempt can arrive after its retry, so each attempt is
 		// conditional on there being no newer session.
 		res, err := n.retry(ctx, func() (store.Result, error) {
-			try := open
-			try.Below = n.replica.meta().Session + 1
-			return n.Propose(ctx, store.Command{Kind: store.KindOpenSession, Open: &try})
+			attempt := open
+			attempt.Below = n.replica.meta().Session + 1
+			return n.Propose(ctx, store.Command{Kind: store.KindOpenSession, Open: &attempt})
 		})
 
 		if err == nil && res.Code == store.CodeConflict {
@@ -113,7 +113,7 @@ func (n *Node) Call(ctx context.Context, cmd store.Command) (store.Result, error
 	cmd.Session, cmd.Seq = s.id, s.begin()
 	defer s.end(cmd.Seq)
 	return n.retry(ctx, func() (store.Result, error) {
-		cmd.Ack = s.acked()
+		cmd.Ack = s.lowestUnfinished()
 		res, err := n.Propose(ctx, cmd)
 		cmd.Again = cmd.Again || errors.Is(err, ErrOutcomeUnknown)
 		return res, err
@@ -126,16 +126,16 @@ func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, err
 	return n.retry(ctx, func() (store.Result, error) { return n.Propose(ctx, cmd) })
 }
 
-// retry repeats try for as long as there is no leader or an attempt's outcome is
+// retry repeats attempt for as long as there is no leader or an attempt's outcome is
 // unknown. It stops when ctx is done or the node stops.
-func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (store.Result, error) {
+func (n *Node) retry(ctx context.Context, attempt func() (store.Result, error)) (store.Result, error) {
 	// An unknown outcome takes precedence over later errors, because that attempt
 	// may have committed.
 	var unknownErr error
-	alone := false // the last completed attempt found no leader
+	leaderless := false // the last completed attempt found no leader
 	for {
 		changed := n.changes.wait()
-		res, err := try()
+		res, err := attempt()
 		if err == nil {
 			return res, nil
 		}
@@ -144,58 +144,59 @@ func (n *Node) retry(ctx context.Context, try func() (store.Result, error)) (sto
 		}
 
 		// After an unknown outcome, retry on any error: only a result resolves it.
-		ended := ctx.Err()
-		alone = errors.Is(err, ErrNotLeader) || alone && ended != nil
+		ctxErr := ctx.Err()
+		leaderless = errors.Is(err, ErrNotLeader) || leaderless && ctxErr != nil
 		switch {
-		case errors.Is(err, ErrClosed), errors.Is(err, ErrParked), ended != nil && !alone:
+		case errors.Is(err, ErrClosed), errors.Is(err, ErrParked), ctxErr != nil && !leaderless:
 			return res, cmp.Or(unknownErr, err)
-		case alone, unknownErr != nil:
+		case leaderless, unknownErr != nil:
 			// Retry.
 		default:
 			return res, err
 		}
 
-		if ended == nil {
-			ended = awaitChange(ctx, changed)
+		if ctxErr == nil {
+			ctxErr = awaitChange(ctx, changed)
 		}
 		switch {
-		case ended == nil:
-		case alone:
-			return res, cmp.Or(unknownErr, n.noLeaderError(ended))
+		case ctxErr == nil:
+		case leaderless:
+			return res, cmp.Or(unknownErr, n.noLeaderError(ctxErr))
 		default:
-			return res, cmp.Or(unknownErr, ended)
+			return res, cmp.Or(unknownErr, ctxErr)
 		}
 	}
 }
 
 // noLeaderError explains why no leader was found before a context was done.
-func (n *Node) noLeaderError(ended error) error {
-	known := "the Raft log is not open"
+func (n *Node) noLeaderError(ctxErr error) error {
+	reason := "the Raft log is not open"
 	if fault := n.health.fault(); fault != nil {
-		known = "this node cannot lead and has not found another leader"
-		ended = n.withDiskFault(ended)
-	} else if waits := n.waits.current(); waits != "" {
-		known = waits
+		reason = "this node cannot lead and has not found another leader"
+		ctxErr = n.withDiskFault(ctxErr)
+	} else if waits := n.availability.current(); waits != "" {
+		reason = waits
 	} else if inst := n.inst.Load(); inst != nil {
-		known = fmt.Sprintf("no leader was elected in Raft term %d", inst.raft.CurrentTerm())
+		reason = fmt.Sprintf("no leader was elected in Raft term %d", inst.raft.CurrentTerm())
 		if _, id := inst.raft.LeaderWithID(); id != "" {
-			known = fmt.Sprintf("node %q won term %d but is not responding", id, inst.raft.CurrentTerm())
+			reason = fmt.Sprintf("node %q won term %d but is not responding", id, inst.raft.CurrentTerm())
 		} else if last := inst.raft.LastContact(); !last.IsZero() {
-			known += fmt.Sprintf(", last leader contact %v ago", time.Since(last).Round(time.Millisecond))
+			reason += fmt.Sprintf(", last leader contact %v ago", time.Since(last).Round(time.Millisecond))
 		}
 	}
-	return fmt.Errorf("%w: %s: %w", ErrNotLeader, known, ended)
+	return fmt.Errorf("%w: %s: %w", ErrNotLeader, reason, ctxErr)
 }
 
-func (n *Node) withDiskFault(ended error) error {
+func (n *Node) withDiskFault(ctxErr error) error {
 	if fault := n.health.fault(); fault != nil {
-		return fmt.Errorf("%w: %w", fault, ended)
+		return fmt.Errorf("%w: %w", fault, ctxErr)
 	}
-	return ended
+	return ctxErr
 }
 
 const retryInterval = 50 * time.Millisecond
 
+// awaitChange waits until changed is closed, for at most retryInterval.
 func awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	timer := time.NewTimer(retryInterval)
 	defer timer.Stop()

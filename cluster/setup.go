@@ -217,18 +217,18 @@ func (c Setup) withDefaults() (Setup, error) {
 		c.Logger = slog.New(slog.DiscardHandler)
 	}
 
-	var found validationErrors
+	var errs validationErrors
 	if c.Cluster != nil {
-		c.Cluster = c.Cluster.withTimers(c.Heartbeat, c.Election, c.Lease)
+		c.Cluster = c.Cluster.withTimeouts(c.Heartbeat, c.Election, c.Lease)
 		c.Heartbeat, c.Election, c.Lease = c.Cluster.Heartbeat, c.Cluster.Election, c.Cluster.Lease
 		if err := c.Cluster.Validate(c.ID); err != nil {
-			found = append(found, err)
+			errs = append(errs, err)
 		}
 	} else {
-		found.checkTimeouts(c.Heartbeat, c.Election, c.Lease)
+		errs.checkTimeouts(c.Heartbeat, c.Election, c.Lease)
 	}
 
-	rejectIf := found.addIf
+	rejectIf := errs.addIf
 	rejectIf(c.ID == "", "ID is required")
 	rejectIf(c.Eviction != nil && c.Eviction.CacheBytes < 0, "Eviction.CacheBytes must not be negative")
 	rejectIf(c.Storage == nil, "Storage is required")
@@ -236,17 +236,17 @@ func (c Setup) withDefaults() (Setup, error) {
 	rejectIf(c.MaxLevel > store.FormatLevel, "MaxLevel must be at most %d, got %d", store.FormatLevel, c.MaxLevel)
 	rejectIf(c.Depth < 1 || c.Depth > 4, "Depth must be between 1 and 4, got %d", c.Depth)
 	rejectIf(c.MaxWaiting < 0 || c.MaxUnflushed < 0 || c.TrailingBytes < 0, "MaxWaiting, MaxUnflushed and TrailingBytes must not be negative")
-	return c, errors.Join(found...)
+	return c, errors.Join(errs...)
 }
 
-// withTimers returns a private copy of c with defaults, using the given timeouts
+// withTimeouts returns a private copy of c with defaults, using the given timeouts
 // where c sets none.
-func (c *Config) withTimers(heartbeat, election, lease time.Duration) *Config {
-	own := *c
-	own.Peers, own.Join = slices.Clone(own.Peers), slices.Clone(own.Join)
-	own.MaxClockSkew = cmp.Or(own.MaxClockSkew, DefaultMaxClockSkew)
-	own.Heartbeat, own.Election, own.Lease = cmp.Or(own.Heartbeat, heartbeat), cmp.Or(own.Election, election), cmp.Or(own.Lease, lease)
-	return &own
+func (c *Config) withTimeouts(heartbeat, election, lease time.Duration) *Config {
+	clone := *c
+	clone.Peers, clone.Join = slices.Clone(clone.Peers), slices.Clone(clone.Join)
+	clone.MaxClockSkew = cmp.Or(clone.MaxClockSkew, DefaultMaxClockSkew)
+	clone.Heartbeat, clone.Election, clone.Lease = cmp.Or(clone.Heartbeat, heartbeat), cmp.Or(clone.Election, election), cmp.Or(clone.Lease, lease)
+	return &clone
 }
 
 // singleNodeTimeout keeps Raft's timers from waking an idle single node.

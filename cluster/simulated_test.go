@@ -252,9 +252,9 @@ func TestMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
 			}
 		}
 		c.start("n", cluster.Config{Join: []string{"a:1", "b:1", "c:1"}})
-		for hint := 0; hint < len(c.nodes) && t.Context().Err() == nil; time.Sleep(time.Millisecond) {
+		for reporting := 0; reporting < len(c.nodes) && t.Context().Err() == nil; time.Sleep(time.Millisecond) {
 			wrote := 0
-			hint = 0
+			reporting = 0
 			for _, node := range c.nodes {
 				if node.Members() == nil {
 					continue // not joined yet
@@ -266,12 +266,12 @@ func TestMembers_ReportsVoterOnlyOnceCommitted(t *testing.T) {
 				}
 				for _, m := range node.Members() {
 					if m.ID == "n" && m.Voter {
-						hint++
+						reporting++
 					}
 				}
 			}
-			if hint > 0 && wrote < 3 {
-				t.Fatalf("%d nodes report a voter whose promotion is in only %d of 4 logs", hint, wrote)
+			if reporting > 0 && wrote < 3 {
+				t.Fatalf("%d nodes report a voter whose promotion is in only %d of 4 logs", reporting, wrote)
 			}
 		}
 	}, "a", "b", "c")
@@ -311,13 +311,13 @@ func TestCall_ExplainsMissingLeader(t *testing.T) {
 		openSessionOn(c.testCluster, id)
 		c.partition(id, true)
 		time.Sleep(5 * time.Second)
-		for name, ask := range map[string]func(context.Context) error{
+		for name, call := range map[string]func(context.Context) error{
 			"call":  func(ctx context.Context) error { _, err := n.Call(ctx, enqueue(1, 10)); return err },
 			"read":  n.Confirmed,
 			"other": func(ctx context.Context) error { return n.Remove(ctx, "zz") },
 		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-			err := ask(ctx)
+			err := call(ctx)
 			cancel()
 			if !errors.Is(err, cluster.ErrNotLeader) || !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("%s: got %v, want ErrNotLeader and DeadlineExceeded", name, err)
@@ -606,7 +606,7 @@ func TestNode_FailedRaftStartLeaksNothing(t *testing.T) {
 		unreadable := func(uint64, *raft.Log, func() error) error { return syscall.EIO }
 		f.get.Store(&unreadable)
 		f.onStore(func([]*raft.Log, func() error) error { return syscall.EIO })
-		callSequencer(t, c.nodes["a"])
+		openSession(t, c.nodes["a"])
 		time.Sleep(30 * time.Second)
 		if err := n.Status().Parked; !errors.Is(err, cluster.ErrDamaged) {
 			t.Errorf("parked: got %v, want %v", err, cluster.ErrDamaged)

@@ -91,8 +91,8 @@ func (s *snapshotStore) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error
 
 // copyTo writes a snapshot of Storage to f and rewinds it.
 func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
-	s.node.flusher.copying.RLock()
-	defer s.node.flusher.copying.RUnlock()
+	s.node.flusher.snapshotMu.RLock()
+	defer s.node.flusher.snapshotMu.RUnlock()
 
 	at, config, err := s.node.cfg.Storage.Backup(f)
 	if err != nil {
@@ -111,62 +111,62 @@ func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
 }
 
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {
-	return &snapshotSink{to: s, meta: raft.SnapshotMeta{
+	return &snapshotSink{store: s, meta: raft.SnapshotMeta{
 		Version: version, ID: incomingID, Index: index, Term: term, Configuration: c, ConfigurationIndex: at,
 	}}, nil
 }
 
 // snapshotSink receives a leader's snapshot. Local snapshots write no data to it.
 type snapshotSink struct {
-	to   *snapshotStore
-	meta raft.SnapshotMeta
-	body *tempFile
+	store *snapshotStore
+	meta  raft.SnapshotMeta
+	body  *tempFile
 }
 
-func (k *snapshotSink) ID() string { return k.meta.ID }
+func (s *snapshotSink) ID() string { return s.meta.ID }
 
-func (k *snapshotSink) Write(b []byte) (int, error) {
-	if k.body == nil {
-		f, err := newTempFile(k.to.node.cfg.Dir)
+func (s *snapshotSink) Write(b []byte) (int, error) {
+	if s.body == nil {
+		f, err := newTempFile(s.store.node.cfg.Dir)
 		if err != nil {
 			return 0, err
 		}
-		k.body = &f
+		s.body = &f
 	}
 
-	n, err := k.body.Write(b)
-	k.meta.Size += int64(n)
+	n, err := s.body.Write(b)
+	s.meta.Size += int64(n)
 	return n, err
 }
 
 // Close implements [raft.SnapshotSink]. It durably records that the received
 // snapshot is about to replace the log. It runs on Raft's main goroutine, so the
 // log cannot change meanwhile.
-func (k *snapshotSink) Close() error {
-	if k.body == nil {
+func (s *snapshotSink) Close() error {
+	if s.body == nil {
 		return nil
 	}
 
-	if inst := k.to.node.inst.Load(); inst != nil {
-		if inst.trans.has(k.meta.Index, k.meta.Term) { // became stale during the transfer
-			return errors.Join(errStaleSnapshot, k.Cancel())
+	if inst := s.store.node.inst.Load(); inst != nil {
+		if inst.transport.hasEntriesThrough(s.meta.Index, s.meta.Term) { // became stale during the transfer
+			return errors.Join(errStaleSnapshot, s.Cancel())
 		}
-		if err := inst.guard.beginInstall(k.meta.Index); err != nil {
-			return errors.Join(err, k.Cancel())
+		if err := inst.guard.beginInstall(s.meta.Index); err != nil {
+			return errors.Join(err, s.Cancel())
 		}
 	}
 
-	k.to.mu.Lock()
-	defer k.to.mu.Unlock()
-	k.to.incoming, k.to.file = &k.meta, k.body.Name()
-	return k.body.File.Close()
+	s.store.mu.Lock()
+	defer s.store.mu.Unlock()
+	s.store.incoming, s.store.file = &s.meta, s.body.Name()
+	return s.body.File.Close()
 }
 
-func (k *snapshotSink) Cancel() error {
-	if k.body == nil {
+func (s *snapshotSink) Cancel() error {
+	if s.body == nil {
 		return nil
 	}
-	return k.body.Close()
+	return s.body.Close()
 }
 
 // tempFile is a temporary file that is deleted on Close.
@@ -180,18 +180,18 @@ func newTempFile(dir string) (tempFile, error) {
 	return tempFile{f}, nil
 }
 
-func (s tempFile) Close() error { return errors.Join(s.File.Close(), os.Remove(s.Name())) }
+func (f tempFile) Close() error { return errors.Join(f.File.Close(), os.Remove(f.Name())) }
 
 // storageSnapshot implements [raft.FSMSnapshot] by flushing Storage.
 type storageSnapshot struct{ node *Node }
 
-func (r storageSnapshot) Persist(to raft.SnapshotSink) error {
-	k, ours := to.(*snapshotSink)
-	if !ours {
+func (s storageSnapshot) Persist(to raft.SnapshotSink) error {
+	sink, ok := to.(*snapshotSink)
+	if !ok {
 		return errors.New("unexpected snapshot sink type")
 	}
-	r.node.replica.advance(k.meta.Index, k.meta.Term)                      // the last entry may be a no-op
-	return r.node.flusher.flushThrough(context.Background(), k.meta.Index) //nolint:forbidigo // Raft passes no context
+	s.node.replica.advance(sink.meta.Index, sink.meta.Term)                   // the last entry may be a no-op
+	return s.node.flusher.flushThrough(context.Background(), sink.meta.Index) //nolint:forbidigo // Raft passes no context
 }
 
-func (r storageSnapshot) Release() {}
+func (s storageSnapshot) Release() {}

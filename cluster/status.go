@@ -52,12 +52,12 @@ type Status struct {
 func (n *Node) Status() Status {
 	s := Status{
 		ID: n.cfg.ID, Applied: n.Applied(), Flushed: n.flusher.position().index,
-		Unflushed: int(n.flusher.rows.Load()), Skewed: n.skewed.Load(), Parked: n.parking.err(),
+		Unflushed: int(n.flusher.rows.Load()), Skewed: n.skewed.Load(), Parked: n.haltState.err(),
 	}
-	s.Waiting, s.InFlight = n.batcher.load()
+	s.Waiting, s.InFlight = n.batcher.queueLengths()
 	s.LeaderID, _ = n.leader()
 	if !n.Leading() {
-		s.Waits = n.waits.current()
+		s.Waits = n.availability.current()
 		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.stopping() && n.awaitsPromotion() {
 			s.Waits = message.AwaitingPromotion
 		}
@@ -74,7 +74,7 @@ func (n *Node) Status() Status {
 }
 
 func (n *Node) role(inst *raftInstance) Role {
-	if inst.guard.latched.Load() {
+	if inst.guard.disabled.Load() {
 		return Down // Raft's own state is stale if the disk hangs
 	}
 
@@ -100,25 +100,25 @@ func (n *Node) Term() uint64 { return n.term.Load() }
 func (n *Node) Leading() bool { return n.replica.leading.Load() }
 
 func (n *Node) leader() (id, address string) {
-	if inst := n.inst.Load(); inst != nil && !inst.guard.latched.Load() {
+	if inst := n.inst.Load(); inst != nil && !inst.guard.disabled.Load() {
 		_, leader := inst.raft.LeaderWithID()
 		id = string(leader)
 	}
-	if hint := n.follower.leaderHint.Load(); id == "" && hint != nil && n.health.fault() != nil {
+	if hint := n.connector.leaderHint.Load(); id == "" && hint != nil && n.health.fault() != nil {
 		id = *hint // a restarted Raft has no leader yet
 	}
 
 	if id == "" || n.conns == nil {
 		return id, ""
 	}
-	return id, n.conns.lookUp(id)
+	return id, n.conns.preferredAddress(id)
 }
 
 // raftRunning reports whether Raft can track the leader. It cannot while the log is
 // failing.
 func (n *Node) raftRunning() bool {
 	inst := n.inst.Load()
-	return inst != nil && !inst.guard.latched.Load()
+	return inst != nil && !inst.guard.disabled.Load()
 }
 
 // Ready blocks until a leader is known, the node has applied the entries it

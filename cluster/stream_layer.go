@@ -11,71 +11,71 @@ import (
 // raftStreamLayer implements [raft.StreamLayer]. Raft addresses are node IDs, resolved
 // on every dial.
 type raftStreamLayer struct {
-	links *connManager
-	conns chan net.Conn
-	ctx   context.Context //nolint:containedctx // canceled with Raft to abort dials
-	end   context.CancelFunc
+	manager *connManager
+	conns   chan net.Conn
+	ctx     context.Context //nolint:containedctx // canceled with Raft to abort dials
+	cancel  context.CancelFunc
 
 	open connSet // dialed and accepted
 }
 
-func (l *connManager) newLayer() *raftStreamLayer {
-	y := &raftStreamLayer{links: l, conns: make(chan net.Conn)}
-	y.ctx, y.end = context.WithCancel(l.ctx)
-	l.mu.Lock()
-	l.layer = y
-	l.mu.Unlock()
-	return y
+func (m *connManager) newStreamLayer() *raftStreamLayer {
+	layer := &raftStreamLayer{manager: m, conns: make(chan net.Conn)}
+	layer.ctx, layer.cancel = context.WithCancel(m.ctx)
+	m.mu.Lock()
+	m.layer = layer
+	m.mu.Unlock()
+	return layer
 }
 
 // offer passes a connection to Raft, or closes it if Raft has stopped.
-func (y *raftStreamLayer) offer(conn net.Conn) {
-	c := y.open.track(conn)
+func (s *raftStreamLayer) offer(conn net.Conn) {
+	c := s.open.track(conn)
 	if c == nil {
 		return
 	}
 
 	select {
-	case y.conns <- c:
-	case <-y.ctx.Done():
+	case s.conns <- c:
+	case <-s.ctx.Done():
 		_ = c.Close()
 	}
 }
 
-func (y *raftStreamLayer) Accept() (net.Conn, error) {
+func (s *raftStreamLayer) Accept() (net.Conn, error) {
 	select {
-	case c := <-y.conns:
+	case c := <-s.conns:
 		return c, nil
-	case <-y.ctx.Done():
+	case <-s.ctx.Done():
 		return nil, net.ErrClosed
 	}
 }
 
 // Close implements [net.Listener]. It also closes Raft's connections, on which Raft
 // would otherwise wait for a frozen peer.
-func (y *raftStreamLayer) Close() error {
-	y.end()
-	y.open.close()
+func (s *raftStreamLayer) Close() error {
+	s.cancel()
+	s.open.close()
 
-	y.links.mu.Lock()
-	if y.links.layer == y {
-		y.links.layer = nil
+	s.manager.mu.Lock()
+	if s.manager.layer == s {
+		s.manager.layer = nil
 	}
-	y.links.mu.Unlock()
+	s.manager.mu.Unlock()
 	return nil
 }
 
-func (y *raftStreamLayer) Addr() net.Addr { return nodeAddr(y.links.node.cfg.ID) }
+func (s *raftStreamLayer) Addr() net.Addr { return nodeAddr(s.manager.node.cfg.ID) }
 
-func (y *raftStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(y.ctx, timeout)
+func (s *raftStreamLayer) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(s.ctx, timeout)
 	defer cancel()
-	conn, err := y.links.dial(ctx, string(to), streamRaft)
+	conn, err := s.manager.dial(ctx, string(to), streamRaft)
 	if err != nil {
 		return nil, err
 	}
 
-	if c := y.open.track(conn); c != nil {
+	if c := s.open.track(conn); c != nil {
 		return c, nil
 	}
 	return nil, net.ErrClosed

@@ -54,13 +54,13 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 	for inst != nil {
 		s.serve(inst)
 
-		fault := inst.guard.failed()
-		renew := errors.Is(fault, errStaleTail)
-		if fault != nil && !renew {
+		fault := inst.guard.failure()
+		diskHealthy := errors.Is(fault, errStaleTail)
+		if fault != nil && !diskHealthy {
 			n.log.Error("raft log failed; will reopen once the disk is writable", keyError, fault)
-			n.health.failed(&StorageError{fault})
+			n.health.recordFailure(&StorageError{fault})
 		}
-		n.stepDown(s.rejection(inst))
+		n.stepDown(s.rejectionError(inst))
 
 		// close waits for in-flight entries, which a hung disk may never resolve,
 		// so release their callers first.
@@ -74,30 +74,30 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 		if fault == nil || n.stopping() {
 			return
 		}
-		inst = s.next(fault, renew)
+		inst = s.restart(fault, diskHealthy)
 	}
 }
 
-// next restarts Raft after fault has stopped it. If renew is set, the disk is
-// healthy and the first attempt is immediate. Other attempts use backoff. It
+// restart starts a new Raft instance after fault. If diskHealthy is set,
+// the first attempt is immediate. Other attempts use backoff. It
 // returns nil if the node stops or the log is corrupt.
-func (s *raftSupervisor) next(fault error, renew bool) *raftInstance {
+func (s *raftSupervisor) restart(fault error, diskHealthy bool) *raftInstance {
 	n := s.node
-	if renew {
+	if diskHealthy {
 		n.log.Debug("restarting raft", keyError, fault)
 		inst, err := s.open()
 		if err == nil {
 			return inst
 		}
 		n.log.Error("failed to reopen the Raft log", keyError, err)
-		n.health.failed(&StorageError{err})
+		n.health.recordFailure(&StorageError{err})
 		n.stepDown(n.storageRejection(&StorageError{err}))
 	}
 
 	inst := s.reopen()
 	if inst != nil {
 		n.log.Info("raft log recovered")
-		n.health.recovered()
+		n.health.recordRecovery()
 		n.batcher.reject(ErrNotLeader) // replaces the storage error
 	}
 	return inst
@@ -125,19 +125,19 @@ func (s *raftSupervisor) reopen() *raftInstance {
 			}
 		}
 		if errors.Is(err, ErrDamaged) {
-			n.stepDown(n.parking.park(err))
+			n.stepDown(n.haltState.halt(err))
 			return nil
 		}
 		n.log.Debug("raft log is still failing", keyError, err)
 	}
 }
 
-// rejection returns the error with which calls fail after a Raft instance has stopped.
-func (s *raftSupervisor) rejection(inst *raftInstance) error {
+// rejectionError returns the error with which calls fail after a Raft instance has stopped.
+func (s *raftSupervisor) rejectionError(inst *raftInstance) error {
 	if err := s.node.stopErr(); err != nil {
 		return err
 	}
-	fault := inst.guard.failed()
+	fault := inst.guard.failure()
 	if errors.Is(fault, errStaleTail) {
 		return ErrNotLeader
 	}
@@ -168,8 +168,8 @@ func (s *raftSupervisor) serve(inst *raftInstance) {
 		defer watching.Wait()
 		defer stop()
 	}
-	ends := func() {} // stops the leader's background work
-	defer func() { ends() }()
+	stopLeaderWork := func() {} // stops the leader's background work
+	defer func() { stopLeaderWork() }()
 
 	for {
 		select {
@@ -177,20 +177,20 @@ func (s *raftSupervisor) serve(inst *raftInstance) {
 			// LeaderCh keeps only the latest value, so two trues in a row mean that
 			// leadership was lost and regained.
 			n.stepDown(ErrNotLeader)
-			ends()
-			ends = func() {}
+			stopLeaderWork()
+			stopLeaderWork = func() {}
 			if leads && s.establishLeadership(inst) {
-				ends = s.lead(inst)
+				stopLeaderWork = s.startLeaderWork(inst)
 			}
-		case <-inst.leaders:
+		case <-inst.leaderChanges:
 			_, id := inst.raft.LeaderWithID()
-			if seen := n.cfg.Observe.Leader; seen != nil {
-				seen(string(id), inst.raft.CurrentTerm())
+			if observe := n.cfg.Observe.Leader; observe != nil {
+				observe(string(id), inst.raft.CurrentTerm())
 			}
 			n.changes.send()
 		case <-inst.guard.faulted:
 			return
-		case <-n.parking.parked:
+		case <-n.haltState.halted:
 			return
 		case <-n.stop:
 			return
@@ -210,7 +210,7 @@ func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 		err = n.finishMigration(inst)
 	}
 	if err != nil {
-		if !errors.Is(err, raft.ErrLeadershipLost) && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errPoisoned) && !n.stopping() {
+		if !errors.Is(err, raft.ErrLeadershipLost) && !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, errLogDisabled) && !n.stopping() {
 			n.log.Warn("new leader failed to apply earlier log entries", keyTerm, term, keyError, err)
 		}
 		return false // LeaderCh will signal again
@@ -225,14 +225,14 @@ func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 		return false // LeaderCh also signals a reelection
 	}
 
-	baseline := check.baseline()
+	baseline := check.downtimeBaseline()
 	begin := func() {
 		now := time.Now()
 		n.term.Store(term)
 		n.leaderSince.Store(&now)
 		n.clocks.start(*baseline, verified)
 	}
-	if !n.replica.lead(true, begin) {
+	if !n.replica.setLeading(true, begin) {
 		return false
 	}
 	n.batcher.lead(inst.raft)
@@ -242,15 +242,15 @@ func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 	return true
 }
 
-// lead starts the leader's background work and returns a function that stops it.
-func (s *raftSupervisor) lead(inst *raftInstance) (end func()) {
+// startLeaderWork starts the leader's background work and returns a function that stops it.
+func (s *raftSupervisor) startLeaderWork(inst *raftInstance) (end func()) {
 	n := s.node
 	if n.conns == nil {
-		return inst.guard.quiet()
+		return inst.guard.suppressIdleWakeups()
 	}
 
 	ctx, cancel := context.WithCancel(n.conns.ctx)
-	n.contacts.reset() // contacts from an earlier term are stale
+	n.peerStatuses.reset() // reports from an earlier term are stale
 	var work sync.WaitGroup
 	work.Go(func() { n.commits.run(ctx, inst) })
 	work.Go(func() { (&raftAutopilot{n, inst}).run(ctx) })

@@ -73,35 +73,35 @@ type refCount struct {
 func newRefCount() *refCount { return &refCount{unused: make(chan struct{})} }
 
 // begin adds a user, or returns false after close. On success the caller must call end.
-func (u *refCount) begin() bool {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (r *refCount) begin() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 
-	if u.closed {
+	if r.closed {
 		return false
 	}
-	u.n++
+	r.n++
 	return true
 }
 
-func (u *refCount) end() {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (r *refCount) end() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 
-	u.n--
-	if u.closed && u.n == 0 {
-		close(u.unused)
+	r.n--
+	if r.closed && r.n == 0 {
+		close(r.unused)
 	}
 }
 
 // close rejects new users and returns a channel that is closed when none remain.
-func (u *refCount) close() <-chan struct{} {
-	u.mu.Lock()
-	defer u.mu.Unlock()
+func (r *refCount) close() <-chan struct{} {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 
-	if !u.closed && u.n == 0 {
-		close(u.unused)
+	if !r.closed && r.n == 0 {
+		close(r.unused)
 	}
-	u.closed = true
-	return u.unused
+	r.closed = true
+	return r.unused
 }

@@ -22,9 +22,9 @@ func rejectedf(format string, args ...any) error {
 }
 
 // checkTerm rejects an implausible term from a corrupt or malicious peer.
-func (g *faultHandlingLogStore) checkTerm(term uint64) error {
-	if now := g.term.Load(); term > now && term-now > maxTermJump {
-		return rejectedf("peer sent implausible term %d; current term is %d", term, now)
+func (s *faultHandlingLogStore) checkTerm(term uint64) error {
+	if current := s.term.Load(); term > current && term-current > maxTermJump {
+		return rejectedf("peer sent implausible term %d; current term is %d", term, current)
 	}
 	return nil
 }
@@ -32,44 +32,44 @@ func (g *faultHandlingLogStore) checkTerm(term uint64) error {
 // checkStoredTerm returns ErrDamaged if the saved Raft term is implausibly far
 // ahead of the last entry's term. The argument is the term of the last entry
 // flushed to Storage, which the log may no longer hold.
-func (g *faultHandlingLogStore) checkStoredTerm(storage uint64) error {
-	now, err := g.inner.GetUint64(termKey)
+func (s *faultHandlingLogStore) checkStoredTerm(flushedTerm uint64) error {
+	current, err := s.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read the stored Raft term: %v", err)
 	}
 
-	last, err := g.inner.LastIndex()
+	last, err := s.inner.LastIndex()
 	if err != nil {
 		return corruptf("read last index of the log: %v", err)
 	}
 
 	var entry raft.Log
 	if last > 0 {
-		if err := g.GetLog(last, &entry); err != nil {
+		if err := s.GetLog(last, &entry); err != nil {
 			return err
 		}
 	}
 
-	if entered := max(storage, entry.Term); now > entered && now-entered > maxTermJump {
-		return corruptf("implausible stored term %d; last entry has term %d", now, entered)
+	if lastTerm := max(flushedTerm, entry.Term); current > lastTerm && current-lastTerm > maxTermJump {
+		return corruptf("implausible stored term %d; last entry has term %d", current, lastTerm)
 	}
 	return nil
 }
 
-// checkCommand rejects malformed Raft RPCs. That includes entries with a term above
+// checkRPC rejects malformed Raft RPCs. That includes entries with a term above
 // the sender's: a node that stored one would win every election or never vote again.
-func (g *faultHandlingLogStore) checkCommand(command any) error {
+func (s *faultHandlingLogStore) checkRPC(command any) error {
 	var term, last uint64
 	switch req := command.(type) {
 	case *raft.AppendEntriesRequest:
 		term, last = req.Term, req.PrevLogTerm
 		for i, entry := range req.Entries {
-			at := req.PrevLogEntry + uint64(i) + 1
-			if err := checkEntry(at, entry); err != nil {
-				return rejectedf("received invalid entry %d: %v", at, err)
+			index := req.PrevLogEntry + uint64(i) + 1
+			if err := checkEntry(index, entry); err != nil {
+				return rejectedf("received invalid entry %d: %v", index, err)
 			}
 			if entry.Term < last {
-				return rejectedf("entry %d has term %d, lower than the preceding entry's term %d", at, entry.Term, last)
+				return rejectedf("entry %d has term %d, lower than the preceding entry's term %d", index, entry.Term, last)
 			}
 			last = entry.Term
 		}
@@ -92,7 +92,7 @@ func (g *faultHandlingLogStore) checkCommand(command any) error {
 	if last > term {
 		return rejectedf("peer in Raft term %d reported a log entry from the later term %d", term, last)
 	}
-	return g.checkTerm(term)
+	return s.checkTerm(term)
 }
 
 // rejectRPC drains an RPC's body, keeping the connection usable, and responds with err.

@@ -46,7 +46,7 @@ func TestTerms_RejectsImplausibleRPCs(t *testing.T) {
 		t.Helper()
 		from := c.followers()[0]
 		now := c.leader().Status().Term
-		wire := c.nodes[from].Wire()
+		wire := c.nodes[from].RawTransport()
 		members := raft.EncodeConfiguration(c.nodes[from].Raft().GetConfiguration().Configuration())
 		for _, p := range c.peers {
 			if p.ID == from {

@@ -29,7 +29,7 @@ type raftTransport struct {
 	members func() raft.Configuration // latest configuration, committed or not
 	paused  func() bool               // see stateFlusher.applyPaused
 	done    chan struct{}             // closed by Close
-	window  applyBacklogLimiter       // owned by relay
+	backlog applyBacklogLimiter       // owned by relay
 
 	mu          sync.Mutex
 	closed      bool
@@ -43,19 +43,19 @@ type leadershipAck struct {
 	sent time.Time // when the request was sent
 }
 
-var errWithheld = errors.New("Raft RPC not sent because the local disk or the peer is unavailable")
+var errRPCNotSent = errors.New("Raft RPC not sent because the local disk or the peer is unavailable")
 
-func (t *raftTransport) withheld() bool {
-	return t.guard.latched.Load() || t.guard.stalled(t.lease)
+func (t *raftTransport) logUnavailable() bool {
+	return t.guard.disabled.Load() || t.guard.stalled(t.lease)
 }
 
 // mayCampaign reports whether this node may request votes. It must not win an
 // election while applying is paused, because a new leader applies its entire log.
-func (t *raftTransport) mayCampaign() bool { return !t.withheld() && !t.paused() }
+func (t *raftTransport) mayCampaign() bool { return !t.logUnavailable() && !t.paused() }
 
 // SetHeartbeatHandler implements [raft.Transport] and ignores the handler. Raft
 // calls it just before starting its goroutines, so it also marks the end of startup.
-func (t *raftTransport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.opened.Store(true) }
+func (t *raftTransport) SetHeartbeatHandler(func(raft.RPC)) { t.guard.raftStarted.Store(true) }
 
 func (t *raftTransport) AppendEntriesPipeline(raft.ServerID, raft.ServerAddress) (raft.AppendPipeline, error) {
 	return nil, raft.ErrPipelineReplicationNotSupported
@@ -66,8 +66,8 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 	if !heartbeat {
 		t.awaitPeer(id)
 	}
-	if t.withheld() {
-		return errWithheld
+	if t.logUnavailable() {
+		return errRPCNotSent
 	}
 
 	sent := time.Now()
@@ -110,12 +110,12 @@ const maxPeerWait = time.Minute
 
 // sendNotice sends the commit index to a follower. It fails at once if the follower
 // is known to be unreachable.
-func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (taken bool, err error) {
+func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args *raft.AppendEntriesRequest) (accepted bool, err error) {
 	t.mu.Lock()
-	lost := t.unreachable[id] != nil
+	unreachable := t.unreachable[id] != nil
 	t.mu.Unlock()
-	if lost || t.withheld() {
-		return false, errWithheld
+	if unreachable || t.logUnavailable() {
+		return false, errRPCNotSent
 	}
 	var resp raft.AppendEntriesResponse
 	err = t.Transport.AppendEntries(id, to, args, &resp)
@@ -124,15 +124,15 @@ func (t *raftTransport) sendNotice(id raft.ServerID, to raft.ServerAddress, args
 
 func (t *raftTransport) awaitPeer(id raft.ServerID) {
 	t.mu.Lock()
-	back := t.unreachable[id]
+	reachable := t.unreachable[id]
 	t.mu.Unlock()
-	if back == nil {
+	if reachable == nil {
 		return
 	}
 	timer := time.NewTimer(maxPeerWait)
 	defer timer.Stop()
 	select {
-	case <-back:
+	case <-reachable:
 	case <-timer.C:
 	}
 }
@@ -140,11 +140,11 @@ func (t *raftTransport) awaitPeer(id raft.ServerID) {
 func (t *raftTransport) setReachable(id raft.ServerID, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	switch back := t.unreachable[id]; {
-	case reached && back != nil:
-		close(back)
+	switch reachable := t.unreachable[id]; {
+	case reached && reachable != nil:
+		close(reachable)
 		delete(t.unreachable, id)
-	case !reached && back == nil && !t.closed:
+	case !reached && reachable == nil && !t.closed:
 		if t.unreachable == nil {
 			t.unreachable = make(map[raft.ServerID]chan struct{})
 		}
@@ -153,8 +153,8 @@ func (t *raftTransport) setReachable(id raft.ServerID, reached bool) {
 }
 
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
-	if t.withheld() {
-		return errWithheld
+	if t.logUnavailable() {
+		return errRPCNotSent
 	}
 	if err := t.Transport.InstallSnapshot(id, to, args, resp, data); err != nil {
 		return err
@@ -164,7 +164,7 @@ func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress,
 
 func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse) error {
 	if !t.mayCampaign() {
-		return errWithheld
+		return errRPCNotSent
 	}
 	if err := t.Transport.RequestVote(id, to, args, resp); err != nil {
 		return err
@@ -175,7 +175,7 @@ func (t *raftTransport) RequestVote(id raft.ServerID, to raft.ServerAddress, arg
 func (t *raftTransport) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	inner, ok := t.Transport.(raft.WithPreVote)
 	if !ok || !t.mayCampaign() {
-		return errWithheld
+		return errRPCNotSent
 	}
 	if err := inner.RequestPreVote(id, to, args, resp); err != nil {
 		return err
@@ -189,8 +189,8 @@ func (t *raftTransport) Close() error {
 		t.closed = true
 		close(t.done)
 	}
-	for id, back := range t.unreachable {
-		close(back)
+	for id, reachable := range t.unreachable {
+		close(reachable)
 		delete(t.unreachable, id)
 	}
 	t.mu.Unlock()
@@ -200,8 +200,8 @@ func (t *raftTransport) Close() error {
 	return nil
 }
 
-// elect starts an election immediately, so a sole voter need not wait for a timeout.
-func (t *raftTransport) elect(id raft.ServerID) {
+// startElection starts an election immediately, so a sole voter need not wait for a timeout.
+func (t *raftTransport) startElection(id raft.ServerID) {
 	req := &raft.TimeoutNowRequest{RPCHeader: raft.RPCHeader{
 		ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(id), Addr: []byte(id),
 	}}

@@ -49,8 +49,8 @@ const (
 
 // Frame size limits in bytes.
 const (
-	maxHello = 4 << 10
-	maxFrame = 2 * MaxEntryBytes
+	maxHandshakeFrame = 4 << 10
+	maxFrame          = 2 * MaxEntryBytes
 )
 
 // handshakeRequest identifies a dialing node and the connection's purpose.
@@ -74,7 +74,7 @@ type handshakeResponse struct {
 	Process       string `msg:"p"`
 	Level         uint16 `msg:"v"`           // highest supported format level
 	Bootstrapped  bool   `msg:"o"`           // the acceptor belongs to a cluster
-	Member        bool   `msg:"m"`           // the dialer's incarnation is a member
+	Member        bool   `msg:"m"`           // the dialer is a member and still has its data
 	NonMember     bool   `msg:"n,omitempty"` // the leader confirms that it is not
 	Leader        string `msg:"l"`           // "" if unknown
 	LeaderAddress string `msg:"a"`
@@ -114,7 +114,7 @@ type forwardedCommandResult struct {
 	Results []store.Result `msg:"r"`
 	Failure uint8          `msg:"f,omitempty"`
 	Text    string         `msg:"t,omitempty"`
-	Retry   int64          `msg:"d,omitempty"` // ns
+	Retry   int64          `msg:"d,omitempty"` // retry delay in ns, or the command's size for failTooLarge
 }
 
 // peerStatus is a follower's periodic report to the leader.

@@ -96,7 +96,7 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 		{store.ErrFormat, nil},
 	} {
 		var sent, got forwardedCommandResult
-		sent.fail(c.err)
+		sent.setError(c.err)
 		reply := &forwardResponse{Outcomes: []forwardedCommandResult{sent}}
 		var read forwardResponse
 		if err := parseFrame(appendFrame(nil, frameForwardResponse, reply)[5:], &read); err != nil {
@@ -114,15 +114,15 @@ func TestWire_PreservesErrorClass(t *testing.T) {
 		}
 	}
 	var o forwardedCommandResult
-	o.fail(&OverloadedError{"log", 3 * time.Second})
+	o.setError(&OverloadedError{"log", 3 * time.Second})
 	if over := new(OverloadedError); !errors.As(o.err(), &over) || over.RetryAfter != 3*time.Second || over.What != "log" {
 		t.Errorf("overloaded: %#v", o.err())
 	}
-	o.fail(&TooLargeError{Bytes: 5 << 20, Limit: MaxEntryBytes})
+	o.setError(&TooLargeError{Bytes: 5 << 20, Limit: MaxEntryBytes})
 	if large := new(TooLargeError); !errors.As(o.err(), &large) || *large != (TooLargeError{5 << 20, MaxEntryBytes}) {
 		t.Errorf("too large: %#v", o.err())
 	}
-	if o.fail(nil); o.err() != nil {
+	if o.setError(nil); o.err() != nil {
 		t.Errorf("nil became %v", o.err())
 	}
 }
@@ -141,7 +141,7 @@ func FuzzHello(f *testing.F) {
 			return
 		}
 		var h handshakeRequest
-		if err := expectFrame(in, maxHello, frameHandshakeRequest, &h); err != nil {
+		if err := expectFrame(in, maxHandshakeFrame, frameHandshakeRequest, &h); err != nil {
 			return
 		}
 		again := new(handshakeRequest)
@@ -320,7 +320,7 @@ func TestOffset_MeasuresDrift(t *testing.T) {
 	var o clockOffsetEstimator
 	const minute = int64(time.Minute)
 	begin := time.Now()
-	see := func(at, ahead int64, want float64) {
+	checkDrift := func(at, ahead int64, want float64) {
 		t.Helper()
 		for range len(o.samples) {
 			o.add(at+ahead, at+50, at+ahead+100)
@@ -332,11 +332,11 @@ func TestOffset_MeasuresDrift(t *testing.T) {
 	if got := o.drift(begin); got != 0 {
 		t.Errorf("without a sample: %v", got)
 	}
-	see(1, 1000, 0)
-	see(minute/2, 1000, 0)
-	see(minute+1, 1000+60_000, 1e-6) // 60 µs a minute
-	see(2*minute+1, 1000+120_000, 1e-6)
-	see(3*minute+1, 1000, -2e-6) // and back
+	checkDrift(1, 1000, 0)
+	checkDrift(minute/2, 1000, 0)
+	checkDrift(minute+1, 1000+60_000, 1e-6) // 60 µs a minute
+	checkDrift(2*minute+1, 1000+120_000, 1e-6)
+	checkDrift(3*minute+1, 1000, -2e-6) // and back
 }
 
 func TestMedian_TiesFavorLocalClock(t *testing.T) {

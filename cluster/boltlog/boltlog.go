@@ -23,8 +23,8 @@ import (
 
 // File names of this store and of the default one.
 const (
-	name     = "raft.db"
-	segments = "log"
+	fileName    = "raft.db"
+	segmentsDir = "log"
 )
 
 type logStore struct {
@@ -36,7 +36,7 @@ type logStore struct {
 // [cluster.ErrFolderInUse] if the log is locked, and [cluster.ErrDamaged] if it is
 // corrupt or the directory uses another log store.
 func Open(dir string) (cluster.LogStore, error) {
-	if other := filepath.Join(dir, segments); exists(other) {
+	if other := filepath.Join(dir, segmentsDir); exists(other) {
 		return nil, fmt.Errorf("%w: data directory uses a different log store: %s", cluster.ErrDamaged, other)
 	}
 
@@ -51,12 +51,12 @@ func Open(dir string) (cluster.LogStore, error) {
 		options.InitialMmapSize = 1 << 30 // only reserves address space; remapping stalls the writer
 	}
 
-	path := filepath.Join(dir, name)
+	path := filepath.Join(dir, fileName)
 	s, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, MsgpackUseNewTimeFormat: true})
-	damage, is := errors.AsType[*disk.CorruptError](err)
+	corruption, isCorrupt := errors.AsType[*disk.CorruptError](err)
 	switch {
-	case is:
-		return nil, fmt.Errorf("%w: open %s: %s", cluster.ErrDamaged, path, damage.Reason)
+	case isCorrupt:
+		return nil, fmt.Errorf("%w: open %s: %s", cluster.ErrDamaged, path, corruption.Reason)
 	case errors.Is(err, bolterrors.ErrTimeout), errors.Is(err, disk.ErrLocked):
 		return nil, fmt.Errorf("%w: %s", cluster.ErrFolderInUse, path)
 	case errors.Is(err, bolterrors.ErrInvalid), errors.Is(err, bolterrors.ErrChecksum), errors.Is(err, bolterrors.ErrVersionMismatch):

@@ -13,13 +13,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// meter records per-call latency and process CPU time.
-type meter struct {
-	took []time.Duration
-	cpu  time.Duration
+// latencyRecorder records per-call latency and process CPU time.
+type latencyRecorder struct {
+	latencies []time.Duration
+	cpu       time.Duration
 }
 
-func startMeter() *meter { return &meter{took: make([]time.Duration, 0, 1<<20), cpu: cpuTime()} }
+func newLatencyRecorder() *latencyRecorder {
+	return &latencyRecorder{latencies: make([]time.Duration, 0, 1<<20), cpu: cpuTime()}
+}
 
 func cpuTime() time.Duration {
 	var u syscall.Rusage
@@ -29,14 +31,14 @@ func cpuTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-func (m *meter) report(b *testing.B, bytes int) {
+func (m *latencyRecorder) report(b *testing.B, bytes int) {
 	cpu := cpuTime() - m.cpu
-	slices.Sort(m.took)
-	b.ReportMetric(float64(m.took[len(m.took)/2])/1e3, "p50-us")
-	b.ReportMetric(float64(m.took[len(m.took)*99/100])/1e3, "p99-us")
-	b.ReportMetric(float64(cpu)/1e3/float64(len(m.took)), "cpu-us/op")
+	slices.Sort(m.latencies)
+	b.ReportMetric(float64(m.latencies[len(m.latencies)/2])/1e3, "p50-us")
+	b.ReportMetric(float64(m.latencies[len(m.latencies)*99/100])/1e3, "p99-us")
+	b.ReportMetric(float64(cpu)/1e3/float64(len(m.latencies)), "cpu-us/op")
 	if bytes >= 1<<10 {
-		b.ReportMetric(float64(cpu)/1e6/(float64(len(m.took)*bytes)/(1<<20)), "cpu-ms/MiB")
+		b.ReportMetric(float64(cpu)/1e6/(float64(len(m.latencies)*bytes)/(1<<20)), "cpu-ms/MiB")
 	}
 }
 
@@ -63,13 +65,13 @@ func benchAppend(b *testing.B, l raft.LogStore, n, size int) {
 	first, bytes := uint64(1), n*size
 	b.SetBytes(int64(bytes))
 	b.ReportAllocs()
-	m := startMeter()
+	m := newLatencyRecorder()
 	for b.Loop() {
 		begin := time.Now()
 		if err := l.StoreLogs(logs); err != nil {
 			b.Fatal(err)
 		}
-		m.took = append(m.took, time.Since(begin))
+		m.latencies = append(m.latencies, time.Since(begin))
 		for _, e := range logs {
 			e.Index += uint64(n)
 		}
@@ -136,7 +138,7 @@ func BenchmarkDisk(b *testing.B) {
 	const size = 16 << 20
 	dir, page := b.TempDir(), slices.Repeat([]byte{1}, 4096)
 	kinds := []string{"zeroed", "fallocated", "growing"}
-	files, meters := make([]*os.File, len(kinds)), make([]meter, len(kinds))
+	files, recorders := make([]*os.File, len(kinds)), make([]latencyRecorder, len(kinds))
 	for i, kind := range kinds {
 		f, err := os.Create(filepath.Join(dir, kind))
 		if err != nil {
@@ -160,12 +162,12 @@ func BenchmarkDisk(b *testing.B) {
 			if err := firstError(err, unix.Fdatasync(int(f.Fd()))); err != nil {
 				b.Fatal(err)
 			}
-			meters[i].took = append(meters[i].took, time.Since(begin))
+			recorders[i].latencies = append(recorders[i].latencies, time.Since(begin))
 		}
 	}
-	for i, m := range meters {
-		slices.Sort(m.took)
-		b.ReportMetric(float64(m.took[len(m.took)/2])/1e3, kinds[i]+"-p50-us")
+	for i, m := range recorders {
+		slices.Sort(m.latencies)
+		b.ReportMetric(float64(m.latencies[len(m.latencies)/2])/1e3, kinds[i]+"-p50-us")
 	}
 }
 

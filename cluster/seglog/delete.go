@@ -17,7 +17,7 @@ import (
 func (l *Log) DeleteRange(lo, hi uint64) error {
 	l.deleteMu.Lock()
 	defer l.deleteMu.Unlock()
-	if err := l.usable(); err != nil {
+	if err := l.checkWritable(); err != nil {
 		return err
 	}
 
@@ -53,16 +53,16 @@ func (l *Log) DeleteRange(lo, hi uint64) error {
 // deleteHead deletes the entries before first, which must exist. The caller holds deleteMu.
 func (l *Log) deleteHead(first uint64) error {
 	l.mu.RLock()
-	gone := 0
-	for l.segments[gone].last() < first {
-		gone++
+	count := 0
+	for l.segments[count].last() < first {
+		count++
 	}
-	dropped := l.segments[:gone:gone]
+	dropped := l.segments[:count:count]
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *manifest) {
-		f.first, f.floor = first, l.acked.Load()
-		f.drop(dropped)
+	err := l.updateManifest(func(m *manifest) {
+		m.first, m.minLast = first, l.acked.Load()
+		m.drop(dropped)
 	})
 	if err != nil {
 		return err
@@ -70,7 +70,7 @@ func (l *Log) deleteHead(first uint64) error {
 
 	l.mu.Lock()
 	l.first = first
-	l.segments = slices.Clone(l.segments[gone:])
+	l.segments = slices.Clone(l.segments[count:])
 	l.mu.Unlock()
 	return l.unlink(dropped)
 }
@@ -86,11 +86,11 @@ func (l *Log) deleteTail(last uint64) error {
 	end, dropped := l.segments[keep-1], l.segments[keep:]
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *manifest) {
+	err := l.updateManifest(func(m *manifest) {
 		l.acked.Store(last) // inside commit, so a concurrent one cannot persist the old value
-		f.floor = last
-		f.drop(dropped)
-		f.limit(end.id, last)
+		m.minLast = last
+		m.drop(dropped)
+		m.truncateSegment(end.id, last)
 	})
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (l *Log) deleteTail(last uint64) error {
 
 	l.mu.Lock()
 	l.last = last
-	end.spans = end.spans[:last+1-end.base]
+	end.locations = end.locations[:last+1-end.base]
 	l.segments = l.segments[:keep:keep]
 	l.mu.Unlock()
 	return l.unlink(dropped)
@@ -112,10 +112,10 @@ func (l *Log) deleteAll() error {
 	dropped := l.segments
 	l.mu.RUnlock()
 
-	err := l.commit(func(f *manifest) {
+	err := l.updateManifest(func(m *manifest) {
 		l.acked.Store(0)
-		f.first, f.floor = 0, 0
-		f.drop(dropped)
+		m.first, m.minLast = 0, 0
+		m.drop(dropped)
 	})
 	if err != nil {
 		return err

@@ -12,17 +12,17 @@ import (
 //
 //	type 1 | flags 1 | term uvarint | [seconds varint | nanoseconds uvarint] |
 //	data length uvarint | extensions length uvarint | data | extensions
-const entryStamped = 1 // flag: AppendedAt is present
+const entryHasTimestamp = 1 // flag: AppendedAt is present
 
 func appendEntry(b []byte, l *raft.Log) []byte {
 	var flags byte
 	if !l.AppendedAt.IsZero() {
-		flags |= entryStamped
+		flags |= entryHasTimestamp
 	}
 	b = append(b, byte(l.Type), flags)
 
 	b = binary.AppendUvarint(b, l.Term)
-	if flags&entryStamped != 0 {
+	if flags&entryHasTimestamp != 0 {
 		b = binary.AppendVarint(b, l.AppendedAt.Unix())
 		b = binary.AppendUvarint(b, uint64(l.AppendedAt.Nanosecond()))
 	}
@@ -37,7 +37,7 @@ func appendEntry(b []byte, l *raft.Log) []byte {
 // extensions.
 const maxEntryOverhead = 2 + 5*binary.MaxVarintLen64
 
-var errEntry = errors.New("malformed log entry")
+var errMalformedEntry = errors.New("malformed log entry")
 
 // decodeEntry decodes the first Raft log entry of b into l and returns the rest. l
 // aliases b, its time is in UTC, and empty slices are nil.
@@ -47,18 +47,18 @@ func decodeEntry(b []byte, index uint64, l *raft.Log) ([]byte, error) {
 
 	flags := r.byte()
 	l.Term = r.uvarint()
-	if flags&entryStamped != 0 {
+	if flags&entryHasTimestamp != 0 {
 		seconds, nanos := r.varint(), r.uvarint()
 		if nanos >= uint64(time.Second) {
-			return nil, errEntry
+			return nil, errMalformedEntry
 		}
 		l.AppendedAt = time.Unix(seconds, int64(nanos)).UTC()
 	}
 
 	data, extensions := r.uvarint(), r.uvarint()
 	l.Data, l.Extensions = r.bytes(data), r.bytes(extensions)
-	if r.bad || flags&^entryStamped != 0 {
-		return nil, errEntry
+	if r.malformed || flags&^entryHasTimestamp != 0 {
+		return nil, errMalformedEntry
 	}
 	return r.b, nil
 }

@@ -16,11 +16,11 @@ import (
 // The random per-segment salt keeps user data and misplaced writes from passing as
 // a header.
 type batchFrame struct {
-	sum   uint32 // checksum of the entries
-	n     uint32 // length of the entries
-	count uint32
-	first uint64
-	zeros uint32 // sectors written as all zeros; see countZeros
+	sum         uint32 // checksum of the entries
+	n           uint32 // length of the entries
+	count       uint32
+	first       uint64
+	zeroSectors uint32 // sectors written as all zeros; see countZeroSectors
 }
 
 const (
@@ -38,44 +38,44 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // size returns the batch's length on disk, including header and padding.
 func (f *batchFrame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
 
-func headerSum(b []byte, salt uint64, off int64) uint32 {
+func headerChecksum(b []byte, salt uint64, off int64) uint32 {
 	return crc32.Update(uint32(salt)^uint32(off/frameHeader), castagnoli, b[4:frameHeader])
 }
 
-// put encodes the batch's header into b. off is its offset in the segment file.
-func (f *batchFrame) put(b []byte, salt uint64, off int64) {
+// putHeader encodes the batch's header into b. off is its offset in the segment file.
+func (f *batchFrame) putHeader(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b[4:], f.sum)
 	binary.LittleEndian.PutUint32(b[8:], f.n)
 	binary.LittleEndian.PutUint32(b[12:], f.count)
 	binary.LittleEndian.PutUint64(b[16:], f.first)
-	binary.LittleEndian.PutUint32(b[24:], f.zeros)
+	binary.LittleEndian.PutUint32(b[24:], f.zeroSectors)
 	binary.LittleEndian.PutUint32(b[28:], uint32(salt>>32))
-	binary.LittleEndian.PutUint32(b, headerSum(b, salt, off))
+	binary.LittleEndian.PutUint32(b, headerChecksum(b, salt, off))
 }
 
 // parseFrame parses and validates the header of a batch of log entries. b holds the
 // segment file from the header's offset, off, to its end.
 func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
-		binary.LittleEndian.Uint32(b) != headerSum(b, salt, off) {
+		binary.LittleEndian.Uint32(b) != headerChecksum(b, salt, off) {
 		return batchFrame{}, false
 	}
 	f = batchFrame{
-		sum:   binary.LittleEndian.Uint32(b[4:]),
-		n:     binary.LittleEndian.Uint32(b[8:]),
-		count: binary.LittleEndian.Uint32(b[12:]),
-		first: binary.LittleEndian.Uint64(b[16:]),
-		zeros: binary.LittleEndian.Uint32(b[24:]),
+		sum:         binary.LittleEndian.Uint32(b[4:]),
+		n:           binary.LittleEndian.Uint32(b[8:]),
+		count:       binary.LittleEndian.Uint32(b[12:]),
+		first:       binary.LittleEndian.Uint64(b[16:]),
+		zeroSectors: binary.LittleEndian.Uint32(b[24:]),
 	}
 	return f, f.n > 0 && f.count > 0 && f.first > 0 && frameHeader+int64(f.n) <= int64(len(b))
 }
 
-// countZeros counts the all-zero disk sectors in b, which starts at file offset off.
+// countZeroSectors counts the all-zero disk sectors in b, which starts at file offset off.
 //
 // The count distinguishes a torn write from later corruption. Log files start out
 // zeroed, and each batch header stores the batch's count. Finding more zero sectors
 // than that means that some were never written.
-func countZeros(b []byte, off int64) (n uint32) {
+func countZeroSectors(b []byte, off int64) (n uint32) {
 	for len(b) > 0 {
 		part := min(int64(len(b)), sectorSize-off%sectorSize)
 		if allZero(b[:part]) {

@@ -20,21 +20,21 @@ import (
 // and avoids a journal commit. The zeros also distinguish a torn write from
 // corruption, which is why segments are deleted rather than recycled.
 type Log struct {
-	dir    logDirectory
-	lock   io.Closer
-	meta   manifestStore
-	acked  atomic.Uint64 // last durable index, or 0
-	poison atomic.Pointer[stickyWriteError]
-	closed atomic.Bool
+	dir      logDirectory
+	lock     io.Closer
+	meta     manifestStore
+	acked    atomic.Uint64 // last durable index, or 0
+	writeErr atomic.Pointer[stickyWriteError]
+	closed   atomic.Bool
 
 	deleteMu sync.Mutex // held by DeleteRange; acquired before writeMu
 
-	writeMu  sync.Mutex      // held during appends; acquired before mu
-	buf      []byte          // frame being written
-	spans    []entryLocation // entries in buf
-	active   *segment        // append target, or nil
-	typical  int64           // moving average of frame sizes, in bytes
-	prealloc segmentPreallocator
+	writeMu      sync.Mutex      // held during appends; acquired before mu
+	buf          []byte          // frame being written
+	locations    []entryLocation // entries in buf
+	active       *segment        // append target, or nil
+	avgFrameSize int64           // moving average of frame sizes, in bytes
+	prealloc     segmentPreallocator
 
 	mu          sync.RWMutex // never held during I/O
 	segments    []*segment   // in log order; some may be empty
@@ -48,12 +48,12 @@ var (
 	_ io.Closer              = (*Log)(nil)
 )
 
-// usable returns an error if the log is closed or an earlier write failed.
-func (l *Log) usable() error {
+// checkWritable returns an error if the log is closed or an earlier write failed.
+func (l *Log) checkWritable() error {
 	if l.closed.Load() {
 		return ErrClosed
 	}
-	if p := l.poison.Load(); p != nil {
+	if p := l.writeErr.Load(); p != nil {
 		return p
 	}
 	return nil
@@ -61,13 +61,13 @@ func (l *Log) usable() error {
 
 // fail makes all later writes fail with ErrPoisoned, and returns err.
 func (l *Log) fail(err error) error {
-	l.poison.CompareAndSwap(nil, &stickyWriteError{err})
+	l.writeErr.CompareAndSwap(nil, &stickyWriteError{err})
 	return err
 }
 
-// commit durably updates the manifest, the file that lists the log's segments.
-func (l *Log) commit(change func(*manifest)) error {
-	if err := l.usable(); err != nil {
+// updateManifest durably updates the manifest, the file that lists the log's segments.
+func (l *Log) updateManifest(change func(*manifest)) error {
+	if err := l.checkWritable(); err != nil {
 		return err
 	}
 
@@ -113,7 +113,7 @@ func (l *Log) Bytes() int64 {
 
 	var n int64
 	for _, s := range l.segments {
-		n += s.bytes(l.first)
+		n += s.bytesFrom(l.first)
 	}
 	return n
 }
@@ -125,12 +125,12 @@ func (l *Log) GetLog(index uint64, log *raft.Log) error {
 		return ErrClosed
 	}
 
-	s, at, ok := l.find(index)
+	s, loc, ok := l.find(index)
 	if !ok {
 		return raft.ErrLogNotFound
 	}
 
-	err := s.read(at, index, log)
+	err := s.read(loc, index, log)
 	return errors.Join(err, s.release())
 }
 
@@ -145,7 +145,7 @@ func (l *Log) find(index uint64) (*segment, entryLocation, bool) {
 	i := sort.Search(len(l.segments)-1, func(i int) bool { return l.segments[i].last() >= index })
 	s := l.segments[i]
 	s.acquire()
-	return s, s.spans[index-s.base], true
+	return s, s.locations[index-s.base], true
 }
 
 // StoreLog implements [raft.LogStore]; see StoreLogs.
@@ -162,10 +162,10 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()
 
-	if err := l.usable(); err != nil || len(logs) == 0 {
+	if err := l.checkWritable(); err != nil || len(logs) == 0 {
 		return err
 	}
-	if err := l.checkNext(logs); err != nil {
+	if err := l.checkContiguous(logs); err != nil {
 		return err
 	}
 
@@ -183,12 +183,12 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	// Write the header first so that its sector is not counted as zero, then again
 	// with the count.
 	b := l.buf[:frameHeader+int(f.n)]
-	f.put(b, s.salt, s.end)
-	f.zeros = countZeros(b, s.end)
-	f.put(b, s.salt, s.end)
+	f.putHeader(b, s.salt, s.end)
+	f.zeroSectors = countZeroSectors(b, s.end)
+	f.putHeader(b, s.salt, s.end)
 
-	l.typical += (f.size() - l.typical) / 16
-	l.buf = append(l.buf, make([]byte, s.zeroAhead(f.size(), l.typical))...)
+	l.avgFrameSize += (f.size() - l.avgFrameSize) / 16
+	l.buf = append(l.buf, make([]byte, s.zeroAhead(f.size(), l.avgFrameSize))...)
 	if _, err := s.f.WriteAt(l.buf, s.end); err != nil {
 		return l.fail(fmt.Errorf("write %s: %w", s.name, err))
 	}
@@ -199,7 +199,7 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 	return nil
 }
 
-func (l *Log) checkNext(logs []*raft.Log) error {
+func (l *Log) checkContiguous(logs []*raft.Log) error {
 	_, last, err := l.bounds()
 	if err != nil {
 		return err
@@ -220,7 +220,7 @@ func (l *Log) checkNext(logs []*raft.Log) error {
 }
 
 // encode serializes logs into l.buf, leaving space for the batch header, and
-// records each entry's position in l.spans.
+// records each entry's position in l.locations.
 func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	need := int64(frameHeader)
 	for _, e := range logs {
@@ -230,16 +230,16 @@ func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 		return batchFrame{}, fmt.Errorf("%w: batch of log entries is %d bytes, limit %d", ErrTooLarge, need, maxFrame)
 	}
 
-	l.spans = l.spans[:0]
+	l.locations = l.locations[:0]
 	b := slices.Grow(l.buf[:0], int(need)+frameHeader)[:frameHeader]
 	for _, e := range logs {
 		from := len(b)
 		b = appendEntry(b, e)
-		l.spans = append(l.spans, entryLocation{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
+		l.locations = append(l.locations, entryLocation{uint32(from), uint32(len(b) - from), crc32.Checksum(b[from:], castagnoli)})
 	}
 
 	body := b[frameHeader:]
-	f := batchFrame{sum: l.spans[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
+	f := batchFrame{sum: l.locations[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
 	if f.count > 1 {
 		f.sum = crc32.Checksum(body, castagnoli)
 	}
@@ -275,9 +275,9 @@ func (l *Log) publish(s *segment, skipped []*segment, f batchFrame) {
 		l.active = s
 	}
 
-	for _, at := range l.spans {
-		at.off += uint32(s.end)
-		s.spans = append(s.spans, at)
+	for _, loc := range l.locations {
+		loc.off += uint32(s.end)
+		s.locations = append(s.locations, loc)
 	}
 
 	l.last = last
@@ -307,8 +307,8 @@ func (l *Log) Close() error {
 	}
 
 	errs := []error{l.prealloc.stop()}
-	if l.poison.Load() == nil && l.acked.Load() != l.meta.current.Load().floor {
-		errs = append(errs, l.commit(func(f *manifest) { f.floor = l.acked.Load() }))
+	if l.writeErr.Load() == nil && l.acked.Load() != l.meta.current.Load().minLast {
+		errs = append(errs, l.updateManifest(func(f *manifest) { f.minLast = l.acked.Load() }))
 	}
 
 	l.closed.Store(true)

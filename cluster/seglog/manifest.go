@@ -10,11 +10,11 @@ import (
 // manifest lists the log's segments, bounds and stable store values. It is
 // immutable; each commit creates a new one.
 type manifest struct {
-	first  uint64            // earlier entries are deleted; 0 if none are
-	floor  uint64            // an acknowledged index; a log that ends earlier is corrupt
-	next   uint64            // next segment ID
-	live   []manifestSegment // in log order
-	values map[string][]byte
+	first    uint64            // earlier entries are deleted; 0 if none are
+	minLast  uint64            // an acknowledged index; a log that ends earlier is corrupt
+	nextID   uint64            // for the next segment
+	segments []manifestSegment // in log order
+	values   map[string][]byte
 }
 
 type manifestSegment struct {
@@ -22,23 +22,23 @@ type manifestSegment struct {
 	limit uint64 // entries after it are deleted; 0 if none are
 }
 
-func (f *manifest) clone() *manifest {
-	c := *f
-	c.live = slices.Clone(f.live)
-	c.values = maps.Clone(f.values)
+func (m *manifest) clone() *manifest {
+	c := *m
+	c.segments = slices.Clone(m.segments)
+	c.values = maps.Clone(m.values)
 	return &c
 }
 
-func (f *manifest) drop(segments []*segment) {
-	f.live = slices.DeleteFunc(f.live, func(l manifestSegment) bool {
+func (m *manifest) drop(segments []*segment) {
+	m.segments = slices.DeleteFunc(m.segments, func(l manifestSegment) bool {
 		return slices.ContainsFunc(segments, func(s *segment) bool { return s.id == l.id })
 	})
 }
 
-func (f *manifest) limit(id, last uint64) {
-	for i := range f.live {
-		if f.live[i].id == id {
-			f.live[i].limit = last
+func (m *manifest) truncateSegment(id, last uint64) {
+	for i := range m.segments {
+		if m.segments[i].id == id {
+			m.segments[i].limit = last
 		}
 	}
 }
@@ -46,58 +46,58 @@ func (f *manifest) limit(id, last uint64) {
 // encode returns a deterministic encoding in which all numbers are uvarints.
 //
 //	first | floor | next | count (id | limit)… | count (length key | length value)…
-func (f *manifest) encode() []byte {
+func (m *manifest) encode() []byte {
 	var b []byte
-	for _, n := range []uint64{f.first, f.floor, f.next, uint64(len(f.live))} {
+	for _, n := range []uint64{m.first, m.minLast, m.nextID, uint64(len(m.segments))} {
 		b = binary.AppendUvarint(b, n)
 	}
 
-	for _, l := range f.live {
+	for _, l := range m.segments {
 		b = binary.AppendUvarint(b, l.id)
 		b = binary.AppendUvarint(b, l.limit)
 	}
 
-	b = binary.AppendUvarint(b, uint64(len(f.values)))
-	for _, key := range slices.Sorted(maps.Keys(f.values)) {
+	b = binary.AppendUvarint(b, uint64(len(m.values)))
+	for _, key := range slices.Sorted(maps.Keys(m.values)) {
 		b = binary.AppendUvarint(b, uint64(len(key)))
 		b = append(b, key...)
-		b = binary.AppendUvarint(b, uint64(len(f.values[key])))
-		b = append(b, f.values[key]...)
+		b = binary.AppendUvarint(b, uint64(len(m.values[key])))
+		b = append(b, m.values[key]...)
 	}
 	return b
 }
 
-var errManifest = errors.New("malformed manifest")
+var errMalformedManifest = errors.New("malformed manifest")
 
 // decodeManifest reverses encode. The result does not alias b.
 func decodeManifest(b []byte) (*manifest, error) {
 	r := byteReader{b: b}
 	f := &manifest{values: make(map[string][]byte)}
-	f.first, f.floor, f.next = r.uvarint(), r.uvarint(), r.uvarint()
+	f.first, f.minLast, f.nextID = r.uvarint(), r.uvarint(), r.uvarint()
 
-	for n := r.uvarint(); n > 0 && !r.bad; n-- {
-		f.live = append(f.live, manifestSegment{r.uvarint(), r.uvarint()})
+	for n := r.uvarint(); n > 0 && !r.malformed; n-- {
+		f.segments = append(f.segments, manifestSegment{r.uvarint(), r.uvarint()})
 	}
 
-	for n := r.uvarint(); n > 0 && !r.bad; n-- {
+	for n := r.uvarint(); n > 0 && !r.malformed; n-- {
 		key := string(r.bytes(r.uvarint()))
 		f.values[key] = slices.Clone(r.bytes(r.uvarint()))
 	}
 
-	if r.bad || len(r.b) > 0 {
-		return nil, errManifest
+	if r.malformed || len(r.b) > 0 {
+		return nil, errMalformedManifest
 	}
 	return f, nil
 }
 
-// byteReader decodes values from b. After a failure it sets bad and returns zeros.
+// byteReader decodes values from b. After a failure it sets malformed and returns zeros.
 type byteReader struct {
-	b   []byte
-	bad bool
+	b         []byte
+	malformed bool
 }
 
 func (r *byteReader) fail() {
-	r.b, r.bad = nil, true
+	r.b, r.malformed = nil, true
 }
 
 func (r *byteReader) uvarint() uint64 {

@@ -20,16 +20,16 @@ type doubleWriteFile struct {
 }
 
 const (
-	slotMagic  = "ESCMETA\n"
-	slotHeader = 28
-	slotSize   = 64 << 10
-	slotValue  = slotSize - slotHeader // maximum value size
+	slotMagic    = "ESCMETA\n"
+	slotHeader   = 28
+	slotSize     = 64 << 10
+	maxSlotValue = slotSize - slotHeader // maximum value size
 )
 
-// createMirrored atomically creates a [doubleWriteFile] with an initial value.
-func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFile, error) {
+// createDoubleWriteFile atomically creates a [doubleWriteFile] with an initial value.
+func createDoubleWriteFile(dir logDirectory, name string, value []byte) (*doubleWriteFile, error) {
 	tmp := name + ".tmp"
-	f, err := in.Create(tmp)
+	f, err := dir.Create(tmp)
 	if err != nil {
 		return nil, err
 	}
@@ -39,13 +39,13 @@ func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFil
 		err = s.write(value)
 	}
 	if err = errors.Join(err, f.Close()); err == nil { // Windows cannot rename an open file
-		err = in.Rename(tmp, name)
+		err = dir.Rename(tmp, name)
 	}
 	if err == nil {
-		err = in.Sync()
+		err = dir.Sync()
 	}
 	if err == nil {
-		s.f, err = in.Open(name)
+		s.f, err = dir.Open(name)
 	}
 
 	if err != nil {
@@ -54,10 +54,10 @@ func createMirrored(in logDirectory, name string, value []byte) (*doubleWriteFil
 	return s, nil
 }
 
-// openMirrored opens a file that holds two copies of a value, repairs them and
+// openDoubleWriteFile opens a file that holds two copies of a value, repairs them and
 // returns the latest. It returns a CorruptError only if both are corrupt.
-func openMirrored(in logDirectory, name string) (*doubleWriteFile, []byte, error) {
-	f, err := in.Open(name)
+func openDoubleWriteFile(dir logDirectory, name string) (*doubleWriteFile, []byte, error) {
+	f, err := dir.Open(name)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -69,17 +69,17 @@ func openMirrored(in logDirectory, name string) (*doubleWriteFile, []byte, error
 	return s, value, nil
 }
 
-func (s *doubleWriteFile) load() ([]byte, error) {
+func (d *doubleWriteFile) load() ([]byte, error) {
 	all := make([]byte, 2*slotSize)
-	if n, err := s.f.ReadAt(all, 0); n < slotSize {
-		if size, sizeErr := s.f.Size(); sizeErr == nil && size < slotSize {
-			return nil, &CorruptError{s.name, size, "file is truncated"}
+	if n, err := d.f.ReadAt(all, 0); n < slotSize {
+		if size, sizeErr := d.f.Size(); sizeErr == nil && size < slotSize {
+			return nil, &CorruptError{d.name, size, "file is truncated"}
 		}
-		return nil, fmt.Errorf("read %s: %w", s.name, err)
+		return nil, fmt.Errorf("read %s: %w", d.name, err)
 	}
 
-	a, aSeq, aErr := parseSlot(s.name, all[:slotSize])
-	b, bSeq, bErr := parseSlot(s.name, all[slotSize:])
+	a, aSeq, aErr := parseSlot(d.name, all[:slotSize])
+	b, bSeq, bErr := parseSlot(d.name, all[slotSize:])
 	if errors.Is(aErr, ErrVersion) || errors.Is(bErr, ErrVersion) {
 		return nil, errors.Join(aErr, bErr)
 	}
@@ -88,24 +88,24 @@ func (s *doubleWriteFile) load() ([]byte, error) {
 	}
 
 	value, other, good := a, int64(slotSize), int64(0)
-	s.seq = aSeq
+	d.seq = aSeq
 	if aErr != nil || bErr == nil && bSeq > aSeq {
-		value, other, good, s.seq = b, 0, slotSize, bSeq
+		value, other, good, d.seq = b, 0, slotSize, bSeq
 	}
 
 	// Rewrite both: one may be corrupt, and a valid one may exist only in the page
 	// cache after a failed sync.
-	if err := s.put(value, other); err != nil {
+	if err := d.writeSlot(value, other); err != nil {
 		return nil, err
 	}
-	return value, s.put(value, good)
+	return value, d.writeSlot(value, good)
 }
 
 // parseSlot decodes one of the two copies in a [doubleWriteFile] into its value,
 // which aliases b, and its sequence number.
 func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	n := int64(binary.LittleEndian.Uint32(b[12:]))
-	if string(b[:8]) != slotMagic || n > slotValue {
+	if string(b[:8]) != slotMagic || n > maxSlotValue {
 		return nil, 0, &CorruptError{name, 0, "both copies of the manifest are corrupt"}
 	}
 
@@ -120,27 +120,27 @@ func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	return b[slotHeader : slotHeader+n], binary.LittleEndian.Uint64(b[16:]), nil
 }
 
-// write atomically replaces the value, which must fit in slotValue bytes. After an
+// write atomically replaces the value, which must fit in maxSlotValue bytes. After an
 // error, either value may be stored.
-func (s *doubleWriteFile) write(value []byte) error {
-	s.seq++
-	if err := s.put(value, 0); err != nil {
+func (d *doubleWriteFile) write(value []byte) error {
+	d.seq++
+	if err := d.writeSlot(value, 0); err != nil {
 		return err
 	}
-	return s.put(value, slotSize)
+	return d.writeSlot(value, slotSize)
 }
 
-func (s *doubleWriteFile) put(value []byte, at int64) error {
-	b := append(s.buf[:0], slotMagic...)
+func (d *doubleWriteFile) writeSlot(value []byte, offset int64) error {
+	b := append(d.buf[:0], slotMagic...)
 	b = binary.LittleEndian.AppendUint32(b, formatVersion)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(value)))
-	b = binary.LittleEndian.AppendUint64(b, s.seq)
+	b = binary.LittleEndian.AppendUint64(b, d.seq)
 	sum := crc32.Update(crc32.Checksum(b, castagnoli), castagnoli, value)
 	b = binary.LittleEndian.AppendUint32(b, sum)
-	s.buf = append(b, value...)
+	d.buf = append(b, value...)
 
-	if _, err := s.f.WriteAt(s.buf, at); err != nil {
-		return fmt.Errorf("write %s: %w", s.name, err)
+	if _, err := d.f.WriteAt(d.buf, offset); err != nil {
+		return fmt.Errorf("write %s: %w", d.name, err)
 	}
-	return s.f.Sync()
+	return d.f.Sync()
 }

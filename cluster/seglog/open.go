@@ -29,7 +29,7 @@ func openIn(in logDirectory, opts ...Option) (*Log, error) {
 	}
 
 	l := &Log{dir: in, lock: lock}
-	l.prealloc = segmentPreallocator{dir: in, sizes: newSizes(opts), nextID: l.nextID, adopt: l.adopt}
+	l.prealloc = segmentPreallocator{dir: in, sizes: newSegmentSizeLimits(opts), nextID: l.nextID, register: l.registerSegment}
 
 	if err := l.load(); err != nil {
 		err = errors.Join(err, lock.Close())
@@ -47,13 +47,13 @@ func openIn(in logDirectory, opts ...Option) (*Log, error) {
 	return l, nil
 }
 
-func (l *Log) nextID() uint64 { return l.meta.current.Load().next }
+func (l *Log) nextID() uint64 { return l.meta.current.Load().nextID }
 
-func (l *Log) adopt(id uint64) error {
-	return l.commit(func(f *manifest) {
-		f.live = append(f.live, manifestSegment{id: id})
-		f.next = id + 1
-		f.floor = l.acked.Load()
+func (l *Log) registerSegment(id uint64) error {
+	return l.updateManifest(func(m *manifest) {
+		m.segments = append(m.segments, manifestSegment{id: id})
+		m.nextID = id + 1
+		m.minLast = l.acked.Load()
 	})
 }
 
@@ -73,28 +73,28 @@ func (l *Log) load() error {
 
 func (l *Log) loadManifest(names []string) error {
 	// The manifest is created before any segment.
-	if !slices.Contains(names, metaName) {
+	if !slices.Contains(names, manifestName) {
 		if i := slices.IndexFunc(names, isSegment); i >= 0 {
-			return &CorruptError{metaName, 0, "file is missing, but the directory contains " + names[i]}
+			return &CorruptError{manifestName, 0, "file is missing, but the directory contains " + names[i]}
 		}
-		f := &manifest{next: 1, values: make(map[string][]byte)}
-		s, err := createMirrored(l.dir, metaName, f.encode())
+		m := &manifest{nextID: 1, values: make(map[string][]byte)}
+		s, err := createDoubleWriteFile(l.dir, manifestName, m.encode())
 		l.meta.file = s
-		l.meta.current.Store(f)
+		l.meta.current.Store(m)
 		return err
 	}
 
-	s, value, err := openMirrored(l.dir, metaName)
+	s, value, err := openDoubleWriteFile(l.dir, manifestName)
 	if err != nil {
 		return err
 	}
 	l.meta.file = s
 
-	f, err := decodeManifest(value)
+	m, err := decodeManifest(value)
 	if err != nil {
-		return &CorruptError{metaName, slotHeader, err.Error()}
+		return &CorruptError{manifestName, slotHeader, err.Error()}
 	}
-	l.meta.current.Store(f)
+	l.meta.current.Store(m)
 	return nil
 }
 
@@ -107,49 +107,49 @@ func (l *Log) loadSegments() error {
 	var mem scanBuffers
 	defer mem.free()
 
-	for _, at := range l.meta.current.Load().live {
-		s, err := l.openLive(at.id)
+	for _, listed := range l.meta.current.Load().segments {
+		s, err := l.openListedSegment(listed.id)
 		if err != nil {
 			return err
 		}
 
-		c := &segmentScanner{s: s, mem: &mem, limit: at.limit}
+		scanner := &segmentScanner{seg: s, mem: &mem, limit: listed.limit}
 		if tail != nil {
-			c.next = tail.next
+			scanner.next = tail.next
 		}
-		if buf, err = c.load(buf); err != nil {
+		if buf, err = scanner.load(buf); err != nil {
 			return err
 		}
 
-		if c.last == 0 && !c.torn {
+		if scanner.lastFrame == 0 && !scanner.torn {
 			continue
 		}
 
 		// Each frame is synced before the next is written, so only the last can be torn.
 		for _, before := range []*segmentScanner{tail, torn} {
 			if before != nil && before.torn {
-				return before.corrupt(before.s.end, "corrupt frame in the middle of the log: segment %s follows it", s.name)
+				return before.corrupt(before.seg.end, "corrupt frame in the middle of the log: segment %s follows it", s.name)
 			}
 		}
 
-		if c.last == 0 {
-			torn, buf = c, nil
+		if scanner.lastFrame == 0 {
+			torn, buf = scanner, nil
 			continue
 		}
 
-		l.append(s)
+		l.appendSegment(s)
 		if buf = nil; tail != nil {
 			buf = tail.b
 		}
-		tail = c
+		tail = scanner
 	}
 
 	return l.recoverTail(tail, torn)
 }
 
-// openLive opens a segment listed in the manifest. The segment counts as
+// openListedSegment opens a segment listed in the manifest. The segment counts as
 // preallocated and unused until a scan finds entries in it.
-func (l *Log) openLive(id uint64) (*segment, error) {
+func (l *Log) openListedSegment(id uint64) (*segment, error) {
 	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = &CorruptError{segmentName(id), 0, "file is missing"}
@@ -159,12 +159,12 @@ func (l *Log) openLive(id uint64) (*segment, error) {
 	}
 
 	l.prealloc.queue = append(l.prealloc.queue, s)
-	l.prealloc.largest = s.size
+	l.prealloc.lastSize = s.size
 	return s, nil
 }
 
-// append adds the scanned segment s, and any empty segments before it, to the log.
-func (l *Log) append(s *segment) {
+// appendSegment adds the scanned segment s, and any empty segments before it, to the log.
+func (l *Log) appendSegment(s *segment) {
 	for _, blank := range l.prealloc.queue {
 		blank.base = s.base
 	}
@@ -179,20 +179,20 @@ func (l *Log) append(s *segment) {
 
 // recoverTail checks the log's bounds against the manifest and repairs its end.
 func (l *Log) recoverTail(tail, torn *segmentScanner) error {
-	now := l.meta.current.Load()
-	if now.first != 0 && l.first > now.first {
-		return &CorruptError{l.segments[0].name, pageSize, fmt.Sprintf("log entries from index %d onward are missing", now.first)}
+	current := l.meta.current.Load()
+	if current.first != 0 && l.first > current.first {
+		return &CorruptError{l.segments[0].name, pageSize, fmt.Sprintf("log entries from index %d onward are missing", current.first)}
 	}
 
-	if need := max(now.floor, now.first); l.last < need {
-		e := &CorruptError{metaName, 0, fmt.Sprintf("entries from %d to %d are missing", l.last+1, need)}
+	if need := max(current.minLast, current.first); l.last < need {
+		e := &CorruptError{manifestName, 0, fmt.Sprintf("entries from %d to %d are missing", l.last+1, need)}
 		if tail != nil {
-			e.File, e.Offset = tail.s.name, tail.s.end
+			e.File, e.Offset = tail.seg.name, tail.seg.end
 		}
 		return e
 	}
 
-	l.first = max(l.first, now.first)
+	l.first = max(l.first, current.first)
 	l.acked.Store(l.last)
 
 	if torn != nil {
@@ -205,25 +205,25 @@ func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 	if tail == nil || tail.limit != 0 {
 		return nil
 	}
-	l.active = tail.s
+	l.active = tail.seg
 	return tail.repairTail()
 }
 
 // removeOrphans deletes temporary files and segments absent from the manifest.
 func (l *Log) removeOrphans(names []string) error {
-	gone := false
+	removed := false
 	for _, name := range names {
-		has := slices.ContainsFunc(l.meta.current.Load().live, func(at manifestSegment) bool { return segmentName(at.id) == name })
-		if has || !isSegment(name) && !strings.HasSuffix(name, ".tmp") {
+		inManifest := slices.ContainsFunc(l.meta.current.Load().segments, func(listed manifestSegment) bool { return segmentName(listed.id) == name })
+		if inManifest || !isSegment(name) && !strings.HasSuffix(name, ".tmp") {
 			continue
 		}
-		gone = true
+		removed = true
 		if err := l.dir.Remove(name); err != nil {
 			return fmt.Errorf("remove %s: %w", name, err)
 		}
 	}
 
-	if !gone {
+	if !removed {
 		return nil
 	}
 	return l.dir.Sync()

@@ -17,7 +17,7 @@ func WithFirstSegmentBytes(n int64) Option {
 	return func(s *segmentSizeLimits) { s.first = min(max(n, 8<<10), maxSegment) }
 }
 
-func newSizes(opts []Option) segmentSizeLimits {
+func newSegmentSizeLimits(opts []Option) segmentSizeLimits {
 	s := segmentSizeLimits{first: 256 << 10, max: 64 << 20}
 	for _, o := range opts {
 		o(&s)
@@ -25,9 +25,9 @@ func newSizes(opts []Option) segmentSizeLimits {
 	return s
 }
 
-// after returns the size of the next segment file, given the size of the previous
+// nextSize returns the size of the next segment file, given the size of the previous
 // one. prev is 0 for a log's first segment.
-func (s segmentSizeLimits) after(prev int64) int64 {
+func (s segmentSizeLimits) nextSize(prev int64) int64 {
 	if prev == 0 {
 		return roundUp(min(s.first, s.max), pageSize)
 	}

@@ -17,15 +17,15 @@ import (
 // If appends outpace it, it only reserves the space. Appends are large under such
 // load, so the journal commit is cheaper than writing every byte twice.
 type segmentPreallocator struct {
-	dir    logDirectory
-	sizes  segmentSizeLimits
-	nextID func() uint64
-	adopt  func(id uint64) error // adds a segment to the manifest
+	dir      logDirectory
+	sizes    segmentSizeLimits
+	nextID   func() uint64
+	register func(id uint64) error // adds a segment to the manifest
 
 	// Used only by the writer.
-	queue   []*segment // ready segments in log order
-	pending bool       // a request is outstanding
-	largest int64      // size of the latest segment
+	queue    []*segment // ready segments in log order
+	pending  bool       // a request is outstanding
+	lastSize int64      // size of the latest segment
 
 	outpaced bool // the last segment was needed before it was filled; used only by run
 
@@ -44,7 +44,7 @@ type preallocResult struct {
 	err     error
 }
 
-var errStopped = errors.New("closing")
+var errStopped = errors.New("log is closing")
 
 func (p *segmentPreallocator) start() {
 	p.requests, p.results, p.urgent = make(chan preallocRequest, 1), make(chan preallocResult, 1), make(chan struct{}, 1)
@@ -79,11 +79,11 @@ func (p *segmentPreallocator) run() {
 		select {
 		case <-p.quit:
 			return
-		case w := <-p.requests:
-			s, err := p.create(w.size)
-			for errors.Is(err, syscall.ENOSPC) && w.size > w.minSize {
-				w.size = max(roundUp(w.size/4, pageSize), w.minSize)
-				s, err = p.create(w.size)
+		case req := <-p.requests:
+			s, err := p.create(req.size)
+			for errors.Is(err, syscall.ENOSPC) && req.size > req.minSize {
+				req.size = max(roundUp(req.size/4, pageSize), req.minSize)
+				s, err = p.create(req.size)
 			}
 			p.results <- preallocResult{s, err}
 		}
@@ -93,7 +93,7 @@ func (p *segmentPreallocator) run() {
 // requestNext starts creating a spare log file unless one is ready or underway.
 func (p *segmentPreallocator) requestNext() {
 	if !p.pending && len(p.queue) == 0 {
-		p.request(p.sizes.after(p.largest), p.sizes.after(0))
+		p.request(p.sizes.nextSize(p.lastSize), p.sizes.nextSize(0))
 	}
 }
 
@@ -105,7 +105,7 @@ func (p *segmentPreallocator) request(size, minSize int64) {
 // take waits for a segment with space for the given number of bytes. It also
 // returns the segments it skipped as too small. It can be retried after an error.
 func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segment, err error) {
-	fresh := false // this call made the outstanding request
+	requested := false // this call made the outstanding request
 	for i := 0; ; {
 		for ; i < len(p.queue); i++ {
 			if next = p.queue[i]; pageSize+need <= next.size {
@@ -119,8 +119,8 @@ func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segmen
 		p.expedite() // before the request, so it applies from the start
 		if !p.pending {
 			minSize := roundUp(pageSize+need, pageSize)
-			p.request(max(p.sizes.after(p.largest), minSize), minSize)
-			fresh = true
+			p.request(max(p.sizes.nextSize(p.lastSize), minSize), minSize)
+			requested = true
 		}
 
 		// An earlier request may have failed for a transient reason, so report only
@@ -133,9 +133,9 @@ func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segmen
 		}
 		switch {
 		case r.err == nil:
-			p.largest = min(r.segment.size, p.sizes.max)
+			p.lastSize = min(r.segment.size, p.sizes.max)
 			p.queue = append(p.queue, r.segment)
-		case fresh:
+		case requested:
 			return nil, nil, r.err
 		}
 	}
@@ -168,7 +168,7 @@ func (p *segmentPreallocator) create(size int64) (*segment, error) {
 		return nil, errors.Join(fmt.Errorf("allocate segment %s: %w", s.name, err), f.Close(), p.dir.Remove(s.name))
 	}
 
-	if err := p.adopt(id); err != nil {
+	if err := p.register(id); err != nil {
 		return nil, errors.Join(err, f.Close()) // the manifest may list the file, so keep it
 	}
 	return s, nil
@@ -189,11 +189,11 @@ const (
 func (p *segmentPreallocator) fill(s *segment) error {
 	b := make([]byte, min(urgentFillStep, s.size))
 	copy(b, s.header())
-	rest := time.NewTimer(0)
-	defer rest.Stop()
+	pause := time.NewTimer(0)
+	defer pause.Stop()
 	if p.outpaced {
 		p.outpaced = false
-		rest.Reset(outpacedDelay)
+		pause.Reset(outpacedDelay)
 	}
 
 	for off := int64(0); off < s.size; {
@@ -202,7 +202,7 @@ func (p *segmentPreallocator) fill(s *segment) error {
 			return errStopped
 		case <-p.urgent:
 			p.expedite() // for the next step too
-		case <-rest.C:
+		case <-pause.C:
 		}
 
 		step := int64(fillStep)
@@ -215,7 +215,7 @@ func (p *segmentPreallocator) fill(s *segment) error {
 			step = urgentFillStep
 		}
 
-		began := time.Now()
+		started := time.Now()
 		part := b[:min(step, s.size-off)]
 		if _, err := s.f.WriteAt(part, off); err != nil {
 			return err
@@ -228,7 +228,7 @@ func (p *segmentPreallocator) fill(s *segment) error {
 			clear(b[:segmentHeader])
 		}
 		off += int64(len(part))
-		rest.Reset(fillPauseFactor * time.Since(began))
+		pause.Reset(fillPauseFactor * time.Since(started))
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (d *windowsDirectory) Rename(from, to string) error {
 }
 
 func TestCreateMirrored_ClosesFileBeforeRename(t *testing.T) {
-	s, err := createMirrored(&windowsDirectory{osDirectory: osDirectory{t.TempDir()}}, "meta", []byte("first"))
+	s, err := createDoubleWriteFile(&windowsDirectory{osDirectory: osDirectory{t.TempDir()}}, "meta", []byte("first"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,8 +27,8 @@ type segment struct {
 	unwritten int64 // bytes at the end of the file that are allocated but not written
 
 	// Guarded by Log.mu once the segment is in Log.segments.
-	base  uint64 // index of spans[0], even if spans is empty
-	spans []entryLocation
+	base      uint64 // index of locations[0], even if it is empty
+	locations []entryLocation
 }
 
 // entryLocation locates a log entry within a segment file.
@@ -64,8 +64,8 @@ func (s *segment) header() []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b, castagnoli))
 }
 
-func openSegment(in logDirectory, id uint64) (*segment, error) {
-	f, err := in.Open(segmentName(id))
+func openSegment(dir logDirectory, id uint64) (*segment, error) {
+	f, err := dir.Open(segmentName(id))
 	if err != nil {
 		return nil, err
 	}
@@ -116,14 +116,14 @@ const (
 
 // zeroAhead returns how many zeros to write after an append of n bytes, and marks
 // that space as written. In a segment that was not zero-filled in advance, this
-// saves later appends a file system journal commit. It returns 0 if typical, the
+// saves later appends a file system journal commit. It returns 0 if avgSize, the
 // average size of recent appends, is too large to benefit.
-func (s *segment) zeroAhead(n, typical int64) (zeros int64) {
+func (s *segment) zeroAhead(n, avgSize int64) (zeros int64) {
 	free := s.size - s.end - n
 	if free >= s.unwritten {
 		return 0
 	}
-	if typical < largeAppend {
+	if avgSize < largeAppend {
 		zeros = min(zeroAheadBytes, free)
 	}
 	s.unwritten = free - zeros
@@ -131,26 +131,26 @@ func (s *segment) zeroAhead(n, typical int64) (zeros int64) {
 }
 
 // last returns the index of the last entry, base-1 if there is none. The caller holds Log.mu.
-func (s *segment) last() uint64 { return s.base + uint64(len(s.spans)) - 1 }
+func (s *segment) last() uint64 { return s.base + uint64(len(s.locations)) - 1 }
 
-// bytes returns the size of the entries from index on. The caller holds Log.mu.
-func (s *segment) bytes(index uint64) int64 {
-	if len(s.spans) == 0 || index > s.last() {
+// bytesFrom returns the size of the entries from index on. The caller holds Log.mu.
+func (s *segment) bytesFrom(index uint64) int64 {
+	if len(s.locations) == 0 || index > s.last() {
 		return 0
 	}
-	from := s.spans[max(index, s.base)-s.base]
-	to := s.spans[len(s.spans)-1]
+	from := s.locations[max(index, s.base)-s.base]
+	to := s.locations[len(s.locations)-1]
 	return int64(to.off) + int64(to.n) - int64(from.off)
 }
 
-func (s *segment) read(at entryLocation, index uint64, l *raft.Log) error {
-	b := make([]byte, at.n)
-	if _, err := s.f.ReadAt(b, int64(at.off)); err != nil {
+func (s *segment) read(loc entryLocation, index uint64, l *raft.Log) error {
+	b := make([]byte, loc.n)
+	if _, err := s.f.ReadAt(b, int64(loc.off)); err != nil {
 		return fmt.Errorf("read %s: %w", s.name, err)
 	}
 
-	if crc32.Checksum(b, castagnoli) != at.sum {
-		return &CorruptError{s.name, int64(at.off), fmt.Sprintf("entry %d is corrupt", index)}
+	if crc32.Checksum(b, castagnoli) != loc.sum {
+		return &CorruptError{s.name, int64(loc.off), fmt.Sprintf("entry %d is corrupt", index)}
 	}
 	_, err := decodeEntry(b, index, l)
 	return err

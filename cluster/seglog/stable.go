@@ -15,7 +15,7 @@ type manifestStore struct {
 	file *doubleWriteFile
 }
 
-const metaName = "meta"
+const manifestName = "meta"
 
 // commit persists a modified copy of the manifest. After ErrTooLarge nothing was
 // written; after other errors either version may be on disk.
@@ -27,8 +27,8 @@ func (m *manifestStore) commit(change func(*manifest)) error {
 	change(next)
 
 	b := next.encode()
-	if len(b) > slotValue {
-		return fmt.Errorf("%w: manifest is %d bytes, limit %d", ErrTooLarge, len(b), slotValue)
+	if len(b) > maxSlotValue {
+		return fmt.Errorf("%w: manifest is %d bytes, limit %d", ErrTooLarge, len(b), maxSlotValue)
 	}
 
 	if err := m.file.write(b); err != nil {
@@ -42,7 +42,7 @@ func (m *manifestStore) commit(change func(*manifest)) error {
 // Keys and values may total about 60 KiB. Errors include ErrTooLarge, ErrPoisoned
 // and ErrClosed.
 func (l *Log) Set(key, value []byte) error {
-	return l.commit(func(f *manifest) { f.values[string(key)] = slices.Clone(value) })
+	return l.updateManifest(func(m *manifest) { m.values[string(key)] = slices.Clone(value) })
 }
 
 // Get implements [github.com/hashicorp/raft.StableStore]. It returns a copy of the

@@ -35,7 +35,7 @@ const (
 	noFreelist = ^uint64(0)
 )
 
-var order = binary.NativeEndian
+var byteOrder = binary.NativeEndian
 
 type pageChecker struct {
 	pages *pageCache
@@ -81,13 +81,13 @@ func CheckBolt(f *os.File) (BoltFileSummary, error) {
 		rows:  make(map[string]uint64),
 	}
 	c.seen[0] = 0b11 // the meta pages
-	if err := c.tree("", m.root, nil, nil); err != nil {
+	if err := c.checkTree("", m.root, nil, nil); err != nil {
 		return BoltFileSummary{}, err
 	}
-	if err := c.freelist(m.freelist); err != nil {
+	if err := c.checkFreelist(m.freelist); err != nil {
 		return BoltFileSummary{}, err
 	}
-	return BoltFileSummary{c.rows, m.alone, c.keyMismatch}, nil
+	return BoltFileSummary{c.rows, m.otherUnreadable, c.keyMismatch}, nil
 }
 
 func corruptf(format string, args ...any) error {
@@ -97,7 +97,7 @@ func corruptf(format string, args ...any) error {
 type boltMetaPage struct {
 	pageSize                      int
 	root, freelist, end, sequence uint64
-	alone                         bool // the other meta page is unreadable
+	otherUnreadable               bool // the other meta page is unreadable
 }
 
 // findMeta returns the newest intact meta page, as bbolt would choose it.
@@ -105,17 +105,17 @@ func findMeta(f *os.File, size int64) (boltMetaPage, error) {
 	first, ok := readMeta(f, 0)
 	m := first
 	if ok {
-		second, both := readMeta(f, int64(first.pageSize))
-		if both && second.sequence > first.sequence {
+		second, secondOK := readMeta(f, int64(first.pageSize))
+		if secondOK && second.sequence > first.sequence {
 			m = second
 		}
-		m.alone = !both
+		m.otherUnreadable = !secondOK
 	}
 
 	for n := int64(1024); !ok && n <= 1024<<14; n <<= 1 {
 		m, ok = readMeta(f, n)
 		ok = ok && int64(m.pageSize) == n
-		m.alone = true
+		m.otherUnreadable = true
 	}
 
 	switch {
@@ -129,41 +129,41 @@ func findMeta(f *os.File, size int64) (boltMetaPage, error) {
 	return m, nil
 }
 
-func readMeta(f *os.File, at int64) (boltMetaPage, bool) {
+func readMeta(f *os.File, offset int64) (boltMetaPage, bool) {
 	var b [pageHeader + metaSize]byte
-	if _, err := f.ReadAt(b[:], at); err != nil {
+	if _, err := f.ReadAt(b[:], offset); err != nil {
 		return boltMetaPage{}, false
 	}
 	body := b[pageHeader:]
 	h := fnv.New64a()
 	_, _ = h.Write(body[:56])
 	m := boltMetaPage{
-		pageSize: int(order.Uint32(body[8:])),
-		root:     order.Uint64(body[16:]),
-		freelist: order.Uint64(body[32:]),
-		end:      order.Uint64(body[40:]),
-		sequence: order.Uint64(body[48:]),
+		pageSize: int(byteOrder.Uint32(body[8:])),
+		root:     byteOrder.Uint64(body[16:]),
+		freelist: byteOrder.Uint64(body[32:]),
+		end:      byteOrder.Uint64(body[40:]),
+		sequence: byteOrder.Uint64(body[48:]),
 	}
-	return m, order.Uint32(body) == boltMagic && order.Uint32(body[4:]) == boltVersion &&
-		order.Uint64(body[56:]) == h.Sum64() &&
+	return m, byteOrder.Uint32(body) == boltMagic && byteOrder.Uint32(body[4:]) == boltVersion &&
+		byteOrder.Uint64(body[56:]) == h.Sum64() &&
 		m.pageSize >= 1024 && m.pageSize <= 1024<<14 && m.pageSize&(m.pageSize-1) == 0
 }
 
-// tree validates the B+tree rooted at page id, which belongs to the bucket at path.
+// checkTree validates the B+tree rooted at page id, which belongs to the bucket at path.
 // All its keys must be in the range [low, high).
-func (c *pageChecker) tree(path string, id uint64, low, high []byte) error {
-	p, err := c.page(id)
+func (c *pageChecker) checkTree(path string, id uint64, low, high []byte) error {
+	p, err := c.claimPage(id)
 	if err != nil {
 		return err
 	}
-	if order.Uint16(p[8:]) == branchFlag {
-		return c.branch(path, id, bytes.Clone(p), low, high)
+	if byteOrder.Uint16(p[8:]) == branchFlag {
+		return c.checkBranch(path, id, bytes.Clone(p), low, high)
 	}
-	return c.leaf(path, id, p, low, high)
+	return c.checkLeaf(path, id, p, low, high)
 }
 
-// page returns a page with its overflow pages, and marks them as in use.
-func (c *pageChecker) page(id uint64) ([]byte, error) {
+// claimPage returns a page with its overflow pages, and marks them as in use.
+func (c *pageChecker) claimPage(id uint64) ([]byte, error) {
 	if id < 2 || id >= c.end {
 		return nil, corruptf("page %d is out of range (%d pages)", id, c.end)
 	}
@@ -172,10 +172,10 @@ func (c *pageChecker) page(id uint64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	flags, overflow := order.Uint16(head[8:]), uint64(order.Uint32(head[12:]))
+	flags, overflow := byteOrder.Uint16(head[8:]), uint64(byteOrder.Uint32(head[12:]))
 	switch {
-	case order.Uint64(head) != id:
-		return nil, corruptf("found page %d at the position of page %d", order.Uint64(head), id)
+	case byteOrder.Uint64(head) != id:
+		return nil, corruptf("found page %d at the position of page %d", byteOrder.Uint64(head), id)
 	case flags != branchFlag && flags != leafFlag && flags != freelistFlag:
 		return nil, corruptf("page %d has invalid flags %#x", id, flags)
 	case overflow >= c.end-id:
@@ -195,11 +195,11 @@ func (c *pageChecker) page(id uint64) ([]byte, error) {
 	return c.pages.read(id, overflow+1)
 }
 
-// branch checks a branch page. p must not alias the page cache.
-func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error {
-	count := int(order.Uint16(p[10:]))
-	at := pageHeader + count*branchHeader // where the next element's key must be
-	if count == 0 || at > len(p) {
+// checkBranch validates a branch page. p must not alias the page cache.
+func (c *pageChecker) checkBranch(path string, id uint64, p, low, high []byte) error {
+	count := int(byteOrder.Uint16(p[10:]))
+	offset := pageHeader + count*branchHeader // where the next element's key must be
+	if count == 0 || offset > len(p) {
 		return corruptf("branch page %d has an invalid element count of %d", id, count)
 	}
 
@@ -207,12 +207,12 @@ func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error 
 	keys[count] = high
 	for i := range count {
 		e := pageHeader + i*branchHeader
-		pos, size := int64(order.Uint32(p[e:])), int64(order.Uint32(p[e+4:]))
-		if int64(e)+pos != int64(at) || size == 0 || size > maxKeySize || int64(at)+size > int64(len(p)) {
+		pos, size := int64(byteOrder.Uint32(p[e:])), int64(byteOrder.Uint32(p[e+4:]))
+		if int64(e)+pos != int64(offset) || size == 0 || size > maxKeySize || int64(offset)+size > int64(len(p)) {
 			return corruptf("branch page %d: element %d has an invalid offset", id, i)
 		}
 
-		keys[i] = p[at : at+int(size)]
+		keys[i] = p[offset : offset+int(size)]
 		if low != nil && bytes.Compare(keys[i], low) < 0 || i > 0 && bytes.Equal(keys[i], low) {
 			return corruptf("branch page %d: element %d is out of order", id, i)
 		}
@@ -220,7 +220,7 @@ func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error 
 			c.keyMismatch = true
 		}
 		low = keys[i]
-		at += int(size)
+		offset += int(size)
 	}
 
 	if high != nil && bytes.Compare(low, high) >= 0 {
@@ -228,38 +228,38 @@ func (c *pageChecker) branch(path string, id uint64, p, low, high []byte) error 
 	}
 
 	for i := range count {
-		child := order.Uint64(p[pageHeader+i*branchHeader+8:])
-		if err := c.tree(path, child, keys[i], keys[i+1]); err != nil {
+		child := byteOrder.Uint64(p[pageHeader+i*branchHeader+8:])
+		if err := c.checkTree(path, child, keys[i], keys[i+1]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// leaf checks a leaf page, and the buckets whose roots are in it.
-func (c *pageChecker) leaf(path string, id uint64, p, low, high []byte) error {
-	if order.Uint16(p[8:]) != leafFlag {
+// checkLeaf validates a leaf page, and the buckets whose roots are in it.
+func (c *pageChecker) checkLeaf(path string, id uint64, p, low, high []byte) error {
+	if byteOrder.Uint16(p[8:]) != leafFlag {
 		return corruptf("page %d is neither branch nor leaf", id)
 	}
 
-	count := int(order.Uint16(p[10:]))
-	at := pageHeader + count*leafHeader
-	if at > len(p) {
+	count := int(byteOrder.Uint16(p[10:]))
+	offset := pageHeader + count*leafHeader
+	if offset > len(p) {
 		return corruptf("leaf page %d has an invalid element count of %d", id, count)
 	}
-	if count > 0 && order.Uint32(p[pageHeader:]) == bucketFlag {
+	if count > 0 && byteOrder.Uint32(p[pageHeader:]) == bucketFlag {
 		p = bytes.Clone(p) // nested buckets may evict it from the cache
 	}
 
 	for i := range count {
 		e := pageHeader + i*leafHeader
-		flags, pos := order.Uint32(p[e:]), int64(order.Uint32(p[e+4:]))
-		keySize, size := int64(order.Uint32(p[e+8:])), int64(order.Uint32(p[e+12:]))
-		if int64(e)+pos != int64(at) || keySize == 0 || keySize > maxKeySize || int64(at)+keySize+size > int64(len(p)) {
+		flags, pos := byteOrder.Uint32(p[e:]), int64(byteOrder.Uint32(p[e+4:]))
+		keySize, size := int64(byteOrder.Uint32(p[e+8:])), int64(byteOrder.Uint32(p[e+12:]))
+		if int64(e)+pos != int64(offset) || keySize == 0 || keySize > maxKeySize || int64(offset)+keySize+size > int64(len(p)) {
 			return corruptf("leaf page %d: element %d has an invalid offset", id, i)
 		}
 
-		key := p[at : at+int(keySize)]
+		key := p[offset : offset+int(keySize)]
 		if low != nil && (bytes.Compare(key, low) < 0 || i > 0 && bytes.Equal(key, low)) ||
 			high != nil && bytes.Compare(key, high) >= 0 {
 			return corruptf("leaf page %d: element %d is out of order", id, i)
@@ -268,19 +268,19 @@ func (c *pageChecker) leaf(path string, id uint64, p, low, high []byte) error {
 			c.keyMismatch = true
 		}
 
-		value := p[at+int(keySize) : at+int(keySize+size)]
-		if err := c.element(path, flags, key, value); err != nil {
+		value := p[offset+int(keySize) : offset+int(keySize+size)]
+		if err := c.checkElement(path, flags, key, value); err != nil {
 			return err
 		}
 
 		low = key
-		at += int(keySize + size)
+		offset += int(keySize + size)
 	}
 	return nil
 }
 
-// element validates a bbolt leaf element: a key-value pair or a nested bucket.
-func (c *pageChecker) element(path string, flags uint32, key, value []byte) error {
+// checkElement validates a bbolt leaf element: a key-value pair or a nested bucket.
+func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte) error {
 	switch {
 	case flags == 0 && path != "":
 		c.rows[path]++
@@ -293,36 +293,36 @@ func (c *pageChecker) element(path string, flags uint32, key, value []byte) erro
 		child = path + "/" + child
 	}
 	c.rows[child] += 0
-	root := order.Uint64(value)
+	root := byteOrder.Uint64(value)
 	if root != 0 {
-		return c.tree(child, root, nil, nil)
+		return c.checkTree(child, root, nil, nil)
 	}
 	inline := value[bucketHeader:]
-	if len(inline) < pageHeader || order.Uint16(inline[8:]) != leafFlag {
+	if len(inline) < pageHeader || byteOrder.Uint16(inline[8:]) != leafFlag {
 		return corruptf("bucket %q: invalid inline page", child)
 	}
-	return c.leaf(child, 0, inline, nil, nil)
+	return c.checkLeaf(child, 0, inline, nil, nil)
 }
 
-// freelist checks that no page of a stored freelist is in use. Our files store no freelist
+// checkFreelist verifies that no free page is in use. Our files store no freelist
 // unless another program wrote to them.
-func (c *pageChecker) freelist(id uint64) error {
+func (c *pageChecker) checkFreelist(id uint64) error {
 	if id == noFreelist {
 		return nil
 	}
-	p, err := c.page(id)
+	p, err := c.claimPage(id)
 	if err != nil {
 		return err
 	}
-	count, at := uint64(order.Uint16(p[10:])), uint64(pageHeader)
+	count, offset := uint64(byteOrder.Uint16(p[10:])), uint64(pageHeader)
 	if count == 0xffff {
-		count, at = order.Uint64(p[pageHeader:]), at+8
+		count, offset = byteOrder.Uint64(p[pageHeader:]), offset+8
 	}
-	if order.Uint16(p[8:]) != freelistFlag || count > (uint64(len(p))-at)/8 {
+	if byteOrder.Uint16(p[8:]) != freelistFlag || count > (uint64(len(p))-offset)/8 {
 		return corruptf("invalid freelist page %d", id)
 	}
 	for i := range count {
-		free := order.Uint64(p[at+i*8:])
+		free := byteOrder.Uint64(p[offset+i*8:])
 		if free < 2 || free >= c.end || c.seen[free/64]&(1<<(free%64)) != 0 {
 			return corruptf("freelist contains page %d, which is in use or out of range", free)
 		}

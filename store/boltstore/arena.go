@@ -33,8 +33,8 @@ func (a *rowArena) begin(n int) []byte {
 		if n > len(arenaChunk{})/4 {
 			return make([]byte, rowHeader, n)
 		}
-		next, used := a.pool.Get().(*arenaChunk)
-		if !used {
+		next, ok := a.pool.Get().(*arenaChunk)
+		if !ok {
 			next = new(arenaChunk)
 		}
 		a.chunks = append(a.chunks, next)
@@ -62,13 +62,13 @@ func (a *rowArena) encode(key []byte, rec sizedMarshaler) ([]byte, error) {
 		return nil, fmt.Errorf("encode %T: %w", rec, err)
 	}
 	row = a.end(row)
-	seal(key, row)
+	writeRowHeader(key, row)
 	return row, nil
 }
 
-// raw returns a database value: a checksum header followed by the encoded body.
-func (a *rowArena) raw(key, body []byte) []byte {
+// newRow returns a database value: a checksum header followed by the encoded body.
+func (a *rowArena) newRow(key, body []byte) []byte {
 	row := a.end(append(a.begin(len(body)), body...))
-	seal(key, row)
+	writeRowHeader(key, row)
 	return row
 }

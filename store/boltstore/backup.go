@@ -38,7 +38,7 @@ const (
 // node could not start from the snapshot, so that retention never replaces usable
 // backups with such copies. Corrupt history rows are copied unchanged.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
-	temp, err := tempFile(s.dir)
+	temp, err := createTempFile(s.dir)
 	if err != nil {
 		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
 	}
@@ -97,7 +97,7 @@ func (w *interruptibleFile) Write(b []byte) (int, error) {
 // ReadFrom implements [io.ReaderFrom] to allow in-kernel file copies.
 func (w *interruptibleFile) ReadFrom(r io.Reader) (n int64, err error) {
 	from := io.LimitedReader{R: r, N: math.MaxInt64}
-	if limited, is := r.(*io.LimitedReader); is { // expose the underlying file to os.File.ReadFrom
+	if limited, ok := r.(*io.LimitedReader); ok { // expose the underlying file to os.File.ReadFrom
 		from = *limited
 	}
 
@@ -131,8 +131,8 @@ func writeBackup(w io.Writer, r io.Reader) error {
 // EOF. On error the old database remains, unless only the final directory sync or
 // reopen failed. Errors: [ErrCorrupt], [ErrNewer], [ErrClosed], I/O errors.
 func (s *Store) Restore(r io.Reader) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	if err := s.replace(r); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
@@ -144,7 +144,7 @@ func (s *Store) replace(r io.Reader) error {
 		return s.err
 	}
 
-	temp, err := tempFile(s.dir)
+	temp, err := createTempFile(s.dir)
 	if err != nil {
 		return err
 	}
@@ -177,7 +177,7 @@ func (s *Store) replace(r io.Reader) error {
 	if s.file != nil {
 		_ = s.file.close(false) // already unlinked
 	}
-	s.file, s.header, s.err, s.retry = f, head, nil, false
+	s.file, s.header, s.err, s.needsReopen = f, head, nil, false
 	s.tallies = runCountsCache{} // transaction IDs have changed
 	return disk.SyncDir(s.dir)
 }
@@ -186,7 +186,7 @@ func (s *Store) replace(r io.Reader) error {
 var canRenameOpenFiles = runtime.GOOS != "windows"
 
 // closeAndReplace closes the database, renames the file at path over it and reopens
-// it. If the rename fails, it reopens the old file. The caller holds s.writing.
+// it. If the rename fails, it reopens the old file. The caller holds s.writeMu.
 func (s *Store) closeAndReplace(path string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -197,14 +197,14 @@ func (s *Store) closeAndReplace(path string) error {
 
 	renameErr := os.Rename(path, s.path())
 	s.err = s.open()
-	s.retry = s.err != nil
+	s.needsReopen = s.err != nil
 	return errors.Join(renameErr, s.err)
 }
 
 // CheckCopy verifies the checksum of a file written by [Store.Backup], bypassing
 // the page cache where possible. Errors: [ErrCorrupt], [ErrNewer], I/O errors.
 func CheckCopy(path string) error {
-	uncache(path)
+	dropPageCache(path)
 	f, err := os.Open(path)
 	if err != nil {
 		return err
@@ -231,15 +231,15 @@ func readBackup(w io.Writer, backup io.Reader) error {
 	}
 
 	hash := xxhash.New()
-	held := &trailerStrippingWriter{w: io.MultiWriter(w, hash)}
-	if _, err := io.Copy(held, r); err != nil {
+	stripper := &trailerStrippingWriter{w: io.MultiWriter(w, hash)}
+	if _, err := io.Copy(stripper, r); err != nil {
 		return err
 	}
 	want := binary.LittleEndian.AppendUint64([]byte(trailerMagic), hash.Sum64())
-	if at := len(trailerMagic) - 1; len(held.tail) == trailerSize && bytes.Equal(held.tail[:at], want[:at]) && held.tail[at] > want[at] {
-		return fmt.Errorf("%w: backup has version %d, this build reads up to %d", ErrNewer, held.tail[at], want[at])
+	if at := len(trailerMagic) - 1; len(stripper.tail) == trailerSize && bytes.Equal(stripper.tail[:at], want[:at]) && stripper.tail[at] > want[at] {
+		return fmt.Errorf("%w: backup has version %d, this build reads up to %d", ErrNewer, stripper.tail[at], want[at])
 	}
-	if !bytes.Equal(held.tail, want) {
+	if !bytes.Equal(stripper.tail, want) {
 		return corruptf("snapshot is truncated or fails its checksum")
 	}
 	return nil
@@ -251,13 +251,13 @@ type trailerStrippingWriter struct {
 	tail []byte
 }
 
-func (h *trailerStrippingWriter) Write(p []byte) (int, error) {
-	h.tail = append(h.tail, p...)
-	if n := len(h.tail) - trailerSize; n > 0 {
-		if _, err := h.w.Write(h.tail[:n]); err != nil {
+func (t *trailerStrippingWriter) Write(p []byte) (int, error) {
+	t.tail = append(t.tail, p...)
+	if n := len(t.tail) - trailerSize; n > 0 {
+		if _, err := t.w.Write(t.tail[:n]); err != nil {
 			return 0, err
 		}
-		h.tail = append(h.tail[:0], h.tail[n:]...)
+		t.tail = append(t.tail[:0], t.tail[n:]...)
 	}
 	return len(p), nil
 }

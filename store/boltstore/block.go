@@ -11,7 +11,8 @@ import (
 )
 
 // Runs are packed into blocks. A block is one bbolt row, keyed by the ID of its
-// first run, and covers the IDs up to the next block. Its runs share equal specs.
+// first run, and covers the IDs up to the next block. Equal run options (specs)
+// are stored once per block.
 //
 //	filter                 see blockSkipFilter
 //	number of specs        uvarint
@@ -41,8 +42,8 @@ type encodedRun struct {
 	run   *store.Run // nil if read from a block
 	cause store.Cause
 
-	number int         // index of the spec in the block
-	shared *store.Spec // decoded spec, set by shareSpecs
+	specIndex   int         // index of the spec in the block
+	decodedSpec *store.Spec // decoded spec, set by decodeSpecs
 }
 
 // size estimates the run's stored size in bytes, excluding its shared options.
@@ -53,7 +54,7 @@ const (
 	briefStates     = 0x0f
 	briefWall       = 0x10
 	briefFailed     = 0x20
-	briefEverFailed = 0x40 // level 2
+	briefEverFailed = 0x40 // since format level 2
 )
 
 func appendBrief(b []byte, r store.Brief) []byte {
@@ -72,7 +73,7 @@ func appendBrief(b []byte, r store.Brief) []byte {
 
 func cutBrief(b []byte) (r store.Brief, rest []byte, err error) {
 	if len(b) == 0 {
-		return r, b, errBlock
+		return r, b, errMalformedBlock
 	}
 	r.State, r.Failed = store.RunState(b[0]&briefStates), b[0]&briefFailed != 0
 	r.EverFailed = b[0]&briefEverFailed != 0
@@ -87,8 +88,8 @@ func cutBrief(b []byte) (r store.Brief, rest []byte, err error) {
 // runIDField is the encoded prefix of the ID, which is a run's first field.
 var runIDField = []byte{0xa1, 'i', 0xc4, byte(len(store.RunID{}))}
 
-// bodyID returns the ID in an encoded run, nil if it does not begin with one.
-func bodyID(body []byte) []byte {
+// encodedRunID returns the ID in an encoded run, nil if it does not begin with one.
+func encodedRunID(body []byte) []byte {
 	const map16 = 0xde
 	head := 1
 	if len(body) > 0 && body[0] == map16 {
@@ -113,17 +114,17 @@ type blockWriter struct {
 // copied without being decoded, so old is merged into the new filter to cover them.
 func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
-	var m blockSkipFilter
-	kept := false
+	var filter blockSkipFilter
+	hasUnchanged := false
 	for i := range runs {
 		r := &runs[i]
-		spec, added := w.spec(r.spec)
+		spec, added := w.internSpec(r.spec)
 		if r.run == nil {
-			kept = true
+			hasUnchanged = true
 		} else {
-			m.add(r)
+			filter.add(r)
 			if added {
-				m.addSpec(r.run.Spec)
+				filter.addSpec(r.run.Spec)
 			}
 		}
 		w.runs = binary.AppendUvarint(w.runs, uint64(spec))
@@ -131,11 +132,11 @@ func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 		w.runs = binary.AppendUvarint(w.runs, uint64(len(r.body)))
 		w.runs = append(w.runs, r.body...)
 	}
-	if kept {
-		m.merge(old)
+	if hasUnchanged {
+		filter.merge(old)
 	}
 
-	b := m.append(w.block[:0], runs[0].id)
+	b := filter.append(w.block[:0], runs[0].id)
 	b = binary.AppendUvarint(b, uint64(len(w.specs)))
 	for _, spec := range w.specs {
 		b = append(b, spec...)
@@ -145,8 +146,8 @@ func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 	return w.block
 }
 
-// spec interns encoded run options, returning their index and whether they are new.
-func (w *blockWriter) spec(spec []byte) (number int, added bool) {
+// internSpec deduplicates encoded run options, returning their index and whether they are new.
+func (w *blockWriter) internSpec(spec []byte) (specIndex int, added bool) {
 	for i := len(w.specs) - 1; i >= max(0, len(w.specs)-maxBlockSpecs); i-- {
 		if bytes.Equal(w.specs[i], spec) {
 			return i, false
@@ -156,17 +157,17 @@ func (w *blockWriter) spec(spec []byte) (number int, added bool) {
 	return len(w.specs) - 1, true
 }
 
-// openBlock verifies the database value row and appends the runs packed in it,
+// decodeBlock verifies the database value row and appends the runs packed in it,
 // which alias row, to runs. Errors: [ErrCorrupt], [ErrNewer].
-func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
-	body, err := open(pathText(path), key, row)
+func decodeBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
+	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return runs, err
 	}
 	first := len(runs)
-	runs, err = unpack(runs, body)
+	runs, err = unpackBlock(runs, body)
 	if err == nil && (len(runs) == first || !bytes.Equal(runs[first].id, key)) {
-		err = errBlock
+		err = errMalformedBlock
 	}
 	if err != nil {
 		return runs, corruptRow(path, key, err)
@@ -174,16 +175,16 @@ func openBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, e
 	return runs, nil
 }
 
-var errBlock = errors.New("malformed block of run records")
+var errMalformedBlock = errors.New("malformed block of run records")
 
 // findInBlock returns the run with the given ID among those packed in the database
 // value row, which it aliases, or nil. Errors: [ErrCorrupt], [ErrNewer].
 func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
-	body, err := open(pathText(path), key, row)
+	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return nil, err
 	}
-	r, err := readBlock(body)
+	r, err := newBlockReader(body)
 	run := new(encodedRun)
 	for more := err == nil; more; {
 		if more, err = r.next(run); more && bytes.Equal(run.id, id) {
@@ -196,8 +197,8 @@ func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	return nil, nil
 }
 
-func unpack(runs []encodedRun, body []byte) ([]encodedRun, error) {
-	r, err := readBlock(body)
+func unpackBlock(runs []encodedRun, body []byte) ([]encodedRun, error) {
+	r, err := newBlockReader(body)
 	for more := err == nil; more; {
 		var run encodedRun
 		if more, err = r.next(&run); more {
@@ -208,38 +209,38 @@ func unpack(runs []encodedRun, body []byte) ([]encodedRun, error) {
 }
 
 type blockReader struct {
-	specs [][]byte
-	left  uint64 // runs
-	b     []byte
+	specs     [][]byte
+	remaining uint64 // unread runs
+	b         []byte
 }
 
-func readBlock(b []byte) (r blockReader, err error) {
+func newBlockReader(b []byte) (r blockReader, err error) {
 	_, b, err = cutFilter(b)
 	if err != nil {
 		return r, err
 	}
 	count, b, err := cutUvarint(b)
 	if err != nil || count > uint64(len(b)) {
-		return r, errBlock
+		return r, errMalformedBlock
 	}
 
 	r.specs = make([][]byte, count)
 	for i := range r.specs {
 		rest, err := msgp.Skip(b)
 		if err != nil {
-			return r, errBlock
+			return r, errMalformedBlock
 		}
 		r.specs[i], b = b[:len(b)-len(rest)], rest
 	}
 
-	r.left, r.b, err = cutUvarint(b)
+	r.remaining, r.b, err = cutUvarint(b)
 	return r, err
 }
 
 func (r *blockReader) next(run *encodedRun) (more bool, err error) {
-	if r.left == 0 {
+	if r.remaining == 0 {
 		if len(r.b) > 0 {
-			err = errBlock
+			err = errMalformedBlock
 		}
 		return false, err
 	}
@@ -256,22 +257,22 @@ func (r *blockReader) next(run *encodedRun) (more bool, err error) {
 		return false, err
 	}
 	if spec >= uint64(len(r.specs)) || size > uint64(len(r.b)) {
-		return false, errBlock
+		return false, errMalformedBlock
 	}
 
-	*run = encodedRun{spec: r.specs[spec], number: int(spec), body: r.b[:size:size], brief: brief}
-	if run.id = bodyID(run.body); run.id == nil {
-		return false, errBlock
+	*run = encodedRun{spec: r.specs[spec], specIndex: int(spec), body: r.b[:size:size], brief: brief}
+	if run.id = encodedRunID(run.body); run.id == nil {
+		return false, errMalformedBlock
 	}
 	r.b = r.b[size:]
-	r.left--
+	r.remaining--
 	return true, nil
 }
 
 func cutUvarint(b []byte) (uint64, []byte, error) {
 	v, n := binary.Uvarint(b)
 	if n <= 0 {
-		return 0, nil, errBlock
+		return 0, nil, errMalformedBlock
 	}
 	return v, b[n:], nil
 }
@@ -293,7 +294,7 @@ func (d *runReader) read(path string, p *encodedRun) (*store.Run, error) {
 
 // readInto decodes a stored run into r, which must be empty.
 func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
-	spec, err := p.shared, error(nil)
+	spec, err := p.decodedSpec, error(nil)
 	if spec == nil {
 		spec, err = d.decodeSpec(p.spec)
 	}
@@ -301,7 +302,7 @@ func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	if err == nil {
 		var rest []byte
 		if rest, err = r.UnmarshalMsg(p.body); err == nil && len(rest) > 0 {
-			err = errBlock
+			err = errMalformedBlock
 		}
 	}
 
@@ -312,26 +313,26 @@ func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	return nil
 }
 
-// shareSpecs decodes the options that a block of runs shares. Corrupt ones are left
+// decodeSpecs decodes the options that a block of runs shares. Corrupt ones are left
 // nil, and read reports the error.
-func (d *runReader) shareSpecs(runs []encodedRun) {
+func (d *runReader) decodeSpecs(runs []encodedRun) {
 	clear(d.block)
 	for i := range runs {
 		r := &runs[i]
-		for r.number >= len(d.block) {
+		for r.specIndex >= len(d.block) {
 			d.block = append(d.block, nil)
 		}
-		if d.block[r.number] == nil {
-			d.block[r.number], _ = d.decodeSpec(r.spec)
+		if d.block[r.specIndex] == nil {
+			d.block[r.specIndex], _ = d.decodeSpec(r.spec)
 		}
-		r.shared = d.block[r.number]
+		r.decodedSpec = d.block[r.specIndex]
 	}
 }
 
 func (d *runReader) decodeSpec(b []byte) (*store.Spec, error) {
 	raw, rest, err := msgp.ReadBytesZC(b)
 	if err == nil && len(rest) > 0 {
-		err = errBlock
+		err = errMalformedBlock
 	}
 	if err != nil {
 		return nil, err

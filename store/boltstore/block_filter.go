@@ -73,77 +73,77 @@ func bloomHas(filter []byte, hash uint64) bool {
 }
 
 // add adds a run to the Bloom filter, except its task, queue and tenant; see addSpec.
-func (m *blockSkipFilter) add(p *encodedRun) {
-	m.states |= p.brief.Phases()
+func (f *blockSkipFilter) add(p *encodedRun) {
+	f.states |= p.brief.Phases()
 	if p.brief.State.Final() {
-		m.longest = max(m.longest, store.BinOf(p.brief.When))
+		f.longest = max(f.longest, store.BinOf(p.brief.When))
 	}
 
 	if p.cause != 0 {
-		bloomAdd(m.names[:], causeHash(p.cause))
+		bloomAdd(f.names[:], causeHash(p.cause))
 	}
 
 	r := p.run
 	if r.Step != nil {
-		bloomAdd(m.names[:], nameHash(parentName, r.Step.Parent[:]))
+		bloomAdd(f.names[:], nameHash(parentName, r.Step.Parent[:]))
 	}
 
 	if r.More == nil {
 		return
 	}
 	if r.More.Schedule != "" {
-		bloomAdd(m.schedules[:], nameHash(scheduleName, r.More.Schedule))
+		bloomAdd(f.schedules[:], nameHash(scheduleName, r.More.Schedule))
 	}
 	for _, p := range r.More.Meta {
-		if m.meta == nil {
-			m.meta = make([]byte, metaSize)
+		if f.meta == nil {
+			f.meta = make([]byte, metaSize)
 		}
-		bloomAdd(m.meta, pairHash(p))
+		bloomAdd(f.meta, pairHash(p))
 	}
 }
 
-func (m *blockSkipFilter) addSpec(s *store.Spec) {
-	bloomAdd(m.names[:], nameHash(taskName, s.Task))
-	bloomAdd(m.names[:], nameHash(queueName, s.Queue))
-	bloomAdd(m.names[:], nameHash(tenantName, s.Tenant))
+func (f *blockSkipFilter) addSpec(s *store.Spec) {
+	bloomAdd(f.names[:], nameHash(taskName, s.Task))
+	bloomAdd(f.names[:], nameHash(queueName, s.Queue))
+	bloomAdd(f.names[:], nameHash(tenantName, s.Tenant))
 }
 
-func (m *blockSkipFilter) merge(o *blockSkipFilter) {
-	m.states |= o.states
-	m.longest = max(m.longest, o.longest)
+func (f *blockSkipFilter) merge(o *blockSkipFilter) {
+	f.states |= o.states
+	f.longest = max(f.longest, o.longest)
 	for i, b := range o.names {
-		m.names[i] |= b
+		f.names[i] |= b
 	}
 	for i, b := range o.schedules {
-		m.schedules[i] |= b
+		f.schedules[i] |= b
 	}
 
 	if o.meta == nil {
 		return
 	}
-	if m.meta == nil {
-		m.meta = make([]byte, metaSize)
+	if f.meta == nil {
+		f.meta = make([]byte, metaSize)
 	}
 	for i, b := range o.meta {
-		m.meta[i] |= b
+		f.meta[i] |= b
 	}
 }
 
 // append encodes the filter for the block of runs stored under key.
-func (m *blockSkipFilter) append(b, key []byte) []byte {
+func (f *blockSkipFilter) append(b, key []byte) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0)
-	b = binary.LittleEndian.AppendUint16(b, uint16(m.states))
-	b = binary.LittleEndian.AppendUint16(b, m.longest)
-	b = append(b, m.names[:]...)
-	b = append(b, m.schedules[:]...)
-	b = append(b, byte(len(m.meta)))
-	b = append(b, m.meta...)
-	binary.LittleEndian.PutUint32(b[at:], filterSum(key, b[at:]))
+	b = binary.LittleEndian.AppendUint16(b, uint16(f.states))
+	b = binary.LittleEndian.AppendUint16(b, f.longest)
+	b = append(b, f.names[:]...)
+	b = append(b, f.schedules[:]...)
+	b = append(b, byte(len(f.meta)))
+	b = append(b, f.meta...)
+	binary.LittleEndian.PutUint32(b[at:], filterChecksum(key, b[at:]))
 	return b
 }
 
-func filterSum(key, filter []byte) uint32 {
+func filterChecksum(key, filter []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, filter[filterSumSize:])
 }
 
@@ -151,7 +151,7 @@ func filterSum(key, filter []byte) uint32 {
 // the remaining bytes. The result aliases body.
 func cutFilter(body []byte) (m blockSkipFilter, rest []byte, err error) {
 	if len(body) < filterSize || len(body) < filterSize+int(body[filterSize-1]) {
-		return blockSkipFilter{}, nil, errBlock
+		return blockSkipFilter{}, nil, errMalformedBlock
 	}
 	m.states = store.States(binary.LittleEndian.Uint16(body[4:]))
 	m.longest = binary.LittleEndian.Uint16(body[6:])
@@ -207,16 +207,16 @@ func newCompiledRunQuery(q *store.Query) *compiledRunQuery {
 	return s
 }
 
-// passes reports whether the runs packed in row may match the query, judging by
+// mayMatchBlock reports whether the runs packed in row may match the query, judging by
 // their Bloom filter. It is true for a corrupt filter, so that reading the block
 // reports the error.
-func (s *compiledRunQuery) passes(key, row []byte) bool {
-	m := filterOf(row)
-	return m == nil || s.admits(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterSum(key, m)
+func (q *compiledRunQuery) mayMatchBlock(key, row []byte) bool {
+	m := encodedFilter(row)
+	return m == nil || q.mayMatchFilter(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterChecksum(key, m)
 }
 
-// filterOf returns the encoded [blockSkipFilter] of a block of runs, or nil if truncated.
-func filterOf(row []byte) []byte {
+// encodedFilter returns the encoded [blockSkipFilter] of a block of runs, or nil if truncated.
+func encodedFilter(row []byte) []byte {
 	if len(row) < rowHeader+filterSize {
 		return nil
 	}
@@ -224,18 +224,18 @@ func filterOf(row []byte) []byte {
 	return m[:min(filterSize+int(m[filterSize-1]), len(m))]
 }
 
-// admits reports whether a block of runs may match the query, given its encoded
+// mayMatchFilter reports whether a block of runs may match the query, given its encoded
 // [blockSkipFilter] without the checksum.
-func (s *compiledRunQuery) admits(m []byte) bool {
+func (q *compiledRunQuery) mayMatchFilter(m []byte) bool {
 	const fixed = filterSize - filterSumSize // offset of the Meta filter
 	names, schedules, meta := m[4:4+namesSize], m[4+namesSize:fixed-1], m[fixed:]
-	if s.states != 0 && s.states&store.States(binary.LittleEndian.Uint16(m)) == 0 ||
-		s.longest > binary.LittleEndian.Uint16(m[2:]) ||
-		!bloomHasAll(names, s.names) || !bloomHasAll(schedules, s.schedule) || !bloomHasAll(meta, s.meta) {
+	if q.states != 0 && q.states&store.States(binary.LittleEndian.Uint16(m)) == 0 ||
+		q.longest > binary.LittleEndian.Uint16(m[2:]) ||
+		!bloomHasAll(names, q.names) || !bloomHasAll(schedules, q.schedule) || !bloomHasAll(meta, q.meta) {
 		return false
 	}
-	for _, any := range s.anyNames {
-		if !bloomHasAny(names, any) {
+	for _, hashes := range q.anyNames {
+		if !bloomHasAny(names, hashes) {
 			return false
 		}
 	}
@@ -243,8 +243,8 @@ func (s *compiledRunQuery) admits(m []byte) bool {
 }
 
 // selective reports whether Bloom filters can rule out any runs for this query.
-func (s *compiledRunQuery) selective() bool {
-	return s.states != 0 || s.longest != 0 || len(s.names)+len(s.anyNames)+len(s.schedule)+len(s.meta) > 0
+func (q *compiledRunQuery) selective() bool {
+	return q.states != 0 || q.longest != 0 || len(q.names)+len(q.anyNames)+len(q.schedule)+len(q.meta) > 0
 }
 
 func bloomHasAll(filter []byte, hashes []uint64) bool {

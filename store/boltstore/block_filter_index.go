@@ -7,7 +7,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// The filters of a settled history bucket are also stored together in one row, its
+// The Bloom filters of an idle history bucket are also stored together in one row, its
 // filter index. A selective search reads that row instead of touching every block.
 //
 //	the bucket's sum       32 bytes
@@ -16,18 +16,18 @@ import (
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
 // buildFilterIndex collects the key and Bloom filter of every block of runs in b
-// into one value, so that scans can skip blocks without loading them. now is the
-// bucket's current checksum, stored to detect a stale index. It returns nil if a
+// into one value, so that scans can skip blocks without loading them. The bucket's
+// current checksum is stored to detect a stale index. It returns nil if a
 // filter is corrupt.
-func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
-	body := now.append(nil)
+func buildFilterIndex(b *bbolt.Bucket, checksum bucketChecksum) []byte {
+	body := checksum.append(nil)
 	c := b.Cursor()
 	for key, row := c.Last(); key != nil; key, row = c.Prev() {
-		m := filterOf(row)
-		if len(key) != len(lastRunKey) || m == nil || binary.LittleEndian.Uint32(m) != filterSum(key, m) {
+		filter := encodedFilter(row)
+		if len(key) != len(lastRunKey) || filter == nil || binary.LittleEndian.Uint32(filter) != filterChecksum(key, filter) {
 			return nil
 		}
-		body = append(append(body, key...), m[filterSumSize:]...)
+		body = append(append(body, key...), filter[filterSumSize:]...)
 	}
 	return body
 }
@@ -35,17 +35,17 @@ func buildFilterIndex(b *bbolt.Bucket, now bucketChecksum) []byte {
 // readFilterIndex returns the saved list of Bloom filters for a bucket of finished
 // runs, or nil if it is missing or stale.
 func readFilterIndex(tx *bbolt.Tx, p *historyBucketCursor) []byte {
-	_, name := split(p.path)
+	_, name := splitPath(p.path)
 	key := filterIndexKey([]byte(name))
 	row := tx.Bucket([]byte(talliesBucket)).Get(key)
 	body, err := lookup(tx.Bucket([]byte(sumsBucket)), sumsBucket, []byte(p.path))
-	if row == nil || err != nil || len(body) != sumSize || storedSum(row) != parseSum(body) {
+	if row == nil || err != nil || len(body) != checksumSize || cachedChecksum(row) != parseChecksum(body) {
 		return nil
 	}
-	if body, err = open(talliesBucket, key, row); err != nil {
+	if body, err = verifyRow(talliesBucket, key, row); err != nil {
 		return nil
 	}
-	return body[sumSize:]
+	return body[checksumSize:]
 }
 
 // cutIndexEntry splits the first key and Bloom filter off a list; ok is false if truncated.
@@ -59,7 +59,7 @@ func cutIndexEntry(index []byte) (key, filter, rest []byte, ok bool) {
 }
 
 // seekIndexed moves p to the next block of runs whose saved Bloom filter matches the query.
-func (w *runScanner) seekIndexed(p *blockCursor) {
+func (s *runScanner) seekIndexed(p *blockCursor) {
 	for len(p.index) > 0 {
 		key, filter, rest, ok := cutIndexEntry(p.index)
 		if !ok {
@@ -73,14 +73,14 @@ func (w *runScanner) seekIndexed(p *blockCursor) {
 			continue // handled by an earlier transaction
 		}
 
-		w.indexReads++
-		if w.filter.admits(filter) {
+		s.indexReads++
+		if s.filter.mayMatchFilter(filter) {
 			if p.key, p.row = p.c.Seek(key); bytes.Equal(p.key, key) {
 				return
 			}
-			w.found = append(w.found, runScanResult{err: &CorruptError{Bucket: pathText(p.path), Key: keyText(key), Reason: "the index refers to a missing block of run records"}})
+			s.found = append(s.found, runScanResult{err: &CorruptError{Bucket: displayPath(p.path), Key: displayKey(key), Reason: "the index refers to a missing block of run records"}})
 		}
-		if p.bound = key; bytes.Compare(key, w.low) <= 0 {
+		if p.bound = key; bytes.Compare(key, s.low) <= 0 {
 			break
 		}
 	}

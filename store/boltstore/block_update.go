@@ -13,9 +13,9 @@ import (
 // groupBytes is the approximate amount of data packed at a time.
 const groupBytes = 256 << 10
 
-// floor moves the cursor to the last key/value pair at or before key and returns
+// seekAtOrBefore moves the cursor to the last key/value pair at or before key and returns
 // it, or nil.
-func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
+func seekAtOrBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	if k, row = c.Seek(key); k == nil {
 		return c.Last()
 	}
@@ -41,7 +41,7 @@ func floor(c *bbolt.Cursor, key []byte) (k, row []byte) {
 // checkNeighbors.
 func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	c := b.Cursor()
-	k, row := floor(c, id)
+	k, row := seekAtOrBefore(c, id)
 
 	if k != nil {
 		if run, err := findInBlock(path, k, row, id); run != nil || err != nil {
@@ -78,9 +78,9 @@ type runBlockUpdater struct {
 }
 
 // apply writes and deletes runs in a bucket. Their IDs must be strictly ascending.
-func (p *runBlockUpdater) apply(t *checksummedBucket, path string, changes []runChange) error {
+func (u *runBlockUpdater) apply(bucket *checksummedBucket, path string, changes []runChange) error {
 	for len(changes) > 0 {
-		n, err := p.group(t, path, changes)
+		n, err := u.updateBlock(bucket, path, changes)
 		if err != nil {
 			return err
 		}
@@ -89,64 +89,64 @@ func (p *runBlockUpdater) apply(t *checksummedBucket, path string, changes []run
 	return nil
 }
 
-// group rewrites or creates the block of runs that changes[0] belongs in. It also
+// updateBlock rewrites or creates the block of runs that changes[0] belongs in. It also
 // applies the following changes that belong in the same block, up to about
 // groupBytes. It returns the number of changes consumed.
-func (p *runBlockUpdater) group(t *checksummedBucket, path string, changes []runChange) (n int, err error) {
+func (u *runBlockUpdater) updateBlock(bucket *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
-	c := t.b.Cursor()
-	key, row := floor(c, first)
+	c := bucket.b.Cursor()
+	key, row := seekAtOrBefore(c, first)
 	var next []byte // key of the following block
-	if p.old = p.old[:0]; key == nil {
+	if u.old = u.old[:0]; key == nil {
 		next, _ = c.First()
 	} else {
-		if p.old, err = openBlock(p.old, path, key, row); err != nil {
+		if u.old, err = decodeBlock(u.old, path, key, row); err != nil {
 			return 0, err
 		}
-		p.filter, _, _ = cutFilter(row[rowHeader:]) // validated by openBlock
+		u.filter, _, _ = cutFilter(row[rowHeader:]) // validated by decodeBlock
 		next, _ = c.Next()
 	}
 
-	if len(p.old) > 0 && len(row) >= blockBytes/2 && bytes.Compare(first, p.old[len(p.old)-1].id) > 0 {
-		p.old = p.old[:0] // full enough: start a new block
+	if len(u.old) > 0 && len(row) >= blockBytes/2 && bytes.Compare(first, u.old[len(u.old)-1].id) > 0 {
+		u.old = u.old[:0] // full enough: start a new block
 	}
 
-	had := len(p.old)
-	n, changed, err := p.merge(next, changes)
+	oldCount := len(u.old)
+	n, changed, err := u.merge(next, changes)
 	if err != nil || !changed {
 		return n, err
 	}
 
 	// A new first run changes the block's key.
-	if had > 0 && (len(p.merged) == 0 || !bytes.Equal(p.merged[0].id, key)) {
-		if err := t.delete(key); err != nil {
+	if oldCount > 0 && (len(u.merged) == 0 || !bytes.Equal(u.merged[0].id, key)) {
+		if err := bucket.delete(key); err != nil {
 			return n, err
 		}
 	}
 
-	t.sum.runs += uint64(len(p.merged) - had) // wraps around to subtract
-	return n, p.put(t)
+	bucket.sum.runs += uint64(len(u.merged) - oldCount) // wraps around to subtract
+	return n, u.writeBlocks(bucket)
 }
 
-// merge combines a block's existing runs (p.old) with changes, and leaves the
-// result in p.merged. It stops before next, the first run ID of the following
+// merge combines a block's existing runs (u.old) with changes, and leaves the
+// result in u.merged. It stops before next, the first run ID of the following
 // block. It returns the number of changes consumed and whether they altered the block.
-func (p *runBlockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
-	p.merged, p.scratch = p.merged[:0], p.scratch[:0]
-	old := p.old
-	for n < len(changes) && (len(old) > 0 || len(p.scratch) < groupBytes) {
+func (u *runBlockUpdater) merge(next []byte, changes []runChange) (n int, changed bool, err error) {
+	u.merged, u.scratch = u.merged[:0], u.scratch[:0]
+	old := u.old
+	for n < len(changes) && (len(old) > 0 || len(u.scratch) < groupBytes) {
 		c := changes[n]
 		if next != nil && bytes.Compare(c.id[:], next) >= 0 {
 			break
 		}
 
 		at, found := searchRun(old, c.id[:])
-		p.merged = append(p.merged, old[:at]...)
+		u.merged = append(u.merged, old[:at]...)
 		if old = old[at:]; found {
 			old, changed = old[1:], true
 		}
 		if c.run != nil {
-			if err := p.encode(c.run); err != nil {
+			if err := u.encode(c.run); err != nil {
 				return n, false, err
 			}
 			changed = true
@@ -155,63 +155,63 @@ func (p *runBlockUpdater) merge(next []byte, changes []runChange) (n int, change
 		n++
 	}
 
-	p.merged = append(p.merged, old...)
+	u.merged = append(u.merged, old...)
 	return n, changed, nil
 }
 
-func (p *runBlockUpdater) encode(r *store.Run) error {
-	spec := p.specs[r.Spec]
+func (u *runBlockUpdater) encode(r *store.Run) error {
+	spec := u.specs[r.Spec]
 	if spec == nil {
 		var err error
 		if spec, err = r.Spec.MarshalMsg(nil); err != nil {
 			return err
 		}
-		p.specs[r.Spec] = spec
+		u.specs[r.Spec] = spec
 	}
 
-	bare := *r
-	bare.Spec = nil
-	at := len(p.scratch)
-	scratch, err := bare.MarshalMsg(p.scratch)
+	withoutSpec := *r
+	withoutSpec.Spec = nil
+	at := len(u.scratch)
+	scratch, err := withoutSpec.MarshalMsg(u.scratch)
 	if err != nil {
 		return err
 	}
-	p.scratch = scratch
+	u.scratch = scratch
 
 	body := scratch[at:len(scratch):len(scratch)]
-	packed := encodedRun{id: bodyID(body), spec: spec, body: body, brief: r.Brief(), run: r}
+	packed := encodedRun{id: encodedRunID(body), spec: spec, body: body, brief: r.Brief(), run: r}
 	if packed.brief.Failed {
 		packed.cause = r.Cause()
 	}
-	p.merged = append(p.merged, packed)
+	u.merged = append(u.merged, packed)
 	return nil
 }
 
-// put writes the runs in p.merged to bucket t, packed into values of about equal size.
-func (p *runBlockUpdater) put(t *checksummedBucket) error {
+// writeBlocks writes the runs in u.merged to bucket, packed into values of about equal size.
+func (u *runBlockUpdater) writeBlocks(bucket *checksummedBucket) error {
 	total := 0
-	for i := range p.merged {
-		total += p.merged[i].size()
+	for i := range u.merged {
+		total += u.merged[i].size()
 	}
-	share := total/(total/blockBytes+1) + 1
+	targetSize := total/(total/blockBytes+1) + 1
 
-	for runs := p.merged; len(runs) > 0; {
+	for runs := u.merged; len(runs) > 0; {
 		n, size := 0, 0
 		var spec []byte
-		for n < len(runs) && size < share {
-			more := runs[n].size()
+		for n < len(runs) && size < targetSize {
+			runSize := runs[n].size()
 			if !bytes.Equal(runs[n].spec, spec) {
 				spec = runs[n].spec
-				more += len(spec)
+				runSize += len(spec)
 			}
-			if n > 0 && size+more > blockBytes {
+			if n > 0 && size+runSize > blockBytes {
 				break
 			}
-			size += more
+			size += runSize
 			n++
 		}
 
-		if err := t.put(runs[0].id, p.rows.raw(runs[0].id, p.blocks.pack(runs[:n], &p.filter))); err != nil {
+		if err := bucket.put(runs[0].id, u.rows.newRow(runs[0].id, u.blocks.pack(runs[:n], &u.filter))); err != nil {
 			return err
 		}
 

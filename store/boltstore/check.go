@@ -13,11 +13,11 @@ func corruptf(format string, args ...any) error {
 }
 
 func corruptRow(path string, key []byte, err error) error {
-	return &CorruptError{Bucket: pathText(path), Key: keyText(key), Reason: err.Error()}
+	return &CorruptError{Bucket: displayPath(path), Key: displayKey(key), Reason: err.Error()}
 }
 
-// lock takes the file's lock, without waiting. Errors: [ErrInUse].
-func lock(f *os.File) error {
+// lockFile takes the file's lock, without waiting. Errors: [ErrInUse].
+func lockFile(f *os.File) error {
 	err := disk.Lock(f)
 	if errors.Is(err, disk.ErrLocked) {
 		return ErrInUse
@@ -29,9 +29,9 @@ func lock(f *os.File) error {
 // A file that is one transaction behind is accepted, since the log
 // covers the difference. Errors: [CorruptError], I/O errors.
 func checkFile(f *os.File) (disk.BoltFileSummary, error) {
-	content, err := disk.CheckBolt(f)
-	if corruption, is := errors.AsType[*disk.CorruptError](err); is {
-		return content, &CorruptError{Reason: corruption.Reason}
+	summary, err := disk.CheckBolt(f)
+	if corruption, ok := errors.AsType[*disk.CorruptError](err); ok {
+		return summary, &CorruptError{Reason: corruption.Reason}
 	}
-	return content, err
+	return summary, err
 }

@@ -22,8 +22,8 @@ import (
 //
 // Errors: a *[CommitError] that wraps the cause, such as [ErrBehind] or [ErrClosed].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	if err := s.commit(f, configuration); err != nil {
 		return &CommitError{Index: f.Meta.Index, Err: err}
 	}
@@ -34,12 +34,12 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	if f.Evicted() {
 		return store.ErrEvicted
 	}
-	if s.retry {
+	if s.needsReopen {
 		if err := s.reopen(false); err != nil {
 			return err
 		}
 	}
-	if s.file == nil { // safe to read while holding s.writing
+	if s.file == nil { // safe to read while holding s.writeMu
 		return s.err
 	}
 
@@ -49,11 +49,11 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	}
 
 	// A repeated flush can only change the configuration.
-	known := s.header.meta.Index != 0
+	hasCommits := s.header.meta.Index != 0
 	switch {
-	case known && f.Meta.Index < s.header.meta.Index:
+	case hasCommits && f.Meta.Index < s.header.meta.Index:
 		return ErrBehind
-	case known && f.Meta.Index == s.header.meta.Index:
+	case hasCommits && f.Meta.Index == s.header.meta.Index:
 		if bytes.Equal(next.config, s.header.config) {
 			return nil
 		}
@@ -65,11 +65,11 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 }
 
 // update calls change in a write transaction and commits it. On success, next
-// becomes the database's header. The caller holds s.writing.
+// becomes the database's header. The caller holds s.writeMu.
 func (s *Store) update(next databaseHeader, change func(*flushTransaction) error) error {
 	w, stuck, err := s.write(&next, change)
 	if err != nil {
-		s.retry = true
+		s.needsReopen = true
 		_ = s.reopen(stuck) // if it fails, the next commit tries again
 		return err
 	}
@@ -78,11 +78,11 @@ func (s *Store) update(next databaseHeader, change func(*flushTransaction) error
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	next.sums = s.header.sums
-	for path, t := range w.tables {
-		if t == nil {
+	for path, bucket := range w.buckets {
+		if bucket == nil {
 			delete(next.sums, path)
 		} else {
-			next.sums[path] = t.sum
+			next.sums[path] = bucket.sum
 		}
 	}
 	s.header = next
@@ -97,17 +97,17 @@ const releasePagesEvery = 16
 // prevented the rollback, which leaves bbolt's locks held.
 func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error) (w *flushTransaction, stuck bool, err error) {
 	w = &flushTransaction{
-		rows: &rowArena{pool: &s.chunks}, known: s.header.sums, next: next,
-		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
+		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next,
+		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
 
-	err = guard(func() error {
+	err = recoverFaults(func() error {
 		tx, err := s.file.db.Begin(true)
 		if err != nil {
 			return err
 		}
 		defer func() { // a no-op after Commit
-			_, stuck = errors.AsType[*mmapFaultError](guard(tx.Rollback))
+			_, stuck = errors.AsType[*mmapFaultError](recoverFaults(tx.Rollback))
 		}()
 
 		w.tx = tx
@@ -119,7 +119,7 @@ func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error
 		}
 
 		// Invalidate before committing, so that no reader caches stale live runs.
-		s.tallies.invalidateLive(tx.ID(), w.hours)
+		s.tallies.invalidateLive(tx.ID(), w.changedHours)
 		return tx.Commit()
 	})
 	if err != nil {
@@ -133,39 +133,39 @@ func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error
 // A flushTransaction writes a set of state changes in one transaction. It maintains the
 // bucket checksums, with which the next Open detects lost pages.
 type flushTransaction struct {
-	tx    *bbolt.Tx
-	rows  *rowArena
-	known map[string]bucketChecksum // before this transaction
-	next  *databaseHeader
-	// tables holds the buckets used so far, by path; nil if dropped.
-	tables       map[string]*checksummedBucket
+	tx      *bbolt.Tx
+	rows    *rowArena
+	oldSums map[string]bucketChecksum // before this transaction
+	next    *databaseHeader
+	// buckets holds the buckets used so far, by path; nil if dropped.
+	buckets      map[string]*checksummedBucket
 	journalBytes int64
 
-	hours []uint32               // hours with changed live runs
-	added map[string][]runChange // by path, for buckets that only gained runs
-	moved []store.ChangedRun     // see retainSteps
+	changedHours []uint32               // hours with changed live runs
+	added        map[string][]runChange // by path, for buckets that only gained runs
+	moved        []store.ChangedRun     // see retainSteps
 }
 
 func (w *flushTransaction) flush(f *store.Flush) error {
-	if err := w.drop(f); err != nil {
+	if err := w.dropSegments(f); err != nil {
 		return err
 	}
-	for _, step := range []func(*store.Flush) error{w.runs, w.live, w.ticks, w.events} {
+	for _, step := range []func(*store.Flush) error{w.writeRuns, w.writeRecords, w.writeTicks, w.writeEvents} {
 		if err := step(f); err != nil {
 			return err
 		}
 	}
-	if err := w.sums(); err != nil {
+	if err := w.writeChecksums(); err != nil {
 		return err
 	}
 	return w.next.write(w.tx, w.rows)
 }
 
-func (w *flushTransaction) table(path string, fill float64) (*checksummedBucket, error) {
-	if t := w.tables[path]; t != nil {
-		return t, nil
+func (w *flushTransaction) openBucket(path string, fill float64) (*checksummedBucket, error) {
+	if bucket := w.buckets[path]; bucket != nil {
+		return bucket, nil
 	}
-	parent, child := split(path)
+	parent, child := splitPath(path)
 	b := w.tx.Bucket([]byte(parent))
 	if child != "" {
 		var err error
@@ -175,16 +175,16 @@ func (w *flushTransaction) table(path string, fill float64) (*checksummedBucket,
 	}
 
 	b.FillPercent = fill
-	t := &checksummedBucket{b: b, sum: w.sum(path)}
+	bucket := &checksummedBucket{b: b, sum: w.currentChecksum(path)}
 	if k, _ := b.Cursor().Last(); k != nil {
-		t.last = bytes.Clone(k)
+		bucket.last = bytes.Clone(k)
 	}
 
-	w.tables[path] = t
-	return t, nil
+	w.buckets[path] = bucket
+	return bucket, nil
 }
 
-func (w *flushTransaction) drop(f *store.Flush) error {
+func (w *flushTransaction) dropSegments(f *store.Flush) error {
 	for _, key := range f.Dropped {
 		if err := w.retainSteps(key, f.Keeps[key]); err != nil {
 			return err
@@ -205,34 +205,34 @@ func (w *flushTransaction) drop(f *store.Flush) error {
 }
 
 func (w *flushTransaction) dropBucket(path string) error {
-	parent, child := split(path)
+	parent, child := splitPath(path)
 	err := w.tx.Bucket([]byte(parent)).DeleteBucket([]byte(child))
 	if err != nil && !errors.Is(err, berrors.ErrBucketNotFound) {
 		return err
 	}
-	w.tables[path] = nil
+	w.buckets[path] = nil
 	if parent != historyBucket {
 		return nil
 	}
-	kept := w.tx.Bucket([]byte(talliesBucket))
-	return cmp.Or(kept.Delete([]byte(child)), kept.Delete(filterIndexKey([]byte(child))))
+	tallies := w.tx.Bucket([]byte(talliesBucket))
+	return cmp.Or(tallies.Delete([]byte(child)), tallies.Delete(filterIndexKey([]byte(child))))
 }
 
-// sums writes the checksums of the buckets that this transaction used.
-func (w *flushTransaction) sums() error {
-	t := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
-	for _, path := range slices.Sorted(maps.Keys(w.tables)) {
+// writeChecksums writes the checksums of the buckets that this transaction used.
+func (w *flushTransaction) writeChecksums() error {
+	bucket := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
+	for _, path := range slices.Sorted(maps.Keys(w.buckets)) {
 		key := []byte(path)
 		var err error
-		if used := w.tables[path]; used == nil {
-			err = t.delete(key)
+		if used := w.buckets[path]; used == nil {
+			err = bucket.delete(key)
 		} else {
-			err = t.put(key, w.rows.raw(key, used.sum.append(nil)))
+			err = bucket.put(key, w.rows.newRow(key, used.sum.append(nil)))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	w.next.totals = t.sum
+	w.next.totals = bucket.sum
 	return nil
 }

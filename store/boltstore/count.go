@@ -14,24 +14,24 @@ import (
 // It scans run summaries and decodes a record only if the query requires it. Counts
 // of whole hours are cached.
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
-	w := newRunScanner(q)
-	w.tallies = &s.tallies
-	w.count = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
+	scanner := newRunScanner(q)
+	scanner.tallies = &s.tallies
+	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
 
-	for !w.done {
-		if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
+	for !scanner.done {
+		if err := cmp.Or(ctx.Err(), s.view(scanner.scanChunk)); err != nil {
 			return nil, err
 		}
-		for _, f := range w.found {
+		for _, f := range scanner.found {
 			if f.err != nil {
 				return nil, f.err
 			}
-			w.count.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).AddRun(1, f.run)
+			scanner.counter.tally.Of(by.GroupOf(f.run, q.Wall, q.Elapsed)).AddRun(1, f.run)
 		}
 	}
 
-	maps.DeleteFunc(w.count.tally, func(_ store.Group, n *store.Counted) bool { return n.N == 0 })
-	return w.count.tally, nil
+	maps.DeleteFunc(scanner.counter.tally, func(_ store.Group, n *store.Counted) bool { return n.N == 0 })
+	return scanner.counter.tally, nil
 }
 
 // A runCounter counts scanned runs from their summaries, without decoding them.
@@ -52,8 +52,8 @@ type runCountGroupKey struct {
 	time  int64
 }
 
-// skips reports whether a run is excluded from the count. Pass IDs in descending order.
-func (c *runCounter) skips(id []byte) bool {
+// excludes reports whether a run is excluded from the count. Pass IDs in descending order.
+func (c *runCounter) excludes(id []byte) bool {
 	for len(c.exclude) > 0 {
 		switch c.exclude[0].ID.Compare(store.RunID(id)) {
 		case 0:
@@ -68,7 +68,7 @@ func (c *runCounter) skips(id []byte) bool {
 
 // add counts a run from its summary. It returns false if the full record is needed.
 func (c *runCounter) add(r *encodedRun) bool {
-	spec := r.shared
+	spec := r.decodedSpec
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
 	}
@@ -82,10 +82,10 @@ func (c *runCounter) add(r *encodedRun) bool {
 		c.groups[key] = counted
 	}
 
-	took := int64(0)
+	duration := int64(0)
 	if r.brief.State.Final() {
-		took = r.brief.When
+		duration = r.brief.When
 	}
-	counted.Add(1, took)
+	counted.Add(1, duration)
 	return true
 }

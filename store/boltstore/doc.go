@@ -7,9 +7,9 @@
 //	sums      row count, size and digest of each bucket
 //	runs      live runs by ID, in blocks
 //	history   a bucket per hour and part: finished runs by ID, in blocks
-//	ticks     a bucket per day and part: ledger rows by schedule and nominal time
+//	ticks     a bucket per day and part: tick outcomes by schedule and time
 //	journal   a bucket per range of log indexes: packed events by index
-//	tallies   cached counts and block filters of settled history buckets
+//	tallies   cached counts and block filters of idle history buckets
 //
 // Schedules, queues, sessions, uniques, tasks, segments, calendars, records,
 // versions, arrivals and paces each have a bucket with one row per record.

@@ -20,7 +20,7 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 			var chunk []eventScanResult
 			err := s.view(func(tx *bbolt.Tx) error {
 				chunk = readEvents(tx.Bucket([]byte(journalBucket)), next, next == fromIndex)
-				if next != fromIndex && trimmed(tx, chunk, next) {
+				if next != fromIndex && eventsWereTrimmed(tx, chunk, next) {
 					return fmt.Errorf("events up to log index %d were deleted while being read: %w", chunk[0].Index, store.ErrNotFound)
 				}
 				return nil
@@ -41,9 +41,9 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// trimmed reports whether retention may have deleted events before a reader reached
+// eventsWereTrimmed reports whether retention may have deleted events before a reader reached
 // them. next is the log index that the reader expected, and chunk is what it read.
-func trimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
+func eventsWereTrimmed(tx *bbolt.Tx, chunk []eventScanResult, next uint64) bool {
 	if len(chunk) == 0 || chunk[0].err != nil || chunk[0].Index == next {
 		return false
 	}
@@ -62,14 +62,14 @@ type eventScanResult struct {
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()
-	name, _ := floor(buckets, seek) // an earlier bucket may overlap the range
+	name, _ := seekAtOrBefore(buckets, seek) // an earlier bucket may overlap the range
 	if name == nil {
 		name, _ = buckets.First()
 	}
 
 	bytesRead := 0
 	for ; name != nil; name, _ = buckets.Next() {
-		path := pathText(journalBucket + "/" + string(name))
+		path := displayPath(journalBucket + "/" + string(name))
 		b := journal.Bucket(name)
 		if first {
 			if err := checkNeighbors(b, path, seek, nil); err != nil {
@@ -82,7 +82,7 @@ func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventSc
 		for k, row := c.Seek(seek); k != nil; k, row = c.Next() {
 			var e eventScanResult
 			var body []byte
-			body, e.err = open(path, k, row)
+			body, e.err = verifyRow(path, k, row)
 			if len(k) == 8 {
 				e.Index = binary.BigEndian.Uint64(k)
 			}

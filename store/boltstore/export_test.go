@@ -26,7 +26,7 @@ func RenameLikeWindows(tb testing.TB) {
 
 // UnpackBlock decodes a block body and returns the number of runs before any error.
 func UnpackBlock(body []byte) (n int, err error) {
-	runs, err := unpack(nil, body)
+	runs, err := unpackBlock(nil, body)
 	if err != nil {
 		return len(runs), corruptf("%v", err)
 	}
@@ -43,9 +43,9 @@ func UnpackBlock(body []byte) (n int, err error) {
 // persists tallies immediately.
 func UseSmallLimits(tb testing.TB) {
 	tb.Helper()
-	blocks, groups, quiet := scanBlocks, maxAllGroups, settleTime
-	scanBlocks, maxAllGroups, settleTime = 8, 100, 0 // must exceed the number of cursors
-	tb.Cleanup(func() { scanBlocks, maxAllGroups, settleTime = blocks, groups, quiet })
+	blocks, groups, quiet := maxScanBlocks, maxCachedGroups, bucketIdleTime
+	maxScanBlocks, maxCachedGroups, bucketIdleTime = 8, 100, 0 // must exceed the number of cursors
+	tb.Cleanup(func() { maxScanBlocks, maxCachedGroups, bucketIdleTime = blocks, groups, quiet })
 }
 
 // ChangeTallies rewrites the stored tallies and returns their number.
@@ -82,7 +82,7 @@ func changeRows(b *bbolt.Bucket, change func(key, row []byte) []byte) (n int, er
 
 // Reseal recomputes the checksum of a modified row.
 func Reseal(key, row []byte) []byte {
-	seal(key, row)
+	writeRowHeader(key, row)
 	return row
 }
 

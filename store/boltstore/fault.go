@@ -5,9 +5,9 @@ import (
 	"runtime/debug"
 )
 
-// guard runs fn and converts panics to errors, including memory faults on
+// recoverFaults runs fn and converts panics to errors, including memory faults on
 // unreadable or truncated pages of the memory-mapped file.
-func guard(fn func() error) (err error) {
+func recoverFaults(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if p := recover(); p != nil {

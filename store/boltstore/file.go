@@ -17,8 +17,8 @@ import (
 
 // The names of the database and of temporary files in the data directory.
 const (
-	fileName   = "state.db"
-	newPattern = "state.new-*"
+	fileName    = "state.db"
+	tempPattern = "state.new-*"
 )
 
 // mapSizes returns the initial mmap sizes to try, largest first. A large mapping
@@ -55,7 +55,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := lock(f); err != nil {
+	if err := lockFile(f); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
 
@@ -76,7 +76,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 // openBolt opens f as a bbolt database, which takes ownership of the file.
 func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	var db *bbolt.DB
-	err := guard(func() (err error) {
+	err := recoverFaults(func() (err error) {
 		db, err = bbolt.Open(f.Name(), 0o600, &bbolt.Options{
 			Timeout:         time.Millisecond, // one try
 			NoFreelistSync:  true,
@@ -95,7 +95,7 @@ func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 // createFile atomically creates an empty database, unless one exists, and opens it.
 func createFile(path string) (*databaseFile, error) {
 	dir := filepath.Dir(path)
-	temp, err := tempFile(dir)
+	temp, err := createTempFile(dir)
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +124,8 @@ func createFile(path string) (*databaseFile, error) {
 	return openFile(path)
 }
 
-func tempFile(dir string) (*os.File, error) {
-	f, err := os.CreateTemp(dir, newPattern)
+func createTempFile(dir string) (*os.File, error) {
+	f, err := os.CreateTemp(dir, tempPattern)
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func tempFile(dir string) (*os.File, error) {
 
 // removeTempFiles deletes leftover temporary files. The directory must be locked.
 func removeTempFiles(dir string) {
-	for _, name := range disk.Glob(dir, newPattern) {
+	for _, name := range disk.Glob(dir, tempPattern) {
 		_ = os.Remove(name)
 	}
 }

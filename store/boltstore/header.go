@@ -32,7 +32,7 @@ func initLayout(tx *bbolt.Tx) error {
 		}
 	}
 	rows := rowArena{pool: new(sync.Pool)}
-	format := rows.raw(formatKey, binary.LittleEndian.AppendUint16(nil, fileFormat))
+	format := rows.newRow(formatKey, binary.LittleEndian.AppendUint16(nil, fileFormat))
 	if err := tx.Bucket([]byte(metaBucket)).Put(formatKey, format); err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func initLayout(tx *bbolt.Tx) error {
 
 func (h *databaseHeader) write(tx *bbolt.Tx, rows *rowArena) error {
 	if h.config != nil {
-		if err := tx.Bucket([]byte(configBucket)).Put(configKey, rows.raw(configKey, h.config)); err != nil {
+		if err := tx.Bucket([]byte(configBucket)).Put(configKey, rows.newRow(configKey, h.config)); err != nil {
 			return err
 		}
 	}
@@ -51,7 +51,7 @@ func (h *databaseHeader) write(tx *bbolt.Tx, rows *rowArena) error {
 		return err
 	}
 	meta := tx.Bucket([]byte(metaBucket))
-	if err := meta.Put(totalsKey, rows.raw(totalsKey, h.appendTotals(nil))); err != nil {
+	if err := meta.Put(totalsKey, rows.newRow(totalsKey, h.appendTotals(nil))); err != nil {
 		return err
 	}
 	return meta.Put(stateKey, state)
@@ -72,10 +72,10 @@ func (h *databaseHeader) appendTotals(b []byte) []byte {
 // readHeader reads the database's metadata and checks each bucket's key count against it.
 func readHeader(f *databaseFile) (databaseHeader, error) {
 	var h databaseHeader
-	err := guard(func() error {
+	err := recoverFaults(func() error {
 		return f.db.View(func(tx *bbolt.Tx) (err error) {
 			// Versions come first: a newer layout may have other buckets.
-			if err := readFormat(tx); err != nil {
+			if err := checkFormat(tx); err != nil {
 				return err
 			}
 			h.meta, err = readMetaRow(tx)
@@ -91,16 +91,16 @@ func readHeader(f *databaseFile) (databaseHeader, error) {
 					return corruptf("bucket %q is missing: not a scheduler database", name)
 				}
 			}
-			return h.readSums(tx)
+			return h.readChecksums(tx)
 		})
 	})
 	if err != nil {
 		return databaseHeader{}, err
 	}
-	return h, h.compare(f.rows)
+	return h, h.checkRowCounts(f.rows)
 }
 
-func readFormat(tx *bbolt.Tx) error {
+func checkFormat(tx *bbolt.Tx) error {
 	if tx.Bucket([]byte(metaBucket)) == nil {
 		return corruptf("bucket %q is missing: not a scheduler database", metaBucket)
 	}
@@ -133,18 +133,18 @@ func readMetaRow(tx *bbolt.Tx) (m store.Meta, err error) {
 	return m, err
 }
 
-func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
+func (h *databaseHeader) readChecksums(tx *bbolt.Tx) error {
 	h.sums = make(map[string]bucketChecksum)
 	var got bucketChecksum
 	err := tx.Bucket([]byte(sumsBucket)).ForEach(func(key, row []byte) error {
-		body, err := open(sumsBucket, key, row)
+		body, err := verifyRow(sumsBucket, key, row)
 		if err != nil {
 			return err
 		}
-		if len(body) != sumSize {
-			return &CorruptError{Bucket: sumsBucket, Key: keyText(key), Reason: "malformed bucket checksum"}
+		if len(body) != checksumSize {
+			return &CorruptError{Bucket: sumsBucket, Key: displayKey(key), Reason: "malformed bucket checksum"}
 		}
-		h.sums[string(key)] = parseSum(body)
+		h.sums[string(key)] = parseChecksum(body)
 		got.add(key, row)
 		return nil
 	})
@@ -157,7 +157,7 @@ func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
 		return err
 	}
 	if config := tx.Bucket([]byte(configBucket)).Get(configKey); config != nil {
-		body, err := open(configBucket, configKey, config)
+		body, err := verifyRow(configBucket, configKey, config)
 		if err != nil {
 			return err
 		}
@@ -171,13 +171,13 @@ func (h *databaseHeader) readSums(tx *bbolt.Tx) error {
 	return nil
 }
 
-// compare checks the number of keys found in each bucket against the recorded number.
-func (h *databaseHeader) compare(found map[string]uint64) error {
+// checkRowCounts checks the number of keys found in each bucket against the recorded number.
+func (h *databaseHeader) checkRowCounts(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {
 		if found[path] != sum.rows {
 			return &CorruptError{
-				Bucket: pathText(path),
+				Bucket: displayPath(path),
 				Reason: fmt.Sprintf("found %d rows, expected %d", found[path], sum.rows),
 			}
 		}
@@ -190,7 +190,7 @@ func (h *databaseHeader) compare(found map[string]uint64) error {
 
 	for path, rows := range found {
 		if rows > 0 {
-			return &CorruptError{Bucket: pathText(path), Reason: fmt.Sprintf("found %d rows, expected none", rows)}
+			return &CorruptError{Bucket: displayPath(path), Reason: fmt.Sprintf("found %d rows, expected none", rows)}
 		}
 	}
 	return nil

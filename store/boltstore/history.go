@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// msPerHour is the length of a period of the history.
+// Finished runs are stored in buckets by hour of creation.
 const msPerHour = 3_600_000
 
 const msPerMinute = 60_000
@@ -18,7 +18,7 @@ const msPerMinute = 60_000
 // Errors: [ErrCorrupt] if a block that may hold the run is corrupt, [ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (run *store.Run, at store.SegmentKey, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
-		run, at, err = finalRun(tx, id)
+		run, at, err = findFinishedRun(tx, id)
 		return err
 	})
 	if err != nil {
@@ -27,16 +27,16 @@ func (s *Store) FinalRun(id store.RunID) (run *store.Run, at store.SegmentKey, e
 	return run, at, nil
 }
 
-func finalRun(tx *bbolt.Tx, id store.RunID) (*store.Run, store.SegmentKey, error) {
+func findFinishedRun(tx *bbolt.Tx, id store.RunID) (*store.Run, store.SegmentKey, error) {
 	hour := hourOf(id.Time().UnixMilli())
-	for _, p := range partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hour) {
+	for _, p := range periodCursors(tx.Bucket([]byte(historyBucket)), historyBucket, hour) {
 		packed, err := findRun(p.b, p.path, id[:])
 		if err != nil {
 			return nil, store.SegmentKey{}, err
 		}
 		if packed != nil {
 			run, err := new(runReader).read(p.path, packed)
-			return run, store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: p.number}, err
+			return run, store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: p.part}, err
 		}
 	}
 	return nil, store.SegmentKey{}, nil

@@ -28,34 +28,34 @@ func (s *Store) Image() (*store.Image, error) {
 	meta := s.header.meta
 	return &store.Image{
 		Meta:      meta,
-		Runs:      runsOf(s, meta.Index),
-		ScanRuns:  scanRunsOf(s, meta.Index),
-		Schedules: bodiesOf(s, meta.Index, schedulesBucket), NumSchedules: int(s.header.sums[schedulesBucket].rows),
-		Queues:    recordsOf[store.Queue](s, meta.Index, queuesBucket),
-		Sessions:  recordsOf[store.Session](s, meta.Index, sessionsBucket),
-		Uniques:   recordsOf[store.Unique](s, meta.Index, uniquesBucket),
-		Paces:     recordsOf[store.Rated](s, meta.Index, pacesBucket),
-		Calendars: recordsOf[store.Calendar](s, meta.Index, calendarsBucket),
-		Records:   recordsOf[store.Record](s, meta.Index, recordsBucket),
-		Segments:  recordsOf[store.Segment](s, meta.Index, segmentsBucket),
-		Arrivals:  recordsOf[store.Arrivals](s, meta.Index, arrivalsBucket),
-		Tasks: rowsOf(s, meta.Index, tasksBucket, func(key, row []byte) (string, error) {
-			name, err := open(tasksBucket, key, row)
+		Runs:      iterateRuns(s, meta.Index),
+		ScanRuns:  scanLiveRuns(s, meta.Index),
+		Schedules: iterateBodies(s, meta.Index, schedulesBucket), NumSchedules: int(s.header.sums[schedulesBucket].rows),
+		Queues:    iterateRecords[store.Queue](s, meta.Index, queuesBucket),
+		Sessions:  iterateRecords[store.Session](s, meta.Index, sessionsBucket),
+		Uniques:   iterateRecords[store.Unique](s, meta.Index, uniquesBucket),
+		Paces:     iterateRecords[store.Rated](s, meta.Index, pacesBucket),
+		Calendars: iterateRecords[store.Calendar](s, meta.Index, calendarsBucket),
+		Records:   iterateRecords[store.Record](s, meta.Index, recordsBucket),
+		Segments:  iterateRecords[store.Segment](s, meta.Index, segmentsBucket),
+		Arrivals:  iterateRecords[store.Arrivals](s, meta.Index, arrivalsBucket),
+		Tasks: iterateRows(s, meta.Index, tasksBucket, func(key, row []byte) (string, error) {
+			name, err := verifyRow(tasksBucket, key, row)
 			return string(name), err
 		}),
 	}, nil
 }
 
-func recordsOf[T any, P msgpUnmarshaler[T]](s *Store, index uint64, bucket string) func(func(*T) error) error {
-	return rowsOf(s, index, bucket, func(key, row []byte) (*T, error) { return read[T, P](bucket, key, row) })
+func iterateRecords[T any, P msgpUnmarshaler[T]](s *Store, index uint64, bucket string) func(func(*T) error) error {
+	return iterateRows(s, index, bucket, func(key, row []byte) (*T, error) { return decodeRow[T, P](bucket, key, row) })
 }
 
-// bodiesOf returns an iterator over a bucket's encoded values. Each is valid only
+// iterateBodies returns an iterator over a bucket's encoded values. Each is valid only
 // until yield returns.
-func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) error {
+func iterateBodies(s *Store, index uint64, bucket string) func(func([]byte) error) error {
 	var buf []byte // holds one chunk
-	rows := rowsOf(s, index, bucket, func(key, row []byte) ([]byte, error) {
-		body, err := open(bucket, key, row)
+	rows := iterateRows(s, index, bucket, func(key, row []byte) ([]byte, error) {
+		body, err := verifyRow(bucket, key, row)
 		at := len(buf)
 		buf = append(buf, body...)
 		return buf[at:], err
@@ -68,18 +68,18 @@ func bodiesOf(s *Store, index uint64, bucket string) func(func([]byte) error) er
 	}
 }
 
-func runsOf(s *Store, index uint64) func(func(*store.Run) error) error {
+func iterateRuns(s *Store, index uint64) func(func(*store.Run) error) error {
 	return func(yield func(*store.Run) error) error {
-		return scanRunsOf(s, index)(func(r *store.Run) error {
-			own := *r
-			own.Input = bytes.Clone(r.Input)
-			return yield(&own)
+		return scanLiveRuns(s, index)(func(r *store.Run) error {
+			clone := *r
+			clone.Input = bytes.Clone(r.Input)
+			return yield(&clone)
 		})
 	}
 }
 
-// valuesOf returns an iterator over a bucket's decoded rows as of the given log index.
-func rowsOf[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
+// iterateRows returns an iterator over a bucket's decoded rows as of the given log index.
+func iterateRows[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
 	return func(yield func(T) error) error {
 		r := rowReader[T]{decode: decode}
 		for !r.done {

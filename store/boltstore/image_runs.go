@@ -16,9 +16,9 @@ type runDecodeBuffer struct {
 
 var errScanStopped = errors.New("run scan stopped early")
 
-// scanRunsOf implements [store.Image].ScanRuns. Decoding dominates a restart with a
+// scanLiveRuns implements [store.Image].ScanRuns. Decoding dominates a restart with a
 // large backlog, so a goroutine decodes one batch ahead, reusing its buffers.
-func scanRunsOf(s *Store, index uint64) func(func(*store.Run) error) error {
+func scanLiveRuns(s *Store, index uint64) func(func(*store.Run) error) error {
 	return func(yield func(*store.Run) error) error {
 		batches, stop := make(chan *runDecodeBuffer), make(chan struct{})
 		var decoder sync.WaitGroup
@@ -47,8 +47,8 @@ func decodeRuns(s *Store, index uint64, out chan<- *runDecodeBuffer, stop <-chan
 	var reader runReader
 	var block []encodedRun
 	current, previous := new(runDecodeBuffer), new(runDecodeBuffer)
-	blocks := rowsOf(s, index, runsBucket, func(key, row []byte) (_ struct{}, err error) {
-		if block, err = openBlock(block[:0], runsBucket, key, row); err == nil {
+	blocks := iterateRows(s, index, runsBucket, func(key, row []byte) (_ struct{}, err error) {
+		if block, err = decodeBlock(block[:0], runsBucket, key, row); err == nil {
 			err = current.add(&reader, block)
 		}
 		return struct{}{}, err
@@ -70,7 +70,7 @@ func decodeRuns(s *Store, index uint64, out chan<- *runDecodeBuffer, stop <-chan
 }
 
 func (b *runDecodeBuffer) add(reader *runReader, block []encodedRun) error {
-	reader.shareSpecs(block)
+	reader.decodeSpecs(block)
 	for i := range block {
 		// The decoder copies an input into the spare capacity of Run.Input.
 		b.inputs = slices.Grow(b.inputs, len(block[i].body))

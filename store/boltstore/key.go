@@ -44,11 +44,11 @@ var liveBuckets = []string{
 	calendarsBucket, recordsBucket, versionsBucket, arrivalsBucket, pacesBucket,
 }
 
-// groupBuckets contain nested buckets, which have one checksum each.
-var groupBuckets = []string{historyBucket, ticksBucket, journalBucket}
+// parentBuckets contain nested buckets, which have one checksum each.
+var parentBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
 func topBuckets() []string {
-	return slices.Concat([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets, groupBuckets)
+	return slices.Concat([]string{metaBucket, configBucket, sumsBucket, talliesBucket}, liveBuckets, parentBuckets)
 }
 
 // The keys of the meta and config buckets.
@@ -59,14 +59,14 @@ var (
 	configKey = []byte("configuration")
 )
 
-// split splits a bucket path. child is "" for a top-level bucket.
-func split(path string) (parent, child string) {
+// splitPath splits a bucket path. child is "" for a top-level bucket.
+func splitPath(path string) (parent, child string) {
 	parent, child, _ = strings.Cut(path, "/")
 	return parent, child
 }
 
-func pathText(path string) string {
-	parent, child := split(path)
+func displayPath(path string) string {
+	parent, child := splitPath(path)
 	switch {
 	case child == "":
 		return parent
@@ -98,12 +98,12 @@ func parseSegmentName(name []byte) (period, part uint32) {
 	return binary.BigEndian.Uint32(name), binary.BigEndian.Uint32(name[4:])
 }
 
-// maxTextKey is the length above which a key is hashed, since bbolt limits keys.
-const maxTextKey = 512
+// maxStringKey is the length above which a key is hashed, since bbolt limits keys.
+const maxStringKey = 512
 
-// textKey returns a valid bbolt key for any string, including empty and long ones.
-func textKey(s string) []byte {
-	if len(s) > maxTextKey {
+// stringKey returns a valid bbolt key for any string, including empty and long ones.
+func stringKey(s string) []byte {
+	if len(s) > maxStringKey {
 		h := sha256.Sum256([]byte(s))
 		return append([]byte{1}, h[:]...)
 	}
@@ -145,7 +145,7 @@ var lastRunKey = [16]byte(bytes.Repeat([]byte{0xff}, 16))
 // keyTime returns the Unix time in ms embedded in a run ID.
 func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) >> 16) }
 
-func keyText(key []byte) string {
+func displayKey(key []byte) string {
 	for _, b := range key {
 		if b < ' ' || b > '~' {
 			return hex.EncodeToString(key)

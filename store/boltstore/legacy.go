@@ -68,7 +68,7 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	for n := r.uvarint(); n > 0; n-- {
 		rest, err := msgp.Skip(r.rest)
 		if err != nil {
-			return nil, errBlock
+			return nil, errMalformedBlock
 		}
 		specs = append(specs, r.take(uint64(len(r.rest)-len(rest))))
 	}
@@ -76,14 +76,14 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	var runs []encodedRun
 	for n := r.uvarint(); n > 0; n-- {
 		spec, run := r.uvarint(), r.bytes()
-		id := bodyID(run)
+		id := encodedRunID(run)
 		if id == nil || spec >= uint64(len(specs)) {
-			return nil, errBlock
+			return nil, errMalformedBlock
 		}
 		runs = append(runs, encodedRun{id: id, spec: specs[spec], body: run})
 	}
 	if r.malformed || len(r.rest) > 0 {
-		return nil, errBlock
+		return nil, errMalformedBlock
 	}
 	return runs, nil
 }

@@ -7,7 +7,7 @@ import (
 // lookup returns the verified value of a key, valid for the transaction, or nil.
 func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	if row := b.Get(key); row != nil {
-		return open(pathText(path), key, row)
+		return verifyRow(displayPath(path), key, row)
 	}
 	return nil, checkNeighbors(b, path, key, key)
 }
@@ -29,7 +29,7 @@ func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 // checkRow verifies the checksum of a row returned by a cursor, unless key is nil.
 func checkRow(path string, key, row []byte) (err error) {
 	if key != nil {
-		_, err = open(pathText(path), key, row)
+		_, err = verifyRow(displayPath(path), key, row)
 	}
 	return err
 }
@@ -44,7 +44,7 @@ func seekBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 
 // bucketAt returns the top-level or nested bucket at path, or nil.
 func bucketAt(tx *bbolt.Tx, path string) *bbolt.Bucket {
-	parent, child := split(path)
+	parent, child := splitPath(path)
 	b := tx.Bucket([]byte(parent))
 	if b != nil && child != "" {
 		return b.Bucket([]byte(child))

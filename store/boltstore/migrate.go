@@ -46,7 +46,7 @@ type migration struct {
 	chunks    sync.Pool
 	runs      runReader
 	block     []encodedRun
-	tasks     map[store.RunID]string // cache of taskOf
+	tasks     map[store.RunID]string // cache of lookupTask
 }
 
 // readOrMigrate reads the header of the database f at path, migrating a legacy file
@@ -86,7 +86,7 @@ func (m *migration) replace(old *databaseFile, path string) error {
 	if filepath.Base(path) == fileName {
 		removeTempFiles(dir) // reclaim the space of an interrupted attempt
 	}
-	temp, err := tempFile(dir)
+	temp, err := createTempFile(dir)
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func (m *migration) replace(old *databaseFile, path string) error {
 	if err := m.write(temp, old); err != nil {
 		return err
 	}
-	m.report()
+	m.reportProgress()
 
 	if !canRenameOpenFiles {
 		_ = old.close(false)
@@ -102,11 +102,11 @@ func (m *migration) replace(old *databaseFile, path string) error {
 	if err := os.Rename(temp.Name(), path); err != nil {
 		return err
 	}
-	m.report()
+	m.reportProgress()
 	return disk.SyncDir(dir)
 }
 
-func (m *migration) report() {
+func (m *migration) reportProgress() {
 	if m.progress != nil {
 		m.progress()
 	}
@@ -119,7 +119,7 @@ func (m *migration) write(to *os.File, old *databaseFile) (err error) {
 	}
 	m.db.NoSync = true // the file is discarded after a crash
 
-	err = guard(func() error {
+	err = recoverFaults(func() error {
 		return old.db.View(func(tx *bbolt.Tx) error { return m.copyAll(tx, old.rows) })
 	})
 	if err == nil {
@@ -136,7 +136,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 	if m.old.meta, err = decodeLegacyMeta(body); err != nil {
 		return corruptRow(metaBucket, stateKey, err)
 	}
-	if err := cmp.Or(m.old.readSums(tx), m.old.compare(rowCounts)); err != nil {
+	if err := cmp.Or(m.old.readChecksums(tx), m.old.checkRowCounts(rowCounts)); err != nil {
 		return err
 	}
 
@@ -148,7 +148,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 	// Live runs follow the history, because writing a retried run deletes the stale
 	// row that a39920b left there. The journal needs both to look up tasks.
 	rank := func(path string) int {
-		parent, _ := split(path)
+		parent, _ := splitPath(path)
 		return slices.Index([]string{historyBucket, runsBucket, journalBucket}, parent)
 	}
 	byRank := func(a, b string) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) }
@@ -178,14 +178,14 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 					return err
 				}
 			}
-			return w.runs(&runs)
+			return w.writeRuns(&runs)
 		})
 		if err != nil {
 			return err
 		}
 	}
 	if got != want {
-		return &CorruptError{Bucket: pathText(path), Reason: "rows do not match the bucket's checksum"}
+		return &CorruptError{Bucket: displayPath(path), Reason: "rows do not match the bucket's checksum"}
 	}
 	return nil
 }
@@ -193,8 +193,8 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 // commit runs fill in one transaction on the migrated file and updates its checksums.
 func (m *migration) commit(fill func(*flushTransaction) error) error {
 	w := &flushTransaction{
-		rows: &rowArena{pool: &m.chunks}, known: m.next.sums, next: &m.next,
-		tables: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
+		rows: &rowArena{pool: &m.chunks}, oldSums: m.next.sums, next: &m.next,
+		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
 	}
 	defer w.rows.release()
 
@@ -208,27 +208,27 @@ func (m *migration) commit(fill func(*flushTransaction) error) error {
 	if err != nil {
 		return err
 	}
-	for path, t := range w.tables {
+	for path, t := range w.buckets {
 		m.next.sums[path] = t.sum
 	}
-	m.report()
+	m.reportProgress()
 	return nil
 }
 
 // copyRow writes one key and value in the current format. Runs are added to pending
 // instead, to be packed several to a value.
 func (m *migration) copyRow(w *flushTransaction, pending *store.Flush, path string, key, row []byte) error {
-	body, err := open(pathText(path), key, row)
+	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return err
 	}
 
 	legacy := m.old.meta.Legacy
-	switch parent, _ := split(path); parent {
+	switch parent, _ := splitPath(path); parent {
 	case runsBucket, historyBucket:
 		return m.addRuns(pending, path, key, body)
 	case journalBucket:
-		body, err = convertLegacyEvents(body, func(id store.RunID) (string, error) { return m.taskOf(w.tx, id) })
+		body, err = convertLegacyEvents(body, func(id store.RunID) (string, error) { return m.lookupTask(w.tx, id) })
 	case schedulesBucket: // encoding also puts the fields in their new order
 		body, err = reencode(body, func(sc *store.Schedule) { *sc = *legacy.ConvertSchedule(*sc) })
 	case versionsBucket:
@@ -240,11 +240,11 @@ func (m *migration) copyRow(w *flushTransaction, pending *store.Flush, path stri
 		return corruptRow(path, key, err)
 	}
 
-	t, err := w.table(path, appendFill)
+	t, err := w.openBucket(path, appendFill)
 	if err != nil {
 		return err
 	}
-	return t.put(key, w.rows.raw(key, body))
+	return t.put(key, w.rows.newRow(key, body))
 }
 
 func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte) error {
@@ -254,7 +254,7 @@ func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte
 	}
 
 	var c store.ChangedRun
-	if _, segment := split(path); segment != "" {
+	if _, segment := splitPath(path); segment != "" {
 		c.Final, c.Segment.Kind = true, store.RunSegment
 		c.Segment.Time, c.Segment.Part = parseSegmentName([]byte(segment))
 	}
@@ -268,8 +268,8 @@ func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte
 	return nil
 }
 
-// taskOf returns the task name of a run that has already been migrated.
-func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
+// lookupTask returns the task name of a run that has already been migrated.
+func (m *migration) lookupTask(tx *bbolt.Tx, id store.RunID) (string, error) {
 	if task, ok := m.tasks[id]; ok {
 		return task, nil
 	}
@@ -279,20 +279,20 @@ func (m *migration) taskOf(tx *bbolt.Tx, id store.RunID) (string, error) {
 
 	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
 	m.tasks[id] = prunedTask
-	parts := partsOf(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
+	parts := periodCursors(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
 	for _, p := range append(parts, &historyBucketCursor{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
-		key, row := floor(p.c, id[:])
+		key, row := seekAtOrBefore(p.c, id[:])
 		if key == nil {
 			continue
 		}
 		var err error
-		if m.block, err = openBlock(m.block[:0], p.path, key, row); err != nil {
+		if m.block, err = decodeBlock(m.block[:0], p.path, key, row); err != nil {
 			return "", err
 		}
 		if _, found := searchRun(m.block, id[:]); found {
-			m.runs.shareSpecs(m.block)
+			m.runs.decodeSpecs(m.block)
 			for _, r := range m.block {
-				m.tasks[store.RunID(r.id)] = r.shared.Task
+				m.tasks[store.RunID(r.id)] = r.decodedSpec.Task
 			}
 			break
 		}

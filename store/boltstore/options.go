@@ -2,7 +2,7 @@ package boltstore
 
 // Options configures a Store. Zero fields use defaults. Options may differ between nodes.
 type Options struct {
-	// JournalBytes bounds the journal on disk; its oldest rows are dropped first.
+	// JournalBytes limits the size of stored events; the oldest are dropped first.
 	// Default: 64 MiB.
 	JournalBytes int64
 }

@@ -19,13 +19,13 @@ func writeOwner(dir string) {
 
 // Owner describes the process that has locked dir, such as "process 4711".
 func Owner(dir string) string {
-	kept, _ := os.ReadFile(filepath.Join(dir, ownerName))
-	pid, host, _ := strings.Cut(strings.TrimSpace(string(kept)), " ")
-	here, _ := os.Hostname()
+	content, _ := os.ReadFile(filepath.Join(dir, ownerName))
+	pid, host, _ := strings.Cut(strings.TrimSpace(string(content)), " ")
+	localHost, _ := os.Hostname()
 	switch {
 	case pid == "":
 		return "another process"
-	case host != here:
+	case host != localHost:
 		return fmt.Sprintf("process %s on %s", pid, host)
 	case pid == fmt.Sprint(os.Getpid()):
 		return "another Scheduler of this process"

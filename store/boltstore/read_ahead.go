@@ -14,17 +14,17 @@ type filePrefetcher struct {
 }
 
 // visit notes that a memory-mapped value is about to be read, to prefetch around it.
-func (a *filePrefetcher) visit(row []byte) {
-	if start := uintptr(unsafe.Pointer(unsafe.SliceData(row))) &^ (readAheadBytes - 1); start != a.start {
-		a.start, a.rows = start, 0
+func (p *filePrefetcher) visit(row []byte) {
+	if start := uintptr(unsafe.Pointer(unsafe.SliceData(row))) &^ (readAheadBytes - 1); start != p.start {
+		p.start, p.rows = start, 0
 	}
 
 	// A leaf has at least two rows, so fewer than three do not show that the
 	// leaves are adjacent.
-	if a.rows++; a.rows == 3 {
-		prefetch(a.start, readAheadBytes)
+	if p.rows++; p.rows == 3 {
+		prefetch(p.start, readAheadBytes)
 	}
 	if len(row) > readAheadBytes/8 {
-		prefetch(a.start, uintptr(readAheadBytes+len(row)))
+		prefetch(p.start, uintptr(readAheadBytes+len(row)))
 	}
 }

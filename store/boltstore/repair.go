@@ -27,8 +27,8 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	if c, ok := errors.AsType[*CorruptError](cause); ok && c.Bucket != "" && c.Bucket != runsBucket {
 		return nil
 	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	if s.header.meta.Index != index {
 		return fmt.Errorf("database is at log index %d, not %d", s.header.meta.Index, index)
 	}
@@ -36,7 +36,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	var repair corruptBlockRepairPlan
 	err := s.view(func(tx *bbolt.Tx) error {
 		releasePages(tx) // only the cached copy may be corrupt
-		uncache(s.path())
+		dropPageCache(s.path())
 		summary, err := checkFile(s.file.f)
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 	size, next := 0, &corruptRange{before: lastRunKey}
 	inRange := false
 	return b.ForEach(func(key, row []byte) (err error) {
-		switch block, err = openBlock(block[:0], runsBucket, key, row); {
+		switch block, err = decodeBlock(block[:0], runsBucket, key, row); {
 		case err == nil:
 			if inRange {
 				next.before = store.RunID(key)
@@ -119,7 +119,7 @@ func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 
 // write replaces the corrupt database values with the rebuilt runs.
 func (r *corruptBlockRepairPlan) write(w *flushTransaction) error {
-	t, err := w.table(runsBucket, appendFill)
+	t, err := w.openBucket(runsBucket, appendFill)
 	if err != nil {
 		return err
 	}

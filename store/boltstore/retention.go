@@ -13,14 +13,14 @@ import (
 // so only blocks with those timestamps are read.
 func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
-	var left []store.ChangedRun
+	var movedAgain []store.ChangedRun
 	w.moved = slices.DeleteFunc(w.moved, func(c store.ChangedRun) bool {
 		if c.Segment == key && keep.Has(c.Run) {
-			left = append(left, store.ChangedRun{ID: c.ID, Run: c.Run, Final: true, Segment: keep.To})
+			movedAgain = append(movedAgain, store.ChangedRun{ID: c.ID, Run: c.Run, Final: true, Segment: keep.To})
 		}
 		return c.Segment == key
 	})
-	w.moved = append(w.moved, left...)
+	w.moved = append(w.moved, movedAgain...)
 	if keep == nil {
 		return nil
 	}
@@ -30,31 +30,31 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 	if b == nil {
 		return nil
 	}
-	var times [][]byte // ID prefixes of the workflows
+	var prefixes [][]byte // ID prefixes of the workflows
 	for id := range keep.Parents {
-		times = append(times, bytes.Clone(id[:timeBytes]))
+		prefixes = append(prefixes, bytes.Clone(id[:timeBytes]))
 	}
-	slices.SortFunc(times, bytes.Compare)
+	slices.SortFunc(prefixes, bytes.Compare)
 
-	var d runReader
+	var reader runReader
 	var runs []encodedRun
-	for _, at := range slices.CompactFunc(times, bytes.Equal) {
+	for _, prefix := range slices.CompactFunc(prefixes, bytes.Equal) {
 		c := b.Cursor()
-		k, row := seekBefore(c, at) // the previous block may contain the prefix
+		k, row := seekBefore(c, prefix) // the previous block may contain the prefix
 		if k == nil {
 			k, row = c.First()
 		}
 
-		for ; k != nil && bytes.Compare(k[:timeBytes], at) <= 0; k, row = c.Next() {
+		for ; k != nil && bytes.Compare(k[:timeBytes], prefix) <= 0; k, row = c.Next() {
 			var err error
-			if runs, err = openBlock(runs[:0], path, k, row); err != nil {
+			if runs, err = decodeBlock(runs[:0], path, k, row); err != nil {
 				return err
 			}
 			for i := range runs {
-				if !bytes.Equal(runs[i].id[:timeBytes], at) {
+				if !bytes.Equal(runs[i].id[:timeBytes], prefix) {
 					continue
 				}
-				r, err := d.read(path, &runs[i])
+				r, err := reader.read(path, &runs[i])
 				if err != nil {
 					return err
 				}

@@ -21,23 +21,23 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// seal writes the format version and checksum into the header of a database value.
-func seal(key, row []byte) {
+// writeRowHeader writes the format version and checksum into the header of a database value.
+func writeRowHeader(key, row []byte) {
 	row[4] = rowVersion
-	binary.LittleEndian.PutUint32(row, rowSum(key, row))
+	binary.LittleEndian.PutUint32(row, rowChecksum(key, row))
 }
 
-func rowSum(key, row []byte) uint32 {
+func rowChecksum(key, row []byte) uint32 {
 	return crc32.Update(crc32.Checksum(key, castagnoli), castagnoli, row[4:])
 }
 
-// open verifies a database value's checksum and returns its body, which aliases row.
-func open(bucket string, key, row []byte) ([]byte, error) {
+// verifyRow verifies a database value's checksum and returns its body, which aliases row.
+func verifyRow(bucket string, key, row []byte) ([]byte, error) {
 	switch {
 	case len(row) < rowHeader:
-		return nil, &CorruptError{Bucket: bucket, Key: keyText(key), Reason: "row is too short"}
-	case binary.LittleEndian.Uint32(row) != rowSum(key, row):
-		return nil, &CorruptError{Bucket: bucket, Key: keyText(key), Reason: "checksum does not match"}
+		return nil, &CorruptError{Bucket: bucket, Key: displayKey(key), Reason: "row is too short"}
+	case binary.LittleEndian.Uint32(row) != rowChecksum(key, row):
+		return nil, &CorruptError{Bucket: bucket, Key: displayKey(key), Reason: "checksum does not match"}
 	case row[4] > rowVersion:
 		return nil, fmt.Errorf("%w: bucket %q has rows of version %d, this build reads up to %d", ErrNewer, bucket, row[4], rowVersion)
 	}
@@ -50,9 +50,9 @@ type msgpUnmarshaler[T any] interface {
 	msgp.Unmarshaler
 }
 
-// read verifies and decodes a checksummed database value without aliasing it.
-func read[T any, P msgpUnmarshaler[T]](bucket string, key, row []byte) (*T, error) {
-	body, err := open(bucket, key, row)
+// decodeRow verifies and decodes a checksummed database value without aliasing it.
+func decodeRow[T any, P msgpUnmarshaler[T]](bucket string, key, row []byte) (*T, error) {
+	body, err := verifyRow(bucket, key, row)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +62,7 @@ func read[T any, P msgpUnmarshaler[T]](bucket string, key, row []byte) (*T, erro
 		err = fmt.Errorf("record has %d trailing bytes", len(rest))
 	}
 	if err != nil {
-		return nil, &CorruptError{Bucket: bucket, Key: keyText(key), Reason: err.Error()}
+		return nil, &CorruptError{Bucket: bucket, Key: displayKey(key), Reason: err.Error()}
 	}
 	return rec, nil
 }
@@ -75,7 +75,7 @@ type bucketChecksum struct {
 	runs   uint64 // number of runs, if the rows are blocks
 }
 
-const sumSize = 32
+const checksumSize = 32
 
 func (s *bucketChecksum) add(key, row []byte) {
 	s.rows++
@@ -96,7 +96,7 @@ func (s *bucketChecksum) append(b []byte) []byte {
 	return binary.LittleEndian.AppendUint64(b, s.runs)
 }
 
-func parseSum(b []byte) bucketChecksum {
+func parseChecksum(b []byte) bucketChecksum {
 	return bucketChecksum{
 		rows:   binary.LittleEndian.Uint64(b),
 		bytes:  binary.LittleEndian.Uint64(b[8:]),

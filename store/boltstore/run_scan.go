@@ -23,7 +23,7 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 	return func(yield func(*store.Run, error) bool) {
 		w := newRunScanner(q)
 		for !w.done {
-			if err := cmp.Or(ctx.Err(), s.view(w.chunk)); err != nil {
+			if err := cmp.Or(ctx.Err(), s.view(w.scanChunk)); err != nil {
 				yield(nil, err)
 				return
 			}
@@ -43,12 +43,12 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 type runScanner struct {
 	q      *store.Query
 	filter *compiledRunQuery
-	read   runReader
+	reader runReader
 
-	spec   *store.Spec // last spec checked
-	wanted bool        // whether runs of spec may match
+	spec        *store.Spec // last spec checked
+	specMatches bool        // whether runs of spec may match
 
-	count   *runCounter     // nil when listing
+	counter *runCounter     // nil when listing
 	tallies *runCountsCache // nil when listing
 	live    *blockCursor    // nil if the query excludes live runs
 	low     []byte          // inclusive lower bound
@@ -77,8 +77,8 @@ const (
 	maxChunkRuns     = 256 // keeps cancellation and throttling responsive
 )
 
-// scanBlocks limits the blocks visited in one transaction.
-var scanBlocks = 1 << 13 // lowered by tests
+// maxScanBlocks limits the blocks visited in one transaction.
+var maxScanBlocks = 1 << 13 // lowered by tests
 
 func newRunScanner(q *store.Query) *runScanner {
 	low, high := runKeyAt(q.From), lastRunKey
@@ -96,97 +96,97 @@ func newRunScanner(q *store.Query) *runScanner {
 
 // A blockCursor iterates over the runs of a bucket by descending ID.
 type blockCursor struct {
-	path     string
-	c        *bbolt.Cursor
-	key, row []byte       // the next block, or nil
-	runs     []encodedRun // candidates from the open block, consumed from the end
-	bound    []byte       // exclusive upper bound of unopened blocks
-	index    []byte       // remaining filter index, or nil
-	ahead    filePrefetcher
+	path       string
+	c          *bbolt.Cursor
+	key, row   []byte       // the next block, or nil
+	runs       []encodedRun // candidates from the open block, consumed from the end
+	bound      []byte       // exclusive upper bound of unopened blocks
+	index      []byte       // remaining filter index, or nil
+	prefetcher filePrefetcher
 }
 
-// next returns the ID of the cursor's next run and true. If the next block of runs
+// peek returns the ID of the cursor's next run and true. If the next block of runs
 // has not been read yet, it returns an exclusive upper bound on that ID and false.
-func (p *blockCursor) next() (id []byte, open bool) {
-	if n := len(p.runs); n > 0 {
-		return p.runs[n-1].id, true
+func (c *blockCursor) peek() (id []byte, open bool) {
+	if n := len(c.runs); n > 0 {
+		return c.runs[n-1].id, true
 	}
-	return p.bound, false
+	return c.bound, false
 }
 
-// above reports whether p's next run ID may be higher than o's.
-func (p *blockCursor) above(o *blockCursor) bool {
-	a, open := p.next()
-	b, _ := o.next()
+// isAbove reports whether c's next run ID may be higher than o's.
+func (c *blockCursor) isAbove(o *blockCursor) bool {
+	a, open := c.peek()
+	b, _ := o.peek()
 	order := bytes.Compare(a, b)
 	return order > 0 || order == 0 && open
 }
 
-// chunk continues the scan for one read transaction, collecting runs in w.found.
-func (w *runScanner) chunk(tx *bbolt.Tx) error {
-	w.found, w.cursors, w.bytes, w.blocks, w.indexReads, w.live, w.from = w.found[:0], w.cursors[:0], 0, 0, 0, nil, w.before
-	if w.q.Wants(^store.Final) {
-		w.live = w.addCursor(tx.Bucket([]byte(runsBucket)), runsBucket, w.before)
+// scanChunk continues the scan for one read transaction, collecting runs in s.found.
+func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
+	s.found, s.cursors, s.bytes, s.blocks, s.indexReads, s.live, s.from = s.found[:0], s.cursors[:0], 0, 0, 0, nil, s.before
+	if s.q.Wants(^store.Final) {
+		s.live = s.addCursor(tx.Bucket([]byte(runsBucket)), runsBucket, s.before)
 	}
 	history := tx.Bucket([]byte(historyBucket))
-	hour, left := w.hourBefore(tx, hourOf(keyTime(w.before)))
+	hour, hasHour := s.latestHour(tx, hourOf(keyTime(s.before)))
 
 	for {
-		p := w.highest()
+		p := s.newestCursor()
 		switch {
-		case left && hour < hourOf(w.q.From):
-			left = false // the remaining hours are out of range
-		case left && (p == nil || p.endsBefore(hour)):
-			w.blocks += w.indexReads / 16 // index entries are much cheaper than blocks
-			w.indexReads = 0
-			if next := (&blockCursor{bound: w.bound(hour)}); w.full(next) {
-				w.pause(next)
+		case hasHour && hour < hourOf(s.q.From):
+			hasHour = false // the remaining hours are out of range
+		case hasHour && (p == nil || p.endsBefore(hour)):
+			s.blocks += s.indexReads / 16 // index entries are much cheaper than blocks
+			s.indexReads = 0
+			if next := (&blockCursor{bound: s.hourBound(hour)}); s.chunkFull(next) {
+				s.pause(next)
 				return nil
 			}
 			var parts []*historyBucketCursor
-			if w.q.Wants(store.Final) {
-				parts = slices.DeleteFunc(partsOf(history, historyBucket, hour), func(p *historyBucketCursor) bool { return w.finishedBefore(tx, hour, p) })
+			if s.q.Wants(store.Final) {
+				parts = slices.DeleteFunc(periodCursors(history, historyBucket, hour), func(p *historyBucketCursor) bool { return s.finishedBefore(tx, hour, p) })
 			}
-			if !w.countHour(tx, hour, parts) {
+			if !s.countHour(tx, hour, parts) {
 				for _, part := range parts {
-					w.addHistoryCursor(tx, part, w.bound(hour))
+					s.addHistoryCursor(tx, part, s.hourBound(hour))
 				}
 			}
-			if left = hour > hourOf(w.q.From); left {
-				hour, left = w.hourBefore(tx, hour-1)
+			if hasHour = hour > hourOf(s.q.From); hasHour {
+				hour, hasHour = s.latestHour(tx, hour-1)
 			}
 		case p == nil:
-			w.done = true
+			s.done = true
 			return nil
-		case w.full(p):
-			w.pause(p)
+		case s.chunkFull(p):
+			s.pause(p)
 			return nil
 		default:
-			w.step(p)
+			s.step(p)
 		}
 	}
 }
 
-// hourBefore returns the next hour for the scan to visit, going back in time: the
+// latestHour returns the next hour for the scan to visit, going back in time: the
 // latest hour at or before upTo that has finished runs. When the scan only counts
-// runs, an hour with unfinished runs also qualifies. left is false if there is no
+// runs, an hour with unfinished runs also qualifies. hasHour is false if there is no
 // such hour.
-func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bool) {
-	if w.q.Wants(store.Final) {
-		hour, left = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
+func (s *runScanner) latestHour(tx *bbolt.Tx, upTo uint32) (hour uint32, hasHour bool) {
+	if s.q.Wants(store.Final) {
+		hour, hasHour = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
 	}
-	if w.count == nil || w.live == nil {
-		return hour, left
+	if s.counter == nil || s.live == nil {
+		return hour, hasHour
 	}
 
 	// The last run before the hour's end is in the last block that begins before it.
 	end := runKeyAt(int64(upTo+1) * msPerHour)
 	key, row := seekBefore(tx.Bucket([]byte(runsBucket)).Cursor(), end[:])
 	if key == nil {
-		return hour, left
+		return hour, hasHour
 	}
 	newest := key
-	if runs, err := openBlock(nil, runsBucket, key, row); err == nil {
+	if runs, err := decodeBlock(nil, runsBucket, key, row); err == nil {
 		at, _ := searchRun(runs, end[:])
 		newest = runs[at-1].id
 	}
@@ -195,51 +195,51 @@ func (w *runScanner) hourBefore(tx *bbolt.Tx, upTo uint32) (hour uint32, left bo
 
 // finishedBefore reports whether all runs in a history bucket finished before the
 // query's FinishedSince, so that the bucket can be skipped.
-func (w *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketCursor) bool {
+func (s *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketCursor) bool {
 	const tolerance = int64(time.Hour) // allows for skew between the two clocks
 
-	if w.q.FinishedSince == 0 {
+	if s.q.FinishedSince == 0 {
 		return false
 	}
-	seg := readRunSegment(tx, hour, p.number)
-	return seg != nil && w.q.Elapsed-seg.Last > w.q.Wall-w.q.FinishedSince+tolerance
+	seg := readRunSegment(tx, hour, p.part)
+	return seg != nil && s.q.Elapsed-seg.Last > s.q.Wall-s.q.FinishedSince+tolerance
 }
 
-// full reports whether the scan has read enough for one transaction and should
+// chunkFull reports whether the scan has read enough for one transaction and should
 // continue in a new one. To guarantee progress, it is false until cursor p has
 // moved past the point where this transaction started.
-func (w *runScanner) full(p *blockCursor) bool {
-	enough := len(w.found) >= w.limit || w.bytes >= chunkBytes || w.blocks >= scanBlocks
-	return enough && bytes.Compare(p.position(), w.from) < 0
+func (s *runScanner) chunkFull(p *blockCursor) bool {
+	enough := len(s.found) >= s.limit || s.bytes >= chunkBytes || s.blocks >= maxScanBlocks
+	return enough && bytes.Compare(p.position(), s.from) < 0
 }
 
-// bound returns the exclusive upper bound on the run IDs left to scan in the given hour.
-func (w *runScanner) bound(hour uint32) []byte {
+// hourBound returns the exclusive upper bound on the run IDs left to scan in the given hour.
+func (s *runScanner) hourBound(hour uint32) []byte {
 	end := runKeyAt(int64(hour+1) * msPerHour)
-	if bytes.Compare(end[:], w.before) > 0 {
-		return w.before
+	if bytes.Compare(end[:], s.before) > 0 {
+		return s.before
 	}
 	return end[:]
 }
 
 // endsBefore reports whether the cursor's next run was created before the end of
 // the given hour.
-func (p *blockCursor) endsBefore(hour uint32) bool {
+func (c *blockCursor) endsBefore(hour uint32) bool {
 	end := runKeyAt(int64(hour+1) * msPerHour)
-	id, _ := p.next()
+	id, _ := c.peek()
 	return bytes.Compare(end[:], id) > 0
 }
 
 // pause saves p's position, where the scan resumes in the next read transaction.
-func (w *runScanner) pause(p *blockCursor) {
-	w.dense = len(w.found) >= w.limit
-	w.before, w.started, w.limit = p.position(), true, min(2*w.limit, maxChunkRuns)
+func (s *runScanner) pause(p *blockCursor) {
+	s.dense = len(s.found) >= s.limit
+	s.before, s.started, s.limit = p.position(), true, min(2*s.limit, maxChunkRuns)
 }
 
 // position returns the key at which to resume the scan, an exclusive upper bound on
 // run IDs.
-func (p *blockCursor) position() []byte {
-	id, open := p.next()
+func (c *blockCursor) position() []byte {
+	id, open := c.peek()
 	if id = bytes.Clone(id); open {
 		id = append(id, 0) // include that run
 	}
@@ -249,54 +249,54 @@ func (p *blockCursor) position() []byte {
 // addCursor adds bucket b to the scan and returns its cursor. In the scan's first
 // transaction, it also verifies the block just above the requested ID range. That
 // block could belong in the range but have a corrupt key.
-func (w *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
+func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
-	if p.key, p.row = p.c.Seek(w.before); p.key == nil {
+	if p.key, p.row = p.c.Seek(s.before); p.key == nil {
 		p.key, p.row = p.c.Last()
 	} else {
-		if !w.started {
-			if _, err := open(pathText(path), p.key, p.row); err != nil {
-				w.found = append(w.found, runScanResult{err: err})
+		if !s.started {
+			if _, err := verifyRow(displayPath(path), p.key, p.row); err != nil {
+				s.found = append(s.found, runScanResult{err: err})
 			}
 		}
 		p.key, p.row = p.c.Prev()
 	}
-	w.cursors = append(w.cursors, p)
+	s.cursors = append(s.cursors, p)
 	return p
 }
 
 // addHistoryCursor adds a bucket of finished runs to the scan. It skips runs using
 // the bucket's index of Bloom filters, unless matches are so frequent that
 // rereading the index in each transaction would cost more than it saves.
-func (w *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
-	if w.filter.selective() && !w.dense {
+func (s *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
+	if s.filter.selective() && !s.dense {
 		if index := readFilterIndex(tx, part); index != nil {
 			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}
-			w.seekIndexed(p)
-			w.cursors = append(w.cursors, p)
+			s.seekIndexed(p)
+			s.cursors = append(s.cursors, p)
 			return
 		}
 	}
-	w.addCursor(part.b, part.path, bound)
+	s.addCursor(part.b, part.path, bound)
 }
 
 // skip advances the cursor past the runs with IDs at or above from.
-func (p *blockCursor) skip(from []byte) {
-	at, _ := searchRun(p.runs, from)
-	p.runs = p.runs[:at]
-	if bytes.Compare(from, p.bound) < 0 {
-		p.bound = from
+func (c *blockCursor) skip(from []byte) {
+	at, _ := searchRun(c.runs, from)
+	c.runs = c.runs[:at]
+	if bytes.Compare(from, c.bound) < 0 {
+		c.bound = from
 	}
-	if p.key != nil && bytes.Compare(p.key, from) >= 0 {
-		p.key, p.row = seekBefore(p.c, from)
+	if c.key != nil && bytes.Compare(c.key, from) >= 0 {
+		c.key, c.row = seekBefore(c.c, from)
 	}
 }
 
-// highest returns the cursor that may have the newest remaining run, or nil.
-func (w *runScanner) highest() (best *blockCursor) {
-	w.cursors = slices.DeleteFunc(w.cursors, func(p *blockCursor) bool { return p.key == nil && len(p.runs) == 0 })
-	for _, p := range w.cursors {
-		if best == nil || p.above(best) {
+// newestCursor returns the cursor that may have the newest remaining run, or nil.
+func (s *runScanner) newestCursor() (best *blockCursor) {
+	s.cursors = slices.DeleteFunc(s.cursors, func(p *blockCursor) bool { return p.key == nil && len(p.runs) == 0 })
+	for _, p := range s.cursors {
+		if best == nil || p.isAbove(best) {
 			best = p
 		}
 	}
@@ -304,69 +304,69 @@ func (w *runScanner) highest() (best *blockCursor) {
 }
 
 // step matches or counts the cursor's next run, or loads more runs if none is buffered.
-func (w *runScanner) step(p *blockCursor) {
+func (s *runScanner) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {
-		w.open(p)
+		s.loadBlock(p)
 		return
 	}
 
 	packed := &p.runs[n]
 	p.runs = p.runs[:n]
-	if w.count != nil && (w.count.skips(packed.id) || w.count.add(packed)) {
+	if s.counter != nil && (s.counter.excludes(packed.id) || s.counter.add(packed)) {
 		return
 	}
 
-	w.bytes += len(packed.body)
-	r, err := w.read.read(p.path, packed)
-	if err != nil || w.q.Matches(r) {
-		w.found = append(w.found, runScanResult{r, err})
+	s.bytes += len(packed.body)
+	r, err := s.reader.read(p.path, packed)
+	if err != nil || s.q.Matches(r) {
+		s.found = append(s.found, runScanResult{r, err})
 	}
 }
 
-// open reads p's next block of runs, unless its Bloom filter rules out a match.
-func (w *runScanner) open(p *blockCursor) {
-	w.blocks++
+// loadBlock reads p's next block of runs, unless its Bloom filter rules out a match.
+func (s *runScanner) loadBlock(p *blockCursor) {
+	s.blocks++
 	key, row := p.key, p.row
-	p.ahead.visit(row)
-	if p.bound = key; w.filter.passes(key, row) {
-		runs, err := openBlock(p.runs, p.path, key, row)
+	p.prefetcher.visit(row)
+	if p.bound = key; s.filter.mayMatchBlock(key, row) {
+		runs, err := decodeBlock(p.runs, p.path, key, row)
 		if err != nil {
-			w.found = append(w.found, runScanResult{err: err})
+			s.found = append(s.found, runScanResult{err: err})
 			runs = runs[:0]
 		}
 
-		w.read.shareSpecs(runs)
+		s.reader.decodeSpecs(runs)
 		p.runs = runs[:0]
 		for i := range runs {
-			if w.mayMatch(&runs[i]) {
+			if s.mayMatch(&runs[i]) {
 				p.runs = append(p.runs, runs[i])
 			}
 		}
-		w.bytes += len(row) / 8 // it costs less than decoding the runs
+		s.bytes += len(row) / 8 // it costs less than decoding the runs
 	}
 
 	switch {
-	case bytes.Compare(key, w.low) <= 0:
+	case bytes.Compare(key, s.low) <= 0:
 		p.key = nil
 	case p.index != nil:
-		w.seekIndexed(p)
+		s.seekIndexed(p)
 	default:
 		p.key, p.row = p.c.Prev()
 	}
 }
 
 // mayMatch reports whether a run may match the query, without decoding the whole record.
-func (w *runScanner) mayMatch(r *encodedRun) bool {
-	if bytes.Compare(r.id, w.before) >= 0 || bytes.Compare(r.id, w.low) < 0 || !w.q.OfBrief(r.brief) {
+func (s *runScanner) mayMatch(r *encodedRun) bool {
+	if bytes.Compare(r.id, s.before) >= 0 || bytes.Compare(r.id, s.low) < 0 || !s.q.OfBrief(r.brief) {
 		return false
 	}
-	if r.shared == nil {
+	if r.decodedSpec == nil {
 		return true // decoding reports the corrupt spec
 	}
-	if w.spec != r.shared {
-		w.spec, w.wanted = r.shared, w.q.OfSpec(r.shared)
+	if s.spec != r.decodedSpec {
+		s.spec, s.specMatches = r.decodedSpec, s.q.OfSpec(r.decodedSpec)
 	}
-	return w.wanted && (w.q.Cause == 0 || r.brief.Failed) &&
-		(w.q.Took == 0 || r.brief.State.Final() && r.brief.When >= w.q.Took)
+	return s.specMatches && (s.q.Cause == 0 || r.brief.Failed) &&
+		(s.q.Took == 0 || r.brief.State.Final() && r.brief.When >= s.q.Took)
 }

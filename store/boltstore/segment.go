@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A period is an hour of finished runs or a day of ticks, stored as one bucket per
-// part. If several parts have the same ledger key, the newest wins.
+// An hour of finished runs or a day of tick outcomes may span several buckets,
+// called parts. If a tick appears in more than one, the newest part wins.
 
 // nextPeriod returns the first period >= from that has history in the parent
 // bucket, group. If reverse is set, it returns the last period <= from. A period is
@@ -41,56 +41,56 @@ func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 
 // A historyBucketCursor is a bbolt cursor over one [store.Segment] of run or tick history.
 type historyBucketCursor struct {
-	number uint32
+	part   uint32
 	path   string
 	b      *bbolt.Bucket
 	c      *bbolt.Cursor
 	k, row []byte // k is nil at the end
 }
 
-// partsOf returns a cursor for each bucket that holds history for the given period,
+// periodCursors returns a cursor for each bucket that holds history for the given period,
 // newest bucket first. A period is an hour number for runs and a day number for
 // schedule ticks. group is the enclosing bucket, and parent is its path.
-func partsOf(group *bbolt.Bucket, parent string, period uint32) []*historyBucketCursor {
+func periodCursors(group *bbolt.Bucket, parent string, period uint32) []*historyBucketCursor {
 	var parts []*historyBucketCursor
 	c := group.Cursor()
 	first := segmentName(period, 0)
 	for k, _ := c.Seek(first[:]); len(k) == 8 && bytes.Equal(k[:4], first[:4]); k, _ = c.Next() {
-		_, number := parseSegmentName(k)
+		_, part := parseSegmentName(k)
 		b := group.Bucket(k)
-		parts = append(parts, &historyBucketCursor{number: number, path: parent + "/" + string(k), b: b, c: b.Cursor()})
+		parts = append(parts, &historyBucketCursor{part: part, path: parent + "/" + string(k), b: b, c: b.Cursor()})
 	}
 	slices.Reverse(parts)
 	return parts
 }
 
 // seek moves the cursor to the first key in [low, high) or, with reverse, to the last.
-func (p *historyBucketCursor) seek(low, high []byte, reverse bool) {
+func (c *historyBucketCursor) seek(low, high []byte, reverse bool) {
 	switch {
 	case !reverse:
-		p.k, p.row = p.c.Seek(low)
+		c.k, c.row = c.c.Seek(low)
 	case high == nil:
-		p.k, p.row = p.c.Last()
+		c.k, c.row = c.c.Last()
 	default:
-		p.k, p.row = seekBefore(p.c, high)
+		c.k, c.row = seekBefore(c.c, high)
 	}
 }
 
-func (p *historyBucketCursor) move(reverse bool) {
+func (c *historyBucketCursor) move(reverse bool) {
 	if reverse {
-		p.k, p.row = p.c.Prev()
+		c.k, c.row = c.c.Prev()
 	} else {
-		p.k, p.row = p.c.Next()
+		c.k, c.row = c.c.Next()
 	}
 }
 
-func (p *historyBucketCursor) outside(low, high []byte, reverse bool) bool {
-	return p.k == nil || reverse && bytes.Compare(p.k, low) < 0 || !reverse && high != nil && bytes.Compare(p.k, high) >= 0
+func (c *historyBucketCursor) isOutOfRange(low, high []byte, reverse bool) bool {
+	return c.k == nil || reverse && bytes.Compare(c.k, low) < 0 || !reverse && high != nil && bytes.Compare(c.k, high) >= 0
 }
 
-// merge calls fn for each distinct key that the cursors have in [low, high), in
+// mergeCursors calls fn for each distinct key that the cursors have in [low, high), in
 // order, until fn returns false. A nil high is unbounded.
-func merge(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func(p *historyBucketCursor) bool) {
+func mergeCursors(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func(p *historyBucketCursor) bool) {
 	for _, p := range parts {
 		p.seek(low, high, reverse)
 	}
@@ -98,7 +98,7 @@ func merge(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func
 	for {
 		var best *historyBucketCursor
 		for _, p := range parts {
-			if p.outside(low, high, reverse) {
+			if p.isOutOfRange(low, high, reverse) {
 				continue
 			}
 			if best == nil || !reverse && bytes.Compare(p.k, best.k) < 0 || reverse && bytes.Compare(p.k, best.k) > 0 {
@@ -123,6 +123,6 @@ func merge(parts []*historyBucketCursor, low, high []byte, reverse bool, fn func
 // missing or unreadable.
 func readRunSegment(tx *bbolt.Tx, hour, part uint32) *store.Segment {
 	key := segmentKey(store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part})
-	seg, _ := read[store.Segment](segmentsBucket, key, tx.Bucket([]byte(segmentsBucket)).Get(key))
+	seg, _ := decodeRow[store.Segment](segmentsBucket, key, tx.Bucket([]byte(segmentsBucket)).Get(key))
 	return seg
 }

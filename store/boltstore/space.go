@@ -17,7 +17,7 @@ func (s *Store) Space() Space {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	for path, sum := range s.header.sums {
-		switch parent, _ := split(path); parent {
+		switch parent, _ := splitPath(path); parent {
 		case runsBucket:
 			space.LiveRuns += int64(sum.runs)
 			space.LiveBytes += int64(sum.bytes)

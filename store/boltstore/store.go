@@ -18,11 +18,11 @@ type Store struct {
 	dir  string
 	opts Options
 
-	writing sync.Mutex // serializes modifying and replacing the file
-	chunks  sync.Pool  // arena chunks, garbage collected while idle
-	commits uint       // commits attempted
-	retry   bool       // reopen the file before the next write
-	tallied []byte     // last history bucket visited by persistTallies
+	writeMu     sync.Mutex // serializes modifying and replacing the file
+	chunks      sync.Pool  // arena chunks, garbage collected while idle
+	commits     uint       // commits attempted
+	needsReopen bool       // reopen the file before the next write
+	tallyCursor []byte     // last history bucket visited by persistTallies
 
 	closing atomic.Bool // aborts a backup in progress
 	tallies runCountsCache
@@ -74,7 +74,7 @@ func (s *Store) open() error {
 	return nil
 }
 
-// reopen discards cached pages and reopens the file. The caller holds s.writing.
+// reopen discards cached pages and reopens the file. The caller holds s.writeMu.
 func (s *Store) reopen(stuck bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,12 +83,12 @@ func (s *Store) reopen(stuck bool) error {
 		s.file = nil
 	}
 	s.tallies = runCountsCache{} // transaction IDs may have changed
-	uncache(s.path())
+	dropPageCache(s.path())
 	if err := s.open(); err != nil {
 		s.err = fmt.Errorf("reopen %s after a failed commit: %w", s.dir, err)
 		return s.err
 	}
-	s.retry = false
+	s.needsReopen = false
 	return nil
 }
 
@@ -96,12 +96,12 @@ func (s *Store) reopen(stuck bool) error {
 // Later calls return [ErrClosed]. Close is idempotent.
 func (s *Store) Close() error {
 	s.closing.Store(true)
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.file
-	s.file, s.err, s.retry = nil, ErrClosed, false
+	s.file, s.err, s.needsReopen = nil, ErrClosed, false
 	if f == nil {
 		return nil
 	}
@@ -123,7 +123,7 @@ func (s *Store) Stats() store.Stats {
 
 	st := store.Stats{Index: s.header.meta.Index}
 	for path, sum := range s.header.sums {
-		switch parent, _ := split(path); parent {
+		switch parent, _ := splitPath(path); parent {
 		case runsBucket:
 			st.LiveRuns += int64(sum.runs)
 		case historyBucket:
@@ -160,7 +160,7 @@ func (s *Store) viewLocked(fn func(*bbolt.Tx) error) error {
 	if s.file == nil {
 		return s.err
 	}
-	return guard(func() error {
+	return recoverFaults(func() error {
 		tx, err := s.file.db.Begin(false)
 		if err != nil {
 			return err

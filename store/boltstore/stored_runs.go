@@ -34,20 +34,20 @@ func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 // A runFinder looks up runs within one transaction, so it cannot miss a run that a
 // commit moves to the history.
 type runFinder struct {
-	tx     *bbolt.Tx
-	live   *bbolt.Cursor
-	block  []encodedRun // the last block of live runs read
-	reader runReader
-	ahead  filePrefetcher
+	tx         *bbolt.Tx
+	live       *bbolt.Cursor
+	block      []encodedRun // the last block of live runs read
+	reader     runReader
+	prefetcher filePrefetcher
 }
 
 // find returns a run's stored record, preferring an unfinished one, or nil.
 func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	at, found := searchRun(f.block, id[:])
 	if !found {
-		if key, row := floor(f.live, id[:]); key != nil {
-			f.ahead.visit(row)
-			if f.block, err = openBlock(f.block[:0], runsBucket, key, row); err != nil {
+		if key, row := seekAtOrBefore(f.live, id[:]); key != nil {
+			f.prefetcher.visit(row)
+			if f.block, err = decodeBlock(f.block[:0], runsBucket, key, row); err != nil {
 				return nil, err
 			}
 			at, found = searchRun(f.block, id[:])
@@ -56,6 +56,6 @@ func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	if found {
 		return f.reader.read(runsBucket, &f.block[at])
 	}
-	r, _, err = finalRun(f.tx, *id)
+	r, _, err = findFinishedRun(f.tx, *id)
 	return r, err
 }

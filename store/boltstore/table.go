@@ -13,24 +13,24 @@ type checksummedBucket struct {
 }
 
 // put stores a value and updates the bucket checksum. row must not change until commit.
-func (t *checksummedBucket) put(key, row []byte) error {
-	if bytes.Compare(key, t.last) > 0 {
-		t.last = append(t.last[:0], key...)
-	} else if old := t.b.Get(key); old != nil {
-		t.sum.remove(key, old)
+func (c *checksummedBucket) put(key, row []byte) error {
+	if bytes.Compare(key, c.last) > 0 {
+		c.last = append(c.last[:0], key...)
+	} else if old := c.b.Get(key); old != nil {
+		c.sum.remove(key, old)
 	}
-	t.sum.add(key, row)
-	return t.b.Put(key, row)
+	c.sum.add(key, row)
+	return c.b.Put(key, row)
 }
 
-func (t *checksummedBucket) delete(key []byte) error {
-	if bytes.Compare(key, t.last) > 0 {
+func (c *checksummedBucket) delete(key []byte) error {
+	if bytes.Compare(key, c.last) > 0 {
 		return nil
 	}
-	old := t.b.Get(key)
+	old := c.b.Get(key)
 	if old == nil {
 		return nil
 	}
-	t.sum.remove(key, old)
-	return t.b.Delete(key)
+	c.sum.remove(key, old)
+	return c.b.Delete(key)
 }

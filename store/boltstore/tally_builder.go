@@ -21,7 +21,7 @@ type runCountersByState struct {
 	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
 }
 
-func newTallyBuilder() *runCountsBuilder {
+func newRunCountsBuilder() *runCountsBuilder {
 	all := &runCountsBuilder{specs: make(map[*store.Spec]*runCountersByState)}
 	for i := range baseGroupings {
 		all.tallies[i] = make(store.Tally)
@@ -29,9 +29,9 @@ func newTallyBuilder() *runCountsBuilder {
 	return all
 }
 
-func (p *bucketRunCounts) builder() *runCountsBuilder {
-	all := newTallyBuilder()
-	for i, base := range p.base {
+func (c *bucketRunCounts) builder() *runCountsBuilder {
+	all := newRunCountsBuilder()
+	for i, base := range c.base {
 		if base == nil {
 			all.tallies[i] = nil
 		}
@@ -42,32 +42,32 @@ func (p *bucketRunCounts) builder() *runCountsBuilder {
 	return all
 }
 
-// part returns the accumulated run counts as a cache entry. now is the current
-// checksum of the counted bucket; the entry is stale once that changes.
-func (all *runCountsBuilder) part(now bucketChecksum) *bucketRunCounts {
-	all.dropOversized()
-	return &bucketRunCounts{sum: now, base: all.tallies, by: make(map[store.Field]store.Tally)}
+// build returns the accumulated run counts as a cache entry, which is valid while
+// the counted bucket has the given checksum.
+func (b *runCountsBuilder) build(checksum bucketChecksum) *bucketRunCounts {
+	b.dropOversized()
+	return &bucketRunCounts{sum: checksum, base: b.tallies, rollups: make(map[store.Field]store.Tally)}
 }
 
-func (all *runCountsBuilder) dropOversized() {
-	for i, t := range all.tallies {
+func (b *runCountsBuilder) dropOversized() {
+	for i, t := range b.tallies {
 		if len(t) > maxGroups {
-			all.tallies[i] = nil
-			for _, of := range all.specs {
-				clear(of.counts[i][:])
+			b.tallies[i] = nil
+			for _, counters := range b.specs {
+				clear(counters.counts[i][:])
 			}
 		}
 	}
 }
 
 // add counts a finished run. It calls read only if it needs the full record.
-func (all *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) error {
-	if r.shared == nil || r.brief.Failed || r.brief.EverFailed {
+func (b *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) error {
+	if r.decodedSpec == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := read()
 		if err != nil {
 			return err
 		}
-		for i, t := range all.tallies {
+		for i, t := range b.tallies {
 			if t != nil {
 				t.Of(baseGroupings[i].GroupOf(run, 0, 0)).AddRun(1, run)
 			}
@@ -75,29 +75,29 @@ func (all *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error))
 		return nil
 	}
 
-	of := all.specs[r.shared]
-	if of == nil {
-		of = new(runCountersByState)
-		all.specs[r.shared] = of
+	counters := b.specs[r.decodedSpec]
+	if counters == nil {
+		counters = new(runCountersByState)
+		b.specs[r.decodedSpec] = counters
 	}
 	minute := store.ByMinute.Time(keyTime(r.id))
-	if of.minute != minute {
-		of.minute = minute
+	if counters.minute != minute {
+		counters.minute = minute
 		for i, by := range baseGroupings {
 			if by&store.ByMinute != 0 {
-				clear(of.counts[i][:])
+				clear(counters.counts[i][:])
 			}
 		}
 	}
 
-	for i, t := range all.tallies {
+	for i, t := range b.tallies {
 		if t == nil {
 			continue
 		}
-		counted := &of.counts[i][r.brief.State]
+		counted := &counters.counts[i][r.brief.State]
 		if *counted == nil {
 			*counted = t.Of(baseGroupings[i].Of(store.Group{
-				Time: minute, Task: r.shared.Task, Queue: r.shared.Queue, Tenant: r.shared.Tenant, State: r.brief.State,
+				Time: minute, Task: r.decodedSpec.Task, Queue: r.decodedSpec.Queue, Tenant: r.decodedSpec.Tenant, State: r.brief.State,
 			}))
 		}
 		(*counted).Add(1, r.brief.When)
@@ -107,15 +107,15 @@ func (all *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error))
 
 // countBucket counts the finished runs in a bucket and returns how many values it read.
 func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
-	all = newTallyBuilder()
+	all = newRunCountsBuilder()
 	var block []encodedRun
 	c := b.Cursor()
 	for k, row := c.First(); k != nil; k, row = c.Next() {
 		blocks++
-		if block, err = openBlock(block[:0], path, k, row); err != nil {
+		if block, err = decodeBlock(block[:0], path, k, row); err != nil {
 			return nil, blocks, err
 		}
-		d.shareSpecs(block)
+		d.decodeSpecs(block)
 		for i := range block {
 			if err := all.add(&block[i], func() (*store.Run, error) { return d.read(path, &block[i]) }); err != nil {
 				return nil, blocks, err

@@ -11,7 +11,7 @@ import (
 func TestTallyCache_BoundsRollups(t *testing.T) {
 	states, tenants := make(store.Tally), make(store.Tally)
 	states.Of(store.Group{State: store.Succeeded}).N = 1
-	for i := range maxAllGroups / 10 {
+	for i := range maxCachedGroups / 10 {
 		tenants.Of(store.Group{Tenant: strconv.Itoa(i)}).N = 1
 	}
 
@@ -24,10 +24,10 @@ func TestTallyCache_BoundsRollups(t *testing.T) {
 	}
 
 	n := 0
-	for _, p := range all.parts {
+	for _, p := range all.buckets {
 		n += p.groups()
 	}
-	if n > maxAllGroups || n != all.groups {
-		t.Errorf("cache has %d groups and counts %d, want equal and at most %d", n, all.groups, maxAllGroups)
+	if n > maxCachedGroups || n != all.groups {
+		t.Errorf("cache has %d groups and counts %d, want equal and at most %d", n, all.groups, maxCachedGroups)
 	}
 }

@@ -12,9 +12,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// settleTime is the time without writes after which a history bucket is settled:
-// its run counts and filter index are then persisted.
-var settleTime = 10 * time.Minute // lowered by tests
+// bucketIdleTime is the time without writes after which a history bucket's run
+// counts and Bloom filters are persisted.
+var bucketIdleTime = 10 * time.Minute // lowered by tests
 
 // maxTallyChecks limits the buckets that persistTallies visits per commit.
 const maxTallyChecks = 16
@@ -31,41 +31,41 @@ func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
-		name, _ := c.Seek(s.tallied)
-		if name != nil && bytes.Equal(name, s.tallied) {
+		name, _ := c.Seek(s.tallyCursor)
+		if name != nil && bytes.Equal(name, s.tallyCursor) {
 			name, _ = c.Next()
 		}
-		if s.tallied = bytes.Clone(name); name == nil {
+		if s.tallyCursor = bytes.Clone(name); name == nil {
 			return nil
 		}
 
-		path := historyBucket + "/" + string(s.tallied)
-		now := w.known[path]
-		index := filterIndexKey(s.tallied)
-		if _, used := w.tables[path]; used || !w.settled(s.tallied) || storedSum(rows.Get(s.tallied)) == now && storedSum(rows.Get(index)) == now {
+		path := historyBucket + "/" + string(s.tallyCursor)
+		checksum := w.oldSums[path]
+		index := filterIndexKey(s.tallyCursor)
+		if _, used := w.buckets[path]; used || !w.isIdle(s.tallyCursor) || cachedChecksum(rows.Get(s.tallyCursor)) == checksum && cachedChecksum(rows.Get(index)) == checksum {
 			continue
 		}
-		counted += now.runs
+		counted += checksum.runs
 
 		// An unreadable block must not fail an unrelated flush.
-		p := s.tallies.complete(path, now)
-		var all []byte
-		err := guard(func() error {
-			b := history.Bucket(s.tallied)
+		p := s.tallies.getComplete(path, checksum)
+		var filters []byte
+		err := recoverFaults(func() error {
+			b := history.Bucket(s.tallyCursor)
 			if p == nil {
 				runs, _, err := countBucket(b, path, new(runReader))
 				if err != nil {
 					return err
 				}
-				p = runs.part(now)
+				p = runs.build(checksum)
 			}
-			all = buildFilterIndex(b, now)
+			filters = buildFilterIndex(b, checksum)
 			return nil
 		})
-		if err != nil || all == nil {
+		if err != nil || filters == nil {
 			continue
 		}
-		if err := cmp.Or(rows.Put(s.tallied, w.rows.raw(s.tallied, p.append(nil))), rows.Put(index, w.rows.raw(index, all))); err != nil {
+		if err := cmp.Or(rows.Put(s.tallyCursor, w.rows.newRow(s.tallyCursor, p.append(nil))), rows.Put(index, w.rows.newRow(index, filters))); err != nil {
 			return err
 		}
 		runtime.Gosched()
@@ -73,18 +73,18 @@ func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	return nil
 }
 
-// settled reports whether a history bucket has had no writes for settleTime.
-func (w *flushTransaction) settled(name []byte) bool {
+// isIdle reports whether a history bucket has had no writes for bucketIdleTime.
+func (w *flushTransaction) isIdle(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	seg := readRunSegment(w.tx, hour, part)
-	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(settleTime)
+	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(bucketIdleTime)
 }
 
-// complete returns a bucket's cached run counts, or nil if they are stale or partial.
-func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCounts {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if p := t.parts[path]; p != nil && p.sum == now && !p.stored {
+// getComplete returns a bucket's cached run counts, or nil if they are stale or partial.
+func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *bucketRunCounts {
+	rc.mu.Lock()
+	defer rc.mu.Unlock()
+	if p := rc.buckets[path]; p != nil && p.sum == checksum && !p.stored {
 		return p
 	}
 	return nil
@@ -99,17 +99,17 @@ func (t *runCountsCache) complete(path string, now bucketChecksum) *bucketRunCou
 //	                      tenant; state; cause; runs; bin count; per bin, delta and runs
 //	  failures            to the end, for each group with failed attempts: group index;
 //	                      failed attempts; runs that ever failed (level 2)
-func (p *bucketRunCounts) append(b []byte) []byte {
-	b = p.sum.append(b)
+func (c *bucketRunCounts) append(b []byte) []byte {
+	b = c.sum.append(b)
 	for _, by := range storedGroupings {
-		base := p.base[baseOf(by)]
+		base := c.base[baseGroupingIndex(by)]
 		if base == nil {
 			b = append(b, 0)
 			continue
 		}
-		one := appendTally(nil, rollUp(base, by))
-		b = binary.AppendUvarint(b, uint64(len(one)))
-		b = append(b, one...)
+		encoded := appendTally(nil, rollUp(base, by))
+		b = binary.AppendUvarint(b, uint64(len(encoded)))
+		b = append(b, encoded...)
 	}
 	return b
 }
@@ -172,46 +172,46 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// storedSum returns the bucket checksum recorded in row, an on-disk cache entry.
+// cachedChecksum returns the bucket checksum recorded in row, an on-disk cache entry.
 // The entry is valid only while the bucket that it summarizes still has that checksum.
-func storedSum(row []byte) (s bucketChecksum) {
-	if len(row) < rowHeader+sumSize {
+func cachedChecksum(row []byte) (s bucketChecksum) {
+	if len(row) < rowHeader+checksumSize {
 		return s
 	}
-	return parseSum(row[rowHeader:])
+	return parseChecksum(row[rowHeader:])
 }
 
-// storedTally reads the run counts saved on disk for the bucket at path, grouped by
-// the given fields. now is the bucket's current checksum. known is false if the
+// readStoredTally reads the run counts saved on disk for the bucket at path, grouped by
+// the given fields. checksum is the bucket's current one. known is false if the
 // counts are missing, stale or corrupt. A nil t with known set means that they were
 // too large to save.
-func storedTally(tx *bbolt.Tx, path string, now bucketChecksum, by store.Field) (t store.Tally, known bool) {
-	_, name := split(path)
+func readStoredTally(tx *bbolt.Tx, path string, checksum bucketChecksum, by store.Field) (t store.Tally, known bool) {
+	_, name := splitPath(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
-	if row == nil || storedSum(row) != now {
+	if row == nil || cachedChecksum(row) != checksum {
 		return nil, false
 	}
-	body, err := open(talliesBucket, []byte(name), row)
+	body, err := verifyRow(talliesBucket, []byte(name), row)
 	if err != nil {
 		return nil, false
 	}
 
-	r := fieldReader{rest: body[sumSize:]}
+	r := fieldReader{rest: body[checksumSize:]}
 	for _, fields := range storedGroupings {
-		one := r.bytes()
+		encoded := r.bytes()
 		if by&^fields != 0 {
 			continue
 		}
-		if len(one) == 0 {
+		if len(encoded) == 0 {
 			return nil, !r.malformed
 		}
-		return readTally(one, by)
+		return decodeTally(encoded, by)
 	}
 	return nil, false
 }
 
-// readTally decodes run counts and aggregates them by the given fields.
-func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
+// decodeTally decodes run counts and aggregates them by the given fields.
+func decodeTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	r := fieldReader{rest: b}
 	names := make([]string, min(r.uvarint(), uint64(len(b))))
 	for i := range names {
@@ -227,18 +227,18 @@ func readTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	}
 
 	t = make(store.Tally)
-	var took store.Histogram
+	var durations store.Histogram
 	var counters []*store.Counted // by group index
-	for left := r.uvarint(); left > 0 && !r.malformed; left-- {
+	for remaining := r.uvarint(); remaining > 0 && !r.malformed; remaining-- {
 		g := store.Group{Time: int64(r.uvarint()), Task: name(), Queue: name(), Tenant: name(), State: store.RunState(r.uvarint()), Cause: store.Cause(r.uvarint())}
 		n, bins, at := int64(r.uvarint()), r.uvarint(), uint16(0)
-		took = took[:0]
+		durations = durations[:0]
 		for ; bins > 0 && !r.malformed; bins-- {
 			at += uint16(r.uvarint())
-			took = append(took, store.Bin{At: at, N: int64(r.uvarint())})
+			durations = append(durations, store.Bin{At: at, N: int64(r.uvarint())})
 		}
 		c := t.Of(by.Of(g))
-		c.Merge(&store.Counted{N: n, Took: took})
+		c.Merge(&store.Counted{N: n, Took: durations})
 		counters = append(counters, c)
 	}
 

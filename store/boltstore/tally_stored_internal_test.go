@@ -15,11 +15,11 @@ func TestReadTally_RestoresFailedAttempts(t *testing.T) {
 		{Task: "pay", State: store.Failed}:     {N: 1, FailedAttempts: 4, EverFailed: 1},
 	})
 	want := store.Tally{{Task: "mail"}: {N: 7}, {Task: "pay"}: {N: 6, FailedAttempts: 304, EverFailed: 3}}
-	got, ok := readTally(encoded, store.ByTask)
+	got, ok := decodeTally(encoded, store.ByTask)
 	if diff := cmp.Diff(want, got); !ok || diff != "" {
 		t.Errorf("ok = %v, -want +got\n%s", ok, diff)
 	}
-	if _, ok := readTally(append(encoded, 3, 1, 1), store.ByTask); ok {
+	if _, ok := decodeTally(append(encoded, 3, 1, 1), store.ByTask); ok {
 		t.Error("accepted failures of a group that does not exist")
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// nsPerDay is the length of a period of the ledger.
+// Tick outcomes are stored in buckets by day.
 const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
@@ -31,14 +31,14 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 			bounds[1] = next[:]
 		}
 		if !newestFirst {
-			l := &tickScanner{s: s, low: bounds[0], high: bounds[1], period: dayOf(from), last: math.MaxUint32, to: to}
+			l := &tickScanner{store: s, low: bounds[0], high: bounds[1], period: dayOf(from), lastPeriod: math.MaxUint32, to: to}
 			l.each(yield)
 			return
 		}
 
 		// Rows are keyed by their last tick, so spans that extend past to come first.
 		var beyond []tickScanResult
-		l := &tickScanner{s: s, low: end[:], high: bounds[1], period: dayOf(to), last: math.MaxUint32, to: to}
+		l := &tickScanner{store: s, low: end[:], high: bounds[1], period: dayOf(to), lastPeriod: math.MaxUint32, to: to}
 		l.each(func(t *store.Tick, err error) bool {
 			beyond = append(beyond, tickScanResult{t, err})
 			return true
@@ -48,24 +48,24 @@ func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Se
 				return
 			}
 		}
-		l = &tickScanner{s: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), last: dayOf(from), to: to}
+		l = &tickScanner{store: s, reverse: true, low: bounds[0], high: end[:], period: dayOf(to), lastPeriod: dayOf(from), to: to}
 		l.each(yield)
 	}
 }
 
 // A tickScanner reads a schedule's tick outcomes in key order, one day at a time.
 type tickScanner struct {
-	s         *Store
-	reverse   bool
-	low, high []byte // half-open key range; a nil high is unbounded
-	period    uint32 // current period
-	last      uint32
-	to        int64 // stop at the first non-backfill row that starts at or after this
+	store      *Store
+	reverse    bool
+	low, high  []byte // half-open key range; a nil high is unbounded
+	period     uint32 // day being scanned
+	lastPeriod uint32
+	to         int64 // stop at the first non-backfill row that starts at or after this
 
-	found []tickScanResult
-	at    []byte // last key read in period, or nil
-	begun bool   // period has been entered
-	done  bool
+	found   []tickScanResult
+	lastKey []byte // last key read in period, or nil
+	begun   bool   // period has been entered
+	done    bool
 }
 
 type tickScanResult struct {
@@ -73,101 +73,101 @@ type tickScanResult struct {
 	err  error
 }
 
-func (l *tickScanner) each(yield func(*store.Tick, error) bool) {
-	for !l.done {
-		l.found = l.found[:0]
-		if err := l.s.view(l.chunk); err != nil {
+func (s *tickScanner) each(yield func(*store.Tick, error) bool) {
+	for !s.done {
+		s.found = s.found[:0]
+		if err := s.store.view(s.scanChunk); err != nil {
 			yield(nil, err)
 			return
 		}
-		for _, f := range l.found {
+		for _, f := range s.found {
 			if !yield(f.tick, f.err) {
-				l.done = true
+				s.done = true
 				return
 			}
 		}
 	}
 }
 
-// chunk continues the scan for one read transaction, collecting tick outcomes in l.found.
-func (l *tickScanner) chunk(tx *bbolt.Tx) error {
+// scanChunk continues the scan for one read transaction, collecting tick outcomes in s.found.
+func (s *tickScanner) scanChunk(tx *bbolt.Tx) error {
 	group := tx.Bucket([]byte(ticksBucket))
-	for !l.done {
-		period, ok := nextPeriod(group, l.period, l.reverse)
-		if !ok || !l.reverse && period > l.last || l.reverse && period < l.last {
-			l.done = true
+	for !s.done {
+		period, ok := nextPeriod(group, s.period, s.reverse)
+		if !ok || !s.reverse && period > s.lastPeriod || s.reverse && period < s.lastPeriod {
+			s.done = true
 			return nil
 		}
-		parts := partsOf(group, ticksBucket, period)
-		if !l.begun {
-			l.begin(parts)
+		parts := periodCursors(group, ticksBucket, period)
+		if !s.begun {
+			s.beginPeriod(parts)
 		}
-		if full := l.read(parts); full || l.done {
-			l.period = period
+		if full := s.readPeriod(parts); full || s.done {
+			s.period = period
 			return nil
 		}
 
-		l.begun, l.at = false, nil
+		s.begun, s.lastKey = false, nil
 		switch {
-		case period == l.last:
-			l.done = true
-		case l.reverse:
-			l.period = period - 1
+		case period == s.lastPeriod:
+			s.done = true
+		case s.reverse:
+			s.period = period - 1
 		default:
-			l.period = period + 1
+			s.period = period + 1
 		}
 	}
 	return nil
 }
 
-// read reads one day's tick outcomes and reports whether the current batch is full.
-func (l *tickScanner) read(parts []*historyBucketCursor) (full bool) {
-	low, high := l.rest()
+// readPeriod reads one day's tick outcomes and reports whether the current batch is full.
+func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
+	low, high := s.remainingRange()
 	bytesRead := 0
-	merge(parts, low, high, l.reverse, func(p *historyBucketCursor) bool {
-		t, err := read[store.Tick](pathText(p.path), p.k, p.row)
-		if err == nil && t.From >= l.to && !t.Backfill && !l.reverse {
-			l.done = true
-			l.end(parts)
+	mergeCursors(parts, low, high, s.reverse, func(p *historyBucketCursor) bool {
+		t, err := decodeRow[store.Tick](displayPath(p.path), p.k, p.row)
+		if err == nil && t.From >= s.to && !t.Backfill && !s.reverse {
+			s.done = true
+			s.checkUnread(parts)
 			return false
 		}
-		l.found = append(l.found, tickScanResult{t, err})
-		l.at = bytes.Clone(p.k)
+		s.found = append(s.found, tickScanResult{t, err})
+		s.lastKey = bytes.Clone(p.k)
 		bytesRead += len(p.row)
-		full = len(l.found) >= chunkRows || bytesRead >= chunkBytes
+		full = len(s.found) >= chunkRows || bytesRead >= chunkBytes
 		return !full
 	})
 	return full
 }
 
-// begin starts a day's tick scan by checking the values around its key range for
+// beginPeriod starts a day's tick scan by checking the values around its key range for
 // corruption.
-func (l *tickScanner) begin(parts []*historyBucketCursor) {
-	l.begun = true
+func (s *tickScanner) beginPeriod(parts []*historyBucketCursor) {
+	s.begun = true
 	for _, p := range parts {
-		if err := checkNeighbors(p.b, p.path, l.low, l.high); err != nil {
-			l.found = append(l.found, tickScanResult{err: err})
+		if err := checkNeighbors(p.b, p.path, s.low, s.high); err != nil {
+			s.found = append(s.found, tickScanResult{err: err})
 		}
 	}
 }
 
-// end verifies the first unread tick outcome of each bucket, in case a corrupt key
+// checkUnread verifies the first unread tick outcome of each bucket, in case a corrupt key
 // has moved it out of the scanned range.
-func (l *tickScanner) end(parts []*historyBucketCursor) {
+func (s *tickScanner) checkUnread(parts []*historyBucketCursor) {
 	for _, p := range parts {
 		if err := checkRow(p.path, p.k, p.row); err != nil {
-			l.found = append(l.found, tickScanResult{err: err})
+			s.found = append(s.found, tickScanResult{err: err})
 		}
 	}
 }
 
-// rest returns the key range of the tick outcomes still unread in the day being scanned.
-func (l *tickScanner) rest() (low, high []byte) {
+// remainingRange returns the key range of the tick outcomes still unread in the day being scanned.
+func (s *tickScanner) remainingRange() (low, high []byte) {
 	switch {
-	case l.at == nil:
-		return l.low, l.high
-	case l.reverse:
-		return l.low, l.at
+	case s.lastKey == nil:
+		return s.low, s.high
+	case s.reverse:
+		return s.low, s.lastKey
 	}
-	return append(bytes.Clone(l.at), 0), l.high
+	return append(bytes.Clone(s.lastKey), 0), s.high
 }

@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// uncache evicts a file from the page cache. After a failed fsync the kernel marks
+// dropPageCache evicts a file from the page cache. After a failed fsync the kernel marks
 // unwritten pages clean, so reads must come from the disk.
-func uncache(path string) {
+func dropPageCache(path string) {
 	f, err := os.Open(path)
 	if err != nil {
 		return

@@ -2,4 +2,4 @@
 
 package boltstore
 
-func uncache(string) {}
+func dropPageCache(string) {}

@@ -15,8 +15,8 @@ import (
 // checksum. It blocks commits while it runs. Errors: [ErrCorrupt], [ErrClosed], the
 // context's error.
 func (s *Store) Verify(ctx context.Context) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
 
 	return s.view(func(tx *bbolt.Tx) error {
 		for _, path := range slices.Sorted(maps.Keys(s.header.sums)) {
@@ -52,7 +52,7 @@ func (s *Store) verifyStaged(path string) (err error) {
 			continue
 		}
 		verify := func(tx *bbolt.Tx) error { return verifyBucket(tx, bucket, h.sums[bucket], interrupted) }
-		if err := guard(func() error { return f.db.View(verify) }); err != nil {
+		if err := recoverFaults(func() error { return f.db.View(verify) }); err != nil {
 			return err
 		}
 	}
@@ -69,9 +69,9 @@ func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted fu
 		return nil
 	}
 
-	name, got, resident := pathText(path), bucketChecksum{runs: want.runs}, 0
+	name, got, resident := displayPath(path), bucketChecksum{runs: want.runs}, 0
 	err := b.ForEach(func(key, row []byte) error {
-		if _, err := open(name, key, row); err != nil {
+		if _, err := verifyRow(name, key, row); err != nil {
 			return err
 		}
 		got.add(key, row)

@@ -24,7 +24,7 @@ func (s *Store) Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, erro
 
 			c := b.Cursor()
 			for k, row := c.Seek(prefix); bytes.HasPrefix(k, prefix); k, row = c.Next() {
-				v, err := read[store.ScheduleVersion](versionsBucket, k, row)
+				v, err := decodeRow[store.ScheduleVersion](versionsBucket, k, row)
 				if err != nil {
 					return err
 				}

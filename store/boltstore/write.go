@@ -16,10 +16,10 @@ const (
 	randomFill = 0.5
 )
 
-// runs writes the changed runs in ID order. Finished ones go to the history.
-func (w *flushTransaction) runs(f *store.Flush) error {
+// writeRuns writes the changed runs in ID order. Finished ones go to the history.
+func (w *flushTransaction) writeRuns(f *store.Flush) error {
 	changes := bucketChanges{byPath: make(map[string]*runChanges)}
-	live := changes.of(runsBucket)
+	live := changes.forPath(runsBucket)
 	for _, c := range sortedRuns(w.withMoved(f.Runs)) {
 		switch {
 		case c.Run != nil && !c.Final:
@@ -28,18 +28,18 @@ func (w *flushTransaction) runs(f *store.Flush) error {
 			live.add(runChange{&c.ID, nil})
 		}
 		if before, had := c.Before(); had {
-			if to := changes.ofSegment(before); w.sum(to.path).rows > 0 || len(to.list) > 0 { // unless it was dropped
+			if to := changes.forSegment(before); w.currentChecksum(to.path).rows > 0 || len(to.list) > 0 { // unless it was dropped
 				to.add(runChange{&c.ID, nil})
 			}
 		}
 		if c.Run != nil && c.Final {
-			changes.ofSegment(c.Segment).add(runChange{&c.ID, c.Run})
+			changes.forSegment(c.Segment).add(runChange{&c.ID, c.Run})
 		}
 	}
 
 	for _, c := range live.list {
-		if hour := hourOf(keyTime(c.id[:])); len(w.hours) == 0 || w.hours[len(w.hours)-1] != hour {
-			w.hours = append(w.hours, hour)
+		if hour := hourOf(keyTime(c.id[:])); len(w.changedHours) == 0 || w.changedHours[len(w.changedHours)-1] != hour {
+			w.changedHours = append(w.changedHours, hour)
 		}
 	}
 
@@ -49,7 +49,7 @@ func (w *flushTransaction) runs(f *store.Flush) error {
 		if len(list) == 0 {
 			continue
 		}
-		t, err := w.table(path, appendFill)
+		t, err := w.openBucket(path, appendFill)
 		if err != nil {
 			return err
 		}
@@ -86,7 +86,7 @@ type bucketChanges struct {
 	recent *runChanges // changes of last, or nil
 }
 
-func (b *bucketChanges) of(path string) *runChanges {
+func (b *bucketChanges) forPath(path string) *runChanges {
 	r := b.byPath[path]
 	if r == nil {
 		r = &runChanges{path: path}
@@ -95,9 +95,9 @@ func (b *bucketChanges) of(path string) *runChanges {
 	return r
 }
 
-func (b *bucketChanges) ofSegment(k store.SegmentKey) *runChanges {
+func (b *bucketChanges) forSegment(k store.SegmentKey) *runChanges {
 	if b.recent == nil || b.last != k {
-		b.last, b.recent = k, b.of(segmentPath(k))
+		b.last, b.recent = k, b.forPath(segmentPath(k))
 	}
 	return b.recent
 }
@@ -123,16 +123,16 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 	return sorted
 }
 
-// live writes schedules, queues, sessions and all other current state except runs.
-func (w *flushTransaction) live(f *store.Flush) error {
+// writeRecords writes schedules, queues, sessions and all other current state except runs.
+func (w *flushTransaction) writeRecords(f *store.Flush) error {
 	err := cmp.Or(
-		putAll(w, schedulesBucket, randomFill, f.Schedules, textKey),
-		putAll(w, queuesBucket, randomFill, f.Queues, textKey),
+		putAll(w, schedulesBucket, randomFill, f.Schedules, stringKey),
+		putAll(w, queuesBucket, randomFill, f.Queues, stringKey),
 		putAll(w, sessionsBucket, randomFill, f.Sessions, numberKey),
-		putAll(w, uniquesBucket, randomFill, f.Uniques, textKey),
-		putAll(w, pacesBucket, randomFill, f.Paces, textKey),
-		putAll(w, calendarsBucket, randomFill, f.Calendars, textKey),
-		putAll(w, recordsBucket, randomFill, f.Records, textKey),
+		putAll(w, uniquesBucket, randomFill, f.Uniques, stringKey),
+		putAll(w, pacesBucket, randomFill, f.Paces, stringKey),
+		putAll(w, calendarsBucket, randomFill, f.Calendars, stringKey),
+		putAll(w, recordsBucket, randomFill, f.Records, stringKey),
 		putAll(w, versionsBucket, appendFill, f.Versions, versionKey),
 		putAll(w, segmentsBucket, randomFill, f.Segments, segmentKey),
 		putAll(w, arrivalsBucket, appendFill, f.Arrivals, numberKey),
@@ -141,13 +141,13 @@ func (w *flushTransaction) live(f *store.Flush) error {
 		return err
 	}
 
-	t, err := w.table(tasksBucket, randomFill)
+	t, err := w.openBucket(tasksBucket, randomFill)
 	if err != nil {
 		return err
 	}
 	for _, name := range f.Tasks {
-		key := textKey(name)
-		if err := t.put(key, w.rows.raw(key, []byte(name))); err != nil {
+		key := stringKey(name)
+		if err := t.put(key, w.rows.newRow(key, []byte(name))); err != nil {
 			return err
 		}
 	}
@@ -162,7 +162,7 @@ func putAll[K comparable, R any, P interface {
 	if len(recs) == 0 {
 		return nil
 	}
-	t, err := w.table(path, fill)
+	t, err := w.openBucket(path, fill)
 	if err != nil {
 		return err
 	}
@@ -206,8 +206,8 @@ func (w *flushTransaction) putSorted(t *checksummedBucket, rows []rowChange) err
 	return nil
 }
 
-// ticks writes schedule tick outcomes in key order. For equal keys the last one wins.
-func (w *flushTransaction) ticks(f *store.Flush) error {
+// writeTicks writes schedule tick outcomes in key order. For equal keys the last one wins.
+func (w *flushTransaction) writeTicks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
 		order[i] = i
@@ -231,7 +231,7 @@ func (w *flushTransaction) ticks(f *store.Flush) error {
 		r := &f.Ticks[i]
 		if t == nil || r.Segment != segment {
 			var err error
-			if t, err = w.table(segmentPath(r.Segment), appendFill); err != nil {
+			if t, err = w.openBucket(segmentPath(r.Segment), appendFill); err != nil {
 				return err
 			}
 			segment = r.Segment
@@ -253,8 +253,8 @@ func (w *flushTransaction) ticks(f *store.Flush) error {
 // whole buckets.
 const journalChunks = 16
 
-// events stores f's events and drops the oldest to stay within the journal's size limit.
-func (w *flushTransaction) events(f *store.Flush) error {
+// writeEvents stores f's events and drops the oldest to stay within the journal's size limit.
+func (w *flushTransaction) writeEvents(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil
 	}
@@ -262,19 +262,19 @@ func (w *flushTransaction) events(f *store.Flush) error {
 	chunks, total := w.journalChunks()
 	var t *checksummedBucket
 	for _, e := range f.Events {
-		if len(chunks) == 0 || w.sum(chunks[len(chunks)-1]).bytes >= uint64(w.journalBytes/journalChunks) {
+		if len(chunks) == 0 || w.currentChecksum(chunks[len(chunks)-1]).bytes >= uint64(w.journalBytes/journalChunks) {
 			chunks, t = append(chunks, journalBucket+"/"+string(numberKey(e.Index))), nil
 		}
 
 		if t == nil {
 			var err error
-			if t, err = w.table(chunks[len(chunks)-1], appendFill); err != nil {
+			if t, err = w.openBucket(chunks[len(chunks)-1], appendFill); err != nil {
 				return err
 			}
 		}
 
 		key := numberKey(e.Index)
-		row := w.rows.raw(key, e.Data)
+		row := w.rows.newRow(key, e.Data)
 		if err := t.put(key, row); err != nil {
 			return err
 		}
@@ -282,7 +282,7 @@ func (w *flushTransaction) events(f *store.Flush) error {
 	}
 
 	for len(chunks) > 1 && total > uint64(w.journalBytes) {
-		total -= w.sum(chunks[0]).bytes
+		total -= w.currentChecksum(chunks[0]).bytes
 		if err := w.dropBucket(chunks[0]); err != nil {
 			return err
 		}
@@ -294,8 +294,8 @@ func (w *flushTransaction) events(f *store.Flush) error {
 // journalChunks returns the paths of the event buckets, oldest first, and their
 // total bytes.
 func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
-	for path, sum := range w.known {
-		if parent, _ := split(path); parent == journalBucket {
+	for path, sum := range w.oldSums {
+		if parent, _ := splitPath(path); parent == journalBucket {
 			chunks = append(chunks, path)
 			total += sum.bytes
 		}
@@ -304,13 +304,13 @@ func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
 	return chunks, total
 }
 
-// sum returns a bucket's checksum, including this transaction's changes.
-func (w *flushTransaction) sum(path string) bucketChecksum {
-	if t, used := w.tables[path]; used {
+// currentChecksum returns a bucket's checksum, including this transaction's changes.
+func (w *flushTransaction) currentChecksum(path string) bucketChecksum {
+	if t, used := w.buckets[path]; used {
 		if t == nil {
 			return bucketChecksum{}
 		}
 		return t.sum
 	}
-	return w.known[path]
+	return w.oldSums[path]
 }

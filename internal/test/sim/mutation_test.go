@@ -168,10 +168,10 @@ var mutants = []struct {
 	}},
 	{"log write error is ignored", singleNode, []patch{
 		{"cluster/guarded_log.go", `	if err != nil {
-		err = fmt.Errorf("%s: %w", what, err)
-		g.latch(err)`, `	if err = nil; err != nil {
-		err = fmt.Errorf("%s: %w", what, err)
-		g.latch(err)`},
+		err = fmt.Errorf("%s: %w", operation, err)
+		s.disable(err)`, `	if err = nil; err != nil {
+		err = fmt.Errorf("%s: %w", operation, err)
+		s.disable(err)`},
 	}},
 	{"replaced run is not canceled", singleNode, []patch{
 		{"store/apply_start.go", `r := s.runs.LiveRun(id); r != nil {`, `r := s.runs.LiveRun(id); r != nil && len(n.Live) == 0 {`},
@@ -234,7 +234,7 @@ var mutants = []struct {
 		{"cluster/guarded_log.go", `g.writes.limit = logWriteTimeout`, `g.writes.limit = time.Hour`},
 	}},
 	{"new leader derives elapsed time from its wall clock", elections, []patch{
-		{"cluster/clocks.go", `case k != nil:`, `case k != nil && m.Elapsed == 0:`},
+		{"cluster/clocks.go", `case anchor != nil:`, `case anchor != nil && m.Elapsed == 0:`},
 		{"cluster/supervisor.go", `leads, verified := check.beforeLeading()`, `leads, verified := true, true`},
 	}},
 	{"clock is trusted at boot", boots, []patch{
@@ -315,7 +315,7 @@ var mutants = []struct {
 		{"store/table_run.go", `r = t.LiveRun(r.Step.Owner())`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
-		{"cluster/archive.go", `return min(durable, archived+minTrailing)`, `return durable`},
+		{"cluster/archive.go", `return min(flushed, archived+minTrailing)`, `return flushed`},
 	}},
 	{"archive includes uncommitted entries", "./cluster TestEntries_OmitsUncommitted", []patch{
 		{"cluster/archive.go", `	applied, inst := n.Applied(), n.inst.Load()
