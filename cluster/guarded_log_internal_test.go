@@ -180,7 +180,7 @@ func TestTransport_DisablesUnsafeFeatures(t *testing.T) {
 		"snapshot":  trans.InstallSnapshot("b", "b", nil, nil, nil),
 	} {
 		if !errors.Is(err, errRPCNotSent) {
-			t.Errorf("%s of a latched node: got %v, want %v", what, err, errRPCNotSent)
+			t.Errorf("%s with a disabled log: got %v, want %v", what, err, errRPCNotSent)
 		}
 	}
 }
