@@ -49,7 +49,8 @@ func countEntries(text []byte, isJSON bool) (n int) {
 
 // countYAMLEntries estimates the number of list items and mapping entries by
 // counting punctuation, even in strings and comments. An oversized document must be
-// rejected before parsing, because the YAML library cannot be interrupted.
+// rejected before parsing, because the YAML library cannot be interrupted. Each
+// comment counts as an entry, since the library can use as much memory for one.
 func countYAMLEntries(text []byte) (n int) {
 	keyCounted := false // a comma or brace already accounts for the next colon
 	for i, c := range text {
@@ -60,6 +61,8 @@ func countYAMLEntries(text []byte) (n int) {
 		case c == ':' && keyCounted:
 			keyCounted = false
 		case c == '[', c == '?', beforeSpace && (c == ':' || c == '-'):
+			n++
+		case c == '#' && (i == 0 || text[i-1] != '#'):
 			n++
 		}
 	}

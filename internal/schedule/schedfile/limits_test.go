@@ -63,7 +63,7 @@ func TestReadWithin_StaysInDirectory(t *testing.T) {
 }
 
 func TestParse_LimitsEntries(t *testing.T) {
-	for _, entry := range []string{"0,", "[", "-\n", "a:\n", "?\n"} {
+	for _, entry := range []string{"0,", "[", "-\n", "a:\n", "?\n", "#\n"} {
 		_, err := schedfile.Parse("x", []byte(strings.Repeat(entry, schedfile.MaxEntries+1)))
 		if err == nil || !strings.Contains(err.Error(), "list items and fields") {
 			t.Errorf("%q: got %v, want a limit error", entry, err)
@@ -75,6 +75,7 @@ func TestParse_DoesNotCountTextAsEntries(t *testing.T) {
 	for name, text := range map[string]string{
 		"JSON commas": `{"schedules": [{"id": "a", "task": "b", "input": "\"` + strings.Repeat(",", schedfile.MaxEntries) + `"}]}`,
 		"YAML colons": "schedules: [{id: a, task: b, input: '" + strings.Repeat(":0", schedfile.MaxEntries) + "'}]",
+		"YAML banner": strings.Repeat("#", schedfile.MaxEntries) + "\nschedules: [{id: a, task: b}]",
 	} {
 		if _, err := schedfile.Parse("x", []byte(text)); err != nil {
 			t.Errorf("%s: %v", name, err)
