@@ -124,6 +124,28 @@ func TestImport_DetectsFormat(t *testing.T) {
 	}
 }
 
+func TestImport_ReadsJSONEscapes(t *testing.T) {
+	const manifest = `{"kind": "List", "items": [
+		{"kind": "CronJob", "metadata": {"name": "greet"}, "spec": {"schedule": "*\/5 * * * *",
+		"jobTemplate": {"spec": {"template": {"spec": {"containers": [
+			{"image": "greet", "args": ["\ud83d\ude00 \u00fc", "\\ud83d \"a\"\n"]}
+		]}}}}}}
+	]}`
+	im := new(importer.Importer)
+	if err := im.Add("jobs.json", manifest, importer.Auto); err != nil || len(im.Jobs) != 1 {
+		t.Fatalf("got error %v and issues %v, want one job", err, im.Issues)
+	}
+	if job := im.Jobs[0]; job.Cron != "*/5 * * * *" || job.Source != "jobs.json:2" {
+		t.Errorf("got %q at %s, want */5 * * * * at jobs.json:2", job.Cron, job.Source)
+	}
+	code, err := im.GoFile("main")
+	for _, want := range []string{`"😀 ü"`, `"\\ud83d \"a\"\n"`} {
+		if err != nil || !strings.Contains(string(code), want) {
+			t.Errorf("got error %v, want argument %s in\n%s", err, want, code)
+		}
+	}
+}
+
 func FuzzImport_OutputIsValid(f *testing.F) {
 	for _, name := range samples {
 		f.Add(readSample(f, name))

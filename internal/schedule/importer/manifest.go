@@ -1,10 +1,12 @@
 package importer
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -99,11 +101,15 @@ type securityContext struct {
 var (
 	helmAction = regexp.MustCompile(`(?m)^[ -]*(\w+: *"?)?\{\{.*(\.Values|\.Release|include )`)
 	goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
+	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 )
 
 func (im *Importer) addManifests(name, text string) error {
 	if helmAction.MatchString(text) {
 		return fmt.Errorf(`%s: this is a Helm template; import the output of "helm template" instead`, name)
+	}
+	if json.Valid([]byte(text)) {
+		text = jsonString.ReplaceAllStringFunc(text, requoteForYAML)
 	}
 	for dec := yaml.NewDecoder(strings.NewReader(text)); ; {
 		var doc yaml.Node
@@ -114,6 +120,14 @@ func (im *Importer) addManifests(name, text string) error {
 		}
 		im.addObjects(name, doc.Content)
 	}
+}
+
+// requoteForYAML converts a valid JSON string literal to a YAML one. The YAML
+// library rejects some JSON escapes, such as \/ and surrogate pairs.
+func requoteForYAML(literal string) string {
+	var value string
+	_ = json.Unmarshal([]byte(literal), &value) // the literal is valid
+	return strconv.Quote(value)
 }
 
 // addObjects converts CronJobs and lists of them, and reports other objects.
