@@ -123,6 +123,11 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 }
 
 func (d *Dispatcher) runPending(st *store.State, e *store.Event, now clockReading) {
+	if d.keepsPosition(e) {
+		d.timers.watch(e.Run) // the call restarted ExpireAfter
+		return
+	}
+
 	if e.Fence != 0 {
 		d.tracker.ended(e)
 		if e.Outcome.ReturnsStart() {
@@ -134,9 +139,24 @@ func (d *Dispatcher) runPending(st *store.State, e *store.Event, now clockReadin
 	if e.Previous != nil {
 		d.ready.ended(st, e.Previous)
 	}
-	if st.Newest(e.Run) { // otherwise a later event in the entry supersedes this one
+
+	// A later event in the entry supersedes this one and arms the run, unless it
+	// is a merged call that keeps the run's position.
+	if st.Newest(e.Run) {
 		d.timers.arm(st, e.Run, now)
+	} else if e.Run.Debouncing() {
+		if r := st.LiveRun(e.Run.ID); r != nil && r.State == store.Scheduled {
+			d.timers.arm(st, r, now)
+		}
 	}
+}
+
+// keepsPosition reports whether e updated a debounced run without changing its due
+// time or options. Its timer or ready queue entry is then still valid, and adding
+// another would count the run once per call in [Dispatcher.Ready].
+func (d *Dispatcher) keepsPosition(e *store.Event) bool {
+	old, r := e.Previous, e.Run
+	return old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due && old.Clock == r.Clock && !d.timers.inDoubt(old)
 }
 
 func (d *Dispatcher) runFinished(st *store.State, e *store.Event) {

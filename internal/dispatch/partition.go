@@ -1,6 +1,8 @@
 package dispatch
 
 import (
+	"slices"
+
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -25,6 +27,15 @@ func (k *runPartitionKey) uses() []store.Use {
 		return nil
 	}
 	return k.requires.uses
+}
+
+// matchesRequirements reports whether the partition's runs need the same labels and
+// worker resources as spec.
+func (k *runPartitionKey) matchesRequirements(spec *store.Spec) bool {
+	if k.requires == nil {
+		return len(spec.Labels)+len(spec.Uses) == 0
+	}
+	return slices.Equal(k.requires.labels, spec.Labels) && slices.Equal(k.requires.uses, spec.Uses)
 }
 
 // A pendingRunPartition holds the pending runs that have the same queue,
@@ -66,10 +77,11 @@ type queuedRun struct {
 }
 
 // isCurrent reports whether the heap entry e is still valid for r. The run must
-// still be pending, with the same due time, priority, queue and cost.
+// still be pending, with the same due time, priority, queue, cost and requirements.
 func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 	return r != nil && r.State == store.Scheduled && r.Due == e.due && r.Clock == e.clock &&
-		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost
+		r.Spec.Priority == w.class && r.Spec.Queue == w.partition.at.queue && r.Spec.Cost == e.cost &&
+		w.partition.at.matchesRequirements(r.Spec)
 }
 
 // retain increments the reference counts of the partition's queue, tenant and

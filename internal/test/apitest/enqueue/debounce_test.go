@@ -3,6 +3,7 @@ package enqueue_test
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -150,4 +151,56 @@ func TestDebounce_RepeatedCallKeepsNewerInput(t *testing.T) {
 		}
 		apitest.WantErr(f.t, "repeat after the run", f.try(doc, repeated), scheduler.ErrConflict)
 	}, scheduler.WithDataDir(t.TempDir()))
+}
+
+// wantReady checks how many runs Demand reports as due.
+func (f *fixture) wantReady(want int) {
+	f.t.Helper()
+	demand, err := f.Demand(f.t.Context())
+	f.must(err)
+	got := 0
+	for _, d := range demand {
+		got += d.Ready + d.Held
+	}
+	if got != want {
+		f.t.Errorf("Demand = %+v, want %d due runs", demand, want)
+	}
+}
+
+func TestDebounce_DemandCountsMergedRunOnce(t *testing.T) {
+	for name, tt := range map[string]struct {
+		delay time.Duration
+		batch int
+	}{
+		"no delay":      {0, 1},
+		"maximum delay": {5 * time.Second, 1},
+		"in batches":    {0, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(f *fixture) {
+				f.enqueue("busy", scheduler.InQueue("narrow"))
+				f.enqueue("ahead", scheduler.InQueue("narrow"))
+				for i := range 20 {
+					call := save.With(fmt.Sprint(i), scheduler.InQueue("narrow"), scheduler.Debounce("doc", tt.delay), scheduler.DebounceMaxDelay(5*time.Second))
+					f.must(apitest.ErrOf(f.EnqueueMany(f.t.Context(), slices.Repeat([]scheduler.Call{call}, tt.batch))))
+					f.Advance(time.Second)
+				}
+				f.wantReady(2)
+				f.wantStarts("busy at 0s", "ahead at 1m0s", "19 at 2m0s")
+			}, scheduler.WithQueue("narrow", scheduler.Queue{Limit: 1}))
+		})
+	}
+}
+
+func TestDebounce_CallReplacesUnmetRequirement(t *testing.T) {
+	run(t, func(f *fixture) {
+		f.enqueue("a", scheduler.Debounce("doc", 0), scheduler.Requires("zone", "typo"))
+		f.Advance(time.Second)
+		f.enqueue("b", scheduler.Debounce("doc", 0))
+		f.wantStarts("b at 1s")
+		f.wantReady(0)
+		if h := f.Health(f.t.Context()); len(h.Reasons) > 0 {
+			f.t.Errorf("Health reasons = %q, want none", h.Reasons)
+		}
+	})
 }
