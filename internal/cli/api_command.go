@@ -25,6 +25,7 @@ type apiCommand struct {
 	argFields  []string
 	hidden     []string      // fields that get no flag
 	required   []string      // flags that must be given
+	runIDFlag  string        // field whose values are run IDs, which may be abbreviated
 	idempotent bool          // adds --idempotency-key
 	confirm    string        // confirmation prompt; a format string for the first argument
 	renderer   tableRenderer // default: all fields
@@ -45,6 +46,9 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 	cmd := newCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
 		rest, err := a.fillPath(ctx, r, args)
 		if err != nil {
+			return err
+		}
+		if err := a.resolveRunIDFlag(ctx, flags, c.runIDFlag); err != nil {
 			return err
 		}
 		if err := a.fillFields(r, flags, c.argFields, rest); err != nil {
@@ -102,6 +106,22 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 	}
 	r.path = strings.Join(segments, "/")
 	return args, nil
+}
+
+// resolveRunIDFlag replaces the abbreviated run IDs in a field's flag with full ones.
+// Empty values and JSON arrays are left for fillFields to reject or parse.
+func (a *app) resolveRunIDFlag(ctx context.Context, flags []*apiFlag, field string) (err error) {
+	for _, f := range flags {
+		for i, text := range f.rawValues {
+			if f.field != field || text == "" || strings.HasPrefix(text, "[") {
+				continue
+			}
+			if f.rawValues[i], err = a.resolveRunID(ctx, text); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // fillFields sets r's query and body from the command's flags and its remaining

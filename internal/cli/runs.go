@@ -51,7 +51,9 @@ func (a *app) runsCommand() *cobra.Command {
 			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
-		a.buildCommand(apiCommand{use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, renderer: table("", runColumns...)}),
+		a.buildCommand(apiCommand{
+			use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, runIDFlag: "steps", renderer: table("", runColumns...),
+		}),
 		a.bulkCommand("Cancel", "first"),
 		a.buildCommand(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", renderer: table("", "id", "task", "state", "paused")}),
 		a.buildCommand(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", renderer: table("", "id", "task", "state", "paused")}),
@@ -87,7 +89,7 @@ func (a *app) resolveRunID(ctx context.Context, text string) (string, error) {
 func (a *app) listRunsCommand() *cobra.Command {
 	var limit uint32
 	cmd := a.buildCommand(apiCommand{
-		use: "list", route: "GET runs", hidden: []string{"limit"},
+		use: "list", route: "GET runs", hidden: []string{"limit"}, runIDFlag: "parent",
 		example: "  escapement runs list --state failed,retrying --from -2h\n  escapement runs list --meta order=4711",
 		run: func(ctx context.Context, r *apiRequest, _ []string) error {
 			page, err := a.listRuns(ctx, r, int(min(cmp.Or(limit, math.MaxInt32), math.MaxInt32)))

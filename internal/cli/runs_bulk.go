@@ -22,7 +22,7 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 	action := strings.ToLower(verb)
 	var dryRun bool
 	cmd := a.buildCommand(apiCommand{
-		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"),
+		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"), runIDFlag: "parent",
 		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state retrying", action),
 		run: func(ctx context.Context, r *apiRequest, ids []string) error {
 			switch {

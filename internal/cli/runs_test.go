@@ -38,6 +38,31 @@ func TestRuns_Lifecycle(t *testing.T) {
 	})
 }
 
+func TestRuns_FlagsAcceptShortIDs(t *testing.T) {
+	parent := scheduler.NewTask[string, string]("parent")
+	var step scheduler.RunID
+	handler := scheduler.WithHandler(parent, func(ctx context.Context, text string) (string, error) {
+		f := fail.Step(ctx, "pay", text)
+		step = f.ID()
+		return f.Wait(ctx)
+	})
+	short := func(id string) string { return id[len(id)-8:] }
+
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue parent "boom"`, 0)
+		sh.run("runs wait "+id, 1)
+
+		sh.run("runs list --parent "+short(id), 0, step.String())
+		sh.run("runs retry --dry-run --parent "+short(id), 0, `AFFECTED\n1 `)
+		sh.run("runs retry-steps "+id+" --steps ''", 2, `must not be empty`)
+		sh.run("runs retry-steps "+id+" --steps 00000000", 3, `no recent run`)
+
+		sh.run("runs retry-steps "+id+" --steps "+short(step.String()), 0, id)
+		sh.run("runs wait "+id, 1)
+		sh.run("runs retry-steps "+id+` --steps ["`+step.String()+`"]`, 0, id)
+	}, handler)
+}
+
 func TestRuns_IdempotencyKeyDeduplicates(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		const line = `runs enqueue echo "x" --in 1h --idempotency-key payroll-1`
