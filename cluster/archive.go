@@ -21,7 +21,7 @@ var ErrTruncated = errors.New("log entry has been compacted")
 // about the given number of bytes. It fails with [ErrTruncated], [ErrDamaged] or an
 // error from the log.
 func (n *Node) Entries(after uint64, bytes int) (entries []store.Entry, err error) {
-	applied, inst := n.Applied(), n.inst.Load()
+	applied, inst := n.replica.visibleIndex(), n.inst.Load()
 	if inst == nil || applied <= after {
 		return nil, nil
 	}

@@ -354,3 +354,30 @@ func TestOnApply_EntryIsIncludedInFlushAndRead(t *testing.T) {
 		})
 	}
 }
+
+// A historical view of the present must include what OnApply has announced.
+func TestOnApply_EntryIsIncludedInEntries(t *testing.T) {
+	woken, release := make(chan uint64), make(chan struct{})
+	n := open(t, cluster.Setup{
+		OnApply: func(_ *store.State, index uint64, b *store.Batch, _ []store.Result, _ []store.Event) {
+			if len(b.Commands) > 0 && b.Commands[0].Kind == store.KindEnqueue {
+				woken <- index
+				<-release
+			}
+		},
+	})
+	openSession(t, n)
+	var proposing sync.WaitGroup
+	defer proposing.Wait()
+	defer close(release)
+	proposing.Go(func() {
+		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
+			t.Error(err)
+		}
+	})
+
+	index := <-woken
+	if entries, err := n.Entries(index-1, 1); err != nil || len(entries) != 1 || entries[0].Index != index {
+		t.Errorf("got %d entries and error %v, want entry %d", len(entries), err, index)
+	}
+}

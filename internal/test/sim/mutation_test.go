@@ -318,7 +318,7 @@ var mutants = []struct {
 		{"cluster/archive.go", `return min(flushed, archived+minTrailing)`, `return flushed`},
 	}},
 	{"archive includes uncommitted entries", "./cluster TestEntries_OmitsUncommitted", []patch{
-		{"cluster/archive.go", `	applied, inst := n.Applied(), n.inst.Load()
+		{"cluster/archive.go", `	applied, inst := n.replica.visibleIndex(), n.inst.Load()
 `, `	applied, inst := uint64(0), n.inst.Load()
 	if inst != nil {
 		applied = inst.raft.LastIndex()
