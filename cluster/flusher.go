@@ -255,12 +255,8 @@ func (f *stateFlusher) commitLocked() error {
 		f.recordFailure(err)
 		return f.fault.Load()
 	}
-	if f.fault.Swap(nil) != nil {
-		f.node.log.Info("storage recovered", keyFailures, f.failures)
-		f.node.health.recordRecovery()
-	}
 
-	f.failures = 0
+	f.clearFailureLocked()
 	f.flushed.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
 	f.releaseFlushedLocked()
 	f.node.batcher.wakeup.wake() // release throttled calls
@@ -289,6 +285,15 @@ func (f *stateFlusher) recordFailure(err error) {
 	}
 	f.capacityFreed.send()
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
+}
+
+// clearFailureLocked marks Storage as working after a successful write.
+func (f *stateFlusher) clearFailureLocked() {
+	if f.fault.Swap(nil) != nil {
+		f.node.log.Info("storage recovered", keyFailures, f.failures)
+		f.node.health.recordRecovery()
+	}
+	f.failures = 0
 }
 
 // position returns the last log position flushed to Storage. It never blocks.
@@ -344,6 +349,7 @@ func (f *stateFlusher) replace(r io.Reader) error {
 	if err := f.load(); err != nil {
 		return n.haltState.halt(fmt.Errorf("load installed snapshot: %w", err))
 	}
+	f.clearFailureLocked() // load discarded any failed flush, so no retry would clear it
 	n.batcher.wakeup.wake()
 	return nil
 }

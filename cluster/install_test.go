@@ -4,6 +4,8 @@ import (
 	"errors"
 	"io"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -51,6 +53,42 @@ func TestSnapshot_InstallsOnAnotherNode(t *testing.T) {
 	to.View(func(st *store.State) {
 		if st.Live() != 50 {
 			t.Errorf("live runs after a restart: got %d, want 50", st.Live())
+		}
+	})
+}
+
+// The installation discards the flush that was failing. On an idle cluster, no later
+// commit would show that Storage works again.
+func TestSnapshot_InstallationClearsStorageFault(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		from := open(t, cluster.Setup{})
+		openSession(t, from)
+		for i := range 50 {
+			if _, err := from.Propose(t.Context(), enqueue(i, 10)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := from.Flush(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		meta, body, err := from.Snapshots().Open("")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		storage := newFaultyStorage()
+		to := open(t, cluster.Setup{Storage: storage})
+		openSession(t, to)
+		storage.onCommit(func(*store.Flush, func() error) error { return errFull })
+		if err := to.Flush(t.Context()); !errors.Is(err, errFull) {
+			t.Fatalf("flush: got %v, want %v", err, errFull)
+		}
+
+		storage.commit.Store(nil)
+		install(t, to, meta, body)
+		time.Sleep(time.Minute)
+		if fault := to.Status().Fault; fault != nil {
+			t.Errorf("got fault %v after the installation, want none", fault)
 		}
 	})
 }
