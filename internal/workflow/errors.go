@@ -26,6 +26,8 @@ type recordedError struct {
 	Matches []errorTypeAndMessage      `json:"is,omitempty"`     // targets that an Is method accepted
 	Wrapped []*recordedError           `json:"wraps,omitempty"`
 	Matcher *serializedErrorFields     `json:"matcher,omitempty"`
+
+	Delegates []delegate `json:"delegates,omitempty"`
 }
 
 // An errorTypeAndMessage identifies an error value across processes.
@@ -64,6 +66,7 @@ func recordNode(err error, budget *int) *recordedError {
 	if m, ok := err.(errorMatcher); ok {
 		r.recordMatcher(m, v)
 	}
+	r.recordDelegates(err, v, budget)
 	for _, child := range unwrap(err) {
 		if child != nil && *budget > 0 {
 			r.Wrapped = append(r.Wrapped, recordNode(child, budget))
@@ -121,7 +124,7 @@ func (r *recordedError) Is(target error) bool {
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
 	}
-	return key == r.errorTypeAndMessage || slices.Contains(r.Matches, key) || r.Matcher != nil && r.Matcher.is(r.Type, target)
+	return key == r.errorTypeAndMessage || slices.Contains(r.Matches, key) || r.delegateIs(target) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
 // retryRequests lists the errors, such as Snooze, that request another attempt.
@@ -134,7 +137,7 @@ var retryRequests = []reflect.Type{
 func (r *recordedError) As(target any) bool {
 	v := reflect.ValueOf(target).Elem()
 	if v.Type().String() != r.Type || slices.Contains(retryRequests, v.Type()) {
-		return false
+		return r.delegateAs(target)
 	}
 	if v.SetZero(); v.Kind() == reflect.Pointer {
 		v.Set(reflect.New(v.Type().Elem()))
