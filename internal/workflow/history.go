@@ -152,6 +152,13 @@ func (h *stepHistory) hasRevertedNeed(r *store.Run) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.reverted[need] })
 }
 
+// mayHavePassed reports whether an earlier attempt may have been past the handler's
+// current position. Format level 1 does not record where a step was inserted, so in
+// a run with only such records, any step that has not been replayed counts.
+func (h *stepHistory) mayHavePassed() bool {
+	return h.laterStep() != 0 || h.last != 0 && h.run.Steps().Waits == nil
+}
+
 func (h *stepHistory) catchUp(ctx context.Context) error {
 	if h.caughtUp {
 		return nil

@@ -137,7 +137,7 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 		}
 
 		if r := found.record; r == nil {
-			if t.history.laterStep() == 0 {
+			if !t.history.mayHavePassed() {
 				version = latest
 			}
 			t.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))

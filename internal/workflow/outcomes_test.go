@@ -407,6 +407,37 @@ func TestVersion_IgnoresStepsInsertedBeforeIt(t *testing.T) {
 	})
 }
 
+// Level 1 does not record where a step was inserted.
+func TestVersion_IgnoresStepsInsertedAtLevel1(t *testing.T) {
+	for _, level := range []string{"level 1", "upgraded"} {
+		t.Run(level, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				var released atomic.Bool
+				f.onDisk(apitest.WithMaxLevel(1))
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					var passed int
+					if released.Load() {
+						_ = scheduler.Sleep(ctx, "inserted", long)
+						passed, _ = scheduler.Version(ctx, "passed", 1)
+					}
+					_, _ = reply.Next(ctx).Wait(ctx)
+					ahead, err := scheduler.Version(ctx, "ahead", 1)
+					return fmt.Sprint(passed, ahead), err
+				})
+				released.Store(true)
+				if f.send("go"); level == "upgraded" {
+					f.restart()
+				}
+				f.wantResult("0 1")
+
+				f.enqueue()
+				f.send("go")
+				f.wantResult("1 1")
+			})
+		})
+	}
+}
+
 func TestLevel1_RejectsNewFeaturesAndUpgradesInFlight(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.onDisk(apitest.WithMaxLevel(1))
