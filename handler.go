@@ -203,8 +203,8 @@ func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 // run's side effects. It is the run ID, so it is stable across attempts.
 //
 // Retrying a workflow recreates its failed steps as new runs with their original
-// keys. A step gets a new key only if it was compensated or belongs to a child
-// workflow that restarts after compensation.
+// keys. A step gets a new key only if it, or a child workflow that contains it, was
+// compensated, was cleaned up by a [Finally] step or is repeated by [RepeatWithNeeds].
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.

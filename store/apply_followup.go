@@ -186,7 +186,7 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 		case len(r.Steps().Revoked) > 0:
 			return // a canceled handler is still executing
 		default:
-			if unsuccessful {
+			if unsuccessful || r.Step != nil && f.AtLevel(Level2) { // a retry of its parent may restart a successful child
 				f.recordCleanup(r, step.Step)
 			}
 			f.unblock(step)

@@ -77,7 +77,7 @@ type Steps struct {
 	Follow    RunID    `msg:"f,omitzero"`   // the step whose result is the run's; then all others have to succeed too
 	Failed    string   `msg:"b,omitempty"`  // the first required step that failed, and why
 	Undone    bool     `msg:"u,omitempty"`  // compensation has started, so the run cannot be retried
-	Tidied    []RunID  `msg:"t,omitempty"`  // steps whose work a [StepFinally] step cleaned up after the run failed or was canceled
+	Tidied    []RunID  `msg:"t,omitempty"`  // steps whose work a [StepFinally] step cleaned up after the run failed or was canceled; at level 2, also after a child workflow succeeded
 	Paused    bool     `msg:"p,omitempty"`  // no attempt or step starts, see [State.PausedBy]
 	Cut       bool     `msg:"c,omitempty"`  // its steps are being canceled in batches, one per log entry
 	HoldsKey  bool     `msg:"ck,omitempty"` // level 2: counts against [Queue].KeyLimit during its cleanup

@@ -66,6 +66,14 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 			return false, err
 		}
 	}
+	if workflow.ReusesKeys(steps) {
+		if err := s.CatchUp(ctx); err != nil {
+			return false, err
+		}
+		if steps, err = workflow.CorrectInheritedKeys(s.runs.Find, steps); err != nil {
+			return false, err
+		}
+	}
 	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)

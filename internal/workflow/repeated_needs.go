@@ -46,7 +46,7 @@ func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 		if ok, err := t.atLevel2Locked(ctx); !ok {
 			return found.first, err
 		}
-		return stepID(t.run.Step.First, step.Name, 0), nil
+		return assumedKey(t.run, step.Name), nil
 	case found.revertedNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
 		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry repeats a step because a step it depends on was cleaned up; see KeepDependents", keyStep, step.Name)
 	}

@@ -143,3 +143,81 @@ func TestRetry_RepeatsDependentsWithOriginalKeys(t *testing.T) {
 		})
 	}
 }
+
+var idempotent = scheduler.NewTask[string, string]("idempotent")
+
+// idempotentHandler makes the task idempotent have one effect per idempotency key.
+func (f *fixture) idempotentHandler() scheduler.Option {
+	var keys sync.Map
+	return scheduler.WithHandler(idempotent, func(ctx context.Context, name string) (string, error) {
+		if _, seen := keys.LoadOrStore(scheduler.Current(ctx).IdempotencyKey(), true); seen {
+			return name, nil
+		}
+		return f.do(ctx, name)
+	})
+}
+
+// A child that restarts must not reuse the key of work that was reverted, or an
+// idempotent service would skip it.
+func TestRetry_RestartedChildRenewsKeysOfRevertedSteps(t *testing.T) {
+	order := func(ctx context.Context, level string) (string, error) {
+		switch level {
+		case "outer":
+			return child.Step(ctx, "inner", "order").Wait(ctx)
+		case "payment":
+			paid := idempotent.Step(ctx, "charge", "charge")
+			effect.Step(ctx, "refund", "refund", scheduler.Needs(paid), scheduler.Undo())
+			return effect.Step(ctx, "ship", "ship", scheduler.Needs(paid)).Wait(ctx)
+		}
+		if _, err := step(ctx, "check"); err != nil {
+			return "", err
+		}
+		_, _ = idempotent.Step(ctx, "fee", "fee").Wait(ctx)
+		created := idempotent.Step(ctx, "create", "create")
+		_, _ = created.Wait(ctx)
+		effect.Step(ctx, "delete", "delete", scheduler.Needs(created), scheduler.Finally())
+		return child.Step(ctx, "payment", "payment").Wait(ctx)
+	}
+	for _, level := range []string{"order", "outer"} {
+		t.Run(level, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.onDisk()
+				f.failSteps("check")
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					locked := scheduler.Needs(effect.Step(ctx, "lock", "lock"))
+					effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+					return child.Step(ctx, "order", level, locked).Wait(ctx)
+				}, scheduler.WithHandler(child, order), f.idempotentHandler())
+				f.retry(scheduler.Failed, "ship")
+				f.retry(scheduler.Failed, "check") // this execution does not reach the steps
+				f.wantState(scheduler.Failed)
+				f.restart()
+				f.retry(scheduler.Failed)
+				f.wantResult("ship")
+				f.wantEffects(strings.Fields(`lock unlock
+					lock check fee create charge refund delete unlock
+					lock unlock
+					lock check create charge ship delete unlock`)...)
+			})
+		})
+	}
+}
+
+func TestRetry_RestartedSuccessfulChildRenewsKeysOfCleanedUpSteps(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			locked := scheduler.Needs(effect.Step(ctx, "lock", "lock"))
+			effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+			return effect.Step(ctx, "ship", "ship", scheduler.Needs(child.Step(ctx, "order", "", locked))).Wait(ctx)
+		}, f.idempotentHandler(), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			_, _ = idempotent.Step(ctx, "fee", "fee").Wait(ctx)
+			created := idempotent.Step(ctx, "create", "create")
+			effect.Step(ctx, "delete", "delete", scheduler.Needs(created), scheduler.Finally())
+			return created.Wait(ctx)
+		}))
+		f.retry(scheduler.Failed)
+		f.wantResult("ship")
+		f.wantEffects(strings.Fields("lock fee create delete unlock lock create delete ship unlock")...)
+	})
+}

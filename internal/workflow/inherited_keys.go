@@ -1,0 +1,124 @@
+package workflow
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A child workflow that restarts with its original idempotency key passes that
+// on to its steps. Its handler can read only its own steps, so it assumes that
+// each one last ran in the child's first execution and is still in effect. The
+// node corrects this from the records of the child's earlier executions.
+
+// A FindFunc returns the current record of a run, or [store.ErrNotFound].
+type FindFunc func(store.RunID) (*store.Run, error)
+
+// assumedKey returns the idempotency key that the handler of the restarted child
+// workflow run gives to a new step.
+func assumedKey(run *store.Run, name string) store.RunID { return stepID(run.Step.First, name, 0) }
+
+// ReusesKeys reports whether any step in add reuses an idempotency key.
+func ReusesKeys(add *store.AddSteps) bool {
+	return slices.ContainsFunc(add.Steps, func(n store.NewStep) bool { return !n.Step.First.IsZero() })
+}
+
+// CorrectInheritedKeys returns add with the keys that its steps inherit from earlier
+// executions of the workflow. A step that was cleaned up or compensated there gets a
+// new key, since an idempotent service would otherwise skip it. add is not modified.
+func CorrectInheritedKeys(find FindFunc, add *store.AddSteps) (*store.AddSteps, error) {
+	run, err := find(add.Run)
+	if errors.Is(err, store.ErrNotFound) { // Apply rejects the command
+		return add, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	earlier, err := earlierExecutions(find, run)
+	if err != nil || len(earlier) == 0 {
+		return add, err
+	}
+
+	corrected := *add
+	corrected.Steps = slices.Clone(add.Steps)
+	for i := range corrected.Steps {
+		if step := &corrected.Steps[i].Step; step.First == assumedKey(run, step.Name) {
+			if step.First, err = inheritedKey(find, earlier, step); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return &corrected, nil
+}
+
+// inheritedKey returns the key of the step's latest record in the given executions
+// of its workflow, or zero if that work was reverted.
+func inheritedKey(find FindFunc, executions []*store.Run, step *store.Step) (store.RunID, error) {
+	for _, owner := range executions {
+		records, err := stepRecords(find, owner, step.Name)
+		if err != nil {
+			return store.RunID{}, err
+		}
+		if len(records) == 0 {
+			continue
+		}
+		r := records[0]
+		if slices.Contains(owner.Steps().Tidied, r.ID) || r.Steps() != nil && r.Steps().Undone {
+			return store.RunID{}, nil
+		}
+		return cmp.Or(r.Step.First, r.ID), nil
+	}
+	return step.First, nil
+}
+
+// earlierExecutions returns the other runs that had the idempotency key of r, newest
+// first. They are steps of r's parent, or of that parent's earlier executions.
+func earlierExecutions(find FindFunc, r *store.Run) (earlier []*store.Run, err error) {
+	if r.Step == nil || r.Step.First.IsZero() {
+		return nil, nil
+	}
+	parent, err := find(r.Step.Parent)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	owners, err := earlierExecutions(find, parent)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, owner := range slices.Insert(owners, 0, parent) {
+		records, err := stepRecords(find, owner, r.Step.Name)
+		if err != nil {
+			return nil, err
+		}
+		for _, other := range records {
+			if other.ID != r.ID && cmp.Or(other.Step.First, other.ID) == r.Step.First {
+				earlier = append(earlier, other)
+			}
+		}
+	}
+	return earlier, nil
+}
+
+// stepRecords returns the records of owner's step with the given name, newest first.
+func stepRecords(find FindFunc, owner *store.Run, name string) (records []*store.Run, _ error) {
+	if owner.Steps() == nil {
+		return nil, nil
+	}
+	for generation := range owner.More.Revived + 1 {
+		switch r, err := find(stepID(owner.ID, name, generation)); {
+		case errors.Is(err, store.ErrNotFound):
+		case err != nil:
+			return nil, err
+		case r.Step != nil:
+			records = append(records, r)
+		}
+	}
+	slices.Reverse(records)
+	return records, nil
+}
