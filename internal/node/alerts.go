@@ -160,9 +160,11 @@ func (a *alertQueue) close(ctx context.Context) error {
 
 	// Give the current callback time to react to cancellation.
 	a.cancel(worker.ErrShutdown)
+	timer := time.NewTimer(alertGrace)
+	defer timer.Stop()
 	select {
 	case <-a.done:
-	case <-time.After(alertGrace):
+	case <-timer.C:
 		a.log.Warn("alert callback did not return")
 	}
 	if n := int64(len(a.pending)) + a.dropped.Load(); n > 0 {

@@ -98,9 +98,11 @@ func (s *backupSource) awaitWriters() {
 		s.writing.Wait()
 		close(written)
 	}()
+	timer := time.NewTimer(time.Second)
+	defer timer.Stop()
 	select {
 	case <-written:
-	case <-time.After(time.Second):
+	case <-timer.C:
 		s.log.Warn("a backup is still being written; shutting down without waiting for it")
 	}
 }

@@ -50,6 +50,8 @@ func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 		stopping = stopping || run.Waits().Inline
 	}
 	if stopping {
-		_, _ = r.awaitUntil(ctx, id, time.After(canceledHandlerWait)) // the cancel is committed either way
+		timer := time.NewTimer(canceledHandlerWait)
+		defer timer.Stop()
+		_, _ = r.awaitUntil(ctx, id, timer.C) // the cancel is committed either way
 	}
 }

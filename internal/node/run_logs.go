@@ -234,7 +234,8 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read
 	}
-	timeout := time.After(logPollTimeout)
+	timeout := time.NewTimer(logPollTimeout)
+	defer timeout.Stop()
 	for {
 		changed := l.store.Changed()
 		page, err := l.store.Read(q.Query)
@@ -246,7 +247,7 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 		}
 		select {
 		case <-changed:
-		case <-timeout:
+		case <-timeout.C:
 			return page, nil
 		case <-ctx.Done():
 			return page, ctx.Err()

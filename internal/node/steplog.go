@@ -52,7 +52,9 @@ func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout ti
 	if timeout == 0 {
 		return s.runs.Await(ctx, id)
 	}
-	return s.runs.awaitUntil(ctx, id, time.After(timeout))
+	timer := time.NewTimer(timeout)
+	defer timer.Stop()
+	return s.runs.awaitUntil(ctx, id, timer.C)
 }
 
 func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
