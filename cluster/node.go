@@ -16,7 +16,7 @@ const (
 	keyError    = "error"
 	keyFailures = "failures"
 	keyIndex    = "index"
-	keyLevel    = "level"
+	keyLevel    = "format_level"
 	keyOffset   = "offset"
 	keyBound    = "bound"
 	keyNodeID   = "node_id"
