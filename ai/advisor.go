@@ -19,10 +19,10 @@ import (
 // Errors returned by the advisor, in addition to those of package scheduler.
 var (
 	ErrNoModel = errors.New("no model is configured")
-	ErrBudget  = errors.New("token budget or concurrency limit for questions reached") // daily token or concurrency limit
+	ErrBudget  = errors.New("the daily token budget is spent, or too many questions are in progress")
 
-	ErrDigest = errors.New("digest does not match the proposal")
-	ErrStale  = errors.New("the schedule has changed") // since the proposal was created
+	ErrDigest = errors.New("digest does not match the proposal's content; review the proposal again")
+	ErrStale  = errors.New("the proposal is stale because its schedule or queue has changed")
 )
 
 const (

@@ -68,7 +68,7 @@ func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
 			return nil, fmt.Errorf("definition must be a JSON object: %w", scheduler.ErrInvalid)
 		}
 		if set["steps"] != nil {
-			return nil, fmt.Errorf("proposing steps requires access to all tenants: %w", scheduler.ErrInvalid)
+			return nil, fmt.Errorf("proposing a schedule with workflow steps requires access to all tenants: %w", scheduler.ErrInvalid)
 		}
 		set["tenant"], _ = json.Marshal(c.Tenant)
 		in.Definition, _ = json.Marshal(set)

@@ -85,7 +85,7 @@ func (a *raftAutopilot) pendingUpdate(meta *store.Meta, members raft.Configurati
 	}
 	if level > meta.Level {
 		set.Level = level
-		a.log.Info("raising format level", slog.Int(keyLevel, int(level)))
+		a.log.Info("upgrading the cluster's data format", slog.Int(keyLevel, int(level)))
 	}
 
 	for _, rec := range meta.Nodes {

@@ -90,7 +90,7 @@ func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play
 
 // ErrStateMismatch means that applying a recording's entries did not reproduce its
 // final state.
-var ErrStateMismatch = errors.New("this build produces a different state from the same log")
+var ErrStateMismatch = errors.New("replaying the log with this build did not reproduce the recorded state")
 
 // An archivedLogReplayer drives an offline node through recorded log entries and acts
 // as its clock.

@@ -70,7 +70,7 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termi
 
 	end.oomKilled = c.Limits.Memory > 0 && t.group.outOfMemory()
 	if err := cmd.Wait(); errors.Is(err, osexec.ErrWaitDelay) {
-		logger(ctx).Warn("a surviving process holds the program's output open; it may have cleared its environment")
+		logger(ctx).Warn("program exited, but one of its child processes escaped cleanup and still holds its output open")
 	}
 	return end, nil
 }

@@ -232,7 +232,7 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 
 			fromFile := d.At.File != ""
 			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
-				p.errs = append(p.errs, fmt.Errorf("already declared by %q: %w", p.old.App, store.ErrConflict))
+				p.errs = append(p.errs, fmt.Errorf("already declared by app %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {
 				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration, or use the console to override its trigger", store.ErrDuplicate))

@@ -31,7 +31,7 @@ var (
 	// panicked, or a node that may have it is unreachable.
 	ErrUnavailable = errors.New("custom trigger unavailable")
 	// ErrMissing means that no reachable node has registered the custom trigger.
-	ErrMissing = errors.New("unknown custom trigger: see WithTrigger")
+	ErrMissing = errors.New("unknown custom trigger: register it with WithTrigger")
 
 	errUnreachable = errors.New("cannot reach node")
 )

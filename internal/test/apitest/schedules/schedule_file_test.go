@@ -161,7 +161,7 @@ func TestWithScheduleFile_Directory(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, append(opts, scheduler.WithApp("other", 9), scheduler.WithScheduleFile(dir))...)
 		apitest.WantLines(t, "another owner", scheduleLines(t, s), want...)
-		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": already declared by "mailer"`) {
+		if h := s.Health(t.Context()); len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `a.yaml:2:10: schedule "a": already declared by app "mailer"`) {
 			t.Errorf("Health reasons = %q, want an ownership conflict", h.Reasons)
 		}
 	})
