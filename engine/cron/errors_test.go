@@ -25,7 +25,7 @@ func TestSyntaxError_PositionAndHint(t *testing.T) {
 		{"0 9 * sept *", cron.Standard, cron.FieldMonth, "sept", "not a valid name", "SEP"},
 		{"0 9 * MON *", cron.Standard, cron.FieldMonth, "MON", "not a valid name", "weekday"},
 		{"0 9 * * JAN", cron.Standard, cron.FieldDayOfWeek, "JAN", "not a valid name", "month"},
-		{"60 9 * * *", cron.Standard, cron.FieldMinute, "60", "outside 0-59", "start of the hour is 0"},
+		{"60 9 * * *", cron.Standard, cron.FieldMinute, "60", "outside 0-59", "0 for the start of the hour"},
 		{"0 24 * * *", cron.Standard, cron.FieldHour, "24", "outside 0-23", "midnight is 0"},
 		{"900 * * * *", cron.Standard, cron.FieldMinute, "900", "outside", "minute first"},
 		{"0 0 0 * *", cron.Standard, cron.FieldDayOfMonth, "0 *", "outside 1-31", "last day is L"},

@@ -57,7 +57,8 @@ func (l *linter) reportSkippedTimes(gaps []zoneTransition) {
 	case l.e.opts.DST == Skip:
 		outcome = message.CronGapSkipped
 	case l.e.opts.DST == Shift:
-		outcome = message.CronGapShifted
+		_, offset := gaps[0].at.Add(-time.Second).Zone() // before the transition
+		outcome = fmt.Sprintf(message.CronGapMoved, time.Unix(gaps[0].local-int64(offset), 0).In(l.e.zone.loc).Format("15:04"))
 	default:
 		severity = Note
 		outcome = fmt.Sprintf(message.CronGapMoved, gaps[0].at.Format("15:04"))

@@ -210,6 +210,6 @@ func (l *linter) checkSkippedMonths() {
 	}
 
 	if len(parts) > 0 {
-		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, message.CronMissingDays, strings.Join(parts, ", and "))
+		l.add(Warning, RuleMissingDays, FieldDayOfMonth, nil, "%s", strings.Join(parts, "; "))
 	}
 }

@@ -75,7 +75,7 @@ func TestLint_FlagsQuartzWeekdayNumbers(t *testing.T) {
 			}
 		}
 		got := strings.Join(texts, "")
-		if c.want == "" && got != "" || c.want != "" && !strings.HasSuffix(got, "; "+c.want+" is equivalent and unambiguous") {
+		if c.want == "" && got != "" || c.want != "" && !strings.HasSuffix(got, ": write "+c.want+" to avoid confusion") {
 			t.Errorf("%q: got %q, want %q", c.expr, got, c.want)
 		}
 	}

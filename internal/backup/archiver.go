@@ -371,7 +371,7 @@ func (a *logArchiver) status() (since time.Time, reasons []string) {
 	if restorable := all.Restorable(); len(restorable) > 0 && restorable[len(restorable)-1].To.IsZero() {
 		since = restorable[len(restorable)-1].From
 	} else if len(spans) > 1 {
-		reasons[len(reasons)-1] = fmt.Sprintf(message.ArchiveNeedsBackup, reasons[len(reasons)-1])
+		reasons[len(reasons)-1] += "; " + message.ArchiveNeedsBackup
 	}
 	return since, reasons
 }

@@ -3,6 +3,6 @@ package message
 // Steps and handlers that block a workflow.
 const (
 	CleanupWaitsForHandler = "waiting for the canceled handler of run %v to return"
-	SkippedForStep         = "has skipped %d ticks in a row: run %v is waiting for step %q (set scheduler.TotalTimeout on the step or on the schedule's call)"
-	SkippedForCleanup      = "has skipped %d ticks in a row: run %v is waiting for cleanup step %q (set scheduler.TotalTimeout on the step)"
+	SkippedForStep         = "schedule %q has skipped %d ticks in a row: run %v is waiting for step %q (set scheduler.TotalTimeout on the step or on the schedule's call)"
+	SkippedForCleanup      = "schedule %q has skipped %d ticks in a row: run %v is waiting for cleanup step %q (set scheduler.TotalTimeout on the step)"
 )

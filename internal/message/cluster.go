@@ -1,4 +1,4 @@
 package message
 
 // AwaitingPromotion is why a node that has joined a cluster is not ready yet.
-const AwaitingPromotion = "catching up with the leader before it becomes a voting member"
+const AwaitingPromotion = "catching up with the leader before becoming a voting member"

@@ -2,7 +2,7 @@ package message
 
 // Status of a run that is debounced, rescheduled, unique or at-most-once.
 const (
-	Debouncing      = "waiting for enqueue calls with debounce key %q to stop (%d so far)"
+	Debouncing      = "run is debounced: waiting for a pause in enqueue calls with key %q (calls so far: %d)"
 	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
 	Rescheduled     = "run was rescheduled at %v and is not due yet"
 	HoldsTenantKey  = "run holds unique key %q within its tenant"

@@ -18,7 +18,7 @@ const (
 // Cluster membership and leadership.
 const (
 	NoLeader              = "no leader: calls block and no runs can start"
-	NodeWaiting           = "node is %s"
+	NodeWaiting           = "node is not ready: %s"
 	AwaitingLeaderContact = "waiting for contact from the leader"
 	AwaitingQuorum        = "waiting for quorum: %s"
 	AwaitingElection      = "waiting for leader election: %s"
@@ -31,7 +31,7 @@ const (
 	NodeUnreachable       = "node %q has been unreachable since %s"
 	QuorumAtRisk          = "one more node failure will lose quorum"
 	ClockSkewed           = "this node's clock is out of sync with the other nodes"
-	ClockUnverified       = "the system clock has not been verified since startup: run expiry and age-based history cleanup are on hold"
+	ClockUnverified       = "run expiry and age-based history cleanup are on hold after the restart until the system clock is verified (automatic, usually within ten minutes)"
 )
 
 // Storage, backups and backpressure.
@@ -43,13 +43,12 @@ const (
 	ArchiveCorrupt      = "an archive file is corrupt: %s"
 	ArchiveUnverified   = "daily archive verification failed, so recovery points from %v to %v may be wrong: %s"
 	ArchiveGap          = "the log archive has a gap from %v to %v"
-	ArchiveNeedsBackup  = "%s, and later changes cannot be restored until the next backup"
+	ArchiveNeedsBackup  = "changes made after the gap cannot be restored until the next backup"
 	LogLatency          = "Raft log writes are delayed by %v"
 	MemoryUsed          = "memory usage is at %.0f%%"
 	DiskSpaceLow        = "disk space is low (%d MiB available, reserve %d MiB)"
-	Backpressure        = "%s: as leader, this node rejects %s"
-	SheddingLow         = "Low priority runs and runs of tenants with more than twice their fair share"
-	SheddingAll         = "all new runs below Critical priority"
+	SheddingLow         = "%s: while this node is the leader, it rejects Low priority runs, and runs of tenants with more than twice their fair share of pending runs"
+	SheddingAll         = "%s: while this node is the leader, it rejects new runs unless they have Critical priority"
 	RejectedNotCritical = "%s, so only Critical priority runs are accepted"
 	RejectedLow         = "%s, so Low priority runs are rejected"
 	RejectedOverShare   = "%s, and tenant %q has more than twice its fair share of pending runs"
@@ -62,12 +61,11 @@ const (
 	TickAwaitsQueue         = "schedule %q cannot start an overdue tick: queue %q has reached MaxWaiting (%d)"
 	TickAwaitsTenant        = "schedule %q cannot start an overdue tick: tenant %q has reached MaxWaiting (%d)"
 	WorkerStalled           = "this node's worker is stalled: %s"
-	ScheduleSkipping        = "schedule %q %s"
 	ScheduleMissingUpstream = "schedule %q cannot fire: it depends on schedule %q, which does not exist"
 	StepsIncompatible       = "run %v is waiting for a worker whose workflow code matches its recorded steps: %s"
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
-	TaskNoHandler           = "no live worker has a handler"
+	TaskNoHandler           = "no live worker has a handler for this task"
 	KeyBreakersTripped      = "keys with a tripped circuit breaker in queue %q: %d"
 	BreakerProbing          = "circuit breaker of queue %q tripped after %d of %d attempts failed: one probe run starts every %v"
 	CanaryStopped           = "canary version %q of task %q was stopped (failed attempts: %d), last error: %s"
@@ -76,7 +74,7 @@ const (
 	OutboxStalled           = "outbox relay is stalled: %s"
 	BackgroundFailed        = "a WithBackground function failed: %s"
 	ScheduleFilesRejected   = "schedule files were not applied: %s"
-	SchedulesUnchanged      = "keeping the previous schedules: %s"
+	SchedulesUnchanged      = "a schedule source failed, so its previous schedules stay active: %s"
 	DeclarationPending      = "schedule declaration not applied yet: %s"
 )
 

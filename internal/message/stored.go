@@ -35,7 +35,7 @@ const (
 	TotalTimeoutWith   = "total timeout exceeded: %s"
 	TotalTimeout       = "total timeout exceeded"
 	WorkerLost         = "%s: the attempt may have partly run (use RetryNow if repeating it is safe)"
-	CanaryRedeclared   = "reverted: the active version was declared again"
+	CanaryRedeclared   = "reverted: the schedule's declaration was changed back to the active version"
 )
 
 // Persisted strings that are displayed as stored. They are listed for

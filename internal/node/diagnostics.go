@@ -35,7 +35,7 @@ func (d *diagnosticsCollector) describeStalls() []string {
 	}
 
 	for sc := range cluster.Walk(d.replica.raft, (*store.State).Silenced) {
-		skipping = append(skipping, fmt.Sprintf(message.ScheduleSkipping, sc.ID, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc))))
+		skipping = append(skipping, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc)))
 	}
 	for l := range cluster.Walk(d.replica.raft, (*store.State).Lacks) {
 		noUpstream = append(noUpstream, fmt.Sprintf(message.ScheduleMissingUpstream, l.Schedule, l.After))

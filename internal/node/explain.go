@@ -219,7 +219,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	case run.Step.Kind == store.StepSignal && first == nil:
 		return fmt.Sprintf(message.WaitingForSignal, run.Spec.Task)
 	case run.Answer() != nil:
-		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "somebody"), description)
+		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "an unnamed sender"), description)
 	case run.Step.Kind == store.StepSleep:
 		return message.Sleeping
 	case run.Step.When != store.StepNow:

@@ -66,11 +66,11 @@ func (n *Node) Health() Health {
 	}
 	if r := n.backpressure.sample(); r != nil {
 		h.Pressure = r.level.String()
-		shedding := message.SheddingLow
+		format := message.SheddingLow
 		if r.level == red {
-			shedding = message.SheddingAll
+			format = message.SheddingAll
 		}
-		h.Reasons = append(h.Reasons, fmt.Sprintf(message.Backpressure, r.reason, shedding))
+		h.Reasons = append(h.Reasons, fmt.Sprintf(format, r.reason))
 	}
 	h.Reasons = append(h.Reasons, unreachableVoters(n.Replica.raft.Members())...)
 	if n.cfg.Undeclared != nil {

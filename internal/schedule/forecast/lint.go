@@ -113,7 +113,7 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindin
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		out.report(cron.Warning, RuleSilenced, fmt.Sprintf(message.LintSkipping, DescribeSkips(sc.Schedule, sc.BlockingStep)))
+		out.report(cron.Warning, RuleSilenced, DescribeSkips(sc.Schedule, sc.BlockingStep))
 	}
 
 	exhausted := false // the cron linter already reported that no ticks remain
@@ -153,12 +153,12 @@ func DescribeSkips(sc *store.Schedule, step *store.Run) string {
 	run := sc.Live[0]
 	if step != nil {
 		if step.Step.When != store.StepNow { // the run's own TotalTimeout excludes its cleanup
-			return fmt.Sprintf(message.SkippedForCleanup, sc.Skips, run, step.Step.Name)
+			return fmt.Sprintf(message.SkippedForCleanup, sc.ID, sc.Skips, run, step.Step.Name)
 		}
-		return fmt.Sprintf(message.SkippedForStep, sc.Skips, run, step.Step.Name)
+		return fmt.Sprintf(message.SkippedForStep, sc.ID, sc.Skips, run, step.Step.Name)
 	}
 	return fmt.Sprintf(message.SkippedInARow,
-		sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
+		sc.ID, sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 
 // lintNextDay checks the next 24 hours for overlapping runs and excessive catch-up.
@@ -195,7 +195,7 @@ func (sc *Schedule) lintOverlap(gap, longestRun time.Duration, out lintFindingCo
 		return
 	}
 
-	effect := map[store.Overlap]string{
+	format := map[store.Overlap]string{
 		store.OverlapSkip: message.LintOverlapSkips, store.OverlapAllow: message.LintOverlapAllows,
 		store.OverlapQueue: message.LintOverlapQueues, store.OverlapReplace: message.LintOverlapCancels,
 	}[sc.Overlap]
@@ -206,7 +206,7 @@ func (sc *Schedule) lintOverlap(gap, longestRun time.Duration, out lintFindingCo
 	if longestRun > 0 {
 		causes = append(causes, fmt.Sprintf(message.LintDuration, longestRun.Round(time.Millisecond)))
 	}
-	out.report(cron.Warning, RuleOverlaps, fmt.Sprintf(message.LintOverlap, strings.Join(causes, ", "), gap, effect))
+	out.report(cron.Warning, RuleOverlaps, fmt.Sprintf(format, strings.Join(causes, ", "), gap))
 }
 
 // hotMinutes finds minutes in the next week with far more starts than average.

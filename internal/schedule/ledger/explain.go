@@ -58,9 +58,9 @@ func (r *TickReader) explainAbsence(at int64) string {
 		return fmt.Sprintf(message.ScheduleDeletedAt, r.formatTime(sc.Deleted+r.Wall-r.Elapsed))
 	case sc.Trigger.Kind == store.TriggerCustom && at == sc.Next && at > now && !sc.Paused:
 		if reason := r.TriggerFailure(); reason != "" {
-			return fmt.Sprintf(message.TickDueBut, r.describeDue(at), reason)
+			return fmt.Sprintf(message.TickDueBut, r.timeUntil(at), reason)
 		}
-		return r.describeDue(at)
+		return fmt.Sprintf(message.TickDueIn, r.timeUntil(at))
 	case r.Rule == nil:
 		return fmt.Sprintf(message.TriggerUnavailableHere, r.RuleErr.Error())
 	case wait != nil && wait.Since != 0:
@@ -78,9 +78,9 @@ func (r *TickReader) explainAbsence(at int64) string {
 	case sc.Trigger.Kind == store.TriggerAfterAll && sc.Next == 0:
 		return r.explainUpstream()
 	case at > now && sc.Paused:
-		return fmt.Sprintf(message.TickDueBut, r.describeDue(at), message.ScheduleIsPaused)
+		return fmt.Sprintf(message.TickDueBut, r.timeUntil(at), message.ScheduleIsPaused)
 	case at > now:
-		return r.describeDue(at)
+		return fmt.Sprintf(message.TickDueIn, r.timeUntil(at))
 	case at == sc.Next:
 		return message.TickDueNow
 	case interval:
@@ -123,8 +123,8 @@ func (r *TickReader) explainUpstream() string {
 	return fmt.Sprintf(message.NoTickUntilUpstream, upstream)
 }
 
-func (r *TickReader) describeDue(at int64) string {
-	return fmt.Sprintf(message.TickDueIn, time.Duration(at-r.Now()).Round(time.Second))
+func (r *TickReader) timeUntil(at int64) time.Duration {
+	return time.Duration(at - r.Now()).Round(time.Second)
 }
 
 // nextIntervalTick returns an interval schedule's first tick at or after a future time, or
@@ -187,7 +187,7 @@ func (r *TickReader) withClockChange(text string, at int64) string {
 	if after < before {
 		format = message.ClockMovesBack
 	}
-	return fmt.Sprintf(format, text,
+	return text + "; " + fmt.Sprintf(format,
 		r.Zone, time.Duration(max(after-before, before-after))*time.Second, r.formatTime(at-window+int64(first)*1e9))
 }
 

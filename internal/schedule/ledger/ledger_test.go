@@ -169,7 +169,7 @@ func TestView_Explain(t *testing.T) {
 		}, "tick is queued: the schedule is paused"},
 		{"catch-up for an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
 			sc.Since, sc.Waiting = 2, []store.Wait{{Kind: store.WaitMissed, From: nine(8) + hour, To: nine(9) + hour, Since: 1}}
-		}, "the schedule had a different trigger then, and any tick it had at that time is queued"},
+		}, "the trigger has changed since this time, and if the previous trigger had a tick then, that tick is queued"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			v := open(t, span(2, 3, store.TickMissed, "nothing ran"))

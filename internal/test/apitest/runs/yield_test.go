@@ -235,7 +235,7 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		}
 		next := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
 		if e, err := s.Explain(t.Context(), next.ID()); err != nil ||
-			!strings.HasSuffix(e.Reason, "(1 running); resuming runs take priority (1 waiting)") {
+			!strings.HasSuffix(e.Reason, "(1 running); runs waiting to resume (1) take priority over new runs") {
 			t.Errorf("Explain: got %+v, %v; want resuming runs to take priority", e, err)
 		}
 		if err := s.Cancel(t.Context(), next.ID()); err != nil {

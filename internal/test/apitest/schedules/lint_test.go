@@ -135,7 +135,7 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 		}{
 			"edit and additions": {
 				"schedules:\n  - {id: trap, cron: '0 0 13 * +FRI', task: echo}\n" + sameMinuteEntries("more", 10), []string{
-					"schedules.yaml:2:10: trap: warning: missing-days: skips some months (no matching day)", fmt.Sprintf(hot, 25),
+					"schedules.yaml:2:10: trap: warning: missing-days: skips months in which no day matches the expression", fmt.Sprintf(hot, 25),
 				},
 			},
 			"different owner and declared in code": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{

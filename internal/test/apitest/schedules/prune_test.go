@@ -138,7 +138,7 @@ func TestHealth_NamesTasksWithoutAHandler(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Echo, "")
 		}
 		synctest.Wait()
-		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `task "echo" cannot run (3 pending): no live worker has a handler`)
+		apitest.WantLines(t, "reasons", s.Health(t.Context()).Reasons, `task "echo" cannot run (3 pending): no live worker has a handler for this task`)
 	})
 }
 
@@ -160,7 +160,7 @@ func TestStart_LogsTasksWithoutAHandler(t *testing.T) {
 				}
 			}))))
 		time.Sleep(time.Minute)
-		apitest.WantLines(t, "log", log.Take(), `no worker for pending runs: task "echo" cannot run (3 pending): no live worker has a handler`)
+		apitest.WantLines(t, "log", log.Take(), `no worker for pending runs: task "echo" cannot run (3 pending): no live worker has a handler for this task`)
 		apitest.Shutdown(t, s)
 	})
 }
