@@ -121,6 +121,17 @@ func (n *Node) raftRunning() bool {
 	return inst != nil && !inst.guard.disabled.Load()
 }
 
+// Stalled reports whether a disk fault keeps this node from applying the entries
+// that another node commits as leader. Calls are still forwarded, but reads that
+// need those entries block until the disk recovers.
+func (n *Node) Stalled() bool {
+	if n.health.fault() == nil || n.raftRunning() && !n.flusher.applyPaused() {
+		return false
+	}
+	leader, _ := n.leader()
+	return leader != "" && leader != n.cfg.ID
+}
+
 // Ready blocks until a leader is known, the node has applied the entries it
 // knows to be committed and, unless it is an observer, it is a voter. It
 // returns [ErrParked], [ErrClosed] or the error of ctx.

@@ -93,6 +93,8 @@ const longWait = time.Second
 // It compares the actual and desired state after every change, so it tolerates
 // limit changes, failovers and missed events.
 func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
+	endWait := replica.trackWait(ctx)
+	defer endWait()
 	changed := p.watch(r.ID)
 	defer p.unwatch(r.ID, changed)
 	timer, started := time.NewTimer(longWait), time.Now()

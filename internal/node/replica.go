@@ -24,6 +24,7 @@ type Replica struct {
 	lifecycle  *lifecycle
 
 	storage Storage
+	waiting waitingAttempts // see [Replica.trackWait]
 
 	// id and raft are written only during startup, so only readers that can run
 	// at that time need mu.
@@ -145,13 +146,19 @@ func (r *Replica) startingWithoutLeader() bool {
 }
 
 // AwaitOwnWrites waits until the state includes every write acknowledged by this node.
-func (r *Replica) AwaitOwnWrites(ctx context.Context) error { return callError(r.raft.Promised(ctx)) }
+func (r *Replica) AwaitOwnWrites(ctx context.Context) error {
+	endWait := r.trackWait(ctx)
+	defer endWait()
+	return callError(r.raft.Promised(ctx))
+}
 
 // AwaitAllWrites waits until the state includes every write acknowledged by any node.
 func (r *Replica) AwaitAllWrites(ctx context.Context) error {
 	if r.historical {
 		return ctx.Err()
 	}
+	endWait := r.trackWait(ctx)
+	defer endWait()
 	return callError(r.raft.Confirmed(ctx))
 }
 
@@ -303,5 +310,7 @@ func (r *Replica) AtLevel(level uint16) bool { return r.raft.AtLevel(level) }
 // RequireLevel returns a *store.LevelError naming the feature unless the given data
 // format version is active in the cluster.
 func (r *Replica) RequireLevel(ctx context.Context, level uint16, feature string) error {
+	endWait := r.trackWait(ctx)
+	defer endWait()
 	return callError(r.raft.RequireLevel(ctx, level, feature))
 }

@@ -131,6 +131,8 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 // receive returns the next run from a [runWaiters] channel. It fails if stop fires,
 // ctx is done or the node stops.
 func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
+	endWait := r.replica.trackWait(ctx)
+	defer endWait()
 	select {
 	case run, open := <-received:
 		if !open && r.replica.historical {

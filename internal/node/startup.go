@@ -251,5 +251,6 @@ func (n *Node) attachWorker() {
 	default:
 		n.Go(n.connector.run)
 		n.Go(n.worker.cancelWhenParked)
+		n.Go(n.worker.pauseWhileStalled)
 	}
 }

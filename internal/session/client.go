@@ -77,6 +77,7 @@ type Client struct {
 
 	mu             sync.Mutex
 	redial         context.CancelCauseFunc // cancels the current connection; nil before the first
+	paused         bool
 	retiring       bool
 	isRetired      bool      // retired is closed
 	term           uint64    // highest leader term seen
@@ -215,6 +216,15 @@ func (c *Client) NotifyCapacity() {
 	}
 }
 
+// SetPaused stops or resumes assignments to this worker, which keeps its leases. It
+// does not block, so runs that the leader has already leased may still arrive.
+func (c *Client) SetPaused(paused bool) {
+	c.mu.Lock()
+	c.paused = paused
+	c.mu.Unlock()
+	c.NotifyCapacity()
+}
+
 // Retire permanently stops assignments to this worker. After a nil return, the pool
 // has received its last run. It requires Run to be active, and returns the cause of
 // ctx if that is done first.
@@ -233,14 +243,14 @@ func (c *Client) Retire(ctx context.Context) error {
 }
 
 // credit returns the capacity to advertise to the leader, and whether
-// [Client.Retire] was called. A retiring worker advertises zero capacity.
+// [Client.Retire] was called. A paused or retiring worker advertises zero capacity.
 func (c *Client) credit() (want CapacityUpdate, retiring bool) {
 	c.mu.Lock()
-	retiring = c.retiring
+	paused, retiring := c.paused, c.retiring
 	c.mu.Unlock()
 
-	if retiring {
-		return CapacityUpdate{}, true
+	if paused || retiring {
+		return CapacityUpdate{}, retiring
 	}
 	return CapacityUpdate{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
