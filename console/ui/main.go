@@ -29,6 +29,7 @@ const maxBytes = 150 << 10
 // generators maps each generated source file to the function that produces it.
 var generators = map[string]func() ([]byte, error){
 	"src/messages_gen.ts": generateMessages,
+	"src/stored_gen.ts":   generateDisplayForms,
 	"src/types.ts":        generateTypes,
 }
 

@@ -1,5 +1,6 @@
 import { go, to } from './router';
 import { states } from './marks';
+import { displayError } from './stored';
 import { date, hm, local, ms, now } from './time';
 import type { Cause } from './types';
 import { type Key, t, word } from './words';
@@ -92,7 +93,7 @@ const where = /[\d"'/@]/;
 
 // causeText leaves out where an error came from. Go wraps errors from the left, so that stands at the beginning.
 export function causeText(error: string): string {
-  const parts = error.split('\n')[0]!.split(': ');
+  const parts = displayError(error.split('\n')[0]!).split(': ');
   while (parts.length > 1 && where.test(parts[0]!)) parts.shift();
   return parts.join(': ');
 }

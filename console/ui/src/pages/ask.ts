@@ -7,6 +7,7 @@ import { button, input, link, note, waiting } from '../parts';
 import { complaint } from '../reasons';
 import { api, to } from '../router';
 import { can, has } from '../session';
+import { displayError } from '../stored';
 import { type Key, t, tx } from '../words';
 
 type Step = { kind: 'text' | 'call' | 'result' | 'note' | 'answer'; text?: string; tool?: string; proposal?: string; doubts?: string[] };
@@ -113,7 +114,7 @@ export function Advice({ kind, id, why }: { kind: 'run' | 'schedule'; id: string
       h(
         'div.stack',
         h('p', r.text),
-        !!r.facts?.length && h('dl.facts', r.facts.flatMap(f => [h('dt', { key: f.name }, f.name), h('dd', { key: `${f.name}=` }, f.value)])),
+        !!r.facts?.length && h('dl.facts', r.facts.flatMap(f => [h('dt', { key: f.name }, f.name), h('dd', { key: `${f.name}=` }, f.name.startsWith('attempt ') ? displayError(f.value) : f.value)])),
         r.model && can('read_input') && h(Ask, { about: `${kind} ${id}`, failedRun: why ? id : '' }),
       ),
   );

@@ -9,6 +9,7 @@ import { mark } from '../marks';
 import { button, facts, input, link, note, snippet, waiting } from '../parts';
 import { sentence } from '../reasons';
 import { mount } from '../router';
+import { displayError } from '../stored';
 import type { Cause, Operation, Preview } from '../types';
 import { type Key, num, t, tn, word } from '../words';
 
@@ -106,6 +107,9 @@ const leftWords: Record<string, Key> = {
 };
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);
 
+// If the initial batch fails, the reason ends with a run's ID and its persisted error.
+const stopReason = (reason: string) => sentence(reason.replace(/(?<=[0-9a-f-]{36}: ).*/s, displayError));
+
 const outcomes = ({ outcomes: x }: Operation) =>
   x && [t('{n} succeeded', { n: x.succeeded }), x.failed && t('{n} failed', { n: x.failed }), x.pending && t('{n} pending', { n: x.pending })].filter(Boolean).map(text => [' · ', h('span.nowrap', text)]);
 
@@ -136,7 +140,7 @@ export function Operations() {
         'section.operation',
         { key: o.id, role: 'status' },
         over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
-        h('div.stack.tight.grow', h('span', say, outcomes(o), o.reason && h('span.muted', ` · ${sentence(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
+        h('div.stack.tight.grow', h('span', say, outcomes(o), o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
         over && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))

@@ -6,6 +6,7 @@ import { state } from '../marks';
 import { button, link } from '../parts';
 import { to } from '../router';
 import { can } from '../session';
+import { displayError } from '../stored';
 import type { FailedCleanup, Run } from '../types';
 import { t } from '../words';
 
@@ -53,7 +54,7 @@ function Row({ failure, reload }: { failure: FailedCleanup; reload: Reload }): K
         h('span.chip', t(failure.undo ? 'Compensation' : 'Finalizer')),
         state(failure.retrying ? 'retrying' : 'failed'),
       ),
-      error && h('p.id.small.muted.break', error),
+      error && h('p.id.small.muted.break', displayError(error)),
     ),
     !failure.retrying && can('retry') && button(t('Retry step'), retry, { icon: 'retry', 'aria-description': failure.step }),
   );

@@ -5,6 +5,7 @@ import { h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { states } from '../marks';
+import { displayError } from '../stored';
 import { ms } from '../time';
 import { parseBound } from '../timerange';
 import type { Cause, Tally } from '../types';
@@ -43,7 +44,7 @@ export function FilterLine({ query, causes }: { query: URLSearchParams; causes: 
         .map(([k, name]) => ({ text: `${k}:`, more: t(name), done: false }))
         .concat(typed ? [] : [{ text: 'meta.', more: t('metadata, such as meta.order:4711'), done: false }]);
     }
-    if (key === 'cause') return causes.filter(c => c.error.includes(part)).map(c => ({ text: `cause:${c.cause}`, more: c.error, done: true }));
+    if (key === 'cause') return causes.filter(c => displayError(c.error).includes(part)).map(c => ({ text: `cause:${c.cause}`, more: displayError(c.error), done: true }));
     if (!counted) return [];
     const all = (tally?.counts ?? []).map(c => ({ value: c[key as 'state'] ?? '', n: c.n }));
     if (key === 'state') for (const s of Object.keys(states)) if (s !== 'paused' && !all.some(x => x.value === s)) all.push({ value: s, n: 0 });

@@ -10,6 +10,7 @@ import { sentence } from '../reasons';
 import { asOf, route, to } from '../router';
 import { can } from '../session';
 import { Pulsing, usePulse } from '../shell';
+import { displayError } from '../stored';
 import { goDuration, hm, ms, now, span } from '../time';
 import { rangePicker } from '../timerange';
 import type { Need, Node, Overview as Answer, Pulse, Run } from '../types';
@@ -128,7 +129,7 @@ function need(x: Need, i: number) {
       'div.stack.tight.grow',
       h('h2', title),
       h('p.muted', say, ' ', x.since && h('span.faint.nowrap', t('Since {at}', { at: hm(ms(x.since)) }))),
-      x.proof && h('p.id.small.c-ruby.clip', { 'data-tip': x.proof }, causeText(x.proof)),
+      x.proof && h('p.id.small.c-ruby.clip', { 'data-tip': displayError(x.proof) }, causeText(x.proof)),
     ),
     h(
       'div.row',

@@ -8,6 +8,7 @@ import { button, copy, facts, json, link, missing, note, runCall, runID, snippet
 import { gateWord, reason, sentence, telling } from '../reasons';
 import { mount, to } from '../router';
 import { can } from '../session';
+import { displayError } from '../stored';
 import { clock, goDuration, hm, hms, ms, now, span } from '../time';
 import type { Attempt, Explanation, Gate, Run as Answer, RunPage, Schedule, Tally } from '../types';
 import { type Key, num, t, tn, tx, word } from '../words';
@@ -176,7 +177,7 @@ function failure(r: Answer, failures: Attempt[]) {
     'section',
     head(
       t(isFinal(r) ? 'Error' : 'Last error'),
-      h('span.always', copy(text)),
+      h('span.always', copy(displayError(text))),
       last && h('span.faint.small', hms(ms(last.finished))),
     ),
     errorText(text),
@@ -194,7 +195,8 @@ function Alike({ run: r }: { run: Answer }) {
 }
 
 // errorText shows a panic with the application's frames first: those of Go and of the scheduler are folded.
-function errorText(text: string) {
+function errorText(stored: string) {
+  const text = displayError(stored);
   const at = text.search(/\n+goroutine \d+/);
   if (at < 0) return h('pre.code.wrap', { tabindex: 0 }, h('span.e', text));
   const lines = text.slice(at).trim().split('\n').slice(1);

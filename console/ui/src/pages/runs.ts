@@ -15,6 +15,7 @@ import { RangeChart } from '../rangechart';
 import { route, to } from '../router';
 import { can } from '../session';
 import { bars, usePulse } from '../shell';
+import { displayError } from '../stored';
 import { clock, minuteOf, ms, now } from '../time';
 import { minute, rangePicker } from '../timerange';
 import { Track } from '../track';
@@ -241,7 +242,7 @@ function Facets({ query, causes }: { query: URLSearchParams; causes: Cause[] }) 
         'section.facet',
         { key: 'cause' },
         h('h2', t('Cause')),
-        h('ul', causes.slice(0, 6).map(c => facetLink(query, 'cause', c.cause, c.n, causeText(c.error), c.error))),
+        h('ul', causes.slice(0, 6).map(c => facetLink(query, 'cause', c.cause, c.n, causeText(c.error), displayError(c.error)))),
       ),
     h(Facet, { key: 'task', by: 'task', title: 'Task', query }),
     h(Facet, { key: 'queue', by: 'queue', title: 'Queue', query }),
@@ -293,7 +294,7 @@ const causeNote = (c: Cause) =>
   note(
     'ruby',
     'failed',
-    h('p.id.break', c.error.split('\n')[0]),
+    h('p.id.break', displayError(c.error.split('\n')[0]!)),
     h('p.muted', tx('First seen {a}, last seen {b}. Errors are grouped ignoring numbers, IDs and quoted text.', { a: when(ms(c.first)), b: when(ms(c.last)) })),
   );
 
