@@ -104,6 +104,40 @@ func TestRetrySteps_RequiresStepOfChildWorkflow(t *testing.T) {
 	}
 }
 
+func TestRetrySteps_WithoutUnsuccessfulStepsPointsToRetry(t *testing.T) {
+	var calls atomic.Int32
+	paid := make(chan struct{})
+	payroll, pay := scheduler.NewJob[int]("payroll"), scheduler.NewJob[int]("pay")
+	s, address := serve(t, console.Config{},
+		scheduler.WithFunc(pay, func(context.Context, int) error { return nil }),
+		scheduler.WithFunc(payroll, func(ctx context.Context, _ int) error {
+			if _, err := pay.Step(ctx, "pay", 0).Wait(ctx); err != nil {
+				return err
+			}
+			if calls.Add(1) == 1 {
+				close(paid)
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		}))
+	run, err := payroll.Enqueue(t.Context(), s, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	<-paid
+	if err := s.Cancel(t.Context(), run.ID()); err != nil {
+		t.Fatal(err)
+	}
+
+	p := open(t, address)
+	p.visit("workflows/payroll/" + run.ID().String())
+	p.press("Retry steps …")
+	p.waitForText("Use Retry instead.")
+	p.press("Go back")
+	p.press("Retry")
+	p.waitForSuccess()
+}
+
 func TestRetrySteps_HiddenWithoutPermission(t *testing.T) {
 	p, id, _ := serveCanceledPayroll(t, console.Config{ReadOnly: true}, 0)
 	p.visit("workflows/payroll/" + id)

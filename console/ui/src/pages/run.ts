@@ -111,19 +111,25 @@ function Slow({ from, half, most }: { from: number; half: number; most: number }
   return h('div.gap-above', note('amber', 'warn', t('Running for {d}, which is unusually long for this task (median {a}, p99 {b}).', { d: span(taken), a: span(half), b: span(most) })));
 }
 
+// retryButton returns the Retry or Run now button, if the run accepts a retry.
+export function retryButton(r: Answer, reload: () => unknown): Kids {
+  const retry = () => retryRun(r.id).then(reload);
+  const confirmRetry = () => ask(t('Retry this run?'), t('Its side effects may already have happened. Check them first.'), t('Retry'), retry, true);
+  return (
+    ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kindOf(r)) &&
+    !(r.undone && isFinal(r)) &&
+    !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
+    can('retry') &&
+    button(t(isFinal(r) ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' })
+  );
+}
+
 function acts(r: Answer, data: Data<Answer>): Kids[] {
   const then = (what: Promise<unknown>) => what.then(data.reload);
-  const kind = kindOf(r);
   const signal = !isFinal(r) && r.signal;
-  const retry = () => then(retryRun(r.id));
-  const confirmRetry = () => ask(t('Retry this run?'), t('Its side effects may already have happened. Check them first.'), t('Retry'), retry, true);
   return [
     signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
-    ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kind) &&
-      !(r.undone && isFinal(r)) &&
-      !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
-      can('retry') &&
-      button(t(isFinal(r) ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+    retryButton(r, data.reload),
     retryStepsButton(r, data.reload),
     rescheduleButton(r, data.reload),
     !isFinal(r) &&

@@ -1,5 +1,5 @@
 import { useSignal } from '@preact/signals';
-import { cancelRun, retryRun } from '../actions';
+import { cancelRun } from '../actions';
 import { causeText } from '../filter';
 import { ask } from '../floats';
 import { h } from '../h';
@@ -18,6 +18,7 @@ import { FailedCleanups } from './cleanup';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
 import { retryStepsButton } from './retrysteps';
+import { retryButton } from './run';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
@@ -52,7 +53,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
       ),
       h(
         'div.row.wrap',
-        r.state === 'failed' && !r.undone && can('retry') && button(t('Retry'), () => then(retryRun(r.id)), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
+        isFinal(r) && retryButton(r, data.reload),
         retryStepsButton(r, data.reload),
         !isFinal(r) &&
           can('cancel') &&
