@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,15 @@ type runPage struct {
 	Runs  []json.RawMessage `json:"runs"`
 	Next  string            `json:"next,omitempty"`
 	Total *int              `json:"total,omitempty"`
+}
+
+// columns returns the page's table columns. A list of steps includes their names.
+func (p runPage) columns() []string {
+	isTopLevel := func(run json.RawMessage) bool { return jsonField(run, "step") == nil }
+	if len(p.Runs) == 0 || slices.ContainsFunc(p.Runs, isTopLevel) {
+		return runColumns
+	}
+	return slices.Insert(slices.Clone(runColumns), 1, "step")
 }
 
 func (a *app) runsCommand() *cobra.Command {
@@ -99,7 +109,7 @@ func (a *app) listRunsCommand() *cobra.Command {
 			if page.Next != "" && !a.json {
 				defer a.notef("More runs may match. Raise --limit to list them.")
 			}
-			return a.print(page, table("runs", runColumns...))
+			return a.print(page, table("runs", page.columns()...))
 		},
 	})
 	cmd.Flags().Uint32Var(&limit, "limit", 50, "maximum `number` of runs; 0 lists all")

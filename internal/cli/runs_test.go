@@ -63,6 +63,22 @@ func TestRuns_FlagsAcceptShortIDs(t *testing.T) {
 	}, handler)
 }
 
+func TestRuns_ListShowsStepNames(t *testing.T) {
+	parent := scheduler.NewTask[string, string]("parent")
+	handler := scheduler.WithHandler(parent, func(ctx context.Context, text string) (string, error) {
+		return fail.Step(ctx, "pay", text).Wait(ctx)
+	})
+
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue parent "boom"`, 0)
+		sh.run("runs wait "+id, 1)
+
+		sh.run("runs list --parent "+id, 0, `ID +STEP +TASK`, ` pay +fail +failed`)
+		sh.run("runs list --task parent", 0, `ID +TASK`)
+		sh.run("runs list --task missing", 0, `ID +TASK`)
+	}, handler)
+}
+
 func TestRuns_IdempotencyKeyDeduplicates(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		const line = `runs enqueue echo "x" --in 1h --idempotency-key payroll-1`
