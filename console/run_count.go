@@ -65,6 +65,9 @@ func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by
 			all = append(all, row)
 		}
 	}
+
+	// Splitting a row changes its rank.
+	slices.SortStableFunc(all, func(a, b Count) int { return cmp.Or(a.Time.Compare(b.Time), cmp.Compare(b.N, a.N)) })
 	return all, nil
 }
 

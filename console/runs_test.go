@@ -279,3 +279,31 @@ func TestRun_NullInputHasNoSummary(t *testing.T) {
 		}
 	})
 }
+
+func TestTally_SortsAfterSplittingRetryingRuns(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		// Four runs are in the Scheduled state, but one of them is retrying.
+		w.mustDo(nil, "POST runs", `{"task": "billing.charge", "input": {"order": 1}}`)
+		for range 3 {
+			if _, err := greet.Enqueue(w.Context(), w.s, "later", scheduler.In(time.Hour)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for range 2 {
+			w.mustDo(nil, "POST runs", `{"task": "greet", "input": "now"}`)
+		}
+		time.Sleep(time.Second)
+
+		for _, query := range []string{"by=state", "by=minute,state"} {
+			var tally console.Tally
+			w.mustDo(&tally, "GET runs/tally?"+query, "")
+			var got []string
+			for _, c := range tally.Counts {
+				got = append(got, fmt.Sprint(c.N, " ", c.State))
+			}
+			if want := []string{"3 scheduled", "2 succeeded", "1 retrying"}; !slices.Equal(got, want) {
+				t.Errorf("%s: got %q, want %q", query, got, want)
+			}
+		}
+	})
+}
