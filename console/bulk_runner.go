@@ -313,16 +313,25 @@ func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOp
 	return op, r, err
 }
 
+// stop cancels a bulk operation on this node, or marks its record so that the owning
+// node cancels it when it next publishes progress.
 func (b *bulkOperationRunner) stop(q *apiRequest, in bulkOperationPathParams) (Operation, error) {
 	op, r, err := b.lookup(q, in.ID)
 	if op != nil {
 		op.cancel(errStopped)
 		return op.snapshot(), nil
 	}
-	if err != nil || !r.Value.Ended.IsZero() {
-		return r.Value, err
+	for err == nil && r.Value.Ended.IsZero() && r.Value.State != "stopping" {
+		r.Value.State = "stopping"
+		if _, err = b.records.Put(q.ctx(), r.Key, r.Value, r.Version); !errors.Is(err, scheduler.ErrConflict) {
+			break
+		}
+
+		// A progress update or another stop request was written first.
+		tried, conflict := r.Version, err
+		if r, err = b.records.Get(scheduler.Linearizable(q.ctx()), r.Key); err == nil && r.Version == tried {
+			err = conflict // a size limit, which a retry would hit again
+		}
 	}
-	r.Value.State = "stopping" // the owning node notices when it next publishes
-	_, err = b.records.Put(q.ctx(), r.Key, r.Value, r.Version)
 	return r.Value, err
 }

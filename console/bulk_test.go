@@ -388,7 +388,13 @@ func TestBulk_SlowFirstBatchCanBeWatchedAndStoppedFromAnotherNode(t *testing.T) 
 		if other.mustDo(&op, "GET "+path, ""); op.State != "first" {
 			w.Errorf("got state %q (%s), want first", op.State, op.Reason)
 		}
-		other.mustDo(nil, "DELETE "+path, "")
+
+		// Stop requests race with each other and with progress updates.
+		var stops sync.WaitGroup
+		for range 8 {
+			stops.Go(func() { other.wantStatus(http.StatusOK, "DELETE "+path, "") })
+		}
+		stops.Wait()
 		if op = w.awaitOperation(op.ID); op.State != "stopped" || op.Done != 5 {
 			w.Errorf("got %+v, want it stopped after 5 runs", op)
 		}
