@@ -9,8 +9,9 @@ func TestDisplay_RewordsPersistedStrings(t *testing.T) {
 	for stored, want := range map[string]string{
 		"it was made up":              "catch-up for a missed tick",
 		"canceled: its run has ended": "canceled: the parent run finished",
-		`skipped: step "ok" expired: signal "ok" did not come in time`:           `skipped: step "ok" expired: timed out waiting for signal "ok"`,
-		"it was backfilled; it was skipped before: an earlier run has not ended": "backfilled, originally skipped: an earlier run had not finished",
+		`skipped: step "ok" expired: signal "ok" did not come in time`:                    `skipped: step "ok" expired: timed out waiting for signal "ok"`,
+		`no stock; step "refund" failed: the time for all its attempts and steps is over`: `no stock; step "refund" failed: total timeout exceeded`,
+		"it was backfilled; it was skipped before: an earlier run has not ended":          "backfilled, originally skipped: an earlier run had not finished",
 	} {
 		if got := Display(stored); got != want {
 			t.Errorf("Display(%q) = %q, want %q", stored, got, want)

@@ -85,6 +85,7 @@ var displayForms = []struct{ stored, display string }{
 	{"reverted: what is in force was declared", CanaryRedeclared},
 
 	// These only wrap another persisted string.
+	{"%s; step %s: %s", "%s; step %s: %s"},
 	{"canceled: %s", "canceled: %s"},
 	{"skipped: %s", "skipped: %s"},
 	{"step %s: %s", "step %s: %s"},

@@ -689,6 +689,7 @@ export const zh = {
   'canceled: {a}': '已取消：{a}',
   'skipped: {a}': '已跳过：{a}',
   'step {a}: {b}': '步骤 {a}：{b}',
+  '{a}; step {b}: {c}': '{a}；步骤 {b}：{c}',
   outdated: '此前计划已被更改',
   Proposals: '提议',
   'Changes suggested by the advisor. Each needs approval before it is applied.': '提议的更改。有人批准之前，什么都不会改变。',
