@@ -85,7 +85,11 @@ func matchesShape(value, shape any) (ok bool) {
 		var object map[string]any
 		object, ok = value.(map[string]any)
 		for key, member := range object { // order does not matter: all must match
-			ok = ok && matchesShape(member, shape[strings.ToLower(key)]) && matchesShape(member, shape["*"])
+			for name, want := range shape {
+				if name == "*" || strings.EqualFold(name, key) { // as encoding/json matches fields
+					ok = ok && matchesShape(member, want)
+				}
+			}
 		}
 	}
 	return ok

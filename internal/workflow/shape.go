@@ -75,7 +75,7 @@ func (b *payloadSchemaBuilder) structPrototype(t reflect.Type, depth int) map[st
 			return map[string]any{}
 		}
 		tag, options, _ := strings.Cut(field.Tag.Get("json"), ",")
-		name := strings.ToLower(cmp.Or(tag, field.Name))
+		name := memberName(members, cmp.Or(tag, field.Name))
 		unusual := strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' })
 		if !field.IsExported() || unusual {
 			b.approximate = b.approximate || field.IsExported() && field.Tag.Get("json") != "-"
@@ -88,4 +88,18 @@ func (b *payloadSchemaBuilder) structPrototype(t reflect.Type, depth int) map[st
 		}
 	}
 	return members
+}
+
+// memberName returns the key in members that matches the same JSON keys as the given
+// field name. If there is none, it returns a new key, in lowercase where possible.
+func memberName(members map[string]any, field string) string {
+	for name := range members {
+		if strings.EqualFold(name, field) {
+			return name
+		}
+	}
+	if lower := strings.ToLower(field); strings.EqualFold(lower, field) { // not so for "İ"
+		return lower
+	}
+	return field
 }

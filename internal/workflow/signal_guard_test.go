@@ -3,6 +3,7 @@ package workflow_test
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"testing"
 	"time"
 
@@ -57,6 +58,37 @@ func TestSignal_UndecodableTypeReleasesNoStep(t *testing.T) {
 				}
 				f.run(func(ctx context.Context, _ string) (string, error) { return c.declare(ctx).Wait(ctx) })
 				f.paysOnlyFor(c.good, c.bad)
+			})
+		})
+	}
+}
+
+func TestSignal_MatchesKeysLikeEncodingJSON(t *testing.T) {
+	for name, c := range map[string]struct {
+		declare func(context.Context, ...scheduler.StepOption) scheduler.Future[string]
+		value   string
+		decodes bool
+	}{
+		"folded key":        {payAfter[struct{ Status string }], `{"ſtatus":1}`, false},
+		"folded key, valid": {payAfter[struct{ Status string }], `{"ſtatus":"ok"}`, true},
+		"folded field":      {payAfter[struct{ Ποσός int }], `{"ΠΟΣΌΣ":"x"}`, false},
+		"unrelated key":     {payAfter[struct{ ID int }], `{"İD":"x"}`, true},
+		"no simple fold":    {payAfter[struct{ İl int }], `{"İl":"x"}`, false},
+		"fields that fold alike": {payAfter[struct {
+			A int    `json:"s"`
+			B string `json:"ſ"`
+		}], `{"s":1,"ſ":"x"}`, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.run(func(ctx context.Context, _ string) (string, error) { return c.declare(ctx).Wait(ctx) })
+				err := scheduler.NewSignal[json.RawMessage](reply.Name()).Send(t.Context(), f.client, f.id, json.RawMessage(c.value))
+				if c.decodes {
+					f.must(err)
+					f.wantResult("pay")
+				} else if !errors.Is(err, scheduler.ErrInvalid) {
+					t.Errorf("Send = %v, want ErrInvalid", err)
+				}
 			})
 		})
 	}
