@@ -48,6 +48,10 @@ func (s workflowStepStore) Step(ctx context.Context, id store.RunID) (*store.Run
 	return s.runs.Get(ctx, id)
 }
 
+func (s workflowStepStore) Dependency(ctx context.Context, id store.RunID) (*store.Run, error) {
+	return s.runs.Get(ctx, id)
+}
+
 func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
 		return s.runs.Await(ctx, id)

@@ -173,7 +173,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 				continue
 			}
 
-			r, err := t.log.Step(ctx, id)
+			r, err := t.log.Dependency(ctx, id)
 			switch {
 			case err != nil:
 				return fmt.Errorf("step %q needs run %v: %w", n.Step.Name, id, err)

@@ -32,7 +32,7 @@ type fakeLog struct {
 func (*fakeLog) CatchUp(context.Context) error         { return nil }
 func (*fakeLog) Level(context.Context) (uint16, error) { return store.FormatLevel, nil }
 
-func (l *fakeLog) Step(_ context.Context, id store.RunID) (*store.Run, error) {
+func (l *fakeLog) Dependency(_ context.Context, id store.RunID) (*store.Run, error) {
 	r := &store.Run{ID: id, State: store.Running, Step: &store.Step{Parent: testRun}}
 	if l.succeeded[id] {
 		r.State = store.Succeeded

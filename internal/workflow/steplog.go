@@ -18,6 +18,9 @@ type StepLog interface {
 	Level(ctx context.Context) (uint16, error)
 	// Step returns the latest record of a step, or [store.ErrNotFound].
 	Step(ctx context.Context, id store.RunID) (*store.Run, error)
+	// Dependency is like Step, but also finds runs outside the workflow. Their
+	// records may hold only the ID and state.
+	Dependency(ctx context.Context, id store.RunID) (*store.Run, error)
 	// Add applies the command atomically. If outdated is true, it had no effect
 	// because a step that it refers to has changed. A lost lease is reported as
 	// worker.ErrLeaseLost.

@@ -74,6 +74,25 @@ func (l workflowStepClient) Step(ctx context.Context, id store.RunID) (*store.Ru
 	return stepOf(res)
 }
 
+// Dependency reads other runs through the Runs service, so that [Authorize] controls
+// access to them. A lease gives access only to the run's own steps.
+func (l workflowStepClient) Dependency(ctx context.Context, id store.RunID) (*store.Run, error) {
+	if step, err := l.Step(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
+		return step, err
+	}
+
+	// Client.Get would flush the steps that the caller is flushing.
+	res := new(pb.RunResponse)
+	if _, err := l.w.client.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Get_FullMethodName, &pb.RunRequest{Run: id[:]}, res); err != nil {
+		return nil, err
+	}
+	run, err := runOf(res.Run)
+	if err != nil {
+		return nil, err
+	}
+	return &store.Run{ID: id, State: store.RunState(run.State)}, nil
+}
+
 func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	r := new(store.Run)
 	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil {

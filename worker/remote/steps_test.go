@@ -162,3 +162,26 @@ func TestWorker_AuthorizesStepTasks(t *testing.T) {
 		return nil
 	}))
 }
+
+func TestWorker_NeedsGetAccessToDependOnOtherRun(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		var other scheduler.Future[string]
+		copyResult := scheduler.NewTask[string, string]("copy")
+		w.startWorker(w.config("worker"), echoHandler, scheduler.WithHandler(copyResult, func(ctx context.Context, _ string) (string, error) {
+			return echo.From(ctx, "echo", other).Wait(ctx)
+		}))
+		other = apitest.Enqueue(t, w.s, echo, "private")
+		result(w, other)
+
+		id := apitest.Enqueue(t, w.s, copyResult, "").ID()
+		time.Sleep(time.Second)
+		if run, err := w.s.Get(t.Context(), id); err != nil || run.Steps != 0 || !strings.Contains(run.Error, "Get is denied") {
+			t.Errorf("Get = %d steps, error %q, %v, want no steps and the denial", run.Steps, run.Error, err)
+		}
+	}, remote.Authorize(func(_ context.Context, a remote.Access) error {
+		if a.Method == "Get" {
+			return errors.New("method Get is denied")
+		}
+		return nil
+	}))
+}
