@@ -86,7 +86,8 @@ func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Wh
 // The step is assumed to clean up after its dependencies ([Needs]), so
 // [Scheduler.RetryNow] repeats those. RetryNow also repeats their dependents, with
 // the original idempotency keys, and logs a warning for any that had succeeded.
-// [KeepDependents] and [RepeatWithNeeds] change that.
+// A child workflow that is repeated keeps the failures that it handled and the
+// winners of its races. [KeepDependents] and [RepeatWithNeeds] change that.
 //
 // The step waits for handlers to stop as with Undo, and is skipped if a dependency
 // has not succeeded. When the workflow fails or is canceled, a dependency that has

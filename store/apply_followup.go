@@ -63,6 +63,10 @@ func (f *runFinalizer) skip(r *Run, reason string) {
 }
 
 func (f *runFinalizer) unblock(r *Run) {
+	if r.Step != nil && r.Step.skipsExecution() {
+		f.finishInherited(r)
+		return
+	}
 	n := *r
 	if st := r.Steps(); st != nil && len(st.Awaits) > 0 {
 		n.More = r.cloneMore()

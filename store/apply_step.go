@@ -70,6 +70,7 @@ func (h *stepCommandHandler) add(a *AddSteps) Result {
 	for i := 0; updatesWaits && i < len(a.Waits.ResumeAfter); i++ {
 		h.blockResumed(r.ID, &a.Waits.ResumeAfter[i])
 	}
+	h.finishInheritedSteps(a.Steps)
 	if r.State.Final() {
 		h.finalizer.startNextCleanupRetry(r.ID)
 	}
@@ -98,6 +99,8 @@ func (h *stepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []*Spec) R
 		case n.Run.ID.millis() != r.ID.millis():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "the ID of a step has the time of its run"}
 		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Run.Debounce != nil || n.Step.When != StepNow && n.Step.Kind != StepTask:
+			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
+		case !n.Step.validInheritance():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !h.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}
@@ -184,7 +187,7 @@ func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStep
 		}
 	}
 	unmet := h.stepIndex.addDependencies(node, n.Open())
-	if unmet == 0 && step.When == StepNow {
+	if unmet == 0 && step.When == StepNow && !step.skipsExecution() {
 		h.finalizer.makeDue(r)
 	}
 	h.runs.publish(nil, r, EventEnqueued)
@@ -207,7 +210,7 @@ func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStep
 		}
 		h.finalizer.finish(r, &end, 0)
 	case StepSignal:
-		if unmet == 0 {
+		if unmet == 0 && !step.skipsExecution() {
 			h.finalizer.receiveBuffered(r)
 		}
 	case StepTask, StepSleep:

@@ -37,6 +37,9 @@ func TestFormat2_WaitRecordsMatchGoldens(t *testing.T) {
 			Inline: true, ResumeAfter: []store.NewStep{{Run: store.NewRun{ID: id(4)}, Met: 1}},
 		},
 		"wait-guarded": &store.StepMore{Guard: store.GuardHandler, Precedes: 1},
+		"wait-inherited": &store.StepMore{Inherited: &store.InheritedOutcome{
+			State: store.Failed, Error: "declined", TimedOut: true, Crash: &store.Attempt{Number: 1, Outcome: store.OutcomeCrashed},
+		}},
 		"wait-held": &store.Steps{
 			Signals:       []store.Signal{{Name: "paid", Value: []byte("1"), CheckedFor: id(1)}},
 			FailedCleanup: []store.FailedCleanup{{Run: id(2), Late: true}},

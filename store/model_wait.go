@@ -122,7 +122,7 @@ type Continuation struct {
 type StepMore struct {
 	// Shape describes the values that a [StepSignal] accepts, as a JSON
 	// prototype: null matches anything, 0 an integer, 0.5 any number, and the
-	// key "*" every member of an object. Keys are lowercase.
+	// key "*" every member of an object. Other keys match case-insensitively.
 	Shape string `msg:"s,omitempty"`
 	// ExpireAt is the expiry, in ns elapsed, that a [StepSignal] inherits from
 	// the withdrawn wait that it replaces.
@@ -139,6 +139,19 @@ type StepMore struct {
 	Precedes uint32 `msg:"b,omitempty"`
 	// Guard is set on a [StepSignal] that other steps depend on.
 	Guard SignalGuard `msg:"g,omitempty"`
+	// Inherited is set on a step that is not executed, because its workflow acted
+	// on the step's outcome before it restarted.
+	Inherited *InheritedOutcome `msg:"i,omitempty"`
+}
+
+// An InheritedOutcome is how a step ended in an earlier execution of its child
+// workflow. The new step ends the same way instead of starting. The outcome is
+// empty for a [StepValue], which is created finished.
+type InheritedOutcome struct {
+	State    RunState `msg:"s,omitempty"` // final, and not Succeeded
+	Error    string   `msg:"e,omitempty"`
+	TimedOut bool     `msg:"t,omitempty"` // see [RunMore]
+	Crash    *Attempt `msg:"c,omitempty"` // the last attempt, if it lost its worker
 }
 
 // Clone returns a shallow copy of m, or an empty StepMore if m is nil.

@@ -200,6 +200,140 @@ func (z *HeldSignal) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Error == "" {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	if z.TimedOut == false {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Crash == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o, err = z.State.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "State")
+			return
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "e"
+			o = append(o, 0xa1, 0x65)
+			o = msgp.AppendString(o, z.Error)
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "t"
+			o = append(o, 0xa1, 0x74)
+			o = msgp.AppendBool(o, z.TimedOut)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			if z.Crash == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Crash.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Crash")
+					return
+				}
+			}
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *InheritedOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			bts, err = z.State.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "State")
+				return
+			}
+		case "e":
+			z.Error, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Error")
+				return
+			}
+		case "t":
+			z.TimedOut, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "TimedOut")
+				return
+			}
+		case "c":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Crash = nil
+			} else {
+				if z.Crash == nil {
+					z.Crash = new(Attempt)
+				}
+				bts, err = z.Crash.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Crash")
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *InheritedOutcome) Msgsize() (s int) {
+	s = 1 + 2 + z.State.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.BoolSize + 2
+	if z.Crash == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Crash.Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Position) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
@@ -368,8 +502,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -398,6 +532,10 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Guard == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Inherited == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -451,6 +589,19 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint8(o, uint8(z.Guard))
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "i"
+			o = append(o, 0xa1, 0x69)
+			if z.Inherited == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Inherited.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Inherited")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -562,6 +713,23 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				}
 				z.Guard = SignalGuard(zb0004)
 			}
+		case "i":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Inherited = nil
+			} else {
+				if z.Inherited == nil {
+					z.Inherited = new(InheritedOutcome)
+				}
+				bts, err = z.Inherited.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Inherited")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -580,7 +748,12 @@ func (z *StepMore) Msgsize() (s int) {
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size
+	s += 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2
+	if z.Inherited == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Inherited.Msgsize()
+	}
 	return
 }
 

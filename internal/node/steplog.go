@@ -52,6 +52,14 @@ func (s workflowStepStore) Dependency(ctx context.Context, id store.RunID) (*sto
 	return s.runs.Get(ctx, id)
 }
 
+func (s workflowStepStore) Inherited(ctx context.Context, name string) (*store.Run, error) {
+	if err := s.replica.Read(ctx); err != nil {
+		return nil, err
+	}
+	upgrade := func(run *store.Run) (*store.Run, error) { return s.runs.withHandledFailures(ctx, run) }
+	return workflow.FindInherited(s.runs.Find, upgrade, s.run, name)
+}
+
 func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
 		return s.runs.Await(ctx, id)

@@ -12,7 +12,7 @@ import (
 func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
 	var runErr error
 	replayed, subject := false, "run "+id.String()
-	if t.history.total > 0 {
+	if t.mayHaveMarkers() {
 		err = t.withLock(ctx, func(logCtx context.Context) error {
 			waitErr, err := t.replayFailedWaitLocked(logCtx, t.scopes.current(ctx), subject)
 			if err != nil {

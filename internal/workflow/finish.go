@@ -90,7 +90,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 		return !t.outcomes.failures[i].original || dropped[t.outcomes.failures[i].steps[0].id]
 	}) && !t.attempt.Ended() && t.attempt.OnOwnGoroutine()
 	if !ambiguous {
-		t.outcomes.selectCauses(causes, dropped, t.history.replaying())
+		t.outcomes.selectCauses(causes, dropped, t.history.inherited, t.history.replaying())
 	}
 	if flushErr := t.flushFinalLocked(ctx); flushErr != nil {
 		// Do not wrap err: if it is permanent, no further attempt would write the
@@ -143,7 +143,7 @@ func (t *StepTracker) Fail(ctx context.Context) error {
 	if t.mismatch {
 		return nil
 	}
-	t.outcomes.selectCauses(nil, t.discardLocked(), t.attempt.Ended() || t.history.replaying())
+	t.outcomes.selectCauses(nil, t.discardLocked(), t.history.inherited, t.attempt.Ended() || t.history.replaying())
 	return t.flushFinalLocked(ctx)
 }
 

@@ -26,6 +26,8 @@ type stepHistory struct {
 	reverted lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
 	policies map[string]StepRerunPolicy // by step name
 
+	inherited lazySet[store.RunID] // steps whose outcomes the handler acted on before the run restarted
+
 	replayProgress
 }
 
@@ -81,6 +83,9 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 		h.stale.add(latest.ID) // dependents are always declared later
 	}
 	if generation == h.generation || !h.repeats(latest) {
+		if latest.Step.Inherited() != nil {
+			h.inherited.add(latest.ID)
+		}
 		return stepLookupResult{id: latest.ID, record: latest}, nil
 	}
 
@@ -129,6 +134,8 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	case r.State == store.Succeeded:
 		// The marker of a failed wait is itself a successful step.
 		return h.cleanedUp(r) || h.hasRevertedNeed(r) && !r.Spec.AtMostOnce || r.Step.Kind == store.StepValue && h.causes[r.ID]
+	case r.Step.Inherited() != nil && !missedInheritance(r):
+		return h.causes[r.ID]
 	default:
 		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
 	}

@@ -36,8 +36,12 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 			return err
 		}
 		t.outcomes.markProgress()
-		if found.record != nil {
-			out, err = t.replayInlineLocked(logCtx, t.scopes.current(ctx), found.record)
+		record, err := t.valueRecordLocked(logCtx, name, found, store.Failed)
+		if err != nil {
+			return err
+		}
+		if record != nil {
+			out, err = t.replayInlineLocked(logCtx, t.scopes.current(ctx), record)
 			return err
 		}
 		if err := t.prepareInlineLocked(logCtx); err != nil {

@@ -41,8 +41,14 @@ func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 // value for replay, or nil.
 func (t *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
 	found, err := t.history.find(ctx, t.history.id(name), name, inserted)
-	return found.record, err
+	if err != nil {
+		return nil, err
+	}
+	return t.valueRecordLocked(ctx, name, found, store.Succeeded)
 }
+
+// mayHaveMarkers reports whether the run can have markers from before this attempt.
+func (t *StepTracker) mayHaveMarkers() bool { return t.history.total > 0 || t.restarted() }
 
 // A stepFailureRecord is the stored result of a failed inline step or wait.
 type stepFailureRecord struct {
@@ -135,8 +141,12 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 		if err != nil {
 			return err
 		}
+		r, err := t.valueRecordLocked(logCtx, name, found, store.Succeeded)
+		if err != nil {
+			return err
+		}
 
-		if r := found.record; r == nil {
+		if r == nil {
 			if !t.history.mayHavePassed() {
 				version = latest
 			}

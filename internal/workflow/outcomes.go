@@ -130,8 +130,8 @@ func (t *failureTracker) quotedBy(text string) (indexes []int) {
 //
 // Other failures count if the handler saw them after its last step and after
 // returned[0]. During a replay, they do not count if an earlier attempt had
-// recovered from them.
-func (t *failureTracker) selectCauses(returned []int, dropped lazySet[store.RunID], replaying bool) {
+// recovered from them. The same holds for the failures of inherited steps.
+func (t *failureTracker) selectCauses(returned []int, dropped, inherited lazySet[store.RunID], replaying bool) {
 	from := t.passed
 	if len(returned) > 0 {
 		from = max(from, returned[0])
@@ -140,12 +140,12 @@ func (t *failureTracker) selectCauses(returned []int, dropped lazySet[store.RunI
 	t.causes = nil
 	for i, f := range t.failures {
 		_, isCause := slices.BinarySearch(returned, i)
-		if !isCause && i < from {
+		if !isCause && (i < from || inherited[f.steps[0].id]) {
 			continue
 		}
 		for _, s := range f.steps {
 			delete(t.unsaved, s.number)
-			stored := t.handled.Has(s.number) || s.number == 0 && !dropped[s.id]
+			stored := t.handled.Has(s.number) || inherited[s.id] || s.number == 0 && !dropped[s.id]
 			if stored && (isCause || !replaying) && len(t.causes) < maxCauses {
 				t.causes = append(t.causes, s.id)
 			}

@@ -41,7 +41,7 @@ func (t *StepTracker) SetRerunPolicy(name string, p StepRerunPolicy) {
 func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
-	case r == nil && t.run.Step != nil && !t.run.Step.First.IsZero() && !t.history.policies[step.Name].WithNeeds:
+	case r == nil && t.restarted() && !t.history.policies[step.Name].WithNeeds:
 		// A child workflow that started over with its original key passes that on.
 		if ok, err := t.atLevel2Locked(ctx); !ok {
 			return found.first, err

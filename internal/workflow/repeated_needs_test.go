@@ -150,10 +150,15 @@ var idempotent = scheduler.NewTask[string, string]("idempotent")
 func (f *fixture) idempotentHandler() scheduler.Option {
 	var keys sync.Map
 	return scheduler.WithHandler(idempotent, func(ctx context.Context, name string) (string, error) {
-		if _, seen := keys.LoadOrStore(scheduler.Current(ctx).IdempotencyKey(), true); seen {
+		key := scheduler.Current(ctx).IdempotencyKey()
+		if _, done := keys.Load(key); done {
 			return name, nil
 		}
-		return f.do(ctx, name)
+		out, err := f.do(ctx, name)
+		if err == nil {
+			keys.Store(key, true)
+		}
+		return out, err
 	})
 }
 

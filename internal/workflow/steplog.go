@@ -21,6 +21,9 @@ type StepLog interface {
 	// Dependency is like Step, but also finds runs outside the workflow. Their
 	// records may hold only the ID and state.
 	Dependency(ctx context.Context, id store.RunID) (*store.Run, error)
+	// Inherited returns the record of the named step from before the run restarted,
+	// or [store.ErrNotFound]; see [FindInherited]. It requires format level 2.
+	Inherited(ctx context.Context, name string) (*store.Run, error)
 	// Add applies the command atomically. If outdated is true, it had no effect
 	// because a step that it refers to has changed. A lost lease is reported as
 	// worker.ErrLeaseLost.

@@ -46,6 +46,8 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
 		if race, err = t.reserveNameLocked(logCtx, name, sequential); race.record != nil {
 			winner, err = t.replayWaitAnyLocked(logCtx, race.record, ids)
+		} else if err == nil {
+			winner, err = t.inheritedWinnerLocked(logCtx, name, race, ids)
 		}
 		return err
 	})
@@ -56,11 +58,21 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 		return winner, err
 	}
 
-	runs, winner, err := t.waitFirst(ctx, race.id, ids)
+	var runs []*store.Run
+	if winner < 0 {
+		runs, winner, err = t.waitFirst(ctx, race.id, ids)
+	} else { // the winner is known, but is being repeated
+		_, _, err = t.waitFirst(ctx, race.id, ids[winner:winner+1])
+	}
 	if err != nil {
 		return -1, err
 	}
-	err = t.withLock(ctx, func(logCtx context.Context) error {
+	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if runs == nil {
+			if runs, err = t.readStepsLocked(logCtx, ids); err != nil {
+				return err
+			}
+		}
 		if err := t.finishWaitAnyLocked(logCtx, runs, winner); err != nil {
 			return err
 		}
@@ -74,7 +86,8 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 	return winner, err
 }
 
-func (t *StepTracker) replayWaitAnyLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
+// recordedWinnerLocked returns the index in ids of the step that a race's marker names.
+func (t *StepTracker) recordedWinnerLocked(marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
 		return -1, mismatchErrorf("step %q was recorded as another kind of step, but this release uses its name for WaitAny", marker.Step.Name)
@@ -83,7 +96,14 @@ func (t *StepTracker) replayWaitAnyLocked(ctx context.Context, marker *store.Run
 	if winner < 0 {
 		return -1, mismatchErrorf("step %q finished first in WaitAny %q, but this release no longer passes it to WaitAny", name, marker.Step.Name)
 	}
+	return winner, nil
+}
 
+func (t *StepTracker) replayWaitAnyLocked(ctx context.Context, marker *store.Run, ids []store.RunID) (int, error) {
+	winner, err := t.recordedWinnerLocked(marker, ids)
+	if err != nil {
+		return -1, err
+	}
 	if err := t.activateWaitsLocked(ctx, ids); err != nil {
 		return -1, err
 	}
@@ -116,7 +136,7 @@ func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []
 		if runs, err = t.readStepsLocked(logCtx, ids); err != nil {
 			return err
 		}
-		if t.history.total > 0 && ctx.Done() != t.attempt.Context().Done() {
+		if t.mayHaveMarkers() && ctx.Done() != t.attempt.Context().Done() {
 			if waitErr, err = t.replayFailedWaitLocked(logCtx, t.scopes.current(ctx), t.declared[subject]); waitErr != nil || err != nil {
 				t.observeFailedWaitLocked(waitErr, runs)
 				return err

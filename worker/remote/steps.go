@@ -93,6 +93,14 @@ func (l workflowStepClient) Dependency(ctx context.Context, id store.RunID) (*st
 	return &store.Run{ID: id, State: store.RunState(run.State)}, nil
 }
 
+func (l workflowStepClient) Inherited(ctx context.Context, name string) (*store.Run, error) {
+	res, err := l.call(ctx, callTimeout, &pb.StepsRequest{Ask: &pb.StepsRequest_Inherited{Inherited: name}})
+	if err != nil {
+		return nil, err
+	}
+	return stepOf(res)
+}
+
 func stepOf(res *pb.StepsResponse) (*store.Run, error) {
 	r := new(store.Run)
 	if _, err := r.UnmarshalMsg(res.Record); err != nil || r.Spec == nil {
@@ -203,6 +211,11 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 		}
 		res.Last = last
 		return res, err
+	case *pb.StepsRequest_Inherited:
+		if step, err = log.Inherited(ctx, ask.Inherited); err == nil {
+			res.Record, err = step.MarshalMsg(nil)
+		}
+		return res, err
 	case *pb.StepsRequest_Get:
 		step, err = log.Step(ctx, runID(ask.Get))
 	case *pb.StepsRequest_Await:
@@ -270,6 +283,11 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
+		if outcome := n.Step.Inherited(); outcome != nil {
+			if outcome.Error = worker.CutError(outcome.Error); outcome.Crash != nil {
+				outcome.Crash.Error = worker.CutError(outcome.Crash.Error)
+			}
+		}
 		if err := errors.Join(runspec.CheckName("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), runspec.CheckPayload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
 			return nil, err
 		}

@@ -2306,6 +2306,7 @@ type StepsRequest struct {
 	//	*StepsRequest_Live
 	//	*StepsRequest_Level
 	//	*StepsRequest_BroadcastTargets
+	//	*StepsRequest_Inherited
 	Ask           isStepsRequest_Ask `protobuf_oneof:"ask"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2432,6 +2433,15 @@ func (x *StepsRequest) GetBroadcastTargets() bool {
 	return false
 }
 
+func (x *StepsRequest) GetInherited() string {
+	if x != nil {
+		if x, ok := x.Ask.(*StepsRequest_Inherited); ok {
+			return x.Inherited
+		}
+	}
+	return ""
+}
+
 type isStepsRequest_Ask interface {
 	isStepsRequest_Ask()
 }
@@ -2464,6 +2474,10 @@ type StepsRequest_BroadcastTargets struct {
 	BroadcastTargets bool `protobuf:"varint,21,opt,name=broadcast_targets,json=broadcastTargets,proto3,oneof"` // lists the workers that match the run, if it is a broadcast
 }
 
+type StepsRequest_Inherited struct {
+	Inherited string `protobuf:"bytes,22,opt,name=inherited,proto3,oneof"` // step name; returns its record from before the run restarted, if that outcome stands
+}
+
 func (*StepsRequest_Add) isStepsRequest_Ask() {}
 
 func (*StepsRequest_Get) isStepsRequest_Ask() {}
@@ -2478,9 +2492,11 @@ func (*StepsRequest_Level) isStepsRequest_Ask() {}
 
 func (*StepsRequest_BroadcastTargets) isStepsRequest_Ask() {}
 
+func (*StepsRequest_Inherited) isStepsRequest_Ask() {}
+
 type StepsResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
-	Record           []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`                                              // get, await: the encoded step
+	Record           []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`                                              // get, await, inherited: the encoded step
 	Missed           bool                   `protobuf:"varint,2,opt,name=missed,proto3" json:"missed,omitempty"`                                             // add: nothing was added, because a dependency has already finished
 	Live             [][]byte               `protobuf:"bytes,3,rep,name=live,proto3" json:"live,omitempty"`                                                  // step IDs, ordered by number
 	Last             uint32                 `protobuf:"varint,4,opt,name=last,proto3" json:"last,omitempty"`                                                 // last step number if more may follow, otherwise 0
@@ -3681,7 +3697,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05queue\x18\x04 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04back\x18\x05 \x01(\bR\x04back\"$\n" +
 	"\fWaitResponse\x12\x14\n" +
-	"\x05again\x18\x01 \x01(\bR\x05again\"\x8e\x02\n" +
+	"\x05again\x18\x01 \x01(\bR\x05again\"\xae\x02\n" +
 	"\fStepsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x10\n" +
 	"\x03run\x18\x02 \x01(\fR\x03run\x12\x14\n" +
@@ -3692,7 +3708,8 @@ const file_workers_proto_rawDesc = "" +
 	"\x06cancel\x18\a \x01(\fH\x00R\x06cancel\x12\x14\n" +
 	"\x04live\x18\b \x01(\rH\x00R\x04live\x12\x16\n" +
 	"\x05level\x18\x14 \x01(\bH\x00R\x05level\x12-\n" +
-	"\x11broadcast_targets\x18\x15 \x01(\bH\x00R\x10broadcastTargetsB\x05\n" +
+	"\x11broadcast_targets\x18\x15 \x01(\bH\x00R\x10broadcastTargets\x12\x1e\n" +
+	"\tinherited\x18\x16 \x01(\tH\x00R\tinheritedB\x05\n" +
 	"\x03ask\"\xaa\x01\n" +
 	"\rStepsResponse\x12\x16\n" +
 	"\x06record\x18\x01 \x01(\fR\x06record\x12\x16\n" +
@@ -3947,6 +3964,7 @@ func file_workers_proto_init() {
 		(*StepsRequest_Live)(nil),
 		(*StepsRequest_Level)(nil),
 		(*StepsRequest_BroadcastTargets)(nil),
+		(*StepsRequest_Inherited)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

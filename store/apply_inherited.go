@@ -1,0 +1,46 @@
+package store
+
+// Inherited returns the outcome that the step takes from an earlier execution of its
+// workflow, or nil.
+func (s *Step) Inherited() *InheritedOutcome {
+	if s.More == nil {
+		return nil
+	}
+	return s.More.Inherited
+}
+
+// skipsExecution reports whether the step is to finish with an inherited outcome
+// rather than start.
+func (s *Step) skipsExecution() bool { return s.Kind != StepValue && s.Inherited() != nil }
+
+// validInheritance reports whether the step can finish with its inherited outcome, if any.
+func (s *Step) validInheritance() bool {
+	return !s.skipsExecution() || s.When == StepNow && s.Inherited().State.Final() && s.Inherited().State != Succeeded
+}
+
+// finishInheritedSteps finishes the new steps that inherit an outcome. It runs after
+// all steps of a command exist, so that the outcomes reach their dependents.
+//
+// A step fails or expires only after its dependencies have succeeded, and the handler
+// may rely on that, so such a step still waits for them.
+func (h *stepCommandHandler) finishInheritedSteps(steps []NewStep) {
+	for i := range steps {
+		if !steps[i].Step.skipsExecution() {
+			continue
+		}
+		state := steps[i].Step.Inherited().State
+		if r := h.runs.LiveRun(steps[i].Run.ID); r != nil && (r.Step.node.unmet == 0 || state == Canceled || state == Skipped) {
+			h.finalizer.finishInherited(r)
+		}
+	}
+}
+
+func (f *runFinalizer) finishInherited(r *Run) {
+	outcome := r.Step.Inherited()
+	n := r.mutableCopy()
+	n.State, n.More.Error, n.More.TimedOut = outcome.State, outcome.Error, outcome.TimedOut
+	if outcome.Crash != nil {
+		n.More.Attempts = []Attempt{*outcome.Crash}
+	}
+	f.finish(r, &n, 0)
+}
