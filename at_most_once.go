@@ -6,18 +6,18 @@ import "errors"
 // its side effects may or may not have happened.
 var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 
-// AtMostOnce never repeats the run automatically, for side effects that cannot be
-// made idempotent. Any error or timeout fails it. If a crash or shutdown interrupts
-// it, it fails with [ErrInterrupted], and [Run].OutcomeUnknown is set.
+// AtMostOnce prevents automatic retries of a run whose side effects cannot be made
+// idempotent. Any error or timeout fails the run. If a crash or shutdown interrupts
+// the run, it fails with [ErrInterrupted], and [Run].OutcomeUnknown is set.
 //
-// The handler is called again only if it returns [Snooze], if the run or its
-// workflow is retried manually, or after restoring a backup from before its start.
-// A step with an unknown outcome must be named; see [Scheduler.RetrySteps].
+// The handler is called again only after a [Snooze], a manual retry of the run or its
+// workflow, or a restore of a backup taken before the run started. To retry a workflow
+// step whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
 //
-// AtMostOnce overrides a task's default [Retry] and requires format level 2. It
-// returns an [*OptionConflictError] with [Preemptible], [Broadcast] or a Retry of
-// several attempts. So do workflow functions in its handler, because workflow
-// handlers are replayed: set the option on a step instead.
+// AtMostOnce overrides a task's default [Retry] and requires format level 2. Combining
+// it with [Preemptible], [Broadcast] or a Retry of several attempts is an
+// [*OptionConflictError]. So is calling a workflow function in the handler, because
+// workflow handlers are replayed; set the option on a step instead.
 func AtMostOnce() RunOption {
 	return runOption(func(s *runSettings) { s.spec.AtMostOnce = true })
 }

@@ -41,7 +41,6 @@ type broadcastCoordinator struct {
 	sessions map[runspec.WorkerID]uint64 // current session of each live worker
 }
 
-// coordinateBroadcast is a workflow that runs one step per worker and collects the results.
 func coordinateBroadcast(ctx context.Context, input json.RawMessage) ([]ShardResult[json.RawMessage], error) {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
@@ -86,9 +85,9 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	return err
 }
 
-// runShards runs a broadcast's shards, one workflow step per worker, and returns
-// the finished runs in shard order. The coordinator is suspended while it waits,
-// because the shard on its own worker may need the resources it holds.
+// runShards runs one workflow step (shard) per worker and returns the finished runs in
+// shard order. The coordinating run is suspended while it waits, to free its resources
+// for the shard that executes on the same worker.
 func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
 	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
 	ids := make([]store.RunID, len(c.workers))
@@ -153,6 +152,4 @@ func (c *broadcastCoordinator) join(ctx context.Context, shards []*store.Run) ([
 	return results, errors.Join(errs...)
 }
 
-// lostShard reports whether r is a broadcast step that was canceled because its
-// worker was lost.
 func (r *Run) lostShard() bool { return r.State == Canceled && r.Error == runspec.LostShardError }

@@ -98,11 +98,11 @@ func BlackoutWindow(expr string, length time.Duration) Calendar {
 }
 
 // ICS returns a calendar of the events in an iCalendar file (RFC 5545), with moved
-// and canceled occurrences applied. Dates and floating times use the trigger's zone.
+// and canceled occurrences applied. Dates and times without a zone use the trigger's.
 // Holiday feeds often list ordinary working days too; use [ICSEvents] to omit them.
 //
-// A schedule stores only the event times. The limits are 4 MiB for the file,
-// 256 KiB for its times, daily recurrence and 20,000 occurrences per year.
+// The file may be up to 4 MiB. A schedule stores only the event times, up to 256 KiB.
+// Events may recur at most daily, with at most 20,000 occurrences per year.
 func ICS(file []byte) Calendar { return ICSEvents(file, ICSFilter{}) }
 
 // An ICSFilter selects events of an iCalendar file. A pattern is text to find in
@@ -159,8 +159,8 @@ func WithCalendar(name string, c Calendar) Option {
 // [NamedCalendar]. Schedules that use it recompute their next tick immediately;
 // recorded outcomes do not change.
 //
-// Avoid editing past dates: [Scheduler.Ticks] and pending catch-ups expand spans of
-// ticks using the current calendar.
+// Avoid editing past dates. [Scheduler.Ticks] and pending catch-ups use the current
+// calendar to work out which ticks fell within a past time range.
 //
 // Errors: [ErrInvalid] and the common write errors.
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {

@@ -15,18 +15,17 @@ import (
 // The key, of at most 255 bytes, is scoped to the task, queue and tenant.
 //
 // Runs of a key execute in order, and the last input is never lost:
-//   - Until the run is assigned to a worker, each call replaces its input and
-//     options, except its [Key], and returns its ID.
-//   - Later calls merge into one follow-up run, which waits for the first. If the
-//     first returns an error, it is canceled rather than retried, unless it has
-//     steps.
+//   - Until the run is assigned to a worker, each call returns the run's ID and
+//     replaces the run's input and all options except [Key].
+//   - Later calls merge into one follow-up run, which waits for the first run. If the
+//     first run then returns an error and has no steps, it is canceled, not retried.
 //   - With a zero delay, the first call runs immediately and later ones cause
 //     exactly one more run.
 //
-// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID]
-// makes that idempotent for the cluster's next 250,000 runs and calls. A merged
-// call's ID never becomes a run, so the repeat returns the key's newest unfinished
-// run. If there is none, it returns [ErrConflict], and [Scheduler.EnqueueEach]
+// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID] makes
+// the repeat idempotent for the cluster's next 250,000 runs and calls. If the original
+// call was merged, no run has its ID, so the repeat returns the key's newest unfinished
+// run. If there is none, the repeat returns [ErrConflict], and [Scheduler.EnqueueEach]
 // reports a duplicate of the run that the call was merged into.
 //
 // Debounce requires format level 2. Using it with [Unique], [In], [At] or an
@@ -46,16 +45,13 @@ func DebounceMaxDelay(d time.Duration) RunOption {
 	})
 }
 
-// debounceOption is the option that [Debounce] returns. It has its own type so that
-// the fast path in [Call.withFastPath] can recognize it.
+// debounceOption is a distinct type so that [Call.withFastPath] can recognize [Debounce].
 type debounceOption store.Debounce
 
 func (o *debounceOption) applyRun(s *runSettings)          { s.debounce = (*store.Debounce)(o) }
 func (o *debounceOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, o) }
 func (o *debounceOption) applyStep(s *stepSettings)        { s.run = append(s.run, o) }
 
-// checkDebounce validates the debounce settings d, which may be nil, against the
-// other options in s.
 func (s *runSettings) checkDebounce(d *store.Debounce) error {
 	switch {
 	case d == nil:

@@ -25,8 +25,8 @@ const DefaultAttempts = 25
 // Deprecated: Omit [WithMaxPayload].
 const DefaultMaxPayload = defaultMaxPayload
 
-// DefaultDrainTimeout is the default drain timeout of release a39920b. It keeps
-// its value, although the default is now five seconds.
+// DefaultDrainTimeout is how long shutdown waited for handlers by default in an earlier
+// release (commit a39920b). The default is now five seconds.
 //
 // Deprecated: Pass a duration to [WithDrainTimeout].
 const DefaultDrainTimeout = 30 * time.Second
@@ -61,7 +61,7 @@ type Declaration = Option
 // Deprecated: Use [Finding].
 type ScheduleFinding = Finding
 
-// Trial configures a canary. The expression Canary(Trial{...}) is a conversion.
+// Trial is the former name of Canary. Code that writes Canary(Trial{...}) still compiles.
 //
 // Deprecated: Use [Canary] directly as a schedule option.
 type Trial = Canary
@@ -173,8 +173,6 @@ func (x *Execution) Yield() (resume func(ctx context.Context) error) { return x.
 // an unset ID.
 func (id RunID) Valid() bool { return store.RunID(id).Valid() }
 
-// setClosedGate fills the deprecated fields Gate and Until with the first reason why
-// the run cannot start.
 func (e *Explanation) setClosedGate() {
 	for _, g := range e.Gates {
 		if !g.Open {

@@ -115,8 +115,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	return e.Runs, res, err
 }
 
-// inheritTenant makes runs enqueued from a handler default to the tenant of the
-// handler's run. It returns calls with that tenant set on each call that has none.
+// inheritTenant returns calls with missing tenants set to that of the run in ctx, if any.
 func inheritTenant(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {
@@ -131,9 +130,9 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue validates calls and builds the command that enqueues them, storing
-// identical run options once. Set fromLocalHandler if the caller may be one of this
-// scheduler's handlers: reusing that handler's run ID is then an error.
+// newEnqueue validates calls and builds the command that enqueues them. Set
+// fromLocalHandler if ctx may belong to one of this scheduler's handlers. A call that
+// reuses the ID of that handler's run is then rejected.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)

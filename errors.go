@@ -106,7 +106,6 @@ func toPublicError(err error) error {
 	return errorWithExportedType{err, typed}
 }
 
-// An errorWithExportedType adds an exported error type to an error's chain.
 type errorWithExportedType struct {
 	error
 	typed error

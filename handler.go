@@ -80,8 +80,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError prepares a handler's error for storage. If an [AtMostOnce] handler
-// failed to decode something, it makes the error permanent to prevent a retry.
+// handlerError prepares a handler's error for storage. Decoding errors are normally
+// retried, so it makes them permanent for an [AtMostOnce] run, whose handler has run.
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -200,7 +200,7 @@ func (x *Execution) Client() Client { return x.attempt.Host().(Client) }
 func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 
 // IdempotencyKey returns a key that external services can use to deduplicate the
-// run's side effects. It is the run ID, so it is stable across attempts.
+// run's side effects. It is the run's original ID, so it is stable across attempts.
 //
 // Retrying a workflow recreates its failed steps as new runs with their original
 // keys. A step gets a new key only if it, or a child workflow that contains it, was
@@ -231,17 +231,17 @@ func (x *Execution) ScheduledAt() time.Time {
 	return x.attempt.ScheduledAt().In(loadZoneOrUTC(x.attempt.Run().Spec.Zone))
 }
 
-// Since returns the start of the period that a scheduled run should process, which
+// Since returns the start of the period that a scheduled run should process. The period
 // ends at [Execution.ScheduledAt]. Use it for incremental jobs such as exports.
 //
-// It is the ScheduledAt of the schedule's last successful run, so missed, skipped,
+// Since is the ScheduledAt of the schedule's last successful run, so missed, skipped,
 // merged and failed ticks leave no gaps. The value is fixed when the run is
 // created, and is zero for unscheduled runs. Special cases:
-//   - Until a run succeeds, the period starts one tick before the schedule's first,
-//     or at the schedule's creation if that tick cannot be computed.
+//   - Until a run succeeds, Since is the trigger time that precedes the schedule's first
+//     tick, or the schedule's creation time if that cannot be computed.
 //   - A backfilled run covers the period before its own tick.
 //   - The period of a late tick is empty if a later manual run has covered it.
-//   - Since is zero if only a [Custom] trigger could compute the previous tick.
+//   - Since is zero if finding the previous tick would require a [Custom] trigger.
 //   - Periods can overlap under [OverlapAllow], and when a run is backfilled or
 //     manually retried after a later one succeeded.
 func (x *Execution) Since() time.Time {
@@ -313,18 +313,18 @@ func (x *Execution) Output() io.Writer { return x.attempt.Output() }
 func (x *Execution) String() string { return x.attempt.String() }
 
 // WithBatch registers a handler that processes up to n runs per call, for bulk APIs
-// or GPU inference. Once its first run can start, a batch waits up to wait for
-// more. n is at most 1,000 and wait at most one minute.
+// or GPU inference. Once a batch's first run can start, wait limits how long the batch
+// collects more runs. n is at most 1,000 and wait at most one minute.
 //
-// f returns one result per input, in order. An error fails every run unless it is a
-// [BatchError]. Runs are retried, canceled and listed individually. A run on its
-// last attempt, whether through errors or crashes, executes alone so that another
-// run's input cannot fail it permanently.
+// f returns one result per input, in order. Any error other than a [BatchError] fails
+// every run. Runs are retried, canceled and listed individually. A run that one more
+// error or crash would fail permanently executes alone, so that another run's input
+// cannot cause that failure.
 //
-// A batch occupies one [WithConcurrency] slot, but each run counts toward its
-// queue's limit. Only runs with equal [Timeout] and [Priority] share a batch.
-// Single-attempt runs are barely prefetched, so their batches are limited to about
-// the worker's concurrency. ctx is canceled once every run in the batch has been stopped.
+// A batch occupies one [WithConcurrency] slot, but each run counts toward its queue's
+// limit. Only runs with equal [Timeout] and [Priority] share a batch. A worker fetches
+// few single-attempt runs in advance, so their batches are limited to about the
+// worker's concurrency. ctx is canceled once every run in the batch has been stopped.
 //
 // Inside f, use [CurrentBatch]; [Current] returns nil. [WithMiddleware] wraps each
 // run rather than the batch.
@@ -349,7 +349,7 @@ func batchOption(handler func() Option) Option {
 	})
 }
 
-// maxBatch is the largest [WithBatch] size. A worker can lease far more runs.
+// maxBatch is the largest [WithBatch] size, well below the runs a worker can hold.
 const maxBatch = 1000
 
 // A BatchError reports partial failure from a [WithBatch] handler. It has one

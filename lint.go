@@ -81,10 +81,10 @@ func (s *Scheduler) Lint(ctx context.Context, declared ...Option) (found []Findi
 	return s.lint(ctx, p, started)
 }
 
-// PreviewSchedule is a dry run of [Scheduler.DefineSchedule] and returns the same
-// errors. It returns the resulting schedule, without a version, and its
-// [Scheduler.Lint] findings. Reasons to reject the schedule as a whole, such as an
-// unknown task, are reported as findings.
+// PreviewSchedule is a dry run of [Scheduler.DefineSchedule]. It returns the resulting
+// schedule, without a version, and its [Scheduler.Lint] findings. Errors are as for
+// DefineSchedule, except that reasons to reject the schedule as a whole, such as an
+// unknown task, are returned as findings instead.
 func (s *Scheduler) PreviewSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (sc Schedule, found []Finding, err error) {
 	defer annotate(&err, "preview schedule %q", id)
 	if version < 0 {
@@ -158,9 +158,9 @@ func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconc
 	return p, started, err
 }
 
-// with returns the configuration for a dry run of the options in declared. Before
-// Start, it also includes all of c's schedules. After Start, it includes c's other
-// schedule files and sources only if declared has one, since they are applied together.
+// with returns the schedule declarations for a dry run of the options in declared.
+// Before Start, it adds all of c's declarations. After Start, it adds c's schedule files
+// and sources only if declared includes a file or source, as they are applied as one set.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

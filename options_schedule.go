@@ -11,14 +11,14 @@ import (
 // WithSchedule declares a schedule, which is created or updated at startup; see
 // [Scheduler.Schedule].
 //
-// A declaration is applied only when it is new or has changed. Runtime edits,
-// rollbacks and canary outcomes therefore survive a restart with the same
-// declaration, and the difference is logged. A deleted schedule is recreated. One
+// A declaration is applied only when it is new or has changed. Runtime edits, rollbacks
+// and canary outcomes therefore survive a restart with the same declaration, and the
+// difference is logged. A declared schedule that was deleted is recreated. A schedule
 // that is no longer declared keeps running unless [WithPrune] is set.
 //
-// Runs that have never started, including catch-up runs, receive the new input and
-// options. Queued ticks still run after a trigger change, unless it switches
-// between wall-clock times and an interval.
+// When a change is applied, runs that have never started, including catch-up runs,
+// receive the new input and options. Queued ticks still run after a trigger change,
+// unless the trigger switches between wall-clock times and an interval.
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
@@ -57,10 +57,10 @@ func WithZone(name string) Option {
 	})
 }
 
-// WithApp names the application that owns the declared schedules and sets its
-// generation, which must increase with every release. An older generation that
-// restarts during a rollout does not overwrite newer declarations, and logs the
-// ones it skips. A rollback therefore also needs a higher generation.
+// WithApp names the application that owns the declared schedules. generation is a
+// release number, which must increase with every release, even a rollback. If a node
+// of an older generation restarts during a rollout, it does not overwrite the newer
+// generation's declarations, and logs the ones it skips.
 //
 // Applications that share a cluster need distinct names. Otherwise each treats the
 // others' schedules as its own obsolete ones.

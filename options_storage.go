@@ -23,9 +23,9 @@ func WithDataDir(dir string) Option {
 }
 
 // WithLog selects the Raft log store; for example, boltlog.Open uses
-// hashicorp/raft-boltdb. The default uses preallocated segments, with one write and
-// one fsync per entry. An existing data directory cannot switch stores, and
-// [Restore] always creates segments. Nodes in a cluster may differ.
+// hashicorp/raft-boltdb. The default store uses preallocated segment files, with one
+// write and one fsync per entry. An existing data directory cannot switch stores, and
+// [Restore] always uses the default. Nodes in a cluster may use different stores.
 func WithLog(open func(dir string) (cluster.LogStore, error)) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if open == nil {
@@ -116,14 +116,14 @@ func WithDiskReserve(bytes int64) Option {
 	})
 }
 
-// WithBackups writes a backup to dir at the given interval and retains the newest
-// keep. It also archives the Raft log once per second, so [Scheduler.At] and
-// [RestoreAt] can reach any time since the oldest backup. It requires
-// [WithDataDir], and dir should be on another disk. The interval carries over restarts.
+// WithBackups periodically writes a backup to dir. every is the interval, which carries
+// over restarts, and keep is the number of backups to retain. The Raft log is also
+// archived once per second, so [Scheduler.At] and [RestoreAt] can reach any time since
+// the oldest backup. It requires [WithDataDir], and dir should be on another disk.
 //
 // In a cluster, one node with this option is enough; a second fills gaps in the
-// archive. Nodes may share dir. Each deletes only its own files, and those of
-// former members that are older than keep intervals.
+// archive. Nodes may share dir. Each node deletes only its own files, and former
+// members' files that are older than keep × every.
 //
 // Files go in a subdirectory named after the cluster ID. A backup is named by UTC
 // time, log index and node, as in 20260102T030405Z-4711-a.backup, and gets that
@@ -135,7 +135,7 @@ func WithDiskReserve(bytes int64) Option {
 // Linux, macOS and FreeBSD, only while 256 MiB remain free). Beyond that the
 // archive has a gap, which Health reports, and a new backup starts immediately.
 //
-// To restore, stop all nodes and set their data directories aside. Call [RestoreAt]
+// To restore, stop all nodes and move their data directories away. Call [RestoreAt]
 // with an empty directory and one node's ID, and start that node. Then start the
 // others with empty directories; they join automatically.
 func WithBackups(dir string, every time.Duration, keep int) Option {
@@ -154,15 +154,15 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 
 // WithAutoRestore restores the latest backup when the data directory is empty,
 // instead of creating an empty scheduler. It uses [WithBackups] or the off-site
-// backups of package offsite, whichever is newer. Without this option, starting
-// empty next to existing backups logs an error and is reported by [Health].
+// backups of package offsite, whichever is newer. Without this option, a node that
+// starts empty although backups exist logs an error, which [Health] also reports.
 //
 // In a cluster, only the peer with the lowest ID restores, and only if every peer
 // is empty. Any other empty node joins the cluster as usual.
 //
 // [Scheduler.Start] starts empty if there are no backups, and fails if they are
-// unreachable, corrupt or ambiguous. It waits while another instance keeps
-// writing them, but cannot detect an idle one: stop the old instance first.
+// unreachable, corrupt or ambiguous. Stop the old instance first: Start waits while
+// that instance is still writing backups, but cannot detect it while it is idle.
 func WithAutoRestore() Option {
 	return optionFunc(func(c *schedulerConfig) { c.AutoRestore = true })
 }

@@ -93,12 +93,11 @@ func WithDrainTimeout(d time.Duration) Option {
 // WithMiddleware wraps every attempt on this node in f. If the option is repeated,
 // the first function is outermost. [Current] identifies the run.
 //
-// next runs the handler and returns its error, or an input decoding error. It must
-// be called on f's goroutine, with a context derived from ctx. The error that f
-// returns decides the attempt: nil means success, without a result if next failed
-// or was not called. Not every error is a failure; see [IsSnooze] and the context
-// causes [ErrShutdown] and [ErrCanceled]. Panics propagate through f, which may
-// recover them.
+// next runs the handler and returns its error, or an input decoding error. Call next on
+// f's goroutine, with a context derived from ctx. f's error is the attempt's outcome. If
+// f returns nil although next failed or was not called, the run succeeds with no result.
+// Not every error is a failure; see [IsSnooze] and the context causes [ErrShutdown] and
+// [ErrCanceled]. Panics propagate through f, which may recover them.
 //
 // If a workflow is suspended during a long wait, next does not return and only
 // deferred calls run. A deadline set by f also applies to such waits, so prefer

@@ -71,14 +71,14 @@ func Preemptible() RunOption {
 // the given version, and the rest to other workers. A worker's version is its
 // "version" label ([WithLabel]) or, failing that, its [WithApp] generation.
 //
-// c.Share selects whole tenants, and c.Tenants are always selected. Runs without a
-// tenant are selected individually, and their retries stay on the same side. If one
-// side has no live workers, the other takes its runs. c.Runs must be zero.
+// The canary gets all runs of the fraction c.Share of tenants, and of c.Tenants. Runs
+// without a tenant are selected individually, and retried on the same group of workers.
+// If either group has no live workers, the other takes its runs. c.Runs must be zero.
 //
 // An attempt counts against the canary if it fails, exceeds c.MaxLatency or loses
 // its worker, unless the worker was draining or the handler was waiting for another
-// run. After more than c.Failures such attempts, the version gets no runs while
-// other workers are live, and [Scheduler.Health] reports this until [Scheduler.EndCanary].
+// run. After more than c.Failures such attempts, the version gets no runs while other
+// workers are live, and [Scheduler.Health] reports this until [Scheduler.EndCanary].
 //
 // Errors: [ErrInvalid], [ErrUnknownTask] and the common write errors.
 func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canary) (err error) {

@@ -142,7 +142,6 @@ func decodeStrict(data []byte, to any) error {
 	return dec.Decode(to)
 }
 
-// parseDurationField parses a duration. An empty string is zero.
 func parseDurationField(field, text string) (time.Duration, error) {
 	if text == "" {
 		return 0, nil
@@ -172,8 +171,8 @@ func (b Breaker) toStored(field string) (store.Breaker, error) {
 	return store.Breaker{Share: cmp.Or(b.Share, 0.8), Min: uint32(cmp.Or(b.Min, 20)), Within: int64(cmp.Or(b.Within, time.Minute))}, nil
 }
 
-// A Rate allows N evenly spaced starts per Per. For example, 10 per minute allows
-// one every 6 seconds. No period contains more than N+Burst-1 starts.
+// A Rate allows N evenly spaced run starts in each period of length Per; 10 per minute
+// means one every 6 seconds. No such period contains more than N+Burst-1 starts.
 type Rate struct {
 	N   int
 	Per time.Duration
@@ -259,13 +258,13 @@ func (q Queue) checkLimits() error {
 	return nil
 }
 
-// Cost makes each start of the run consume n units of its queue's Rate and KeyRate,
-// such as n model tokens. The default is 1. A tenant's Rate still counts starts.
+// Cost makes each start of the run consume n units, such as LLM tokens, of its queue's
+// Rate and KeyRate limits. The default is 1. A tenant's Rate ignores the cost.
 //
 // The run starts once n units are available, and cheaper runs cannot starve it. If
-// n exceeds the rate's Burst, it waits for Burst units and the excess delays later
-// runs. Retries and resumed workflows pay again, so set Cost on a step rather than
-// on its workflow.
+// n exceeds the rate's Burst, the run waits for only Burst units and the excess delays
+// later runs. Retries and resumed workflows consume n units again, so set Cost on a
+// step rather than on its workflow.
 func Cost(n int) RunOption {
 	return runOption(func(s *runSettings) {
 		if n < 1 || n > math.MaxInt32 {
@@ -333,8 +332,8 @@ func (c *schedulerConfig) addQueue(all map[string]store.Queue, label, name strin
 // tenants. Runs without a tenant belong to the tenant "", which also inherits them.
 const AnyTenant = store.AnyTenant
 
-// A Tenant configures cluster-wide limits for a tenant's runs ([ForTenant]) across
-// all queues. Zero fields are inherited from Like, then from [AnyTenant].
+// A Tenant configures cluster-wide limits for a tenant's runs ([ForTenant]) across all
+// queues. Zero fields are inherited from the tenant named in Like, then from [AnyTenant].
 //
 // Fair sharing needs no configuration: a free slot goes to the least-served tenant,
 // so one tenant's backlog does not block the others.
@@ -384,9 +383,9 @@ func (t Tenant) toStored(name string) (store.Queue, error) {
 	}, cmp.Or(err, callsErr)
 }
 
-// SetTenant replaces a tenant's configuration. It does not resume a paused tenant
-// or stop running handlers. It returns [ErrInvalid] if Like names an unconfigured
-// tenant or one that sets Like itself.
+// SetTenant replaces a tenant's configuration. It does not resume a paused tenant or
+// stop running handlers. It returns [ErrInvalid] if t.Like, the tenant to inherit from,
+// is unconfigured or itself inherits through Like.
 func (s *Scheduler) SetTenant(ctx context.Context, name string, t Tenant) (err error) {
 	defer annotate(&err, "set tenant %q", name)
 	rec, err := t.toStored(name)

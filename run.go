@@ -64,7 +64,7 @@ func parseEnum[T interface {
 }
 
 // A RunID is a UUIDv7 that identifies a run. IDs sort by enqueue time or, for
-// scheduled runs, by nominal time.
+// scheduled runs, by the time of the schedule's tick.
 type RunID [16]byte
 
 // NewRunID returns a new ID for [WithID]. IDs created in the same millisecond are
@@ -269,7 +269,6 @@ type Attempt struct {
 	Error    string    `json:"error,omitzero"`
 }
 
-// publicRun converts a stored run to a Run, given the current clock readings.
 func publicRun(r *store.Run, wall, elapsed int64) Run {
 	v := Run{
 		ID: RunID(r.ID), Task: r.Spec.Task, Queue: r.Spec.Queue, Tenant: r.Spec.Tenant, Priority: PriorityClass(r.Spec.Priority),
@@ -348,7 +347,6 @@ func withOptions(v Run, r *store.Run) Run {
 	return v
 }
 
-// mergeProgress copies a running handler's progress and start time into r.
 func (r *Run) mergeProgress(h worker.Running) {
 	r.Progress, r.Note = h.Progress, h.Note
 	if !h.Since.IsZero() {
@@ -367,10 +365,8 @@ func metaMap(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// timeOnClock converts the timestamp at to a time.Time. c specifies whether the
-// timestamp is on the wall clock or the monotonic clock. The current readings of
-// those clocks, wall and elapsed, give the offset between them. All values are in
-// nanoseconds.
+// timeOnClock converts at, a reading of clock c, to a time.Time. wall and elapsed are
+// the current wall and monotonic clock readings. All values are in nanoseconds.
 func timeOnClock(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
 		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays
@@ -433,7 +429,6 @@ func (c payloadCodecAdapter) Decode(ctx context.Context, r *store.Run, data []by
 	return c.Codec.Decode(ctx, codecView(r), data)
 }
 
-// codecView returns the fields of r that are exposed to a Codec.
 func codecView(r *store.Run) Run {
 	v := publicRun(r, 0, 0)
 	return Run{
@@ -450,7 +445,8 @@ func (s *Scheduler) Codec() Codec {
 	return componentsOf(s).cfg.codec
 }
 
-// Plain returns r with its payloads decoded by c's codec, if any.
+// Plain returns r with its input, result and published state decoded by the client's
+// [Codec], if it has one.
 func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if c == nil {
 		return r, fmt.Errorf("scheduler: decode run %v: %w", r.ID, errNoClient)

@@ -24,7 +24,7 @@ type runOption func(*runSettings)
 func (f runOption) applyRun(s *runSettings)          { f(s) }
 func (f runOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, f) }
 
-// runSettings holds resolved run options. After encode it is shared and immutable.
+// runSettings holds resolved run options. It is shared and immutable once encode has run.
 type runSettings struct {
 	spec   store.Spec
 	raw    []byte // spec, encoded
@@ -98,8 +98,7 @@ func (s *runSettings) encode() {
 	s.raw = bare.Encode()
 }
 
-// The options returned by [Key] and [ForTenant] have their own types so that the
-// fast path in [Call.withFastPath] can recognize them.
+// These options are distinct types so that [Call.withFastPath] can recognize them.
 type (
 	concurrencyKeyOption string
 	tenantOption         string
@@ -124,9 +123,8 @@ func (name tenantOption) applyRun(s *runSettings) {
 func (name tenantOption) applySchedule(d *scheduleBuilder) { d.runOpts = append(d.runOpts, name) }
 func (name tenantOption) applyStep(s *stepSettings)        { s.run = append(s.run, name) }
 
-// withFastPath is a fast path that applies opts without copying c's settings. It
-// supports only [Key], [ForTenant] and [Debounce]. If it returns false, as it does
-// for any other option or an invalid value, the caller must use the slow path.
+// withFastPath applies [Key], [ForTenant] and [Debounce] without copying c's settings.
+// For any other option or an invalid value, it returns false; use the slow path then.
 func (c Call) withFastPath(opts []RunOption) (Call, bool) {
 	for _, o := range opts {
 		switch o := o.(type) {
@@ -150,7 +148,6 @@ func (c Call) withFastPath(opts []RunOption) (Call, bool) {
 	return c, c.settings.raw != nil
 }
 
-// tenantRunOptionsCache caches a task's resolved run options for recently used tenants.
 type tenantRunOptionsCache struct {
 	seed maphash.Seed
 	sets [64]atomic.Pointer[runSettings]
@@ -256,10 +253,10 @@ func Priority(class PriorityClass) RunOption {
 }
 
 // StartWithin controls priority aging: a waiting run's priority rises evenly and
-// reaches [Critical] after d. The default is 30 seconds per class. Priorities order
-// runs within a tenant.
+// reaches [Critical] after d. By default, it rises one class every 30 seconds.
+// Priorities order runs only within a tenant.
 //
-// d is rounded up to 1, 2 or 5 times a power of ten.
+// d is rounded up to 1, 2 or 5 times a power of ten, so 3s becomes 5s.
 func StartWithin(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		if d <= 0 {
@@ -279,10 +276,10 @@ const NoTimeout time.Duration = store.NoTimeout
 
 // Timeout cancels each attempt's context after d, with cause [ErrTimeout].
 //
-// Enqueued runs have no default timeout. So that a hung handler cannot block its
-// schedule, a scheduled run times out at the third tick after it starts, but not
-// before an hour. The default is one day for [Custom] triggers, and none if fewer
-// than three ticks remain.
+// By default, only scheduled runs time out, so that a hung handler cannot block its
+// schedule. Such a run times out at the third tick after it starts or after an hour,
+// whichever is later. With a [Custom] trigger, the default is one day. If the schedule
+// has fewer than three ticks left, there is no default timeout.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("timeout", d))
@@ -318,9 +315,9 @@ func TotalTimeout(d time.Duration) RunOption {
 // ExpireAfter marks the run [Expired] if it has not started within d of being
 // enqueued. By default, runs do not expire.
 //
-// For a tick, d counts from the nominal time, and an older tick is recorded as
-// missed. For a schedule's manual, backfilled and retried runs, it counts from when
-// the overlap policy releases the run.
+// For a schedule's tick, d counts from the scheduled time, and a tick more than d late
+// is recorded as missed. For a schedule's manual, backfilled and retried runs, d counts
+// from when the overlap policy allows the run to start.
 func ExpireAfter(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("expiry", d))
@@ -337,13 +334,13 @@ const NoJitter = 1e-300
 // Backoff configures retries. Retry n waits min(Initial × Factorⁿ⁻¹, Max),
 // reduced by a random fraction of up to Jitter. Zero fields use their defaults.
 //
-// Worker crashes are counted separately: a run fails after min(Attempts, 3) of
-// them. A single-attempt run therefore never starts twice, unless a graceful
-// shutdown interrupted it; [AtMostOnce] covers that too. After a crash, check its
-// side effects before calling [Scheduler.RetryNow].
+// Worker crashes are counted separately: a run fails after min(Attempts, 3) of them.
+// A single-attempt run therefore starts twice only if a graceful shutdown interrupts
+// it, which [AtMostOnce] also prevents. After a crash, check the run's side effects
+// before calling [Scheduler.RetryNow].
 //
-// Runs that a killed process had leased but not started do not fail, although a few
-// may if the whole machine is lost.
+// Killing a process does not fail the runs it had leased but not started. A few such
+// runs may fail if the whole machine is lost.
 type Backoff struct {
 	Initial  time.Duration // default 1 s
 	Max      time.Duration // default 1 h

@@ -20,16 +20,15 @@ import (
 
 // Await blocks until the run finishes or ctx is done, and returns the run.
 //
-// Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this
-// node halts first, in which case another node can be queried. To prevent a
-// deadlock, a handler gets [ErrInvalid] if the awaited run is queued behind the
-// handler's own run because of [Queue].Ordered or [Debounce]. It also does if the
-// wait cannot end because waiting handlers use up [Queue].MaxActive or KeyMaxActive.
+// Errors: [ErrNotFound], [ErrClosed], the context's cause, or [ErrParked] if this node
+// halts first, in which case another node can be queried. A call from a handler returns
+// [ErrInvalid] instead of deadlocking if the awaited run
+//   - is queued behind the handler's own run by [Queue].Ordered or [Debounce], or
+//   - cannot start because waiting handlers use up [Queue].MaxActive or KeyMaxActive.
 func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 	return s.await(ctx, id, true)
 }
 
-// await implements Await. It sets [Run].Options only if options is true.
 func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, error) {
 	err := s.checkAndSync(ctx)
 	var r *store.Run
@@ -67,21 +66,21 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // backoff, and the backoff of its steps.
 //
 // A workflow, and any failed child workflow, repeats only these steps:
-//   - interrupted steps, and failed steps that the handler never observed
-//   - steps whose errors the handler's error wraps or, if there are none, the
-//     failed steps it observed after declaring its last step
+//   - interrupted steps, and failed steps whose errors the handler never received
+//   - steps whose errors are wrapped in the handler's error; if there are none, the
+//     steps whose errors the handler received after declaring its last step
 //   - [Finally] steps and the steps they cleaned up
 //
 // A workflow whose steps were compensated cannot resume; use [Scheduler.RunAgain].
 //
-// To retry a failed [Undo] or [Finally] step, pass its ID. Passing the workflow's
-// ID retries all of [Run].FailedCleanup instead of the workflow, unless those are
-// all Finally steps and the workflow can resume. A retried cleanup step keeps its
-// idempotency key and leaves the workflow's state unchanged. It does not wait for
+// To retry a failed cleanup step ([Undo] or [Finally]), pass its ID. Passing the
+// workflow's ID retries only the steps in [Run].FailedCleanup, unless they are all
+// Finally steps and the workflow can resume. A retried cleanup step keeps its
+// idempotency key, leaves the workflow's state unchanged, and does not wait for
 // newer runs of the same schedule or key.
 //
-// Unless its schedule allows overlap, a scheduled run waits for the active run to
-// finish, even under [OverlapReplace], and is canceled if the schedule is deleted first.
+// Unless its schedule allows overlap, a retried run waits for the schedule's active run,
+// even under [OverlapReplace]. Deleting the schedule cancels the waiting run.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
 // compensated, if retention may have deleted some of its steps, or if it would repeat
@@ -169,9 +168,8 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 	})
 }
 
-// changeMany implements bulk operations such as [Scheduler.CancelMany]. It calls
-// change for each run that matches f, and returns the number of runs changed. If
-// skip returns true for a run, the run is left alone and does not count toward f.Limit.
+// changeMany calls change for each run that matches f, and returns the number changed.
+// Runs for which skip returns true are left alone and do not count toward f.Limit.
 func changeMany(
 	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
@@ -237,8 +235,6 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	return s.Enqueue(ctx, Call{settings: set.with(opts), input: input})
 }
 
-// callFromStored converts a stored enqueue request back to a Call. n describes the run to
-// create, and spec holds its options.
 func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 	set := &runSettings{spec: *spec, raw: spec.Encode(), unique: n.Unique, meta: n.Meta, id: n.ID, tried: n.Tried, debounce: n.Debounce}
 	set.spec.Key = n.Key
@@ -278,9 +274,8 @@ func (s *Scheduler) view(r *store.Run) Run {
 	return run
 }
 
-// workerNameLookup returns a function that finds the name of a run's worker. Runs written
-// before format level 2 store the worker's session ID instead of its name. For
-// those, the function looks up the session and caches the name.
+// workerNameLookup returns a function that finds the name of a run's worker. Runs in the
+// older storage format hold only a session ID, so the function resolves and caches it.
 func (s *Scheduler) workerNameLookup() func(*store.Run) string {
 	names := make(map[uint64]string)
 	return func(r *store.Run) string {
@@ -340,7 +335,6 @@ func (f *RunFilter) hasCondition() bool {
 		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
 
-// query converts f to a store query at the given wall and monotonic times.
 func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,

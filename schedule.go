@@ -42,17 +42,17 @@ type scheduleBuilder struct {
 //
 // A run in retry backoff does not stall its schedule. At the next tick:
 //
-//   - [OverlapSkip] retries the run immediately and merges the tick into it, which
-//     can exhaust its attempts sooner. RunNow is rejected; use [Scheduler.RetryNow].
+//   - [OverlapSkip] retries the run immediately in place of a new run, which can
+//     exhaust its attempts sooner. RunNow is rejected; use [Scheduler.RetryNow].
 //   - [OverlapQueue] retries the run immediately and queues the tick.
 //   - [OverlapReplace] replaces the run. If the run has never started, the tick is
 //     merged into it instead.
 //
 // Delays requested with [Snooze] or [RetryAfter] are not shortened.
 //
-// A handler that ignores cancellation keeps its slot. Once a schedule's stuck
-// handlers hold an eighth of a worker's slots (at least two, if it has more), its
-// further runs wait on that worker and the handlers are logged.
+// A handler that ignores cancellation keeps its worker slot. One schedule's stuck
+// handlers may hold an eighth of a worker's slots (at least two, or one if the worker has
+// under three). They are then logged, and the schedule's runs on that worker wait.
 type OverlapPolicy uint32
 
 // Overlap policies; see also [OverlapQueue].
@@ -62,8 +62,8 @@ const (
 	OverlapReplace = OverlapPolicy(store.OverlapReplace) // cancel the earlier run; wait for it only if it has Undo or Finally steps
 )
 
-// OverlapQueue queues up to n starts, from 1 to 1,000, behind the active run.
-// Further ticks are skipped and RunNow is rejected.
+// OverlapQueue returns a policy that queues up to n runs (1 to 1,000) behind a schedule's
+// active run. While that queue is full, ticks are skipped and RunNow is rejected.
 func OverlapQueue(n int) OverlapPolicy {
 	return OverlapPolicy(store.OverlapQueue) | OverlapPolicy(min(max(n, 0), 1<<20))<<overlapBits
 }
@@ -99,8 +99,8 @@ const (
 func (p CatchUpPolicy) String() string { return store.CatchUp(p).String() }
 
 // CatchUp is a [ScheduleOption] that configures the handling of missed ticks. The
-// default is [CatchUpLatest] with no age limit. Any number of ticks that do not run
-// share one tick history entry.
+// default is [CatchUpLatest] with no age limit. Missed ticks that do not run are
+// recorded together as one entry in the tick history.
 type CatchUp struct {
 	Policy   CatchUpPolicy
 	MaxAge   time.Duration // older ticks are missed, or merged under CatchUpLatest; 0 means no limit
@@ -376,7 +376,6 @@ func publicTrigger(sc *store.Schedule) Trigger { return Trigger{data: sc.Trigger
 
 func scheduleZone(sc *store.Schedule) *time.Location { return loadZoneOrUTC(sc.Spec.Zone) }
 
-// loadZoneOrUTC loads a time zone, falling back to UTC.
 func loadZoneOrUTC(name string) *time.Location {
 	if name == "" {
 		return time.UTC
@@ -463,10 +462,9 @@ func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	return stopTicks(ctx, s, store.Command{Kind: store.KindDeleteSchedule, Delete: &store.DeleteSchedule{ID: id}})
 }
 
-// stopTicks commits a command that pauses or deletes a schedule, and ensures that
-// the schedule does not fire after it returns. A tick is dispatched slightly before
-// it is due, so one may already be in flight. In that case, stopTicks sleeps until
-// the tick's due time.
+// stopTicks commits a command that pauses or deletes a schedule. Ticks are dispatched
+// slightly early, so one may already be in flight. stopTicks then sleeps until that
+// tick is due, so that the schedule never fires after stopTicks returns.
 func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
 	res, err := componentsOf(s).node.Replica.Propose(ctx, c)
 	if err != nil {

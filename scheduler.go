@@ -34,9 +34,8 @@ type schedulerComponents struct {
 	reconciler *reconcile.Reconciler
 }
 
-// componentsOf returns s's internal components. It is not a method, because
-// exposing their types in Scheduler's method set would slow the build of every
-// importing package; see [schedulerComponents].
+// componentsOf is not a method, because exposing its result type in Scheduler's method
+// set would slow the build of every importing package; see [schedulerComponents].
 func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
@@ -124,9 +123,9 @@ func (s *Scheduler) Ready() <-chan struct{} { return componentsOf(s).node.Ready(
 // A clustered node that finds no leader for 10 seconds after its handlers return
 // discards their uncommitted results, and those runs execute again.
 //
-// Called from a handler, Shutdown returns when ctx is done while the shutdown
-// continues; if ctx has no deadline, it does nothing and returns [ErrInHandler]. A
-// handler can instead call it in a new goroutine with [context.WithoutCancel].
+// If a handler calls Shutdown, the call returns when ctx is done, and the shutdown
+// continues. If that ctx has no deadline, the call only returns [ErrInHandler]. A
+// handler can instead call Shutdown in a new goroutine with [context.WithoutCancel].
 func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 	defer annotate(&err, "shutdown")
 	return componentsOf(s).node.Shutdown(ctx)
@@ -184,8 +183,6 @@ func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	})
 }
 
-// restore creates the data directory dir from the backup that open selects. source
-// names the backup in errors.
 func restore(dir, source, nodeID string, open func(context.Context) (*backup.RestorePlan, error)) (err error) {
 	defer annotate(&err, "restore %s", dir)
 	if nodeID != "" {
@@ -203,17 +200,17 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 }
 
 // At returns a read-only view of the scheduler at time t, built from the
-// [WithBackups] archive. It supports every query, returns [ErrClosed] for writes,
+// [WithBackups] archive. The view supports every query, returns [ErrClosed] for writes,
 // and needs no Shutdown. At(ctx, event.Time) shows the state just after an [Event].
 // If the wall clock was set back, the first occurrence of t is used.
 //
-// The view lacks handler progress, history since deleted by retention, and the
-// earlier outcome of a run since retried. Custom triggers use the current code.
-// [Scheduler.Events] starts at the archive segment that contains t; for a run's
-// earlier events, open the times in its [Run] record.
+// The view lacks handler progress, history that retention deleted after t, and the
+// outcome of any run that was retried after t. Custom triggers use the current code.
+// The view's [Scheduler.Events] go back only to the start of the archive file that
+// contains t. For a run's earlier events, call At with the timestamps in its [Run].
 //
 // The view is held in memory. Its cost grows with the number of unfinished runs and
-// of entries to replay, and the work is throttled on machines with few CPUs.
+// of log entries to replay, and the work is throttled on machines with few CPUs.
 //
 // Errors: [ErrNotFound], listing the available ranges, if t is not archived;
 // [ErrInvalid] if t is in the future; [ErrOverloaded] if the view needs more than 1
@@ -303,7 +300,6 @@ var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilte
 	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })
 
-// check returns an error if the scheduler is nil or not accepting calls.
 func (s *Scheduler) check() error {
 	if s == nil {
 		return errNoClient
@@ -311,9 +307,8 @@ func (s *Scheduler) check() error {
 	return componentsOf(s).node.Check()
 }
 
-// checkReadable returns an error if the scheduler is nil or cannot serve queries.
-// Unlike [Scheduler.check], it succeeds while Start is still waiting for a leader,
-// so success does not imply that writes are possible.
+// checkReadable returns an error if the scheduler is nil or cannot serve queries. Unlike
+// [Scheduler.check], it succeeds while Start waits for a leader and writes still fail.
 func (s *Scheduler) checkReadable() error {
 	if s == nil {
 		return errNoClient

@@ -18,15 +18,14 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Signal is a type of message sent to a run from outside, such as an approval.
+// A Signal is a type of message sent to a run from outside, such as an approval. Each
+// signal is delivered to exactly one call of [Signal.Receive]. Until then it is buffered
+// and listed in [Run].UnreadSignals.
 //
-// Each signal is delivered to exactly one wait (a call of [Signal.Receive]). Until
-// then it is buffered and listed in [Run].UnreadSignals.
-//
-// A value that does not decode as T is rejected with [ErrInvalid] or listed there
-// as undecodable. The wait continues, and steps that depend on it do not start. If
-// only the handler can decode a value, the handler is replayed to check it. Only
-// the JSON structure is checked if the wait was declared inside an inline [Step],
+// A value that does not decode as T is either rejected with [ErrInvalid] or marked
+// undecodable in UnreadSignals. Receive keeps waiting, and its dependent steps do not
+// start. If checking a value requires the handler's code, the handler is replayed. The
+// check covers only the JSON structure if Receive was called inside a [Step] function,
 // or if the handler has returned; see [ValidateAfterReturn].
 type Signal[T any] struct {
 	name  string
@@ -48,7 +47,7 @@ type Approval struct {
 	Note     string `json:"note,omitempty"`
 }
 
-// Name returns the signal's name. Steps that wait for it use it as their task name.
+// Name returns the signal's name, which is also the task name of steps that wait for it.
 func (sig Signal[T]) Name() string { return sig.name }
 
 // Receive declares a step of the given name that waits for the oldest unread
@@ -126,9 +125,9 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 // ID instead. The signal is buffered until the step's [Needs] have succeeded. If v is
 // an [Approval] with an empty By field, the author set on ctx by [By] is filled in.
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or if the step already
-// has a signal, whose sender and time it reports; [ErrFormatLevel] if the cluster does
-// not support [Signal.WithKey] yet; the common write errors.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished or the step already has
+// a signal (the error names that signal's sender and time); [ErrFormatLevel] if the
+// cluster does not support [Signal.WithKey] yet; the common write errors.
 func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 	value, err := sig.encode(ctx, c, v)
 	if err != nil {

@@ -200,14 +200,14 @@ type EventFilter struct {
 // Set f.Follow to stream new ones. The event journal retains the latest 64 MiB, or
 // 16 MiB without a data directory.
 //
-// To see who changed what, set f.Kinds to "changed", "refused" or both. Without
-// Follow, that reads the audit log, which retains 20,000 rows of each of these:
+// To see who changed what, set f.Kinds to "changed", "refused" or both. Unless f.Follow
+// is set, Events then reads the audit log, which retains 20,000 entries per category:
 //   - denied requests
-//   - calls on single runs with neither a note nor a console user
+//   - operations on a single run that have no note ([By]) and no console user
 //   - all other changes
 //
 // Older events remain in the [WithBackups] archive, which is too costly to search
-// automatically. Query [Scheduler.At] at the times in the [Run] record.
+// automatically. To read them, call [Scheduler.At] with the timestamps in a [Run].
 //
 // Errors: [ErrNotFound] if events after f.After have been dropped, so that readers
 // can detect gaps; [ErrInvalid] for an unknown kind; [ErrClosed]; the context's error.
@@ -526,7 +526,7 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	return counts, nil
 }
 
-// A Histogram holds the durations of runs' last attempts, accurate to 1%.
+// A Histogram holds one duration per run, that of its last attempt, accurate to 1%.
 type Histogram struct{ took store.Histogram }
 
 // N returns the number of samples, one per run that started and finished.

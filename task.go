@@ -146,8 +146,6 @@ func (c Call) with(opts []RunOption) Call {
 	return c
 }
 
-// mergedSettings returns the call's run options, including its concurrency and
-// debounce keys.
 func (c Call) mergedSettings() *runSettings {
 	if c.key == "" && c.debounce == nil {
 		return c.settings
@@ -270,8 +268,8 @@ type futureJSON struct {
 	Value json.RawMessage `json:"$value,omitempty"`
 }
 
-// futurePrefix starts an encoded Future. It cannot occur inside a JSON string, where
-// quotes are escaped.
+// futurePrefix is how every JSON-encoded Future begins. It never matches inside a
+// JSON string, because quotes are escaped there.
 var futurePrefix = []byte(`{"$run":"`)
 
 // findFutureIDs returns the run IDs of the futures in an encoded input.

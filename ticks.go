@@ -92,9 +92,10 @@ func publicTick(row *store.Tick, zone *time.Location) Tick {
 	return t
 }
 
-// Ticks yields, in order, a schedule's tick history (ledger): the outcome of each
-// retained tick with a nominal time in [from, to). A zero time means no bound.
-// Interval ticks use the cluster's monotonic clock. The ledger outlives a deleted schedule.
+// Ticks yields a schedule's tick history in order: the outcome of each firing time
+// in [from, to) that is still stored. A zero time means no bound. The times of
+// interval triggers are on the cluster's monotonic clock. Deleting a schedule does
+// not delete its history.
 //
 // Errors: [ErrNotFound]; [ErrTriggerUnavailable] if listing a range of ticks needs
 // an unavailable [Custom] trigger.
@@ -155,18 +156,18 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 	return tick, nil
 }
 
-// Backfill runs the ticks in [from, to) that never ran and returns their number.
-// They run sequentially, oldest first and at least pace apart, yielding to regular
-// ticks. The range may precede the schedule's creation.
+// Backfill queues the ticks in [from, to) that never ran and returns their number.
+// They run sequentially, oldest first and at least pace apart. Regular ticks take
+// priority. The range may precede the schedule's creation.
 //
-// It excludes future and queued ticks, and ticks whose outcome retention has
-// deleted, so no tick runs twice. It includes skipped, merged, missed and paused
-// ticks. A handler that uses [Execution.Since] has already covered those, so
-// backfill its schedule only for times before its creation.
+// No tick runs twice: Backfill ignores future ticks, queued ticks, and ticks so old
+// that their history was deleted. It does run skipped, merged, missed and paused
+// ticks (see [TickOutcome]). A handler that uses [Execution.Since] has already
+// covered those, so backfill such a schedule only for times before it was created.
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for an empty range, an interval trigger, or
 // more than 100,000 ticks or 1,024 separate spans; [ErrTriggerUnavailable]; the
-// common write errors.
+// common write errors listed in the package documentation.
 func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time, pace time.Duration) (n int, err error) {
 	defer annotate(&err, "backfill schedule %q", id)
 	if pace < 0 {
@@ -233,11 +234,11 @@ type Count struct {
 const maxForecast = 35 * 24 * time.Hour
 
 // Forecast counts the ticks of unpaused schedules per minute in [from, to), a
-// window of at most 35 days, omitting empty minutes. It uses nominal times and
-// ignores jitter, run durations and overlap policies. Its cost grows with the
-// number of ticks.
+// window of at most 35 days, omitting empty minutes. It ignores jitter, run
+// durations and overlap policies. Its cost grows with the number of ticks.
 //
-// Like [Scheduler.Lint], it can do a dry run of declarations and works before Start.
+// Pass options such as [WithSchedule] to preview their effect without applying
+// them. Like [Scheduler.Lint], Forecast works before Start.
 //
 // Errors: [ErrInvalid], declaration errors, or the context's error. With
 // [ErrTriggerUnavailable], the result still covers all other schedules.
@@ -266,10 +267,10 @@ func (s *Scheduler) Forecast(ctx context.Context, from, to time.Time, declared .
 	return counts, p.TriggerErrors()
 }
 
-// WithOnMissed sets a hook that is called for skipped, missed and blocked ticks,
-// but not merged or paused ones. After an outage, one call may cover a span of
-// ticks ending at t.Until. See [WithOnFailed] for delivery guarantees;
-// [Scheduler.Ticks] is the authoritative record.
+// WithOnMissed sets a hook for schedule ticks that did not run: [TickSkipped],
+// [TickMissed] and [TickBlocked], but not [TickMerged] or [TickPaused]. After an
+// outage, one call may cover a span of ticks ending at t.Until. See [WithOnFailed]
+// for delivery guarantees; [Scheduler.Ticks] is the authoritative record.
 func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {

@@ -83,18 +83,18 @@ func Times(times ...time.Time) Trigger {
 	return Trigger{data: data, err: err}
 }
 
-// Custom returns a trigger computed by the function that at least one node has
-// registered under name with [WithTrigger]. params is stored as JSON.
+// Custom returns a trigger whose firing times come from the function registered
+// under name with [WithTrigger] on at least one node. params is stored as JSON.
 //
 // The leader computes each tick in advance, locally or on a node that has the
 // function. If the function is unavailable, panics or hangs, only this schedule is
 // blocked, as reported by the leader's [Scheduler.Health], [Scheduler.Ticks] and
-// [Scheduler.ExplainTick]. Calls that need its ticks return
-// [ErrTriggerUnavailable]. Evaluation is retried at least every 30 seconds, and the
-// catch-up policy applies on recovery.
+// [Scheduler.ExplainTick]. Calls that need the schedule's ticks return
+// [ErrTriggerUnavailable]. The function is retried at least every 30 seconds, and
+// the schedule's catch-up policy applies on recovery.
 //
-// A declaration whose trigger is unavailable is retried until it succeeds, and
-// appears in the declaring node's Health meanwhile.
+// If a node declares a schedule whose trigger is unavailable, the node retries
+// until it succeeds, and reports the problem in its Health meanwhile.
 func Custom(name string, params any, opts ...TriggerOption) Trigger {
 	data, err := reconcile.Custom(name, params)
 	return newTrigger(data, err, opts)
@@ -173,8 +173,8 @@ func Jitter(d time.Duration) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.Jitter = int64(d) })
 }
 
-// HashKey seeds [Jitter] and H fields in cron expressions. The default is the
-// schedule's ID.
+// HashKey sets the string that is hashed to choose [Jitter] delays and the values
+// of "H" (hashed) fields in cron expressions. The default is the schedule's ID.
 func HashKey(key string) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.HashKey = key })
 }
@@ -291,7 +291,6 @@ func (t Trigger) describe(lang cron.Lang, w triggerDescriptionFormats) string {
 	return text
 }
 
-// triggerDescriptionFormats holds one language's format strings for describing triggers.
 type triggerDescriptionFormats struct {
 	every, after, afterAll, times, custom string // one per trigger kind
 	zone, jitter, except, workingDays     string // suffixes
@@ -310,8 +309,8 @@ func descriptionFormats(lang cron.Lang) triggerDescriptionFormats {
 	}
 }
 
-// MarshalJSON encodes the trigger as schedule file fields plus an English
-// description. It omits [Except] calendars.
+// MarshalJSON encodes the trigger with the same fields as in a schedule file, plus
+// an English description. It omits [Except] calendars.
 func (t Trigger) MarshalJSON() ([]byte, error) {
 	if t.err != nil {
 		return nil, t.err
@@ -326,7 +325,6 @@ func (t Trigger) MarshalJSON() ([]byte, error) {
 	return json.Marshal(v)
 }
 
-// formatDuration formats d, returning "" for zero.
 func formatDuration(d time.Duration) string {
 	if d == 0 {
 		return ""

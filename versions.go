@@ -24,7 +24,6 @@ func By(ctx context.Context, author, note string) context.Context {
 	return cluster.By(ctx, &store.Author{Name: author, Note: note})
 }
 
-// authorFromContext returns the validated author and note set by [By], if any.
 func authorFromContext(ctx context.Context) (store.Author, error) {
 	by := cluster.AuthorOf(ctx)
 	if by == nil {
@@ -36,12 +35,13 @@ func authorFromContext(ctx context.Context) (store.Author, error) {
 // Canary is a [ScheduleOption] that rolls out a change gradually. The new version
 // handles a deterministic share of ticks until it is promoted or reverted.
 //
-// A canary can change only the task, input and run options. Any other update ends
-// it, and repeating the same update has no effect. New schedules ignore it.
+// A canary can change only the task, input and run options. Repeating the update
+// that started it has no effect, and any other update to the schedule ends it. The
+// option is ignored when a schedule is created.
 //
-// A canary declared in code or a file runs once; after a revert, only a changed
-// declaration starts another. A different declaration ends the canary, even if it
-// matches the active version.
+// A canary declared in code or a file is tried once; after a revert, only a changed
+// declaration starts another. Changing the declaration also ends a canary in
+// progress, even if the new declaration matches the active version.
 type Canary struct {
 	Share      float64       // fraction of ticks for the new version, from 0.001 to 1
 	Failures   int           // permanent failures tolerated before reverting; default 0
@@ -179,9 +179,9 @@ func formatBounds(from, until int64) (text string) {
 	return text
 }
 
-// RollbackSchedule restores a retained definition as a new version and reverts any
-// [Canary]. A changed trigger takes effect from now. A declared schedule stays
-// rolled back until its declaration changes; see [WithSchedule].
+// RollbackSchedule restores an earlier version of a schedule, saving it as a new
+// version, and reverts any [Canary]. A changed trigger takes effect from now. A
+// schedule declared with [WithSchedule] stays rolled back until its declaration changes.
 //
 // Errors: [ErrNotFound]; [ErrConflict] on a concurrent update.
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {

@@ -16,9 +16,9 @@ import (
 )
 
 // A StepOption configures a workflow step. Every [RunOption] except [Unique] and
-// [WithID] is accepted. [In] counts from when the step's dependencies have
-// succeeded. With [At], which requires format level 2, the step waits for both its
-// dependencies and the time.
+// [WithID] is accepted. The delay set by [In] starts once the step's dependencies
+// have succeeded. With [At], the step waits for both its dependencies and the time.
+// At requires a cluster upgraded to format level 2 (see [ErrFormatLevel]).
 type StepOption interface{ applyStep(*stepSettings) }
 
 type stepOptionFunc func(*stepSettings)
@@ -48,8 +48,9 @@ func newStepSettings(opts []StepOption) *stepSettings {
 	return s
 }
 
-// Needs starts a step only after the given steps have succeeded, in addition to
-// those whose results it receives. If any is unsuccessful, the step is skipped.
+// Needs makes a step wait until the given steps have succeeded. The step also waits
+// for any steps whose results it takes as input. If any of these dependencies is
+// unsuccessful, the step is skipped.
 func Needs(steps ...interface{ ID() RunID }) StepOption {
 	return stepOptionFunc(func(s *stepSettings) {
 		for _, other := range steps {
@@ -71,27 +72,28 @@ func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.ste
 // canceled, and only if all its dependencies ([Needs]) have succeeded.
 // Compensations run one at a time, in reverse order of declaration.
 //
-// They start once the handlers of the workflow and of its steps have returned or
-// lost their worker, or ten minutes after a handler was canceled. A dependency that
-// has started is not canceled with the workflow: it finishes its attempt, so that
-// the outcome is known. If a compensation has no dependencies, all executing steps
-// get ten minutes to finish before they are canceled.
+// Compensations first wait for the workflow's handler and all step handlers to
+// return or lose their worker. They wait at most ten minutes for a canceled handler.
+// A dependency that has started is not canceled with the workflow: it finishes its
+// attempt, so that the outcome is known. If a compensation has no dependencies, all
+// executing steps get ten minutes to finish before they are canceled.
 //
 // If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
 
 // Finally makes a step run at the end of its workflow, whatever the outcome, like a
-// deferred call. It runs in sequence with the [Undo] steps.
+// deferred call. Finally and [Undo] steps run one at a time, in a single sequence.
 //
-// The step is assumed to clean up after its dependencies ([Needs]), so
-// [Scheduler.RetryNow] repeats those. RetryNow also repeats their dependents, with
-// the original idempotency keys, and logs a warning for any that had succeeded.
-// A child workflow that is repeated keeps the failures that it handled and the
-// winners of its races. [KeepDependents] and [RepeatWithNeeds] change that.
+// A Finally step is assumed to clean up after its dependencies ([Needs]), as by
+// releasing a lock. [Scheduler.RetryNow] therefore repeats those dependencies. It
+// also repeats the steps that depend on them, with the original idempotency keys,
+// and logs a warning for any that had succeeded. A repeated child workflow keeps
+// the failures that it handled and the winners of its races. [KeepDependents] and
+// [RepeatWithNeeds] change which steps are repeated.
 //
-// The step waits for handlers to stop as with Undo, and is skipped if a dependency
-// has not succeeded. When the workflow fails or is canceled, a dependency that has
-// started gets ten minutes to finish before it is canceled too.
+// Like an Undo step, it waits for running handlers to stop, and is skipped if a
+// dependency has not succeeded. When the workflow fails or is canceled, a dependency
+// that has started gets ten minutes to finish before it is canceled too.
 func Finally() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
@@ -135,27 +137,27 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 	return c
 }
 
-// Step runs f in the handler as an inline step and records its outcome, so that
-// a replay does not call f again. A result is durable before Step returns. If
-// the process dies earlier, f is called again. Outside of a handler, Step just
-// calls f.
+// Step calls f inside the workflow's handler and records the outcome, so that a
+// replay of the handler does not call f again. A result is durable before Step
+// returns. If the process dies earlier, f is called again. Outside of a handler,
+// Step just calls f.
 //
 // If f fails and the handler returns an error before its next step or wait, the
-// next attempt calls f again. Otherwise the error is recorded, and a replay gets
-// a stand-in with the same message:
+// next attempt calls f again. Otherwise f's error is recorded, and a replay gets
+// a reconstructed error with the same message:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
-//     message. A custom Is method is called on a copy with the original's
-//     booleans, numbers and strings, exported or not. Maps, fields tagged
+//     message. A custom Is method is called on a copy that has the original's
+//     boolean, number and string fields, exported or not. Maps, fields tagged
 //     json:"-" and pointers to anything but errors are not recorded.
 //   - [errors.As] matches concrete types. It restores exported fields that hold
 //     booleans, numbers, strings, lists of those, or the wrapped error.
 //   - Comparison with ==, type assertions and interfaces do not match.
 //
 // If f succeeds after the run was canceled, Step still records and returns the
-// result, so that the handler can declare its [Undo]. No further step starts. A
-// canceled run that has called Step therefore finishes only once its handler has
-// returned, or after ten minutes.
+// result, so that the handler can declare an [Undo] step for it. No further step
+// starts. A canceled run that has called Step therefore finishes only once its
+// handler has returned, or after ten minutes.
 //
 // If f fails after the handler's context is done, as in a shutdown, Step does
 // not return. The attempt ends as if the handler had returned the error, so the
@@ -232,8 +234,8 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 	}
 }
 
-// StepsTask is the task of schedules that list steps instead of naming a task
-// (see [WithScheduleFile]), and of their runs.
+// StepsTask is the task name given to a schedule, and to its runs, when its entry
+// in a schedule file lists workflow steps instead of a task. See [WithScheduleFile].
 const StepsTask = reconcile.StepsTask
 
 // declareFileSteps runs a workflow whose steps are listed in a schedule file. It is
@@ -288,17 +290,17 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 	return f.Version(ctx, change, latest)
 }
 
-// ContinueAsNew returns an error for the task's own handler to return. The run
-// then succeeds without a result, and is atomically replaced by a new run with
-// the given input and an empty history. Use it for workflows that never end.
+// ContinueAsNew restarts a workflow with the given input and an empty history. The
+// task's own handler must return the resulting error. The run then succeeds without
+// a result and is atomically replaced by a new run. Use it for endless workflows.
 //
-// The new run starts once the remaining steps, including [Finally], have
-// finished. It inherits the options, [Unique] key, [Meta], pause, unread signals
-// and signal keys. Its [TotalTimeout] starts over. [Run].ContinuedAs links the
-// runs. Signals, Cancel and [Future.Wait] follow that link; other calls do not.
+// The new run starts once the remaining steps, including [Finally], have finished.
+// It inherits the options, [Unique] key, [Meta], paused state, unread signals and
+// signal idempotency keys. Its [TotalTimeout] starts over. [Run].ContinuedAs links
+// the runs. Signals, Cancel and [Future.Wait] follow that link; other calls do not.
 //
-// Steps and runs of schedules cannot continue. They get a [Permanent]
-// [ErrInvalid] instead. Until the cluster is upgraded, the error is
+// In a workflow step or a scheduled run, ContinueAsNew returns a [Permanent]
+// [ErrInvalid] instead. If some node does not support the feature yet, it returns
 // [ErrFormatLevel], which fails only the attempt.
 func (t Task[In, Out]) ContinueAsNew(ctx context.Context, in In) error {
 	f, err := currentWorkflow(ctx)

@@ -35,7 +35,6 @@ type workflowAttempt struct {
 	maxPayload int
 }
 
-// currentWorkflow returns the calling handler's workflowAttempt, creating it on first use.
 func currentWorkflow(ctx context.Context) (*workflowAttempt, error) {
 	x := worker.Current(ctx)
 	if x == nil {
@@ -197,7 +196,7 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 // retried without using up an attempt. On the handler's goroutine, it does
 // not return.
 func (f *workflowAttempt) abortUndecodable(step string, err error) error {
-	return f.AbortMismatch(fmt.Errorf("step %q has a result that this release cannot read: %w", step, f.attempt.Unquoted(err)))
+	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, f.attempt.Unquoted(err)))
 }
 
 // A continueAsNewError carries a [Task.ContinueAsNew] request out of a handler.
@@ -227,7 +226,8 @@ func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*cont
 	return &continueAsNewError{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil
 }
 
-// finish completes the attempt after its handler has returned err.
+// finish completes the attempt after its handler has returned err. continued
+// reports whether [Task.ContinueAsNew] replaced the run.
 func (f *workflowAttempt) finish(ctx context.Context, err error) (continued bool, _ error) {
 	if c, ok := errors.AsType[*continueAsNewError](err); ok && !c.next.Run.IsZero() { // zero if replayed from an inline step
 		err = f.Finish(ctx, nil, &c.next)
@@ -236,9 +236,9 @@ func (f *workflowAttempt) finish(ctx context.Context, err error) (continued bool
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkAndSyncRun prepares for an operation on the run id. It returns an error if the
-// scheduler cannot serve queries. If id is a workflow step that the calling handler
-// has declared but not yet stored, checkAndSyncRun stores it so that the operation can find it.
+// checkAndSyncRun returns an error if the scheduler cannot serve queries. If id is
+// a workflow step that the calling handler has declared but not yet stored, it
+// stores the step so that the caller can look it up.
 func (s *Scheduler) checkAndSyncRun(ctx context.Context, id RunID) error {
 	if err := s.checkReadable(); err != nil {
 		return err

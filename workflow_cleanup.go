@@ -23,23 +23,23 @@ func UndoWithParent() StepOption {
 
 // KeepDependents avoids redoing work when a workflow is retried. Suppose one step
 // acquires a lock and a [Finally] step releases it. [Scheduler.RetryNow] normally
-// repeats the first step and all that depend on it, directly or not. With this option
-// on the first step, those dependents keep their results, and the remaining work waits
-// until the lock is acquired again.
+// repeats the locking step and all steps that depend on it, directly or not. With
+// this option on the locking step, those dependents keep their results, and the
+// remaining work waits until the lock is acquired again.
 //
-// Unlike most options, it also applies to steps that already exist.
+// Unlike most options, it also applies to steps created before it was added.
 func KeepDependents() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.KeepDependents = true })
 }
 
-// RepeatWithNeeds makes a workflow retry redo a step whose effect was cleaned up. For
-// example, a step installs software on a temporary machine, which a [Finally] step
-// deletes. If any direct or indirect dependency was cleaned up, even one with
-// [KeepDependents], [Scheduler.RetryNow] repeats the step, whether or not it succeeded.
+// RepeatWithNeeds makes [Scheduler.RetryNow] repeat a step, even a successful one,
+// if a [Finally] step has cleaned up any of its direct or indirect dependencies. For
+// example, the step installed software on a temporary machine that is now deleted.
+// The option overrides [KeepDependents] on the dependency.
 //
-// The step then gets a new idempotency key, as it does in a child workflow that starts
-// over, so never use this option for a step such as a payment. Unlike most options, it
-// also applies to steps that already exist.
+// The repeated step gets a new idempotency key, as it also does when its child
+// workflow starts over. Never use this option for a step such as a payment. Unlike
+// most options, it also applies to steps created before it was added.
 func RepeatWithNeeds() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.WithNeeds = true })
 }

@@ -9,20 +9,20 @@ import (
 
 // RetrySteps retries a finished workflow like [Scheduler.RetryNow], and also
 // repeats the given unsuccessful steps even if the handler has handled their
-// failures. They may belong to child workflows. Include any steps that were skipped
-// because of them.
+// failures. The steps may belong to child workflows. Include any steps that were
+// skipped because of those failures.
 //
 // Use it when a handler reacted to a failure with another step, such as an alert,
-// and then returned an unrelated error. Make sure that step was not a fallback:
-// repeating a declined card payment after another method has paid charges twice.
+// and then returned an unrelated error. Make sure the other step was not a fallback:
+// if a second card has already paid, repeating the declined payment charges twice.
 //
-// It is also the only retry of a workflow that repeats an [AtMostOnce] step that was
-// interrupted, or canceled after it started. Name every such step, even a [Finally]
-// step, after checking its side effects.
+// Other workflow retries never repeat an [AtMostOnce] step that was interrupted, or
+// canceled after it started. Check the side effects of every such step, even a
+// [Finally] step, and then pass them all to RetrySteps.
 //
-// Errors: [ErrInvalid] without steps, with more than 10,000, or for one that is a
-// cleanup step or belongs to another run; [ErrConflict] if a step or its parent has
-// succeeded, or the run is unfinished or has a failed compensation;
+// Errors: [ErrInvalid] without steps, with more than 10,000, for a step of another
+// run, or for an [Undo] or Finally step except as above; [ErrConflict] if a step or
+// its parent has succeeded, or the run is unfinished or has a failed Undo step;
 // [ErrFormatLevel]; those of RetryNow.
 func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
 	defer annotate(&err, "retry steps of run %v", run)

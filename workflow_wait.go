@@ -15,18 +15,19 @@ import (
 )
 
 // Wait blocks until the run has finished or ctx is done, and returns the run's
-// result. If the run did not succeed, the error is a [*RunError]. If it continued
-// as new, Wait waits for its successor.
+// result. If the run did not succeed, the error is a [*RunError]. If the run was
+// replaced by [Task.ContinueAsNew], Wait waits for the replacement.
 //
 // In a workflow, once the handler has moved on to another step or wait, Wait has
 // the same outcome on every replay. That includes a missed deadline of ctx, so
 // test the returned error rather than ctx.Err. If the scheduler itself fails
 // during a wait for a step, the attempt ends and Wait does not return.
 //
-// A waiting handler releases its slot and its concurrency permit, so it may wait
-// for runs in its own full queue. Wait returns once the handler has both back,
-// ahead of runs that have not started. That can take a while even after ctx is
-// done; a [Timeout] on the awaited run limits it.
+// A waiting handler counts against neither its worker's nor its queue's concurrency
+// limit, so it may wait for runs in its own full queue. Wait returns only once both
+// have capacity again; the handler takes priority over runs that have not started.
+// That can take a while even after ctx is done. To limit the delay, set a [Timeout]
+// on the awaited run.
 func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	switch {
 	case f.value != nil:
@@ -188,17 +189,17 @@ type AnyFuture interface {
 	resolved() (bool, error)
 }
 
-// WaitAny waits until one of the calling handler's steps, signal waits or timers
-// has finished, successfully or not, and returns its index. Call Wait on that
-// future for its outcome. If several have finished, the earliest wins. A [Value]
-// wins immediately.
+// WaitAny waits until one of the given futures has finished, successfully or not,
+// and returns its index. Each must be a step, signal wait or timer of the calling
+// handler, or a [Value], which wins immediately. If several have finished, the
+// earliest wins. Call Wait on the winner for its outcome.
 //
 // The winner is recorded as a step of the given name, so a replay or retry gets
 // the same one. The losers continue and may be awaited again:
 //
-//   - A task runs to its end, and the run waits for it, unless it is canceled.
+//   - A task step runs to completion unless canceled, and the workflow waits for it.
 //   - A timer is canceled when the handler returns.
-//   - A signal wait does not swallow a signal that was sent to the run. The
+//   - A signal wait does not consume a signal that was sent to the run. The
 //     signal goes to the next wait that the handler declares, or stays unread.
 //
 // Errors: [ErrInvalid] without futures, with more than 10,000, or for one that

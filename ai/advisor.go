@@ -175,8 +175,8 @@ func (a *Advisor) Forecast(ctx context.Context, from, to time.Time) ([]Load, err
 //
 // For an existing schedule, only execution options and the cron minute may change,
 // and an explicitly set number may at most be doubled or halved. A new schedule
-// starts paused. The change is simulated on last week's ticks, and rejected if it
-// skips more of them or terminates runs that succeeded.
+// starts paused. Propose simulates the change on last week's ticks, and rejects it
+// if it would have skipped more ticks or terminated runs that succeeded.
 //
 // Propose returns [scheduler.ErrInvalid], [scheduler.ErrNotFound],
 // [scheduler.ErrConflict] if the schedule is not at the draft's version, or
@@ -196,8 +196,8 @@ func (a *Advisor) Proposals(ctx context.Context, states ...State) iter.Seq2[Prop
 	return a.proposals.list(ctx, states...)
 }
 
-// Approve applies an open proposal. digest must be that of the proposal as
-// reviewed. by names the approver, who cannot be the author.
+// Approve applies an open proposal. digest must be the [Proposal.Digest] that the
+// reviewer saw. by names the approver, who cannot be the author.
 //
 // [Advisor.Run] then monitors the change for at least a day and reverts it if
 // failures increase.
@@ -235,13 +235,13 @@ func (a *Advisor) Revert(ctx context.Context, id, by string) (Proposal, error) {
 	return a.reviewer.revert(ctx, id, by)
 }
 
-// Ask answers a question with the model, yielding its tool calls and then the
-// answer. If the model fails, the answer falls back to rule findings, except for
-// callers restricted to a tenant, since findings cover all tenants.
+// Ask answers a question with the language model, yielding its tool calls and then
+// the answer. If the model fails, Ask answers from [Advisor.Findings] instead.
+// Callers restricted to one tenant get no findings, which cover all tenants.
 //
 // An error is yielded in place of the first step: [ErrNoModel], [ErrBudget],
-// [scheduler.ErrNotFound], [scheduler.ErrInvalid] if Text or By is missing or the
-// run has not failed, or an error from reserving the token budget.
+// [scheduler.ErrNotFound], [scheduler.ErrInvalid] if q.Text or q.By is missing or
+// q.Run has not failed, or an error from reserving the token budget.
 func (a *Advisor) Ask(ctx context.Context, q Question) iter.Seq2[Step, error] {
 	return a.assistant.ask(ctx, q)
 }

@@ -35,7 +35,6 @@ type Fact struct {
 
 var severities = []string{"fault", "warning", "note"}
 
-// scheduleAnalysisInput holds the schedules and run statistics that all analysis rules read.
 type scheduleAnalysisInput struct {
 	now       time.Time
 	schedules []scheduler.Schedule
@@ -147,9 +146,8 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	return slices.Clone(l.found), l.err
 }
 
-// resume continues the evaluation l with the analysis rules that have not run yet.
-// It stores their findings and the first rule error in l. It returns an error only
-// if the rules' input cannot be loaded or ctx is done.
+// resume runs the remaining analysis rules and stores their findings and first error
+// in l. It fails only if the rules' input cannot be loaded or ctx is done.
 func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {

@@ -35,7 +35,6 @@ func (ac *answerCache) get(ctx context.Context, key string) (step Step, known bo
 	return Step{Kind: "answer", Text: r.Value.Text, Doubts: r.Value.Doubts}, true
 }
 
-// put caches a model's explanation of a failure. Storage errors are only logged.
 func (ac *answerCache) put(ctx context.Context, key string, answer Step) {
 	r, err := ac.records.Get(ctx, key)
 	if err == nil || errors.Is(err, scheduler.ErrNotFound) {

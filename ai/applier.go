@@ -143,7 +143,7 @@ func (ca *proposalApplier) setLimit(ctx context.Context, p *Proposal, from, to j
 	return ca.sched.SetQueue(scheduler.By(ctx, by, note), p.Queue, q)
 }
 
-// checkUnchanged returns [ErrStale] if an action's schedule changed after it was proposed.
+// checkUnchanged returns [ErrStale] if p's schedule has changed since p was proposed.
 func (ca *proposalApplier) checkUnchanged(ctx context.Context, p *Proposal) error {
 	if p.Schedule == "" {
 		return nil

@@ -29,9 +29,9 @@ func (p *Proposal) withCanary() json.RawMessage {
 	return set.json()
 }
 
-// allowedFailures returns how many runs may fail while a change is tried as a
-// canary. Any more would be significantly worse than the failure rate before the
-// change. It returns 0 if that rate is based on too few runs.
+// allowedFailures returns how many of a canary's trial runs may fail before the
+// failure rate is significantly worse than the baseline rate, before. It returns 0
+// if the baseline has too few runs.
 func allowedFailures(before stat.Share) (n int) {
 	if before.Of < canaryRuns {
 		return 0

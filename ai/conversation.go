@@ -113,7 +113,6 @@ func (t *conversation) run(ctx context.Context) {
 
 func isAnswer(r Reply) bool { return len(r.Calls) == 0 && strings.TrimSpace(r.Text) != "" }
 
-// answerWithoutModel replies with rule-based findings after the model failed to answer.
 func (t *conversation) answerWithoutModel(ctx context.Context, cause error) {
 	note := "the model did not answer; showing the results of the built-in checks instead"
 	if cause != nil {
@@ -173,7 +172,6 @@ func (t *conversation) replyLimit(tools []Tool) int {
 	return limit
 }
 
-// send sends one request to the model and accounts for its tokens.
 func (t *conversation) send(ctx context.Context, tools []Tool, limit int) (Reply, error) {
 	left, streamed := t.tokensLeft(tools), 0
 	reply, err := t.model.Chat(ctx, Request{Messages: t.messages, Tools: tools, Most: limit}, func(chunk string) bool {
@@ -251,7 +249,8 @@ func (t *conversation) callTools(ctx context.Context, reply Reply) (progress boo
 	return progress
 }
 
-// callTool executes a tool call and truncates the result to fit the context window.
+// callTool executes a tool call and returns its result, truncated to fit the
+// context window, and the ID of the proposal that the call created, if any.
 func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessage, proposal string) {
 	text, err := t.toolset.call(ctx, t.caller, c.Tool, c.Input)
 	if about := subjectOf(c); err == nil && about != (Subject{}) {
@@ -273,7 +272,6 @@ func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessa
 	return text, proposal
 }
 
-// answer emits the model's reply as the final [Step] and returns it.
 func (t *conversation) answer(reply Reply) Step {
 	if reply.Truncated {
 		t.emit(Step{Kind: "note", Text: "the answer was cut off at the token limit; increase Config.Window or ask a narrower question"})

@@ -98,7 +98,6 @@ func (g *Failure) add(r *scheduler.Run) {
 	}
 }
 
-// lastError returns a run's last error, or "" if no attempt failed.
 func lastError(r *scheduler.Run) string {
 	if r.State != scheduler.Failed && r.Failures+r.Crashes == 0 {
 		return ""
@@ -110,7 +109,6 @@ func lastError(r *scheduler.Run) string {
 	return cmp.Or(text, "no error recorded")
 }
 
-// A runAttributeExtractor derives the attributes of runs that may correlate with failure.
 type runAttributeExtractor struct {
 	sched     *scheduler.Scheduler
 	workers   map[string]scheduler.Worker

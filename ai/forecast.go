@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// A Load is the forecast for one hour.
+// A Load is the forecast number of runs and their concurrency in one hour.
 type Load struct {
 	Time  time.Time `json:"time"`
 	Ticks int       `json:"ticks"` // exact number of schedule ticks

@@ -135,8 +135,8 @@ func mean(h scheduler.Histogram) (seconds float64) {
 // maxRollupBytes leaves headroom below the 64 KiB record limit.
 const maxRollupBytes = 48 << 10
 
-// busiest trims a map of per-task statistics so that its encoding fits in
-// maxRollupBytes. It keeps the tasks with the most runs, as counted by the runs function.
+// busiest trims per-task statistics to fit in maxRollupBytes when encoded. It keeps
+// the tasks with the most runs.
 func busiest[V any, N cmp.Ordered](tasks map[string]V, runs func(V) N) map[string]V {
 	const others = 105 // maximum bytes per entry, excluding the name
 	size := 0

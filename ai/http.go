@@ -55,7 +55,6 @@ func (h *httpAPI) handler(who func(r *http.Request) (Caller, error)) http.Handle
 // An endpointFunc returns the JSON response to an authorized request.
 type endpointFunc func(*http.Request, Caller) (any, error)
 
-// withInput returns an endpoint that decodes the whole request before calling serve.
 func withInput[In any](serve func(context.Context, Caller, In) (any, error)) endpointFunc {
 	return func(r *http.Request, c Caller) (any, error) {
 		var in In
@@ -198,7 +197,8 @@ func bindRequest(r *http.Request, into any) error {
 	return nil
 }
 
-// reply writes out as JSON, or err as problem details.
+// reply writes the value out as JSON. If err is not nil, it writes an
+// application/problem+json error instead.
 func (h *httpAPI) reply(w http.ResponseWriter, out any, err error) {
 	status := http.StatusOK
 	if err != nil {
@@ -237,7 +237,6 @@ func statusOf(err error) int {
 	return http.StatusServiceUnavailable
 }
 
-// serveAsk streams the output of [Advisor.Ask] as server-sent events.
 func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *http.Request) (Caller, error)) {
 	var in struct {
 		Right string `query:"right"`

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A Watch is the state of monitoring an applied change for regressions.
+// A Watch tracks an applied proposal while the advisor monitors it for regressions.
 type Watch struct {
 	Since   time.Time `json:"since"`
 	Version int       `json:"version,omitzero"` // resulting schedule version; 0 until applied
@@ -128,9 +128,9 @@ func (m *regressionMonitor) compare(ctx context.Context, r records.Record[Propos
 	return err
 }
 
-// worseThan describes a significant rise in h's failure or skip rate over the
-// baseline before, or returns "" if there is none. It also returns "" if unrelated
-// runs fail more often too, because the monitored change is then unlikely to be the cause.
+// worseThan returns a message if h's failure or skip rate is significantly above the
+// baseline, and "" otherwise. It also returns "" if unrelated runs fail more often
+// too, because the monitored change is then unlikely to be the cause.
 func (h Health) worseThan(before Health) string {
 	if stat.Worse(before.Others, h.Others) {
 		return ""

@@ -69,8 +69,8 @@ var tunableFields = []string{
 // most double or halve, which limits the damage of a bad change.
 var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
-// canaryFields are the schedule fields that a canary may change. They do not affect
-// tick times, so two versions can alternate.
+// canaryFields are the schedule fields that a change may try on only some runs. They
+// do not affect firing times, so the old and new schedule versions can alternate.
 var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after"}
 
 // planChange validates a schedule change and records its predicted effect in p.
@@ -162,9 +162,8 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 	return nil
 }
 
-// checkMagnitude limits how far one proposal can move a numeric schedule field: the
-// new value must be between half and twice the current one. Fields that currently
-// have their default value are exempt.
+// checkMagnitude rejects a proposal that more than doubles or halves a numeric
+// schedule field. Fields that currently have their default value are exempt.
 func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, before map[string]json.RawMessage, definition json.RawMessage) error {
 	var after, baseline map[string]json.RawMessage
 	if err := json.Unmarshal(definition, &after); err != nil {
@@ -220,8 +219,8 @@ func sameExceptMinute(from, to string) bool {
 	return slices.Equal(a, b)
 }
 
-// subtractFindings returns the messages of the lint findings that are in the first
-// list but not in the second. Findings count as equal if they come from the same lint rule.
+// subtractFindings returns the messages of the lint findings in found whose rule
+// does not appear in others.
 func subtractFindings(found, others []scheduler.Finding) (texts []string) {
 	for _, f := range found {
 		if !slices.ContainsFunc(others, func(o scheduler.Finding) bool { return o.Rule == f.Rule }) {

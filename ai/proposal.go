@@ -13,7 +13,7 @@ import (
 // A State is a stage in a proposal's lifecycle; see the package documentation.
 type State string
 
-// Proposal states. Only Open and Watched change automatically.
+// Proposal states. Only Open and Watched proposals change state automatically.
 const (
 	Open     State = "open"     // awaiting review
 	Watched  State = "watched"  // applied and being compared with the previous week

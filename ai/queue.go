@@ -31,7 +31,6 @@ func findQueue(ctx context.Context, sched *scheduler.Scheduler, name string) (sc
 	return q, err
 }
 
-// limitOf returns the concurrency limit in a proposed queue change, or 0.
 func limitOf(set json.RawMessage) int {
 	var q struct{ Limit int }
 	_ = json.Unmarshal(set, &q) // callers reject 0

@@ -44,12 +44,10 @@ func (rd *redactor) excerpt(text string, limit int) string {
 	return strings.ToValidUTF8(text[:min(len(text), limit)], "")
 }
 
-// isInvisible reports whether r is invisible or alters how other characters render.
 func isInvisible(r rune) bool {
 	return unicode.IsControl(r) && r != '\n' && r != '\t' || unicode.In(r, unicode.Cf, unicode.Co) || r == unicode.ReplacementChar
 }
 
-// escapeInvisible makes invisible characters visible to a reviewer.
 func escapeInvisible(text string) string {
 	var b strings.Builder
 	for _, r := range text {

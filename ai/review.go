@@ -91,9 +91,9 @@ func (rv *proposalReviewer) reject(ctx context.Context, id, by, why string) (Pro
 	return rv.proposals.close(ctx, r, Rejected, by, what)
 }
 
-// apply records an approval and then carries it out. If the process crashes in
-// between, the next cycle completes the change. The schedule's version check
-// prevents applying it twice.
+// apply records a proposal's approval and then applies the change. If the process
+// crashes in between, [Advisor.Run] completes the change later. The schedule's
+// version check prevents applying it twice.
 func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal], by string, try bool) (Proposal, error) {
 	p := &r.Value
 	if p.Action != nil {

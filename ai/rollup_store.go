@@ -34,7 +34,6 @@ func newRollupStore[T any](s *scheduler.Scheduler, space string, keeps, settles 
 	return &rollupStore[T]{space: records.Open[T](s, space), retention: keeps, finalAfter: settles, compute: read, cache: make(map[string]rollupEntry[T])}
 }
 
-// periodKey returns the sortable storage key of an hour's or day's statistics.
 func periodKey(at time.Time) string { return at.UTC().Format("2006-01-02T15") }
 
 func (m *rollupStore[T]) get(ctx context.Context, at time.Time) (T, error) {

@@ -23,15 +23,16 @@ const (
 
 // FastestRouter returns a strategy for [scheduler.WithRouter] that prefers the
 // workers that have recently executed a task fastest. It needs neither an [Advisor]
-// nor a language model. Each scheduler needs its own.
+// nor a language model. Do not share one router between schedulers.
 //
 // A worker's cost is its mean duration divided by its success rate, so failing
 // quickly does not attract runs. Workers within 1.5 times the lowest cost share the
-// load. A new worker is tried first, and an unused one is measured again after 30
-// seconds and 50 attempts elsewhere. Measurements are kept in the leader's memory.
+// load. A new worker is tried first. An unused worker is tried again once 30 seconds
+// have passed and other workers have made 50 attempts. Measurements are kept in the
+// leader's memory.
 //
-// It helps when workers differ in speed and have spare capacity, and a task's runs
-// do similar amounts of work.
+// The router helps when workers differ in speed and have spare capacity, and a
+// task's runs do similar amounts of work.
 func FastestRouter() scheduler.Router {
 	r := &fastestWorkerRouter{byTask: make(map[string]map[string]workerSpeed)}
 	return r.score
@@ -81,10 +82,9 @@ type workerSpeed struct {
 	elsewhere int // attempts on other workers since then
 }
 
-// update adds the worker's recent attempts, reported in c, to its statistics. The
-// parameter total is the number of recent attempts on all workers. If the worker
-// has long been idle while others ran the task, update resets the statistics so
-// that the router tries it again.
+// update adds one worker's recent attempts, c, to its statistics. total counts the
+// recent attempts on all workers. If this worker has long been idle while others ran
+// the task, update resets the statistics so that the router tries it again.
 func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	n := float64(c.Succeeded + c.Failed)
 	if n == 0 {

@@ -14,7 +14,6 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-// A taskAndSchedule is a task and, for scheduled runs, its schedule.
 type taskAndSchedule struct{ schedule, task string }
 
 // checkRecentRuns samples the newest runs of the last week to detect two problems:
@@ -121,9 +120,8 @@ func slowWorkers(took map[string]map[string][]time.Duration) (found []Finding) {
 	return found
 }
 
-// spreadHotMinute proposes moving cron schedules out of a minute in which too many
-// fire. The parameter hot is the start of that minute. It picks the schedules with
-// the longest runs first, until the workers can handle the rest.
+// spreadHotMinute proposes moving cron schedules out of the overloaded minute starting
+// at hot, those with the longest runs first, until workers can handle the rest.
 func (a *ruleBasedAnalyzer) spreadHotMinute(ctx context.Context, s *scheduleAnalysisInput, hot time.Time) (found []Finding, err error) {
 	const limit = 10 // each needs a review
 	slots, err := totalSlots(ctx, a.sched)

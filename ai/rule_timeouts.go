@@ -54,7 +54,7 @@ func (a *attemptStats) add(r *scheduler.Run) {
 }
 
 // checkTimeout returns a finding if sc's timeout is too short for normal runs or
-// far longer than they need. It ignores a timeout that never fired.
+// far longer than they need. It returns nil if no attempt timed out.
 func (s *scheduleAnalysisInput) checkTimeout(sc *scheduler.Schedule, week attemptStats) *Finding {
 	const few, often, tooLong = 5, 1000, 20
 	is := policyOf(sc.Definition()).Timeout

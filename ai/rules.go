@@ -65,7 +65,6 @@ func totalSlots(ctx context.Context, sched *scheduler.Scheduler) (n int, err err
 	return n, err
 }
 
-// scheduleOrQueuePatch is a partial schedule or queue definition, keyed by field name.
 type scheduleOrQueuePatch map[string]any
 
 func (f scheduleOrQueuePatch) json() json.RawMessage {

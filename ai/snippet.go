@@ -14,7 +14,7 @@ import (
 // A change to a declared schedule is lost when its declaration next changes, so
 // proposals include the equivalent Go code and schedule file fields.
 
-// goOptions maps schedule fields to Go format strings.
+// goOptions maps each schedule field to a format string for the Go code that sets it.
 var goOptions = map[string]string{
 	"timeout":        "scheduler.Timeout(%s)",
 	"expire_after":   "scheduler.ExpireAfter(%s)",
@@ -30,7 +30,8 @@ var goOptions = map[string]string{
 	"catch_up_pace":  "scheduler.CatchUp{Pace: %s}",
 }
 
-// goConstants maps "field value" pairs to named constants.
+// goConstants maps a schedule field and its value, such as "timeout none", to the
+// Go constant for that value.
 var goConstants = map[string]string{
 	"timeout none": "scheduler.NoTimeout", "attempts unlimited": "scheduler.Unlimited", "overlap skip": "scheduler.OverlapSkip",
 	"catch_up latest": "scheduler.CatchUpLatest", "catch_up none": "scheduler.CatchUpNone", "catch_up all": "scheduler.CatchUpAll",

@@ -88,9 +88,9 @@ func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []
 
 const policyApprover = "policy" // approver name for [Config.Approve]
 
-// suppresses reports whether the existing proposal p is a reason not to propose d.
-// Both must concern the same schedule or queue. If p is open or being monitored, it
-// suppresses any draft. If p was closed recently, it suppresses only similar drafts.
+// suppresses reports whether d should not be proposed because of p, an existing
+// proposal for the same schedule or queue. An open or monitored p suppresses any
+// draft. A recently closed p suppresses only similar drafts.
 func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 	if p.Schedule != d.Schedule || p.Queue != d.Queue {
 		return false
@@ -106,7 +106,7 @@ func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 }
 
 // similarChanges reports whether two changes set the same fields to values within
-// 25%, which absorbs day-to-day noise.
+// 25% of each other. The tolerance absorbs day-to-day noise in suggested values.
 func similarChanges(x, y json.RawMessage) bool {
 	var a, b map[string]json.RawMessage
 	if json.Unmarshal(x, &a) != nil || json.Unmarshal(y, &b) != nil {

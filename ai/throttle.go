@@ -10,9 +10,8 @@ import (
 )
 
 // newCPUBudget returns the CPU budget that all of the advisor's analysis shares. It
-// allows 0.5% of a core, because more than 1% affects the p99 latency of runs.
-// Unused budget accumulates for up to four seconds, enough to complete 20 ms of
-// work in about 250 ms.
+// allows 0.5% of a core, because more than 1% affects the p99 latency of runs. Up to
+// four idle seconds are saved as credit, so a 20 ms burst of work takes about 250 ms.
 func newCPUBudget() *cpubudget.Budget {
 	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }

@@ -37,7 +37,7 @@ import (
 // that proves knowledge of the cluster secret.
 type authPreamble [len(magic) + sha256.Size]byte
 
-// TLS exporter labels.
+// Labels for exporting TLS keying material, one for each side of a connection.
 const (
 	dialerLabel   = "EXPERIMENTAL escapement dialer"
 	acceptorLabel = "EXPERIMENTAL escapement acceptor"

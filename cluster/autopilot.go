@@ -99,9 +99,8 @@ func (a *raftAutopilot) pendingUpdate(meta *store.Meta, members raft.Configurati
 	return set
 }
 
-// currentRecord builds a member's metadata from its latest status report. It returns the
-// stored metadata instead if the report is stale, or if the sender no longer has
-// the data directory that the member joined with.
+// currentRecord builds a member's metadata from its latest status report. It returns
+// the stored metadata if the report is stale or the member's data directory changed.
 func (a *raftAutopilot) currentRecord(id string, meta *store.Meta) store.NodeRecord {
 	if id == a.cfg.ID {
 		return a.localRecord()
@@ -154,7 +153,8 @@ func (a *raftAutopilot) promote(ctx context.Context, meta *store.Meta, members r
 	return nil
 }
 
-// removeDead removes at most one node that has been unreachable for RemoveDead.
+// removeDead removes at most one node that has been unreachable for longer than
+// the [Config.RemoveDead] timeout.
 func (a *raftAutopilot) removeDead(ctx context.Context, members raft.Configuration) error {
 	limit := a.cfg.Cluster.RemoveDead
 	if limit == 0 {

@@ -58,7 +58,6 @@ type batchSenderPool struct {
 	retired chan struct{} // closed when another pool takes over
 }
 
-// proposalQueue holds commands waiting to be batched into a Raft log entry.
 type proposalQueue struct {
 	waiters      []*pendingProposal
 	bytes        int
@@ -82,8 +81,8 @@ type proposalResult struct {
 	err    error
 }
 
-// proposalBatch is an in-flight log entry. Its body holds the callers' commands in order,
-// followed by those that the Prepare hook added.
+// proposalBatch is an in-flight log entry. Its body holds the callers' commands in
+// order, followed by any that the leader's Setup.Prepare hook appended.
 type proposalBatch struct {
 	body      store.Batch
 	waiters   []*pendingProposal
@@ -176,9 +175,9 @@ func (b *commandBatcher) release(p *pendingProposal) {
 }
 
 // addsWork reports whether commands of this kind must wait when flushing to Storage
-// falls behind. Three kinds never wait: KindComplete reduces the backlog, KindYield
-// blocks a running handler, and KindStopSession comes from a worker that may soon
-// be killed.
+// falls behind. Three kinds never wait: KindComplete, which reduces the backlog;
+// KindYield, because a running handler is waiting for it; and KindStopSession,
+// whose worker may soon be killed.
 func addsWork(kind store.Kind) bool {
 	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
 }
@@ -254,9 +253,8 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 	return p, nil
 }
 
-// admit queues a proposed command and reports whether it is first in its queue. A
-// non-nil overload is the Admit hook's rejection. It is returned as the error,
-// unless this node will only forward the command to the leader.
+// admit queues p and reports whether it is first in its queue. If overload is not
+// nil, admit fails with that error, unless this node will forward p to the leader.
 func (b *commandBatcher) admit(p *pendingProposal, forwarded bool, overload *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.failure()
 	b.mu.Lock()
@@ -289,8 +287,8 @@ func (b *commandBatcher) queueFor(p *pendingProposal) *proposalQueue {
 	return &b.reports
 }
 
-// kick makes the leader build a log entry, and so call the Prepare hook, even if no
-// command is queued.
+// kick makes the leader build a log entry even if no command is queued, so that
+// the Setup.Prepare hook can add commands of its own.
 func (b *commandBatcher) kick() {
 	b.mu.Lock()
 	updated := b.raft != nil && !b.kicked
@@ -312,7 +310,6 @@ func (b *commandBatcher) overloadErrorLocked(p *pendingProposal) error {
 	return &OverloadedError{"too many requests are waiting to be written to the Raft log", delay}
 }
 
-// queueLengths returns the number of queued commands and in-flight log entries.
 func (b *commandBatcher) queueLengths() (waiting, inflight int) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

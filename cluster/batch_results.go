@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// claim finds the in-flight batch that produced a committed log entry, by comparing
-// the memory address of the entry's data. The caller must then deliver the batch's
-// results. It returns nil if there is no match, as when another node proposed the entry.
+// claim returns the in-flight batch that was encoded as data, a committed log entry.
+// It matches by memory address, so it returns nil for another node's entry. The
+// caller must deliver the returned batch's results.
 func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	if len(data) == 0 {
 		return nil
@@ -32,7 +32,6 @@ func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	return nil
 }
 
-// deliver sends the results of an applied batch to its waiting callers.
 func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	for i, p := range bt.waiters {
 		p.done <- proposalResult{result: results[i]}
@@ -100,7 +99,8 @@ func (b *commandBatcher) lead(r *raft.Raft) {
 	b.wakeup.wake()
 }
 
-// reject fails queued and future calls with err. In-flight batches continue.
+// reject fails queued and future commands with err. In-flight batches continue. If
+// err is ErrNotLeader, a follower connected to the leader forwards commands instead.
 func (b *commandBatcher) reject(err error) {
 	b.mu.Lock()
 	var waiting []*pendingProposal
@@ -113,9 +113,8 @@ func (b *commandBatcher) reject(err error) {
 	failAll(waiting, err)
 }
 
-// rejectThrottled fails with err the queued commands that add work, such as
-// enqueues, so that they stop waiting for a flush. It does nothing on a follower
-// that can forward them to the leader.
+// rejectThrottled fails the queued commands that backpressure can delay, such as
+// enqueues. It does nothing on a follower that can forward them to the leader.
 func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
 	var throttled []*pendingProposal

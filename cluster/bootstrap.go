@@ -275,7 +275,8 @@ func (b *bootstrapper) requestJoin(ctx context.Context, conn net.Conn, resp *han
 	return reply.Text, reply.Done
 }
 
-// initialMembersKey stores the initial members until the replicated state has them.
+// initialMembersKey is the stable store key for the nodes that bootstrapped the
+// cluster. The list is needed until the replicated state records them.
 var initialMembersKey = []byte("escapement.founders")
 
 // saveInitialMembers persists the initial members. Call it before writing the first

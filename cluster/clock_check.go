@@ -94,10 +94,9 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// downtimeBaseline returns the metadata from which to measure how long the cluster was
-// down. With several voters it clears the Known field, the last synchronized clock
-// reading. That reading may come from an old leader, and peers may have verified
-// newer timestamps since.
+// downtimeBaseline returns the metadata from which to measure the cluster's downtime.
+// With several voters it omits Known, the last synchronized clock reading, which
+// may be older than log timestamps that the peers have verified.
 func (c *clockSkewChecker) downtimeBaseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
@@ -125,10 +124,9 @@ type clockSample struct {
 	ok            bool  // the peer responded
 }
 
-// samplePeers compares the local wall clock with those of the peers. offset is how far
-// it is ahead of the median, in ns. agreed reports whether a quorum of clocks is
-// close to that median. The responses also update this node's estimate of the
-// cluster's monotonic time.
+// samplePeers returns how far the local wall clock is ahead of the voters' median,
+// in ns, and whether a quorum of clocks is close to that median. It also updates
+// this node's estimate of the cluster's monotonic time.
 func (c *clockSkewChecker) samplePeers(members raft.Configuration) (offset int64, agreed bool) {
 	n := c.node
 	ctx, cancel := context.WithTimeout(n.ctx, probeTimeout)

@@ -82,8 +82,8 @@ func (e *clockOffsetEstimator) drift(at time.Time) float64 {
 	return float64(offset-e.older.offset) / float64(at.Sub(e.older.at))
 }
 
-// minimumOffset returns the smallest clock offset consistent with a measurement of
-// offset ± margin, so that measurement error is not mistaken for clock skew.
+// minimumOffset returns the value closest to zero within offset ± margin, so that
+// measurement error is not mistaken for clock skew.
 func minimumOffset(offset, margin int64) int64 {
 	if offset < 0 {
 		return min(offset+margin, 0)

@@ -31,7 +31,6 @@ type clusterClock struct {
 	unsyncedAt atomic.Int64 // elapsed ns when the wall clock was last found unsynchronized
 }
 
-// clusterClockReading is a reading of the cluster's clocks and the local time it was taken.
 type clusterClockReading struct {
 	elapsed, wall int64
 	node          string // source of wall
@@ -61,8 +60,8 @@ func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 	c.anchor.Store(&clusterClockReading{elapsed, wall, node, now})
 }
 
-// maxUnverifiedLeap is the longest downtime, in ns, that is added to elapsed time
-// without verifying the wall clock.
+// maxUnverifiedLeap is the longest cluster downtime, in ns, that is added to the
+// cluster's monotonic clock without checking the wall clock that measured it.
 const maxUnverifiedLeap = int64(time.Second)
 
 // start initializes the cluster's monotonic clock on a new leader that has applied
@@ -113,9 +112,8 @@ func (c *clusterClock) stop() {
 	c.leapEnd.Store(0)
 }
 
-// leapRecorded reports whether the last clock leap, if any, has reached the log. A
-// leap is the unverified downtime that this node added to the cluster's monotonic
-// clock after a full cluster restart.
+// leapRecorded reports whether the log includes this node's last leap, if any. A leap
+// adds unverified downtime to the cluster's monotonic clock after a full restart.
 func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
 // needsSyncPoint reports whether to save b's timestamps in m.Known, the trusted
@@ -134,8 +132,8 @@ func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	return abs(drift) > maxUnverifiedLeap/10
 }
 
-// synchronized reports whether the wall clock is synchronized. A negative result is
-// cached for a second to avoid a system call per entry.
+// synchronized reports whether the wall clock is synchronized, for example by NTP.
+// A negative result is cached for a second to avoid a system call per log entry.
 func (c *clusterClock) synchronized(b *store.Batch) bool {
 	if age := b.Elapsed - c.unsyncedAt.Load(); age >= 0 && age < int64(time.Second) {
 		return false
@@ -147,9 +145,9 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets the timestamps of a new log entry. It also sets the flags that bring
-// the replicated clock metadata, m, up to date. b.Known marks the timestamps as
-// trusted. b.Leap records or corrects the downtime estimated after a restart.
+// stamp sets the timestamps and clock flags of the new log entry b, given the current
+// metadata m. The flag b.Known marks the timestamps as trusted. b.Leap records or
+// corrects the downtime that was estimated after a full cluster restart.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)

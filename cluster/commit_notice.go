@@ -76,8 +76,7 @@ func (r *commitIndexSender) send() {
 	}
 }
 
-// begin marks a commit notice to a follower as in flight, or returns false if one
-// already is.
+// begin marks a notice to follower id as in flight, or returns false if one already is.
 func (r *commitIndexSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -93,7 +92,7 @@ func (r *commitIndexSender) end(id raft.ServerID) {
 	r.inflight[id] = false
 }
 
-// A follower outside the quorum may not have the entry yet, so notices are retried.
+// Commit notices are retried because a slow follower may not have the entry yet.
 const (
 	noticeRetryDelay  = 5 * time.Millisecond
 	maxNoticeAttempts = 10

@@ -46,8 +46,7 @@ type connManager struct {
 	layer      *raftStreamLayer          // nil while Raft is not running
 }
 
-// listen starts accepting connections. They are rejected or delayed until the node
-// can serve them.
+// listen starts accepting peer connections, possibly before the node can serve them.
 func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
 	m := &connManager{
@@ -81,7 +80,6 @@ func (n *Node) listen() error {
 	return nil
 }
 
-// close closes all connections and waits for their handlers.
 func (m *connManager) close() error {
 	m.mu.Lock()
 	m.stop()
@@ -222,7 +220,7 @@ func interruptOnDone(ctx context.Context, conn net.Conn) (release func() bool) {
 	})
 }
 
-// connect opens a tracked connection without starting the handshake.
+// connect dials address without a handshake. Closing m also closes the connection.
 func (m *connManager) connect(ctx context.Context, address string) (*tls.Conn, error) {
 	raw, err := m.network.Dial(ctx, address)
 	if err != nil {
@@ -343,8 +341,8 @@ func (m *connManager) serve(conn net.Conn, req *handshakeRequest) {
 	_ = conn.Close()
 }
 
-// DialLeader opens a worker session connection to the leader. It returns
-// [ErrNotLeader] if no other node is known to lead.
+// DialLeader connects to the leader, which serves the connection with its
+// [Setup].OnSession hook. It returns [ErrNotLeader] if no other node is known to lead.
 func (n *Node) DialLeader(ctx context.Context) (net.Conn, error) {
 	id, _ := n.leader()
 	if id == "" || id == n.cfg.ID || n.conns == nil {

@@ -37,9 +37,9 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 	}
 }
 
-// checkLeader makes Raft check for missed heartbeats if the leader has been silent
-// for longer than timeout. Each voter adds a different delay, to avoid split votes.
-// It returns how long to wait before calling it again.
+// checkLeader triggers Raft's heartbeat check once the leader has been silent for
+// timeout plus a per-voter delay that avoids split votes. It returns the time to
+// wait before the next call.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := electionRank(r.GetConfiguration().Configuration(), id, string(leader))
@@ -71,8 +71,8 @@ func electionRank(members raft.Configuration, id, leader string) (rank int) {
 	return rank
 }
 
-// forceHeartbeatCheck forces a heartbeat check. Raft has no API for that, but checks
-// whenever the timeout is lowered.
+// forceHeartbeatCheck makes Raft check now whether the leader's heartbeat is overdue.
+// Raft has no API for that, but checks whenever its timeout is lowered.
 func forceHeartbeatCheck(r *raft.Raft) {
 	timers := r.ReloadableConfig()
 	longer := timers

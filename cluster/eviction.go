@@ -6,19 +6,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A flush holds all its payloads in memory, including evicted ones, so its size is
-// limited in bytes as well as rows. These thresholds apply to
-// [store.State.DirtyBytes], as multiples of [store.Eviction].CacheBytes.
+// Thresholds for unflushed payload bytes ([store.State.DirtyBytes]), as multiples of
+// the payload cache size ([store.Eviction].CacheBytes). A row limit alone is not
+// enough, because a flush holds all its payloads in memory, even evicted ones.
 const (
 	flushNowAt    = 2 // flush without delay
 	blockIntakeAt = 4 // block calls that add work
 	blockApplyAt  = 6 // stop applying entries; see awaitCapacity
 )
 
-// LoadPayloads reads back the inputs and checkpoints that were evicted from memory
-// (see [Setup].Eviction), replacing the elements of runs with complete records. If
-// a payload has changed since, the element becomes the run's current record, or nil
-// if the run was pruned. It reads Storage, so do not call it under the state's lock.
+// LoadPayloads replaces each element of runs with a complete record, reloading any
+// input or checkpoint that was evicted from memory (see [Setup].Eviction). If an
+// element's payload is outdated, it becomes the run's current record, or nil if the
+// run was pruned. LoadPayloads reads Storage, so do not call it under the state's lock.
 //
 // It fails with [store.ErrCorrupt], [ErrClosed] or an error from Storage.
 func (n *Node) LoadPayloads(runs []*store.Run) error {
@@ -57,8 +57,8 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 	return err
 }
 
-// exceedsCacheMultiple reports whether bytes is above a threshold, which is given as a multiple
-// of the payload cache size (Eviction.CacheBytes). It is false if eviction is off.
+// exceedsCacheMultiple reports whether bytes exceeds threshold times the payload
+// cache size. It is false if payload eviction is off.
 func (f *stateFlusher) exceedsCacheMultiple(bytes, threshold int64) bool {
 	e := f.node.cfg.Eviction
 	return e != nil && bytes/threshold > int64(e.CacheBytes)
@@ -112,8 +112,8 @@ func (f *stateFlusher) writeLocked() (err error) {
 	return f.node.cfg.Storage.Commit(f.loaded, f.config)
 }
 
-// evictLocked evicts the runs that were just flushed from memory. It works in small
-// batches so that log entries can be applied in between.
+// evictLocked frees the memory of runs that have just been written to Storage. It
+// works in small batches so that log entries can be applied in between.
 func (f *stateFlusher) evictLocked() {
 	r := f.node.replica
 	for more := f.node.cfg.Eviction != nil; more; runtime.Gosched() {

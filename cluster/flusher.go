@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Flush pacing.
 const (
 	flushInterval = time.Second           // default delay after the first change
 	flushPause    = 50 * time.Millisecond // minimum gap between flushes
@@ -64,7 +63,6 @@ type stateFlusher struct {
 	snapshotMu sync.RWMutex // read-locked for Backup, write-locked for Restore
 }
 
-// flushedLogPosition is the log position that Storage has reached.
 type flushedLogPosition struct {
 	index, term uint64
 	config      []byte
@@ -81,7 +79,8 @@ func newStateFlusher(n *Node) *stateFlusher {
 func (f *stateFlusher) lock()   { f.commitLock <- struct{}{} }
 func (f *stateFlusher) unlock() { f.commitLock.unlock() }
 
-// noteChange notes a state change and how many records are not yet on disk.
+// noteChange updates the amount of unflushed data after st has changed, and wakes
+// the flusher if needed.
 func (f *stateFlusher) noteChange(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
@@ -98,9 +97,8 @@ func (f *stateFlusher) noteChange(st *store.State) {
 	}
 }
 
-// rowThresholds returns the numbers of unflushed records at which flushing speeds up. The
-// first, urgent, starts a flush without waiting for flushInterval. The second, lag,
-// also cuts the pause between flushes to its minimum.
+// rowThresholds returns two counts of unflushed records. At urgent, a flush starts
+// before flushInterval is over. At lag, the pause between flushes is also minimized.
 func (f *stateFlusher) rowThresholds() (urgent, lag int) {
 	limit := f.node.cfg.MaxUnflushed
 	return min(flushRows, limit/2), min(flushLag, limit/4*3)
@@ -108,10 +106,9 @@ func (f *stateFlusher) rowThresholds() (urgent, lag int) {
 
 func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
 
-// throttlesIntake reports whether new work, such as enqueues, must wait. That is the case when
-// too many records or payload bytes are unflushed, and while the cluster's clock is
-// being corrected. It is false while Storage is failing, because calls are then
-// rejected rather than delayed.
+// throttlesIntake reports whether new work, such as enqueues, must wait because too
+// much data is unflushed or the cluster's clock is being corrected. It is false
+// while Storage is failing, when calls are rejected rather than delayed.
 func (f *stateFlusher) throttlesIntake() bool {
 	return (f.overLimit(blockIntakeAt) || f.correcting.Load()) && f.fault.Load() == nil
 }
@@ -276,7 +273,8 @@ func (f *stateFlusher) releaseFlushedLocked() {
 	f.pending, f.loaded = nil, nil
 }
 
-// recordFailure marks Storage as failing. The watchdog may call it during a Commit.
+// recordFailure marks Storage as failing. The hung-write watchdog may call it while
+// Storage.Commit is still running.
 func (f *stateFlusher) recordFailure(err error) {
 	fault := &StorageError{fmt.Errorf("flush: %w", err)}
 	if f.fault.Swap(fault) == nil {
@@ -319,7 +317,6 @@ func (f *stateFlusher) flushThrough(ctx context.Context, index uint64) error {
 	}
 }
 
-// load replaces the in-memory state with the contents of Storage.
 func (f *stateFlusher) load() error {
 	state, config, err := loadState(f.node.cfg.Storage, f.node.cfg.Eviction)
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 // A follower batches calls too and forwards each batch as one frame. A frame and a
 // wakeup per call would cost the leader more than the call itself.
 
-// follow sets or clears the connection to the leader, and reports whether it changed.
+// follow sets the connection on which commands are forwarded to the leader, or
+// clears it if conn is nil. It reports whether the connection changed.
 func (b *commandBatcher) follow(conn *peerConn) (updated bool) {
 	b.mu.Lock()
 	updated = b.remote != conn
@@ -60,8 +61,8 @@ func (b *commandBatcher) forward(bt *proposalBatch, conn *peerConn) (awaitReply 
 	}
 }
 
-// buildForwardRequest builds the message that forwards bt to the leader. Each call is encoded
-// separately, at the cluster's format level because the leader may run an older build.
+// buildForwardRequest encodes each command of bt separately. It uses the cluster's
+// active data format version, because the leader may run an older build.
 func (b *commandBatcher) buildForwardRequest(bt *proposalBatch) (*forwardRequest, error) {
 	level := b.node.replica.meta().Level
 	req := &forwardRequest{Calls: make([][]byte, len(bt.waiters))}

@@ -77,7 +77,6 @@ func (s *faultHandlingLogStore) disable(err error) {
 	})
 }
 
-// failure returns the error that disabled the log, or nil.
 func (s *faultHandlingLogStore) failure() error {
 	if !s.disabled.Load() {
 		return nil
@@ -88,8 +87,8 @@ func (s *faultHandlingLogStore) failure() error {
 
 func (s *faultHandlingLogStore) stalled(limit time.Duration) bool { return s.writes.exceeds(limit) }
 
-// write performs one log write and disables the log if it fails. A write that
-// completes after its timeout still returns its real result.
+// write performs one log write and disables the log if it fails. It returns the
+// result of do even if the write was slow enough to be reported as hung.
 func (s *faultHandlingLogStore) write(operation string, do func() error) error {
 	if s.disabled.Load() {
 		return errLogDisabled
@@ -129,9 +128,9 @@ func (s *faultHandlingLogStore) beginInstall(index uint64) error {
 	return s.SetUint64(installedKey, index)
 }
 
-// finishInstall is called after a snapshot at index is installed and before Raft
-// empties the log. Raft keeps using its cached last log position afterward. If that
-// position is at or beyond index, finishInstall arranges a Raft restart to reset it.
+// finishInstall arranges a Raft restart if the log ends at or after index, the index
+// of a snapshot just installed. Raft is about to empty the log, but would keep using
+// its cached position of the last entry.
 func (s *faultHandlingLogStore) finishInstall(index uint64) {
 	last, err := s.inner.LastIndex()
 	switch {
@@ -186,10 +185,10 @@ func (s *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 
 func (s *faultHandlingLogStore) FirstIndex() (uint64, error) { return s.inner.FirstIndex() }
 
-// suppressIdleWakeups stops Raft's periodic wakeups on an idle single node, until end is called.
-// Every ten seconds, a Raft goroutine reads the oldest log entry for an unused
-// metric. That read now blocks in GetLog. This is safe because, without
-// followers, Raft has no other reason to read an applied entry.
+// suppressIdleWakeups keeps Raft from waking an idle single node, until end is called.
+// A Raft goroutine reads the oldest log entry every ten seconds for an unused metric,
+// so GetLog is made to block that read. This is safe because, without followers,
+// Raft has no other reason to read an applied entry.
 func (s *faultHandlingLogStore) suppressIdleWakeups() (end func()) {
 	released := make(chan struct{})
 	s.idleReadsBlocked.Store(&released)
@@ -238,7 +237,7 @@ func (s *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
 	return nil
 }
 
-// isOutOfRange returns false if the log's bounds cannot be read.
+// isOutOfRange reports whether index is outside the log; false if that is unknown.
 func (s *faultHandlingLogStore) isOutOfRange(index uint64) bool {
 	first, last, err := logBounds(s.inner)
 	return err == nil && (index < first || index > last)
@@ -280,10 +279,9 @@ func checkConfiguration(data []byte) (err error) {
 	return nil
 }
 
-// truncate deletes up to truncateStep of the oldest entries if the log is over its
-// size limit, and reports whether there are more to delete. flushed is the last
-// index flushed to Storage; entries from there on are never deleted. Only the
-// flusher calls truncate.
+// truncate deletes up to truncateStep of the oldest entries if the log is too large,
+// and reports whether more remain to delete. It deletes only entries before flushed,
+// the last index written to Storage. Only the flusher calls it.
 func (s *faultHandlingLogStore) truncate(flushed uint64) (more bool) {
 	s.truncateTo = max(s.truncateTo, s.size.trimToLimit())
 	upTo := min(s.truncateTo, flushed-min(flushed, minTrailing))

@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// installedKey stores the index of the last installed snapshot, the only index at
-// which Storage may be ahead of the log.
+// installedKey is the stable store key for the index of the last snapshot that this
+// node began to install. Storage may be ahead of the log only at that index.
 var installedKey = []byte("escapement.installed")
 
 // checkConsistency returns ErrDamaged unless the log is consistent with Storage, covers all
@@ -66,8 +66,6 @@ func (s *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	return nil
 }
 
-// isInstalledSnapshot reports whether the last snapshot that this node began to install has
-// the given log index.
 func (s *faultHandlingLogStore) isInstalledSnapshot(index uint64) bool {
 	at, err := s.inner.GetUint64(installedKey)
 	return err == nil && at == index

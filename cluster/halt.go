@@ -23,7 +23,8 @@ func newNodeHaltState(log *slog.Logger) *nodeHaltState {
 	return &nodeHaltState{log: log, halted: make(chan struct{})}
 }
 
-// halt stops the node and returns the error for all later calls. The first cause wins.
+// halt permanently stops the node and returns the error with which its API calls
+// will fail. If halt is called again, the first cause is kept.
 func (h *nodeHaltState) halt(cause error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

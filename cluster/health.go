@@ -9,8 +9,8 @@ import (
 // cleared. Both are retried at least once in that time.
 const faultClearDelay = 5 * time.Second
 
-// diskHealth tracks the disk fault that a node reports. A full disk accepts
-// occasional writes, so the first fault stays for faultClearDelay to avoid flapping.
+// diskHealth tracks the disk fault that a node reports. The fault is cleared only
+// faultClearDelay after recovery, because a full disk accepts occasional writes.
 type diskHealth struct {
 	mu          sync.Mutex
 	first       *StorageError // nil if healthy
@@ -29,7 +29,7 @@ func (h *diskHealth) recordFailure(fault *StorageError) {
 	h.failing++
 }
 
-// recordRecovery records that the log or Storage works again after a call to failed.
+// recordRecovery records that the log or Storage works again after recordFailure.
 func (h *diskHealth) recordRecovery() {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -30,16 +30,16 @@ func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) 
 	return n, nil
 }
 
-// Rehearse makes a [Still] node writable for replay until end is called: proposals
-// are applied immediately, in memory. The caller drives the replay by advancing the
-// Clock and calling [Node.Enter].
+// Rehearse makes a read-only historical node (see [Still]) writable until end is
+// called. Proposals are then applied immediately, in memory. The caller replays
+// history by advancing the Clock and calling [Node.Enter].
 func (n *Node) Rehearse() (end func()) {
 	n.replaying.Store(true)
 	return func() { n.replaying.Store(false) }
 }
 
-// Enter applies commands, plus any that Setup.Prepare adds, as one entry during a
-// replay. It is not safe for concurrent use.
+// Enter applies commands, plus any that Setup.Prepare adds, as one log entry during a
+// replay started by [Node.Rehearse]. It is not safe for concurrent use.
 func (n *Node) Enter(commands ...store.Command) ([]store.Result, error) {
 	b := &store.Batch{Commands: commands}
 	if !n.replica.prepare(b) {

@@ -54,9 +54,9 @@ func (m *connManager) authorize(req *handshakeRequest) handshakeResponse {
 	return resp
 }
 
-// claimID reports whether the connecting peer may use its node ID, and if so
-// records it as the ID's owner. When two processes claim one ID, the one with the
-// member's registered data directory wins; otherwise the first keeps it while alive.
+// claimID reports whether the connecting peer may use its node ID, and if so records
+// it as the ID's owner. If two processes claim one ID, the one with the member's
+// registered data directory wins. Otherwise the first keeps the ID until it dies.
 func (m *connManager) claimID(meta *store.Meta, req *handshakeRequest) bool {
 	if req.From == m.node.cfg.ID {
 		return true
@@ -85,9 +85,9 @@ func (m *connManager) claimID(meta *store.Meta, req *handshakeRequest) bool {
 	return true
 }
 
-// idInUse reports whether another live process uses the connecting peer's node ID,
-// by probing the other addresses known for that ID. If recorded is true, the
-// process must also have the given data directory ID (incarnation).
+// idInUse probes the other known addresses of the connecting peer's node ID, and
+// reports whether a different process responds with that ID. If recorded is true,
+// only a process whose data directory ID equals incarnation counts.
 func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, probeTimeout)
 	defer cancel()
@@ -111,7 +111,6 @@ func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorde
 
 const probeTimeout = time.Second
 
-// err returns the error for a rejected handshake, or nil.
 func (r *handshakeResponse) err(address string) error {
 	switch r.Rejection {
 	case accepted:

@@ -38,8 +38,8 @@ func (n *Node) latestMembers() raft.Configuration {
 }
 
 // await calls start to begin a Raft operation, and waits until it completes, ctx is
-// done or the log fails. Even if await returns early, [raftInstance.stop] waits for
-// the operation, because Raft never resolves a future after shutdown.
+// done or the log fails. An unfinished operation delays [raftInstance.stop], because
+// Raft would never complete it after shutdown.
 func (inst *raftInstance) await(ctx context.Context, start func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown

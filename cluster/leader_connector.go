@@ -61,8 +61,8 @@ func (c *leaderConnector) run() {
 	}
 }
 
-// wait blocks until the node's status changes. If it times out without a leader, it
-// queries the peers.
+// wait blocks until changed is closed or a timeout expires. After a timeout, if
+// leaderless is set, it queries the peers for the leader.
 func (c *leaderConnector) wait(changed <-chan struct{}, leaderless bool) {
 	n := c.node
 	timeout := leaderlessTimeout

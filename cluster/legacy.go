@@ -50,10 +50,9 @@ func (n *Node) trimLegacyLog() (err error) {
 	return log.DeleteRange(1, 1)
 }
 
-// storeBootstrapEntry prepares a Storage that was never flushed for migration from
-// the legacy format. It copies the initial members from the first log entry, so
-// that the entry can be deleted. If the log is empty, there is nothing to migrate
-// and it resets Storage instead.
+// storeBootstrapEntry copies the initial members from the first log entry into
+// Storage, so that the migration from the legacy format can delete that entry. It
+// is for a Storage that was never flushed. If the log is empty, it resets Storage.
 func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	var flush store.Flush
 	var members []byte

@@ -6,17 +6,17 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// minTrailing is the minimum number of flushed entries to retain. If the log is
-// shorter than a follower's conflicting tail, Raft installs snapshots forever
-// (hashicorp/raft#697).
+// minTrailing is the minimum number of flushed entries to keep in the log. If a
+// follower has more conflicting entries than the leader's log holds, Raft sends it
+// snapshots forever (hashicorp/raft#697).
 const minTrailing = 1024
 
 // truncateStep limits the entries deleted at once, so that appends are not blocked
 // for long.
 const truncateStep = 1024
 
-// logSizeEstimator estimates the size of the log to decide where to truncate it. It groups
-// entries into chunks of 1/256 of the bytes to retain.
+// logSizeEstimator estimates the size of the log to decide where to truncate it. It
+// tracks entries in chunks of about retainBytes/256 bytes.
 type logSizeEstimator struct {
 	mu          sync.Mutex
 	retainBytes int64

@@ -58,8 +58,8 @@ func (s *logStoreOpener) open() (log LogStore, err error) {
 	return log, nil
 }
 
-// lockReleaseTimeout is how long to wait for the log's file lock. A killed process
-// may release it later than the lock on Storage.
+// lockReleaseTimeout is how long to wait for the log's file lock, which a killed
+// process may still hold after its lock on Storage has been released.
 const lockReleaseTimeout = time.Second
 
 func (s *logStoreOpener) openWhenUnlocked() (log LogStore, err error) {
@@ -146,7 +146,6 @@ const (
 // probeBytes is the size of the test write that precedes reopening a failed log.
 const probeBytes = 1 << 20
 
-// probeWritable checks that dir accepts a durable write.
 func probeWritable(dir string) (err error) {
 	if dir == "" {
 		return nil

@@ -130,7 +130,6 @@ func (n *Node) outOfContactFor(id string) time.Duration {
 	return 0
 }
 
-// localRecord describes this node for the replicated list of cluster members.
 func (n *Node) localRecord() store.NodeRecord {
 	return store.NodeRecord{
 		ID: n.cfg.ID, Incarnation: n.incarnation, Address: n.conns.address, Level: n.cfg.MaxLevel, Observer: n.cfg.Cluster.Observer,

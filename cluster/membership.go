@@ -15,10 +15,9 @@ import (
 // membershipManager adds and removes nodes. It runs on the leader.
 //
 // A change updates Raft's configuration first and the replicated node records
-// second. If the leader fails in between, the next leader completes the change. The
-// opposite order would be unsafe. A new node starts working once it has a record,
-// so it must already be a Raft member. A removed node would lose its session but
-// remain a member.
+// second. If the leader fails in between, the next leader completes the change. In
+// the opposite order, a new node could start working before it is a Raft member,
+// and a removed node could lose its session while it is still one.
 type membershipManager struct {
 	node *Node
 	busy chanLock // serializes membership changes
@@ -215,7 +214,8 @@ func requestMembership(ctx context.Context, conn net.Conn, req *joinRequest) (jo
 	return reply, err
 }
 
-// serve handles a join or removal request. Discovery connections close without sending one.
+// serve handles a join or removal request. A peer that is only looking for the
+// cluster or its leader closes the connection without sending one.
 func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	_ = conn.SetDeadline(time.Now().Add(membershipTimeout)) // the read reports any failure
 	var req joinRequest
@@ -244,8 +244,6 @@ func (m *membershipManager) serve(conn net.Conn, h *handshakeRequest) {
 	_, _ = conn.Write(appendFrame(nil, frameJoinReply, &reply)) // the peer retries
 }
 
-// isCurrentMember reports whether the connecting peer's node ID and data directory
-// ID match those of a member.
 func (m *membershipManager) isCurrentMember(meta *store.Meta, h *handshakeRequest) bool {
 	if rec, ok := meta.Node(h.From); ok {
 		return rec.Incarnation == h.Incarnation

@@ -11,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Log attribute keys.
 const (
 	keyError    = "error"
 	keyFailures = "failures"
@@ -197,9 +196,9 @@ func (n *Node) Shutdown(ctx context.Context) error {
 	}
 }
 
-// completeShutdown completes a shutdown. The batch senders stop only after Raft has, because
-// they must collect the results of in-flight entries. The final flush comes last,
-// so that every applied entry is stored.
+// completeShutdown stops the node's goroutines and closes Storage. The goroutines
+// that submit batches stop after Raft, so they can collect its last results. The
+// final flush follows, so that every applied entry is stored.
 func (n *Node) completeShutdown() {
 	defer close(n.stopped)
 	close(n.flusher.quit)

@@ -101,7 +101,8 @@ func (p *peerConn) roundTrip(ctx context.Context, req *forwardRequest) (*forward
 	}
 }
 
-// readTimeout closes idle connections. Status reports keep the leader's open.
+// readTimeout is how long a peer connection may be silent before it is closed.
+// Periodic status reports keep a follower's connection to the leader open.
 const readTimeout = 10 * time.Second
 
 func receiveFrame(conn net.Conn) (frameKind, []byte, error) {

@@ -8,7 +8,6 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// configurationFormat is the version of storedRaftConfiguration.
 const configurationFormat = 1
 
 // storedRaftConfiguration is the Raft membership as persisted in Storage.
@@ -57,7 +56,6 @@ func decodeConfiguration(b []byte) (uint64, raft.Configuration, error) {
 	return stored.Index, c, nil
 }
 
-// voterSet returns the IDs of the voting members.
 func voterSet(c raft.Configuration) map[string]bool {
 	voters := make(map[string]bool)
 	for _, s := range c.Servers {

@@ -89,8 +89,8 @@ func (n *Node) queryLeader(ctx context.Context, req *forwardRequest) (*forwardRe
 	return reply, nil
 }
 
-// readIndex returns the index that a linearizable read must wait for. It takes the
-// applied index first and then confirms leadership with a quorum.
+// readIndex returns the log index that a linearizable read must wait for. It reads
+// the state's current index first, and then confirms leadership with a quorum.
 func (n *Node) readIndex(ctx context.Context) (uint64, error) {
 	inst, term := n.inst.Load(), n.Term()
 	if inst == nil || !n.Leading() {
@@ -128,7 +128,6 @@ func (inst *raftInstance) quorumAckedSince(id string, term uint64, since time.Ti
 	return 2*acks > voters
 }
 
-// awaitApplied blocks until index is applied, the node stops or ctx is done.
 func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 	if n.Applied() >= index {
 		return nil

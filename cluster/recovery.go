@@ -40,9 +40,9 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// LogContains reports whether log holds the last batch of commands applied to a
-// state, where at is that state's metadata. It identifies the batch by timestamp,
-// because an unrelated cluster's log can have the same index and term.
+// LogContains reports whether log holds the last batch of commands that was applied
+// to the state whose metadata is at. It compares timestamps, because an unrelated
+// cluster's log can have the same index and term.
 func LogContains(log LogStore, at store.Meta) bool {
 	for index := at.Index; index > 0; index-- {
 		if e, err := readEntry(log, index); err != nil || len(e.Data) > 0 {
@@ -63,7 +63,7 @@ const (
 
 // FenceCluster records that the restored data directory dir replaces the given
 // cluster. Any member of that cluster that later connects to the restored node
-// halts permanently. Earlier calls remain in effect.
+// halts permanently. Clusters recorded by earlier calls stay recorded.
 func FenceCluster(dir, clusterID string) error {
 	ids, err := readReplacedClusters(dir)
 	if err != nil {

@@ -17,7 +17,6 @@ type runRepairer interface {
 	RepairRuns(cause error, index uint64, rebuild func(after, before store.RunID, data []byte) ([]*store.Run, error)) error
 }
 
-// Log attribute keys.
 const (
 	keyRun  = "run"
 	keyRuns = "runs"

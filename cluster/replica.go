@@ -38,9 +38,9 @@ type replica struct {
 	lastMeta store.Meta // copy of state.Meta(); written under mu too
 }
 
-// meta returns a copy of the state's metadata without locking the state. Peer
-// handshakes call it and must not wait while a new leader holds that lock to index
-// the backlog, which can outlast the leader lease.
+// meta returns a copy of the state's metadata without taking the state's lock, so
+// that peer handshakes never wait for it. A new leader holds that lock while it
+// indexes pending runs, which can take longer than Raft's leader lease.
 func (r *replica) meta() *store.Meta {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
@@ -48,7 +48,7 @@ func (r *replica) meta() *store.Meta {
 }
 
 // visibleIndex returns the last log index whose effects a caller may have observed.
-// It is ahead of the applied index while the OnApply hook is waking waiters.
+// Unlike [Node.Applied], it includes an entry whose OnApply hook is still running.
 func (r *replica) visibleIndex() uint64 { return r.meta().Index }
 
 func (r *replica) publishMetaLocked() {
@@ -57,8 +57,8 @@ func (r *replica) publishMetaLocked() {
 	r.lastMeta = r.state.Meta()
 }
 
-// voters returns the voting status of each member in the applied configuration.
-// Raft's latest configuration may be uncommitted, so it does not show whether
+// voters maps each member's ID to whether it votes. It uses the last applied Raft
+// configuration, because a newer one may be uncommitted and so cannot show whether
 // stopping a node is safe.
 func (r *replica) voters() map[string]bool {
 	r.mu.RLock()
@@ -203,9 +203,9 @@ func (r *replica) setApplied(index uint64) {
 	}
 }
 
-// setLeading records whether this node is the leader, and calls the OnLead hook if that
-// changed. beforeHook runs first, under the same state lock. If
-// either panics, the node halts and setLeading returns false.
+// setLeading records whether this node leads. Under the state's lock, it calls
+// beforeHook and then, if the value changed, Setup.OnLead. If either function
+// panics, the node halts and setLeading returns false.
 func (r *replica) setLeading(leading bool, beforeHook func()) (ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -219,7 +219,7 @@ func (r *replica) setLeading(leading bool, beforeHook func()) (ok bool) {
 	return ok
 }
 
-// notifyDropped calls the OnDrop hook after a proposed log entry failed to commit.
+// notifyDropped calls Setup.OnDrop when a proposed entry failed or may have failed.
 func (r *replica) notifyDropped() {
 	if r.cfg.OnDrop == nil {
 		return

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// run builds and submits batches until shutdown or until the senders s are replaced.
+// run builds and submits batches until shutdown or until the pool s is replaced.
 func (b *commandBatcher) run(s *batchSenderPool) {
 	for {
 		select {
@@ -52,9 +52,8 @@ func (b *commandBatcher) run(s *batchSenderPool) {
 
 const rejectedBackoff = 10 * time.Millisecond
 
-// backOff pauses a sender briefly, and returns false on shutdown. It prevents a
-// busy loop during a leadership transfer, when Raft rejects each entry immediately
-// and the OnDrop hook then requests a new one.
+// backOff pauses briefly, and returns false on shutdown. It prevents a busy loop
+// during a leadership transfer, when Raft immediately rejects each new entry.
 func (b *commandBatcher) backOff() bool {
 	timer := time.NewTimer(rejectedBackoff)
 	defer timer.Stop()
@@ -110,7 +109,6 @@ func (b *commandBatcher) hasWorkLocked() bool {
 	return b.kicked || len(b.reports.waiters) > 0 || len(b.intake.waiters) > 0 && !b.node.flusher.throttlesIntake()
 }
 
-// takeBatch builds a batch from the queued calls, or returns nil if there is no work.
 func (b *commandBatcher) takeBatch() (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -135,13 +133,12 @@ func (b *commandBatcher) takeBatch() (bt *proposalBatch, r *raft.Raft, remote *p
 	return bt, b.raft, b.remote
 }
 
-// sharedBatchFactor limits the size of a batch of results and one large call, as a
-// multiple of MaxBatchBytes. Beyond it, a separate fsync adds little to the write.
+// sharedBatchFactor times MaxBatchBytes is the largest batch that may combine run
+// results with one large command. Above that size, sharing an fsync saves little.
 const sharedBatchFactor = 4
 
-// intakeCapacityLocked returns how many bytes of new work, such as enqueues, may be
-// added to a batch. The results of finished attempts are added first. remaining is
-// the space left after them, and may be negative.
+// intakeCapacityLocked returns how many bytes of new work, such as enqueues, a batch
+// may take. remaining is the space left after adding run results, and may be negative.
 //
 // If no more results are waiting, the batch may exceed its normal size to fit one
 // command of new work. Otherwise bulk enqueues and their results would go in
@@ -199,11 +196,9 @@ func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raf
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitPrevious waits until the previous batch has committed. It does nothing in a
-// cluster, where waiting would cost a network round trip per entry.
-//
-// Without the wait, Raft may write the next entry before it applies the previous
-// one. That delays workers by an fsync.
+// awaitPrevious waits until the previous batch has committed. Otherwise Raft may
+// write the next entry before applying that batch, delaying workers by an fsync. It
+// does nothing in a cluster, where waiting would cost a round trip per entry.
 func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	if b.node.cfg.Cluster != nil {
 		return
@@ -220,9 +215,8 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	}
 }
 
-// markSubmitted records that bt, encoded as data, is about to go to Raft, so that
-// its log entry can be recognized when applied. It returns false if the sender pool
-// s has been replaced. The batch must then not be sent.
+// markSubmitted records data as the encoding of bt, so that its log entry can be
+// recognized when applied. If s has been replaced, it returns false: do not send bt.
 func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -233,7 +227,6 @@ func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, da
 	return true
 }
 
-// awaitOutcome waits for a Raft log entry and returns its commit or apply error.
 func awaitOutcome(future raft.ApplyFuture) error {
 	if err := future.Error(); err != nil {
 		return err

@@ -48,8 +48,8 @@ func (s *proposalSequencer) lowestUnfinished() uint64 {
 }
 
 // Propose commits a command, without retrying, and returns its result. Commands
-// that add work block while Storage lags by MaxUnflushed records. The node takes
-// ownership of cmd, even on error.
+// that add work, such as enqueues, block while [Setup].MaxUnflushed records are not
+// yet written to Storage. The node takes ownership of cmd, even on error.
 //
 // The command had no effect after [ErrNotLeader], [ErrOverloaded], [ErrTooLarge],
 // [ErrStorage], [ErrParked], [ErrClosed], [store.LevelError] or the error of ctx,
@@ -66,9 +66,9 @@ func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, er
 	return n.batcher.propose(ctx, cmd)
 }
 
-// OpenSession opens the replicated session used by [Node.Call] and returns its ID,
-// ending any session left by an earlier attempt. It waits for a leader until ctx is
-// done and returns the same errors as Call.
+// OpenSession opens the session in which [Node.Call] deduplicates retries, and
+// returns its ID. It ends any earlier session of this node. It waits for a leader
+// until ctx is done and returns the same errors as Call.
 func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64, error) {
 	for {
 		changed := n.changes.wait()
@@ -126,8 +126,8 @@ func (n *Node) Repeat(ctx context.Context, cmd store.Command) (store.Result, err
 	return n.retry(ctx, func() (store.Result, error) { return n.Propose(ctx, cmd) })
 }
 
-// retry repeats attempt for as long as there is no leader or an attempt's outcome is
-// unknown. It stops when ctx is done or the node stops.
+// retry repeats attempt while there is no leader or the outcome is unknown, until
+// ctx is done or the node stops.
 func (n *Node) retry(ctx context.Context, attempt func() (store.Result, error)) (store.Result, error) {
 	// An unknown outcome takes precedence over later errors, because that attempt
 	// may have committed.
@@ -168,7 +168,7 @@ func (n *Node) retry(ctx context.Context, attempt func() (store.Result, error)) 
 	}
 }
 
-// noLeaderError explains why no leader was found before a context was done.
+// noLeaderError wraps ErrNotLeader and ctxErr with the reason that no leader was found.
 func (n *Node) noLeaderError(ctxErr error) error {
 	reason := "the Raft log is not open"
 	if fault := n.health.fault(); fault != nil {
@@ -196,7 +196,6 @@ func (n *Node) withDiskFault(ctxErr error) error {
 
 const retryInterval = 50 * time.Millisecond
 
-// awaitChange waits until changed is closed, for at most retryInterval.
 func awaitChange(ctx context.Context, changed <-chan struct{}) error {
 	timer := time.NewTimer(retryInterval)
 	defer timer.Stop()

@@ -194,7 +194,6 @@ type Observe struct {
 	Leader func(id string, term uint64)
 }
 
-// withDefaults applies defaults and returns all validation errors, joined.
 func (c Setup) withDefaults() (Setup, error) {
 	if c.Cluster == nil {
 		c.Heartbeat = cmp.Or(c.Heartbeat, singleNodeTimeout)

@@ -53,8 +53,8 @@ func snapshotMeta(index, term uint64, config []byte) (*raft.SnapshotMeta, error)
 	}, nil
 }
 
-// Open implements [raft.SnapshotStore]. The snapshot may be newer than the one
-// listed; the returned metadata is accurate.
+// Open implements [raft.SnapshotStore]. The snapshot may be newer than the one that
+// List reported. The returned metadata describes the snapshot actually opened.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if id == incomingID {
 		return s.openIncoming()

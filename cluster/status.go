@@ -114,8 +114,7 @@ func (n *Node) leader() (id, address string) {
 	return id, n.conns.preferredAddress(id)
 }
 
-// raftRunning reports whether Raft can track the leader. It cannot while the log is
-// failing.
+// raftRunning reports whether Raft has started and its log has not failed.
 func (n *Node) raftRunning() bool {
 	inst := n.inst.Load()
 	return inst != nil && !inst.guard.disabled.Load()
@@ -132,9 +131,9 @@ func (n *Node) Stalled() bool {
 	return leader != "" && leader != n.cfg.ID
 }
 
-// Ready blocks until a leader is known, the node has applied the entries it
-// knows to be committed and, unless it is an observer, it is a voter. It
-// returns [ErrParked], [ErrClosed] or the error of ctx.
+// Ready blocks until a leader is known and the node has applied the entries it knows
+// to be committed. Unless [Config.Observer] is set, it also waits for the node to
+// become a voter. It returns [ErrParked], [ErrClosed] or the error of ctx.
 func (n *Node) Ready(ctx context.Context) error {
 	for {
 		changed := n.changes.wait()

@@ -48,7 +48,7 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	return inst, nil
 }
 
-// run serves inst, if not nil, and starts a new Raft instance after each log fault.
+// run supervises inst and replaces it after each log fault. A nil inst is a no-op.
 func (s *raftSupervisor) run(inst *raftInstance) {
 	n := s.node
 	for inst != nil {
@@ -78,9 +78,8 @@ func (s *raftSupervisor) run(inst *raftInstance) {
 	}
 }
 
-// restart starts a new Raft instance after fault. If diskHealthy is set,
-// the first attempt is immediate. Other attempts use backoff. It
-// returns nil if the node stops or the log is corrupt.
+// restart retries with backoff until a new Raft instance starts, trying at once if
+// diskHealthy is set. It returns nil if the node stops or the log is corrupt.
 func (s *raftSupervisor) restart(fault error, diskHealthy bool) *raftInstance {
 	n := s.node
 	if diskHealthy {
@@ -132,7 +131,6 @@ func (s *raftSupervisor) reopen() *raftInstance {
 	}
 }
 
-// rejectionError returns the error with which calls fail after a Raft instance has stopped.
 func (s *raftSupervisor) rejectionError(inst *raftInstance) error {
 	if err := s.node.stopErr(); err != nil {
 		return err
@@ -242,7 +240,6 @@ func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 	return true
 }
 
-// startLeaderWork starts the leader's background work and returns a function that stops it.
 func (s *raftSupervisor) startLeaderWork(inst *raftInstance) (end func()) {
 	n := s.node
 	if n.conns == nil {

@@ -29,9 +29,8 @@ func (s *faultHandlingLogStore) checkTerm(term uint64) error {
 	return nil
 }
 
-// checkStoredTerm returns ErrDamaged if the saved Raft term is implausibly far
-// ahead of the last entry's term. The argument is the term of the last entry
-// flushed to Storage, which the log may no longer hold.
+// checkStoredTerm returns ErrDamaged if the saved Raft term is implausibly far ahead
+// of both the last log entry's term and flushedTerm, the last term in Storage.
 func (s *faultHandlingLogStore) checkStoredTerm(flushedTerm uint64) error {
 	current, err := s.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {

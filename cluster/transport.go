@@ -49,8 +49,9 @@ func (t *raftTransport) logUnavailable() bool {
 	return t.guard.disabled.Load() || t.guard.stalled(t.lease)
 }
 
-// mayCampaign reports whether this node may request votes. It must not win an
-// election while applying is paused, because a new leader applies its entire log.
+// mayCampaign reports whether this node may request votes. It may not while its log
+// is unavailable. Nor may it while failing flushes keep it from applying entries,
+// because a new leader must apply its entire log.
 func (t *raftTransport) mayCampaign() bool { return !t.logUnavailable() && !t.paused() }
 
 // SetHeartbeatHandler implements [raft.Transport] and ignores the handler. Raft
@@ -104,8 +105,8 @@ func (t *raftTransport) ackedSince(id raft.ServerID, term uint64, since time.Tim
 	return ok && a.term == term && !a.sent.Before(since)
 }
 
-// maxPeerWait limits how long an RPC is held for an unreachable peer, since Raft
-// may no longer need it.
+// maxPeerWait limits how long an outgoing RPC waits for an unreachable peer to
+// return. By then, Raft may no longer need the RPC.
 const maxPeerWait = time.Minute
 
 // sendNotice sends the commit index to a follower. It fails at once if the follower

@@ -53,7 +53,6 @@ const (
 	maxFrame          = 2 * MaxEntryBytes
 )
 
-// handshakeRequest identifies a dialing node and the connection's purpose.
 type handshakeRequest struct {
 	Stream      uint8  `msg:"s"`
 	Cluster     string `msg:"c"` // "" before joining
@@ -64,7 +63,6 @@ type handshakeRequest struct {
 	Address     string `msg:"a"`
 }
 
-// handshakeResponse accepts or rejects a peer's connection.
 type handshakeResponse struct {
 	Rejection     uint8  `msg:"r"`
 	Text          string `msg:"x"`
@@ -194,7 +192,6 @@ func readFrame(r io.Reader, limit int) (frameKind, []byte, error) {
 	return frameKind(head[4]), body, nil
 }
 
-// expectFrame decodes the next peer message, which must be of this kind, into v.
 func expectFrame(r io.Reader, limit int, kind frameKind, v msgpUnmarshaler) error {
 	got, body, err := readFrame(r, limit)
 	if err != nil {

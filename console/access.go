@@ -9,7 +9,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// authorize returns nil if r may perform the action on the target.
 func (c *Config) authorize(r *http.Request, action Action, target Target) error {
 	if c.ReadOnly && action.isWrite() {
 		return errReadOnly

@@ -59,8 +59,8 @@ func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *ht
 	}
 }
 
-// check applies the request checks common to all resources: CSRF, content type,
-// read-only mode and the write rate limit.
+// check enforces CSRF protection, content type, read-only mode and the write rate
+// limit. It then waits for this node to apply the changes that the client has seen.
 func (a *admissionController) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
@@ -107,8 +107,7 @@ func (a *admissionController) waitForClientIndex(r *http.Request) error {
 	return nil
 }
 
-// acquireSearch waits until the user has no other search in progress, and blocks
-// further searches until the request ends.
+// acquireSearch waits for the user's search lock and holds it until the request ends.
 func (a *admissionController) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held

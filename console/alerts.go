@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// alertRuleInput is the scheduler state that alert rules evaluate.
 type alertRuleInput struct {
 	now           time.Time
 	health        scheduler.Health
@@ -47,9 +46,9 @@ func evaluateAlerts(in *alertRuleInput) []Need {
 	return alerts
 }
 
-// covers reports whether alert n makes other redundant. A health warning is
-// redundant if it names n's task or schedule. An alert about a schedule's failed
-// ticks is redundant if n reports why that task is failing.
+// covers reports whether alert n makes the alert other redundant. That is so if other
+// is a health warning that names n's task or schedule, or if other reports a
+// schedule's failed runs and n gives the cause of that task's failures.
 func (n *Need) covers(other *Need) bool {
 	switch other.Kind {
 	case "health":
@@ -60,7 +59,6 @@ func (n *Need) covers(other *Need) bool {
 	return false
 }
 
-// mentionedIn reports whether a health reason names n's task or schedule.
 func (n *Need) mentionedIn(reason string) bool {
 	for _, name := range []string{n.Values.Task, n.Values.Schedule} {
 		if name != "" && strings.Contains(reason, strconv.Quote(name)) {
@@ -92,7 +90,7 @@ const (
 	spikeFactor      = 5  // multiple of the baseline, and also the minimum failure count
 )
 
-// causeAlerts reports failure causes that are frequent or far above their baseline.
+// causeAlerts alerts on each error that occurs often or far above its baseline rate.
 func causeAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, c := range in.causes {
 		baseline := float64(in.baseline[c.Cause]) / (24 * 4) // per 15 minutes
@@ -109,8 +107,8 @@ func causeAlerts(in *alertRuleInput) (alerts []Need) {
 	return alerts
 }
 
-// tickAlerts reports schedules with failed, blocked, skipped or missed ticks since
-// their last success.
+// tickAlerts raises an alert for each unpaused schedule that has had a failed, blocked,
+// skipped or missed tick since its last successful run.
 func tickAlerts(in *alertRuleInput) (alerts []Need) {
 	for _, sc := range in.schedules {
 		if sc.Paused {
@@ -241,7 +239,6 @@ func proposalAlerts(in *alertRuleInput) []Need {
 	return []Need{n}
 }
 
-// plural returns "1 run" or "5 runs".
 func plural(n int, noun string) string {
 	if n == 1 {
 		return "1 " + noun

@@ -31,7 +31,7 @@ type Need struct {
 	Values NeedAbout `json:"values"`
 }
 
-// NeedAbout holds the details of an alert.
+// NeedAbout holds the details of an alert ([Need]), such as the affected task or queue.
 type NeedAbout struct {
 	Task     string          `json:"task,omitempty"`
 	Queue    string          `json:"queue,omitempty"`
@@ -78,7 +78,7 @@ type runActivityQuery struct {
 	runsFilter
 }
 
-// A Pulse is a per-minute time series of runs, including empty minutes.
+// A Pulse holds run counts for each recent minute, including minutes without runs.
 type Pulse struct {
 	From    time.Time `json:"from"`    // start of the first minute
 	Minutes []Minute  `json:"minutes"` // the last minute is incomplete

@@ -172,7 +172,8 @@ type Cause struct {
 	Run      scheduler.RunID `json:"run"` // the newest run
 }
 
-// Tasks lists the tasks of recent runs, schedules and workers.
+// Tasks lists the tasks that had a run recently, have a schedule, or are registered
+// on a worker.
 type Tasks struct {
 	Tasks []Task `json:"tasks"`
 }

@@ -92,7 +92,7 @@ type exportQuery struct {
 	To   time.Time `query:"to"` // default: now
 }
 
-// export returns a recording of scheduling decisions for schedulertest.Replay.
+// export streams a recording of scheduling decisions, which schedulertest.Replay reads.
 func (h *auditHandler) export(q *apiRequest, in exportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// filterTerm matches one name=value pair of an audit filter. Either side may be
-// quoted, and the last value may be truncated.
+// filterTerm matches one name=value pair in the run filter recorded with an audit
+// event. Either side may be quoted, and a truncated value may lack its closing quote.
 var filterTerm = regexp.MustCompile(`("(?:\\.|[^"\\])*"|[^\s="]+)=("(?:\\.|[^"\\])*"?|\S*)`)
 
 // redactEvent returns an event without the parts that the caller may not see.

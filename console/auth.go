@@ -12,14 +12,13 @@ import (
 	"strings"
 )
 
-// hasCredentials reports whether built-in authentication is enabled.
 func (c *Config) hasCredentials() bool { return c.Password != "" || c.Token != "" }
 
-// localOnly reports whether the console has no access control of any kind.
+// localOnly reports whether the console serves only local requests, because no
+// password, token or Authorize function is set.
 func (c *Config) localOnly() bool { return !c.hasCredentials() && c.Authorize == nil }
 
-// authenticate reports whether r carries the password or the token, if either
-// is required.
+// authenticate reports whether r has a valid password or token, or none is required.
 func (c *Config) authenticate(r *http.Request) bool {
 	if !c.hasCredentials() {
 		return true
@@ -31,7 +30,6 @@ func (c *Config) authenticate(r *http.Request) bool {
 	return strings.EqualFold(scheme, "Bearer") && secretMatches(c.Token, strings.TrimLeft(token, " "))
 }
 
-// challenge adds a WWW-Authenticate header for each enabled scheme.
 func (c *Config) challenge(h http.Header) {
 	if c.Password != "" {
 		h.Add("WWW-Authenticate", `Basic realm="Escapement", charset="UTF-8"`)
@@ -48,7 +46,7 @@ func secretMatches(secret, given string) bool {
 	return secret != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1
 }
 
-// credentialUser is the default [Config.User] with built-in authentication.
+// credentialUser is the default [Config.User] when a password or token is configured.
 func credentialUser(r *http.Request) string {
 	name, _, basic := r.BasicAuth()
 	switch {
@@ -60,7 +58,7 @@ func credentialUser(r *http.Request) string {
 	return name
 }
 
-// proxyHeaders are added by proxies, as are all X-Forwarded-* headers.
+// proxyHeaders, like any X-Forwarded-* header, show that a request came through a proxy.
 var proxyHeaders = []string{"Forwarded", "Via", "X-Real-Ip", "True-Client-Ip", "Cf-Connecting-Ip"}
 
 // checkLocal returns an error if r shows any sign of originating on another
@@ -102,7 +100,6 @@ func isInboundLink(r *http.Request) bool {
 	return r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Mode") == "navigate" && (site == "cross-site" || site == "none")
 }
 
-// isLoopback reports whether a host, with or without a port, is this machine.
 func isLoopback(hostport string) bool {
 	host := (&url.URL{Host: hostport}).Hostname()
 	return host == "localhost" || net.ParseIP(host).IsLoopback()

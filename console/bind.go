@@ -45,12 +45,11 @@ func invalidField(field, format string, args ...any) error {
 	return &invalidRequestError{&httpbind.FieldError{Field: field, Err: fmt.Errorf(format, args...)}}
 }
 
-// invalidRequestError matches [scheduler.ErrInvalid] without adding to the message.
+// invalidRequestError makes an error match [scheduler.ErrInvalid] but keeps its message.
 type invalidRequestError struct{ error }
 
 func (e *invalidRequestError) Unwrap() []error { return []error{scheduler.ErrInvalid, e.error} }
 
-// clampOrDefault returns fallback if n is 0, and otherwise n capped at limit.
 func clampOrDefault(n, fallback, limit int) int {
 	if n == 0 {
 		return fallback

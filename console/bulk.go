@@ -77,8 +77,8 @@ var bulkActions = map[string]struct {
 	},
 }
 
-// skipFollowsParent is the skip reason of a step that is retried or canceled
-// through its parent run.
+// skipFollowsParent is the reason reported when a bulk action skips a workflow step
+// because the step is retried or canceled through its parent run.
 const skipFollowsParent = "step"
 
 // skipReason returns why a bulk action must skip run r, or "" if it applies to r.
@@ -148,7 +148,7 @@ func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error
 	return out, nil
 }
 
-// authorizeBulk requires both [Bulk] and the underlying action.
+// authorizeBulk checks that the user has both the [Bulk] permission and action.
 func (q *apiRequest) authorizeBulk(action Action, target Target) error {
 	if err := q.authorize(Bulk, target); err != nil {
 		return err
@@ -164,7 +164,8 @@ func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, erro
 	return h.start(q, "cancel", in)
 }
 
-// confirmThreshold is the largest bulk cancel that needs no confirming count.
+// confirmThreshold is the most runs that a bulk request may cancel without stating
+// how many it expects to cancel.
 const confirmThreshold = 100
 
 func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {

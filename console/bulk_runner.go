@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A bulkOperation is a bulk action in progress. Processed runs no longer match the
-// filter, so an operation interrupted by a crash can simply be started again.
+// A bulkOperation is a bulk retry or cancellation in progress. It can simply be started
+// again after a crash, because the runs it has processed no longer match its filter.
 type bulkOperation struct {
 	ctx            context.Context //nolint:containedctx // the operation outlives its request
 	cancel         context.CancelCauseFunc
@@ -182,7 +182,7 @@ func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []scheduler.RunI
 var errFirstBatch = errors.New(message.BulkSampleFailed)
 
 // awaitSuccess waits for the first batch of a bulk retry to succeed. It returns an
-// error as soon as an attempt fails, without waiting for further retries.
+// error as soon as one of the runs fails an attempt, even if that run will be retried.
 func (b *bulkOperationRunner) awaitSuccess(op *bulkOperation, ids []scheduler.RunID) error {
 	for _, id := range ids {
 		for {
@@ -248,8 +248,8 @@ func (b *bulkOperationRunner) register(ctx context.Context, op *bulkOperation) (
 	return false, nil
 }
 
-// add tracks a bulk operation and returns true, unless it is a duplicate or too
-// many are running.
+// add starts tracking op on this node. It returns false if the ID is already tracked,
+// and errTooManyRequests if too many operations are running.
 func (b *bulkOperationRunner) add(op *bulkOperation) (added bool, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -297,7 +297,8 @@ func (b *bulkOperationRunner) status(q *apiRequest, in bulkOperationPathParams) 
 }
 
 // lookup returns a bulk operation's progress, and the operation itself if it runs
-// on this node. Users with a restricted scope find only their own.
+// on this node. Users restricted to certain tenants or queues get ErrNotFound for
+// operations that someone else started.
 func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOperation, records.Record[Operation], error) {
 	var r records.Record[Operation]
 	var err error

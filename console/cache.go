@@ -15,7 +15,6 @@ import (
 // wait for a single refresh.
 type cachedValue[T any] struct{ untypedCache }
 
-// get returns the cached value, refreshing it as in [untypedCache.get].
 func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
 	cached, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
 	value, _ := cached.(T) // nil before the first refresh
@@ -221,7 +220,8 @@ func newSpawner(s *scheduler.Scheduler) func(func(context.Context)) bool {
 	}
 }
 
-// A cacheRefreshCPUCost is the CPU that one cache would use if refreshed at every expiry.
+// A cacheRefreshCPUCost estimates how many CPU cores one cache would keep busy if it
+// were reloaded each time its TTL expired.
 type cacheRefreshCPUCost struct {
 	cores   float64
 	expires time.Time // when to consider the cache unused

@@ -25,8 +25,8 @@ func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, err
 	return Causes{Causes: all}, err
 }
 
-// groupByCause returns the most frequent failure causes among matching failed and
-// retrying runs. FinishedSince does not apply to retrying runs.
+// groupByCause returns the most frequent failure causes among the failed and retrying
+// runs that match f. f.FinishedSince is ignored for retrying runs, which are unfinished.
 func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, limit int) ([]Cause, error) {
 	if !f.isNative() {
 		return scanCauses(ctx, sched, f, limit)
@@ -129,7 +129,6 @@ func failureFilters(f scheduler.RunFilter) (filters []scheduler.RunFilter) {
 	return filters
 }
 
-// observe updates a failure cause's time range and newest run from r.
 func (c *Cause) observe(r *scheduler.Run) {
 	at := r.ID.Time()
 	if c.Run.IsZero() || at.After(c.Last) {

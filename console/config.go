@@ -109,8 +109,8 @@ type Target struct {
 	Count    int // number of runs, for [Bulk]
 }
 
-// A Scope lists the tenants and queues a user can access. An empty list is
-// unrestricted, so [Config.Authorize] must reject users who have no tenant.
+// A Scope lists the tenants and queues a user can access. An empty list grants access
+// to all of them, so [Config.Authorize] must reject users who belong to no tenant.
 type Scope struct {
 	Tenants []string
 	Queues  []string

@@ -38,7 +38,8 @@ const (
 	maxDenialTargets = 20
 )
 
-// denialFlushInterval is just below the minute within which the audit log merges entries.
+// denialFlushInterval is how often counts of repeated access denials are logged. It is
+// under a minute because the audit log only merges entries within a minute.
 const denialFlushInterval = 55 * time.Second
 
 // record logs err if it is an access denial.
@@ -59,9 +60,9 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	}
 }
 
-// count records a denied request for the resource named target, and reports whether
-// it is the first. It also returns the name of the counter used. That is normally
-// target, but once too many resources are tracked, new ones share the name "".
+// count records a denied request and reports whether to log it now, as the first for
+// target. It also returns the counter's name: target, or the shared name "" once too
+// many targets are tracked. If too many keys are tracked, the denial is dropped.
 func (d *accessDenialLog) count(key userActionKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -98,8 +99,8 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 	}
 }
 
-// takeRepeats returns and resets the number of unlogged access denials for a resource. If
-// there are none, it stops tracking it.
+// takeRepeats returns and resets the number of denials of target not yet logged. If
+// that number is 0, it deletes the counter.
 func (d *accessDenialLog) takeRepeats(key userActionKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -138,7 +139,6 @@ func deniedTarget(target Target) string {
 	return fmt.Sprintf("%.255s", cmp.Or(target.Schedule, target.Queue, target.Node, target.Task, target.Tenant))
 }
 
-// Log attribute keys.
 const (
 	keyPanic  = "panic"
 	keyStack  = "stack"

@@ -62,9 +62,9 @@ func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	return run, resultErr
 }
 
-// wasMerged reports whether an earlier attempt of this request was merged into an
-// existing run by debouncing. lookupErr is the error from fetching the request's
-// own run. A merged request never created that run, so the error is ErrNotFound.
+// wasMerged reports whether debouncing merged an earlier attempt of this request into
+// another run. lookupErr comes from fetching the run that the request would have
+// created; a merged request creates none, so the lookup returns ErrNotFound.
 func (req *enqueueRequest) wasMerged(lookupErr error) bool {
 	return req.Debounce != "" && errors.Is(lookupErr, scheduler.ErrNotFound)
 }
@@ -76,9 +76,9 @@ func (req *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == req.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == req.Debounce || sameJSON(r.Input, req.input()))
 }
 
-// buildResponse converts the outcome of an enqueue, id and err, to an API response. key is
-// the run ID derived from the idempotency key. If that run already exists, it is
-// returned, provided that matchesRequest confirms it came from an identical request.
+// buildResponse turns the id and err returned by an enqueue into an API response. key
+// is the run ID derived from the idempotency key. If a run with that ID already exists
+// and matchesRequest accepts it, the request is a retry and that run is returned.
 func (h *enqueueHandler) buildResponse(q *apiRequest, key, id scheduler.RunID, matchesRequest func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):

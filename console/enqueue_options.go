@@ -11,8 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
-// tableOptions lists the run options that an [enqueueRequest] accepts without
-// declaring a field for them. The declared ones keep their released types and rules.
+// tableOptions lists the run options from [runspec.AllFields] that have no struct field
+// in [enqueueRequest] but are still accepted in its JSON. Options that do have a field
+// are parsed separately, to stay compatible with earlier releases.
 var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(option runspec.OptionField) bool {
 	return slices.ContainsFunc(reflect.VisibleFields(reflect.TypeFor[enqueueRequest]()), func(f reflect.StructField) bool {
 		return strings.HasPrefix(f.Tag.Get("json")+",", option.Name+",")
@@ -30,9 +31,8 @@ func (req *enqueueRequest) UnmarshalJSON(data []byte) error {
 	return errors.Join(json.Unmarshal(data, (*enqueueRequestFields)(req)), json.Unmarshal(data, &req.fields))
 }
 
-// parseTableOptions parses the request's run options that are listed in
-// [tableOptions]. Null and false keep the task's default. prefix is the request's
-// path in the body.
+// parseTableOptions parses the request's values for [tableOptions]. A JSON null or
+// false keeps the task's default. prefix is prepended to field names in errors.
 func (req *enqueueRequest) parseTableOptions(prefix string) (runspec.OptionValues, error) {
 	values := runspec.OptionValues{}
 	for _, f := range tableOptions {

@@ -23,8 +23,8 @@ const (
 	floodPollInterval = time.Second
 )
 
-// A changeFeed polls the scheduler's events once for all server-sent event streams.
-// It has no goroutine: the first subscriber to find a poll due performs it.
+// A changeFeed polls the scheduler's events on behalf of all server-sent event streams.
+// It has no goroutine: when a poll is due, the first subscriber to notice performs it.
 type changeFeed struct {
 	sched   *scheduler.Scheduler
 	limiter streamLimiter
@@ -37,7 +37,6 @@ type changeFeed struct {
 	health      string    // see healthSummary
 }
 
-// A feedSubscriber holds the subscriptions of one server-sent event stream.
 type feedSubscriber struct {
 	topics  []*topicSubscription
 	release func() // frees its place in the stream limit
@@ -178,7 +177,7 @@ func (sub *feedSubscriber) markChanged(matches func(*topicSubscription) bool) {
 	}
 }
 
-// healthSummary returns a string that changes when the displayed health does.
+// healthSummary returns a fingerprint of the node's health, used to detect changes.
 func (f *changeFeed) healthSummary(ctx context.Context) string {
 	h := f.sched.Health(ctx)
 	return fmt.Sprint(h.Role, h.Leader, h.OK, len(h.Reasons))

@@ -116,8 +116,8 @@ func keyExpired(id scheduler.RunID) bool { return time.Since(id.Time()) > keyLif
 
 func (q *apiRequest) idempotencyKey() string { return q.http.Header.Get("Idempotency-Key") }
 
-// signalKey returns the request's idempotency key, hashed if it is too long or has
-// invalid characters.
+// signalKey returns the idempotency key to use when sending a signal to a run. It is
+// the request's key, hashed if that is too long or has invalid characters.
 func (q *apiRequest) signalKey() string {
 	key := q.idempotencyKey()
 	if !isValidName(key) {

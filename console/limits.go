@@ -38,7 +38,6 @@ func (l *userRateLimiter) usageLocked(user string) *userRateLimitState {
 	return u
 }
 
-// allowWrite counts a write and returns errTooManyRequests if it exceeds the rate limit.
 func (l *userRateLimiter) allowWrite(user string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -24,7 +24,7 @@ type logQuery struct {
 	As      string `query:"as"`      // "text" for a download, "events" for server-sent "line" events and a final "end"; default JSON Lines
 }
 
-// logFormats is keyed by the "as" parameter.
+// logFormats maps each value of the "as" query parameter to a format for run logs.
 var logFormats = map[string]struct {
 	mediaType string
 	write     func(w io.Writer, line *scheduler.LogLine) error

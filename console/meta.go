@@ -44,7 +44,6 @@ func (h *metadataHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	return m, nil
 }
 
-// buildVersion returns the main module's version or VCS revision.
 func buildVersion() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -56,7 +56,6 @@ func escapedSuffix(raw, rest string) string {
 
 type mountPathContextKey struct{}
 
-// mountPath returns the mount path that the router stored in r's context.
 func mountPath(r *http.Request) string {
 	mount, _ := r.Context().Value(mountPathContextKey{}).(string)
 	return mount

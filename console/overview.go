@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// overviewHandler combines queues, schedules and statistics into alerts and metrics.
 type overviewHandler struct {
 	sched     *scheduler.Scheduler
 	now       func() time.Time
@@ -64,7 +63,6 @@ func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	return out, err
 }
 
-// loadAlertInput loads the failures, schedules and pending signals that alert rules need.
 func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
@@ -109,8 +107,6 @@ func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err 
 	return q.allowPartial(err)
 }
 
-// A stepAwaitingSignal is a workflow step that awaits a signal, with the name of
-// its workflow.
 type stepAwaitingSignal struct {
 	step     scheduler.Run
 	workflow string

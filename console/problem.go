@@ -44,10 +44,8 @@ type Problem struct {
 	In         string           `json:"in,omitempty"`          // the invalid body field, such as "timeout" or "steps[1].task"
 }
 
-// problemTypePrefix is the prefix of [Problem.Type].
 const problemTypePrefix = "urn:escapement:problem:"
 
-// Errors that originate in the console.
 var (
 	errUnauthorized     = errors.New("missing or incorrect password or token")
 	errForbidden        = errors.New("not allowed")
@@ -62,7 +60,7 @@ var (
 	errCacheLoading     = fmt.Errorf(message.HistoryLoading+": %w", context.DeadlineExceeded)
 )
 
-// problemKinds maps errors to problems and back. The first match wins.
+// problemKinds maps Go errors to [Problem] responses and back. The first match wins.
 var problemKinds = []struct {
 	code   string
 	status int

@@ -55,7 +55,8 @@ func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 	return Queues{Queues: all, Tenants: tenants}, err
 }
 
-// addStateCounts breaks down each queue's waiting runs, counting only those in scope.
+// addStateCounts sets each queue's numbers of ready, retrying and scheduled runs,
+// counting only runs that the user may see.
 func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 	f, err := runsFilter{State: []string{"ready", "scheduled", "retrying", "assigned", "running"}}.matcher(q)
 	if err != nil || f.matchesNothing {

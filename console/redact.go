@@ -155,8 +155,8 @@ func (rd *redactor) maskJSONOrText(task, text string) string {
 	return maskText(text)
 }
 
-// payloadReader returns a function that yields a run's redacted input and result,
-// or nil if r may not read them.
+// payloadReader returns a function that returns a run's input and result, redacted.
+// Both are nil if the user who sent r may not read them.
 func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, result json.RawMessage) {
 	canRead := rd.config.runAuthorizer(r, ReadInput)
 	authorize := func(action Action, target Target) error { return rd.config.authorize(r, action, target) }
@@ -168,7 +168,8 @@ func (rd *redactor) payloadReader(r *http.Request) func(*scheduler.Run) (input, 
 	}
 }
 
-// redactInput redacts a run's input. The input of [scheduler.StepsTask] is redacted per step.
+// redactInput masks the secrets in a run's input. If the input lists workflow steps
+// ([scheduler.StepsTask]), each step is redacted by the rules of its own task.
 func (rd *redactor) redactInput(authorize func(Action, Target) error, target Target, input json.RawMessage) json.RawMessage {
 	input = rd.maskJSON(target.Task, input)
 	var fields Fields
@@ -179,8 +180,7 @@ func (rd *redactor) redactInput(authorize func(Action, Target) error, target Tar
 	return encodeOrMask(fields)
 }
 
-// redactSteps redacts a schedule's workflow steps: secrets, and inputs that the caller
-// may not read.
+// redactSteps masks secrets in workflow steps, and inputs that the user may not read.
 func (rd *redactor) redactSteps(authorize func(Action, Target) error, target Target, list json.RawMessage) json.RawMessage {
 	steps := parseSteps(list)
 	for _, s := range steps {

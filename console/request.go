@@ -18,7 +18,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/node"
 )
 
-// An apiRequest holds the identity, permissions and response metadata of one API call.
 type apiRequest struct {
 	http       *http.Request
 	w          http.ResponseWriter
@@ -109,7 +108,7 @@ func (q *apiRequest) matchesVersion(version string) bool {
 	return expected == "" || expected == "*" || expected == version
 }
 
-// ifMatch returns the version part of the If-Match header.
+// ifMatch returns the resource version from the ETag in the If-Match header.
 func (q *apiRequest) ifMatch() string {
 	header := strings.TrimPrefix(q.http.Header.Get("If-Match"), "W/") // compressing proxies weaken ETags
 	version, _, _ := strings.Cut(strings.Trim(header, `"`), ".")

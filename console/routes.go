@@ -17,7 +17,6 @@ type apiRoute struct {
 	handle  func(q *apiRequest, in any) (any, error) // in points to a validated, authorized input
 }
 
-// newRoute declares a route, taking its input and output types from the handler.
 func newRoute[In, Out any](pattern string, action Action, summary string, handler func(*apiRequest, In) (Out, error)) apiRoute {
 	method, path, _ := strings.Cut(pattern, " ")
 	return apiRoute{
@@ -28,7 +27,6 @@ func newRoute[In, Out any](pattern string, action Action, summary string, handle
 
 func (r *apiRoute) streams() bool { return r.out == reflect.TypeFor[*streamResponse]() }
 
-// routeTable returns every API route, bound to the handlers of h.
 func routeTable(h *apiHandlers) []apiRoute {
 	return []apiRoute{
 		newRoute("GET meta", Read, "Get server information and the caller's permissions.", h.meta.get),

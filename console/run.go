@@ -119,10 +119,10 @@ func (h *runHandler) signal(q *apiRequest, in signalInput) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, err)
 }
 
-// withApprover overwrites the "by" field of an approval signal with user, to
-// prevent impersonation. An approval is a value that decodes as
-// [scheduler.Approval] and has an "approved" or "by" field, in any letter case;
-// "by" alone means a rejection.
+// withApprover sets the "by" field of an approval signal to user, so that a client
+// cannot approve or reject in someone else's name. It changes only values that decode
+// as [scheduler.Approval] and have an "approved" or "by" field, in any letter case.
+// A value with only "by" is included because it acts as a rejection.
 func withApprover(value json.RawMessage, user string) json.RawMessage {
 	var fields map[string]json.RawMessage // raw, to preserve large numbers
 	if user == "" || json.Unmarshal(value, &fields) != nil || json.Unmarshal(value, new(scheduler.Approval)) != nil {

@@ -12,8 +12,8 @@ import (
 
 var groupByFields = []string{"minute", "hour", "state", "task", "queue", "tenant", "cause"}
 
-// countRuns groups matching runs by the given fields, ordered by time and then
-// largest first.
+// countRuns counts the runs that match f, grouped by the given fields. The groups are
+// sorted by time, then by descending count.
 func countRuns(ctx context.Context, sched *scheduler.Scheduler, f runMatcher, by ...string) ([]Count, error) {
 	if f.matchesNothing {
 		return nil, nil

@@ -149,8 +149,8 @@ func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 	return page, nil
 }
 
-// minIDSuffix is the shortest searchable ID suffix. Among a million runs, one in 16
-// shares its last six digits with another.
+// minIDSuffix is the fewest trailing hex digits that can be used to search for a run ID.
+// With a million runs, about one six-digit suffix in 16 is ambiguous.
 const minIDSuffix = 6
 
 // findBySuffix returns the ten newest runs whose IDs end with the given text,

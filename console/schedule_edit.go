@@ -163,8 +163,8 @@ func (p *schedulePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 	return v.editor.checkVersion(q, &p.schedule)
 }
 
-// checkVersion evaluates If-Match for a schedule. On a mismatch, the problem lists
-// the intervening changes.
+// checkVersion returns an error if the If-Match header does not match s's version. The
+// error is a [Problem] that lists the changes made after the client's version.
 func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) error {
 	if q.matchesVersion(strconv.Itoa(s.Version)) {
 		return nil

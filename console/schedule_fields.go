@@ -12,8 +12,7 @@ import (
 // Fields is a schedule definition, with the field names and values used in schedule files.
 type Fields map[string]json.RawMessage
 
-// text returns a schedule field as a string, as the scheduler parses it: numbers
-// are converted and null is empty.
+// text returns a field as a string. Like the scheduler, it reads 5 as "5" and null as "".
 func (f Fields) text(name string) (text string) {
 	if json.Unmarshal(f[name], &text) != nil {
 		return string(f[name])
@@ -51,8 +50,8 @@ func (f Fields) targetAfter(prev *scheduler.Schedule) Target {
 	return target
 }
 
-// pinScope writes the authorized queue and tenant into a schedule definition.
-// Otherwise the task's defaults would apply, and the user may not have access to them.
+// pinScope writes target's queue and tenant into the schedule definition f. Otherwise
+// the task's default queue and tenant would apply, which may be outside the user's scope.
 func (f Fields) pinScope(target Target) {
 	f["queue"], _ = json.Marshal(target.Queue)
 	f["tenant"], _ = json.Marshal(target.Tenant)

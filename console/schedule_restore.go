@@ -45,7 +45,8 @@ func (in *restoreScheduleInput) target(v *apiHandlers, q *apiRequest) (Target, e
 	return scheduleTarget(&in.historical), nil
 }
 
-// restore recreates or reverts a schedule from its definition at an earlier time.
+// restore resets a schedule to the definition it had at an earlier time, recreating
+// the schedule if it was deleted.
 func (h *scheduleEditor) restore(q *apiRequest, in restoreScheduleInput) (Schedule, error) {
 	var fields Fields
 	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid

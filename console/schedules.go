@@ -64,7 +64,6 @@ func schedulesInScope(q *apiRequest, sched *scheduler.Scheduler) iter.Seq2[sched
 	}
 }
 
-// Default numbers of ticks shown per schedule.
 const (
 	defaultRecentTicks   = 40
 	defaultUpcomingTicks = 6
@@ -207,8 +206,8 @@ func (h *scheduleHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
 	return out, nil
 }
 
-// markChangedSince flags the schedules of a historical view that have since been
-// changed or deleted.
+// markChangedSince compares rows, the schedules as of a past time, with the current
+// ones. It marks each row whose schedule was later changed or deleted.
 func (h *scheduleHandler) markChangedSince(q *apiRequest, rows []Schedule) error {
 	if h.live == nil {
 		return nil
@@ -234,7 +233,6 @@ func (h *scheduleHandler) markChangedSince(q *apiRequest, rows []Schedule) error
 	return nil
 }
 
-// comparableDefinition returns a schedule's definition without the paused flag.
 func comparableDefinition(s *scheduler.Schedule) (f Fields) {
 	_ = json.Unmarshal(s.Definition(), &f) // always valid
 	delete(f, "paused")

@@ -56,7 +56,6 @@ func (sc *statsCache) lastHour(q *apiRequest, f runMatcher) ([]Count, error) {
 	return slices.Concat(completed.counts, slices.DeleteFunc(slices.Clone(current), overlaps)), err
 }
 
-// runCountsByMinute holds per-minute run counts up to a cutoff time.
 type runCountsByMinute struct {
 	counts []Count
 	until  time.Time

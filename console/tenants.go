@@ -11,8 +11,8 @@ type tenantHandler struct {
 	sched *scheduler.Scheduler
 }
 
-// target returns the tenant's authorization target. Users restricted to certain
-// queues can see no tenant, because a tenant spans queues.
+// target returns the tenant as the resource to authorize. Users restricted to certain
+// queues get ErrNotFound for every tenant, because a tenant's runs can be in any queue.
 func (p *tenantPathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) {
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound

@@ -15,7 +15,8 @@ type tickHandler struct {
 	now   func() time.Time
 }
 
-// maxTicks limits one response. Clients use daily counts for frequent schedules.
+// maxTicks is the most ticks in one response. For schedules that fire often, clients
+// request daily counts instead.
 const maxTicks = 2000
 
 // history is like [scheduler.Scheduler.Ticks], but ends without an error when the
@@ -192,10 +193,9 @@ func (d *Day) add(t *Tick, late time.Duration) {
 	}
 }
 
-// resolveTickTime resolves a time entered by a user, which may be truncated, to the exact
-// time of a schedule's tick. It searches the following second if the time is in
-// whole seconds, and otherwise the following millisecond. If it finds no tick, it
-// returns the time unchanged.
+// resolveTickTime returns the exact time of the schedule's tick that a user meant by
+// at, which may be truncated. It searches one second ahead if at has no fractional
+// seconds, and one millisecond otherwise. If it finds no tick, it returns at.
 func (h *tickHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (time.Time, error) {
 	precision := time.Millisecond
 	if at.Nanosecond() == 0 {

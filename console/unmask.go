@@ -104,8 +104,8 @@ func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, e
 }
 
 // unmaskList is [unmaskValue] for a JSON array. Elements are matched by index, so
-// reordering them could restore the wrong secret. To prevent that, a placeholder is
-// an error if its element or the array's length has changed.
+// reordering could restore the wrong secret. It therefore rejects a placeholder if the
+// rest of its element, or the array's length, differs from the stored version.
 func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	var storedItems []json.RawMessage
 	_ = json.Unmarshal(stored, &storedItems)

@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// An apiHandlers holds the API handlers for one view of the scheduler: live, or
-// historical from [scheduler.Scheduler.At]. Each set has its own caches, so
-// handlers need no special support for historical requests.
+// An apiHandlers is the set of API handlers for one view of the scheduler: the live
+// state, or a past state from [scheduler.Scheduler.At]. Each set has its own caches,
+// so the same handler code serves both kinds of view.
 type apiHandlers struct {
 	sched   *scheduler.Scheduler
 	routes  []apiRoute
@@ -94,7 +94,8 @@ type authorizationTargetResolver interface {
 	target(*apiHandlers, *apiRequest) (Target, error)
 }
 
-// admit decodes and validates a route's input, then authorizes its target.
+// admit decodes the request into in, validates it, and checks the user's permission
+// and any conditional headers.
 func (v *apiHandlers) admit(q *apiRequest, in any) error {
 	q.w.Header().Set("Escapement-Index", strconv.FormatUint(v.sched.Health(q.ctx()).Applied, 10))
 	if err := bind(q.http, in); err != nil {

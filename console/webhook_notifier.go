@@ -38,8 +38,8 @@ type alertSource struct {
 	observe func(context.Context) (notify.ActiveProblems[Need], error)
 }
 
-// run sends alerts about the cluster and this node until ctx is done. The two are
-// independent, because replicated writes block without a quorum.
+// run sends alerts until ctx is done. Cluster alerts and this node's own alerts use
+// separate goroutines, because recording a cluster alert blocks without a quorum.
 func (n *webhookNotifier) run(ctx context.Context) {
 	evaluator := newAlertEvaluator(n.sched)
 	space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte(n.hook.URL)))
@@ -54,14 +54,14 @@ func (n *webhookNotifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// isSettledLeader reports whether this node is healthy and has led for takeoverDelay.
+// isSettledLeader reports whether this node is healthy and has been the leader for at
+// least takeoverDelay.
 func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
 	h := n.sched.Health(ctx)
 	// Abs tolerates a clock that was set back since the election.
 	return h.OK && h.Role == "leader" && !h.LeaderSince.IsZero() && time.Since(h.LeaderSince).Abs() >= takeoverDelay
 }
 
-// watch polls source for alerts and posts them to the webhook.
 func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	// A request in flight at shutdown gets a moment to finish and be recorded.
 	deliveryCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))

@@ -94,8 +94,8 @@ func inferDependencies(runs []scheduler.Run) map[scheduler.RunID][]scheduler.Run
 	return needs
 }
 
-// collapse creates the workflow graph's nodes and maps each run to its node. Steps
-// with the same task, name stem and dependencies share a node.
+// collapse creates the workflow graph's nodes and returns each run's node name. Similar
+// steps, such as "load 1" to "load 9" with the same task and dependencies, share a node.
 func (l *graphLayout) collapse(runs []scheduler.Run, needs map[scheduler.RunID][]scheduler.RunID, summarize func(scheduler.Run) Run) map[scheduler.RunID]string {
 	similar := make(map[string][]scheduler.Run)
 	var order []string
@@ -173,8 +173,8 @@ func mergeSteps(group []scheduler.Run, summarize func(scheduler.Run) Run) Step {
 	return merged
 }
 
-// assignLanes orders each column of the workflow graph with the barycenter
-// heuristic and returns the number of rows.
+// assignLanes gives each workflow step a row near those of its neighbors (the
+// barycenter heuristic) and returns the number of rows.
 func (l *graphLayout) assignLanes(levels [][]string) (lanes int) {
 	for column, names := range levels {
 		lanes = max(lanes, len(names))

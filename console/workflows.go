@@ -56,7 +56,7 @@ type workflowIndex struct {
 	refreshed  time.Time
 }
 
-// list returns the workflow tasks and the schedules that define steps.
+// list returns one entry per workflow task and one per schedule that lists its own steps.
 func (idx *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err error) {
 	names, err := idx.names(ctx)
 	for _, name := range names {

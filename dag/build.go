@@ -6,8 +6,8 @@ import "slices"
 type Edge struct{ From, To string }
 
 // Build adds edges and reorders the graph in O(V + E), which is faster than many
-// calls to [Graph.Connect]. Duplicate edges are ignored. If they would form a
-// cycle, it returns a [*CycleError] and leaves the graph unchanged.
+// calls to [Graph.Connect]. Duplicate edges are ignored. If the new edges would form
+// a cycle, it returns a [*CycleError] and leaves the graph unchanged.
 func (g *Graph) Build(edges []Edge) error {
 	next := g.withEdges(edges)
 	order := next.topoSort()

@@ -47,7 +47,7 @@ func (g *Graph) Len() int { return len(g.ids) }
 // Has reports whether there is a node of this name.
 func (g *Graph) Has(name string) bool { return g.ids[name] != root }
 
-// Add creates a node unless it exists. [Graph.Connect] does so automatically.
+// Add creates a node unless it exists. [Graph.Connect] also creates missing nodes.
 func (g *Graph) Add(name string) { g.add(name) }
 
 func (g *Graph) add(name string) int32 {
@@ -69,8 +69,8 @@ func (g *Graph) add(name string) int32 {
 	return n
 }
 
-// Remove deletes a node and its edges, if it exists, in time linear in its
-// neighbors' degrees.
+// Remove deletes the named node and its edges. It does nothing if there is no such
+// node. The cost is linear in the number of edges that the node's neighbors have.
 func (g *Graph) Remove(name string) {
 	n := g.ids[name]
 	if n == root {

@@ -145,8 +145,7 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the sort key that a node must stay below to precede n in the
-// topological order.
+// labelBefore returns the exclusive upper bound on the sort keys of nodes before n.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits
@@ -155,9 +154,9 @@ func (g *Graph) labelBefore(n int32) uint64 {
 }
 
 // relabel assigns labels (integer sort keys) to n new nodes when too few are free
-// between their two neighbors. It widens the range of labels around them until the
-// range is sparse enough, then renumbers its nodes evenly. Larger ranges must be
-// sparser, which keeps the amortized cost at O(log n).
+// between their neighbors. It widens the surrounding label range until that is sparse
+// enough, then spaces the range's nodes evenly. Larger ranges must be sparser, which
+// keeps the amortized cost logarithmic.
 func (g *Graph) relabel(after, before int32, n int) {
 	const sparsity = 1.3
 	near := g.order[after].label

@@ -19,8 +19,9 @@ func (g *Graph) Levels() [][]string {
 	return levels
 }
 
-// Critical returns the critical path and its total weight. Weights must not be
-// negative. Ties go to the path that ends first in topological order.
+// Critical returns the critical path, whose nodes have the greatest total weight, and
+// that total. Weights must not be negative. Ties go to the path that ends first in
+// topological order.
 func (g *Graph) Critical(weight func(name string) int64) (path []string, total int64) {
 	sum := make([]int64, len(g.names)) // of the heaviest path that ends at the node
 	prev := make([]int32, len(g.names))

@@ -32,9 +32,9 @@ func (w *Wheel[P]) Lookup(h Handle) (p P, due int64, ok bool) {
 	return e.payload, e.due, true
 }
 
-// All yields the handle and payload of each pending timer, in no particular
-// order. The Wheel may be modified during iteration: removed timers are
-// skipped, and new ones may or may not be yielded. O(high-water mark of Len).
+// All yields the handle and payload of each pending timer, in no particular order.
+// The Wheel may be modified during iteration: removed timers are skipped, and new
+// ones may or may not be yielded. The cost is linear in the largest Len so far.
 //
 // Deprecated: Track the handles returned by [Wheel.Set].
 func (w *Wheel[P]) All() iter.Seq2[Handle, P] {
@@ -48,9 +48,9 @@ func (w *Wheel[P]) All() iter.Seq2[Handle, P] {
 	}
 }
 
-// Rebase redistributes pending timers relative to now, which restores O(1)
-// operations after the clock has stepped back by a minute or more. Due times,
-// handles and order are unchanged. O(high-water mark of Len).
+// Rebase redistributes pending timers relative to now, which restores O(1) operations
+// after the clock has stepped back by a minute or more. Due times, handles and order
+// are unchanged. The cost is linear in the largest Len so far.
 //
 // Deprecated: Use [Wheel.Reset] and set the timers again.
 func (w *Wheel[P]) Rebase(now int64) {

@@ -23,9 +23,9 @@ func (a *heapItem[P]) before(b *heapItem[P]) bool {
 	return a.due < b.due || a.due == b.due && a.seq < b.seq
 }
 
-// dueSoonTimerHeap, the front heap, orders the timers that are due soonest. It is a
-// 4-ary heap, stored in chunks so that growing it never copies. Canceled timers
-// leave stale items, because tracking positions would cost a cache miss per swap.
+// A dueSoonTimerHeap is a 4-ary heap of the timers due soonest, stored in chunks so that
+// growing never copies. Canceled timers stay in it as stale items: removing them at
+// once would require tracking their positions, at a cache miss per swap.
 type dueSoonTimerHeap[P any] struct {
 	chunks []*[heapChunkSize]heapItem[P]
 	end    int // the items are at [heapRoot, end)

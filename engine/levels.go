@@ -6,11 +6,11 @@ import (
 )
 
 // Dimensions of the hierarchical timing wheel. Level 0 has 600 slots of 100 ms. Slots
-// are 20 s at level 1 and 64 times longer at each higher level, up to 10.6 years, which
-// covers the int64 range.
+// are 20 s at level 1 and 64 times longer at each higher level, up to 10.6 years. The
+// top level covers the whole int64 range.
 //
-// Each level spans at least three slots of the next, so a slot can cascade
-// incrementally while the previous one is still current.
+// Each level spans at least three slots of the level above. That leaves room to move
+// a slot's timers down gradually, before the slot's time begins.
 const (
 	tickNanos       = 100_000_000
 	levelCount      = 6
@@ -124,8 +124,8 @@ func (lv *timingWheelLevels) firstBit(from, to int) int {
 	return -1
 }
 
-// nextCascade returns the next time at which timers must cascade to a lower level,
-// which is one slot width before their slot begins.
+// nextCascade returns when timers must next move to a finer wheel level: one slot
+// width before the start of their slot. ok is false if all slots are empty.
 func (lv *timingWheelLevels) nextCascade() (at int64, ok bool) {
 	first := uint64(math.MaxUint64)
 	for l := range levelCount {
@@ -150,12 +150,9 @@ func (lv *timingWheelLevels) updateCascadedUntil() {
 	}
 }
 
-// cascade moves timers to finer wheel levels as their due time approaches. With ahead =
-// 0 it empties each level's slots before the one containing tick; ahead adds that many
-// more slots. Finer levels go first, to make room.
-//
-// steps limits the number of timers moved; negative means no limit. cascade reports
-// whether it finished within that limit.
+// cascade moves timers to finer wheel levels as their due time approaches. On each
+// level, finest first, it empties the slots numbered below tick's slot plus ahead.
+// It moves at most steps timers (no limit if negative) and reports whether it finished.
 func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
 	defer w.updateCascadedUntil()
 	for l := range levelCount {
@@ -229,8 +226,8 @@ func (w *Wheel[P]) insert(i uint32) {
 	h.next = i
 }
 
-// detach removes a pending timer from its wheel slot. One already in the
-// [dueSoonTimerHeap] is only counted as stale, and removed later.
+// detach removes pending timer i from its wheel slot. If the timer has moved to the
+// [dueSoonTimerHeap], detach only counts it as stale, to be removed later.
 func (w *Wheel[P]) detach(i uint32) {
 	node := w.link(i)
 	if node.prev == inFront {

@@ -35,7 +35,7 @@ type timerEntry[P any] struct {
 	payload P
 }
 
-// A timerSlab stores timers in pointer-free chunks, addressed by index.
+// A timerSlab stores timers in fixed-size chunks, linked by index instead of by pointer.
 type timerSlab[P any] struct {
 	links       []*[chunkSize]timerListNode
 	entries     []*[chunkSize]timerEntry[P] // entries[0] is nil: list heads have no payload
@@ -151,8 +151,7 @@ func (s *timerSlab[P]) releaseLater(i uint32) {
 	s.numPopped++
 }
 
-// flushReleases releases the timers passed to releaseLater. It is small enough to
-// inline.
+// flushReleases frees the timers queued by releaseLater. It is kept small for inlining.
 func (s *timerSlab[P]) flushReleases() {
 	if s.numPopped > 0 {
 		s.releasePopped()

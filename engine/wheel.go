@@ -5,15 +5,15 @@ const (
 	stepsWhileIdle = 512 // timers cascaded by a Pop that finds none due
 )
 
-// Wheel is a set of pending timers with payloads of type P. Prefer a small,
-// pointer-free P: pointers are retained until the timer's storage is reused.
+// Wheel is a hierarchical timing wheel: a set of pending timers with payloads of type P.
+// Prefer a small P without pointers, which stay alive until a timer's storage is reused.
 //
-// A timer costs 28 bytes plus the size of P, doubled during its last 0.2 seconds.
-// Memory stays at its high-water mark, and an empty Wheel takes 25 KB. Set panics
-// beyond about four billion timers. A Wheel is not safe for concurrent use.
+// A timer uses 28 bytes plus the size of P, and twice that in the 0.2 seconds before it
+// is due. Memory use never shrinks, and a new Wheel takes 25 KB. Set panics beyond about
+// four billion timers. A Wheel is not safe for concurrent use.
 //
 //	 level 5 ──▶ … ──▶ level 1 ──▶ level 0 ──▶ front heap ──▶ Pop
-//	10.6 years          20 s        100 ms     exact order
+//	10.6-year slots     20 s        100 ms     exact order
 type Wheel[P any] struct {
 	timerSlab[P]
 	timingWheelLevels
@@ -27,8 +27,8 @@ type Wheel[P any] struct {
 	stepsBusy, stepsIdle int // stepsWhileBusy and stepsWhileIdle, except in tests
 }
 
-// New returns an empty Wheel positioned at now. An inaccurate now affects
-// performance but not results.
+// New returns an empty Wheel whose current time is now, in nanoseconds. An inaccurate
+// now affects performance but not results.
 func New[P any](now int64) *Wheel[P] {
 	w := &Wheel[P]{stepsBusy: stepsWhileBusy, stepsIdle: stepsWhileIdle}
 	w.timerSlab.init()
@@ -36,7 +36,6 @@ func New[P any](now int64) *Wheel[P] {
 	return w
 }
 
-// resetSlots empties the wheel's slots and heap, and sets its current time to now.
 func (w *Wheel[P]) resetSlots(now int64) {
 	w.clearLists()
 	w.tick = tickOf(now)
@@ -48,8 +47,8 @@ func (w *Wheel[P]) resetSlots(now int64) {
 // Len returns the number of pending timers.
 func (w *Wheel[P]) Len() int { return w.n }
 
-// Set adds a timer, which may be due in the past, and returns its handle. It is
-// O(1), or O(log n) in the number of timers due within 0.2 seconds if due is that close.
+// Set adds a timer and returns its handle. due is in nanoseconds and may be in the past.
+// Set is O(1), except for timers due within 0.2 seconds: it is O(log n) for n of those.
 func (w *Wheel[P]) Set(due int64, p P) Handle {
 	i := w.alloc()
 	w.seq++
@@ -73,11 +72,11 @@ func (w *Wheel[P]) Cancel(h Handle) bool {
 }
 
 // Pop removes and returns the earliest timer due at or before now. If there is
-// none, ok is false and [Wheel.Next] returns when to call it again.
+// none, ok is false, and [Wheel.Next] reports when to call Pop again.
 //
-// It is O(log n) in the number of timers due within 0.2 seconds. A forward jump
-// costs time proportional to the timers passed. now may also move backward, but
-// timers set in the revisited range cost O(log n) until Reset.
+// It is O(log n) in the number of timers due within 0.2 seconds. If now jumps forward,
+// the cost is proportional to the timers that became due. now may also move backward;
+// until Reset, timers due before the latest now seen then cost O(log n) to set.
 func (w *Wheel[P]) Pop(now int64) (p P, due int64, ok bool) {
 	if t := tickOf(now); t > w.tick {
 		w.tick, w.cascadePending = t, true
@@ -101,9 +100,9 @@ func (w *Wheel[P]) Pop(now int64) (p P, due int64, ok bool) {
 	return it.payload, it.due, true
 }
 
-// Next returns, in O(1), when Pop must next be called. The time may be in the past,
-// or earlier than any due time if timers need to cascade. ok is false if the Wheel
-// is empty.
+// Next returns, in O(1), when Pop must next be called. The time may be in the past. It
+// may also be before any timer is due, because Pop also moves timers between the
+// wheel's levels. ok is false if the Wheel is empty.
 func (w *Wheel[P]) Next() (at int64, ok bool) {
 	if w.n == 0 {
 		return 0, false
@@ -120,8 +119,8 @@ func (w *Wheel[P]) Next() (at int64, ok bool) {
 	return at, ok
 }
 
-// Reset removes all timers and repositions the Wheel at now, invalidating all
-// handles but retaining memory. It is O(high-water mark of Len).
+// Reset removes all timers, invalidates their handles and sets the current time to now.
+// It frees no memory. The cost is linear in the largest Len so far.
 func (w *Wheel[P]) Reset(now int64) {
 	w.resetSlots(now)
 	w.flushReleases()

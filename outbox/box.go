@@ -47,9 +47,9 @@ func Table(name string) Option { return func(b *Box) { b.table = name } }
 // PostgreSQL serializes the commits of notifying transactions.
 func Notify() Option { return func(b *Box) { b.notify = true } }
 
-// Codec encodes inputs before they are written to the table. Pass the same codec as
-// to [scheduler.WithCodec], or inputs remain plaintext until they are relayed. It
-// does not apply to [Once] results.
+// Codec encodes inputs before they are written to the table. Pass the same codec as to
+// [scheduler.WithCodec]. Without this option, the table holds inputs in plaintext.
+// The codec does not apply to [Once] results.
 func Codec(c scheduler.Codec) Option {
 	return func(b *Box) {
 		if c == nil {

@@ -128,7 +128,7 @@ func (b *Box) Migrate(ctx context.Context, db *sql.DB) error {
 	return nil
 }
 
-// nowExpr returns a SQL expression for the database's time in Unix milliseconds.
+// nowExpr returns SQL for the database's current time in Unix milliseconds.
 func (b *Box) nowExpr() string {
 	switch b.database {
 	case Postgres:
@@ -194,7 +194,6 @@ func (b *Box) begin(ctx context.Context, db *sql.DB, opts *sql.TxOptions) (*sql.
 	return tx, nil
 }
 
-// lockClause returns the SQL suffix that locks the selected outbox rows.
 func (b *Box) lockClause() string {
 	if b.database == SQLite {
 		return ""

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// dropDuplicates is called when rows[0] was rejected because the run with ID holder has
-// its unique key. It marks all rows with that task and key as duplicates, since they
-// too were committed before the rejection, and returns the other rows.
+// dropDuplicates handles the rejection of rows[0], whose unique key belongs to the run
+// holder. It marks every row with the same task and key as a duplicate, since all were
+// committed before the rejection. It returns the remaining rows.
 func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 	first := rows[0]
 	return slices.DeleteFunc(rows, func(r *claimedRow) bool {
@@ -65,7 +65,6 @@ func (d *duplicateRowReporter) flushIfDue() {
 	}
 }
 
-// flush logs one warning for each task with newly dropped duplicate calls.
 func (d *duplicateRowReporter) flush() {
 	for task, s := range d.unreported {
 		d.log.Warn("outbox rows dropped because another run holds their unique key",

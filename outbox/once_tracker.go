@@ -10,11 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An idempotencyKeyTracker detects [Once] names that are reused within an attempt, typically
-// by a loop whose later iterations are then skipped.
+// An idempotencyKeyTracker detects [Once] names that are reused within an attempt,
+// typically by a loop whose later iterations are then skipped.
 //
-// Entries are removed when their attempt is garbage collected. The context passed to
-// Once is no guide to when the attempt ends, since it may have another lifetime.
+// An attempt's entries are removed when the attempt is garbage collected, because the
+// context passed to Once may be done earlier or later than the attempt ends.
 type idempotencyKeyTracker struct {
 	mu     sync.Mutex // guards counts
 	counts map[weak.Pointer[worker.Execution]]map[idempotencyKey]int

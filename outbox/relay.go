@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Relay timing.
 const (
 	minPollInterval = 20 * time.Millisecond // while rows are arriving
 	maxPollInterval = time.Second           // after ten idle seconds or an error
@@ -58,12 +57,13 @@ type relay struct {
 // Database and scheduler errors are logged and retried every second. If to is a
 // [*scheduler.Scheduler], its Health also reports them, along with rejected rows.
 //
-// A rejected row never blocks others. Temporary rejections, such as a full queue,
-// are retried indefinitely with backoff up to a minute. A row with an unknown task
-// or invalid input is tried ten times over nine minutes, then set aside and retried
-// once whenever a relay starts. A row is set aside permanently if an interrupted
-// delivery predates the retained history, since it may already have run. To retry a
-// row manually, set its due, tried and tries columns to 0.
+// A rejected row stays in the table and never blocks others. Temporary rejections,
+// such as a full queue, are retried indefinitely with backoff up to a minute. A row
+// with an unknown task or invalid input is tried ten times over nine minutes, and
+// after that once whenever a relay starts. A row is not retried if an interrupted
+// delivery may have created its run and the scheduler's history no longer goes back
+// far enough to check. To retry a row manually, set its due, tried and tries columns
+// to 0.
 //
 // Relay returns [scheduler.ErrInvalid] for invalid arguments.
 func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error {
@@ -124,7 +124,6 @@ func (r *relay) syncClock(ctx context.Context) error {
 	return err
 }
 
-// run polls the outbox table, backing off while it is idle.
 func (r *relay) run(ctx context.Context) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()

@@ -13,7 +13,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A claimedRow is an outbox row that the relay has claimed for delivery.
 type claimedRow struct {
 	id        string
 	task      string
@@ -35,7 +34,7 @@ const (
 	maxBatchBytes = 2 << 20
 )
 
-// neverDue is the due time of a rejected row that is no longer retried.
+// neverDue is the due time of a rejected outbox row that relays no longer poll for.
 const neverDue = math.MaxInt64
 
 // claimRows reserves a batch of due outbox rows for this relay, oldest first. It
@@ -195,7 +194,6 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 	return nil
 }
 
-// setOutcome sets the delivery error of the first n outbox rows and returns the rest.
 func setOutcome(rows []*claimedRow, n int, err error) []*claimedRow {
 	for _, row := range rows[:n] {
 		row.err = err
@@ -256,7 +254,6 @@ const (
 	maxReasonBytes = 1000        // bytes
 )
 
-// A rowRetryState records when to retry an outbox row that the scheduler rejected.
 type rowRetryState struct {
 	due    int64 // next try in Unix milliseconds
 	tries  int
@@ -283,14 +280,13 @@ func nextRetry(row claimedRow, now time.Time) rowRetryState {
 	return retry
 }
 
-// isPermanent reports whether retrying a rejected outbox row cannot help. A row in
-// a newer format is not permanent: during a rolling upgrade, another relay can read it.
+// isPermanent reports whether retrying an outbox row that failed with err cannot help.
+// A too-new row format is temporary: in a rolling upgrade, another relay can read it.
 func isPermanent(err error) bool {
 	return errors.Is(err, scheduler.ErrUnknownTask) || errors.Is(err, scheduler.ErrInvalid) || errors.Is(err, scheduler.ErrPayloadTooLarge) ||
 		errors.Is(err, store.ErrFormat) && !errors.Is(err, store.ErrNewer)
 }
 
-// recordRejection logs outbox rows that the scheduler rejected and stores their retry state.
 func (r *relay) recordRejection(ctx context.Context, retry rowRetryState, rows []claimedRow) error {
 	first := rows[0]
 	switch {

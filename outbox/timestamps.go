@@ -29,9 +29,9 @@ func (b *Box) withTimestamp(body string) string {
 	}
 }
 
-// splitTimestamps separates an outbox row's encoded call from its write and claim
-// times, which are 0 if absent. A malformed body is returned whole, so that
-// decoding it reports the error.
+// splitTimestamps splits an outbox row's body into the encoded call and the times when
+// the row was written and first claimed (Unix microseconds, 0 if absent). A malformed
+// body is returned whole, so that decoding it reports the error.
 func splitTimestamps(body []byte) (call []byte, written, claimed int64) {
 	rest, err := msgp.Skip(body)
 	if err != nil {

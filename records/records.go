@@ -56,8 +56,8 @@ func (sp *Space[T]) Get(ctx context.Context, key string) (Record[T], error) {
 	return sp.decode(r)
 }
 
-// Put writes a record if its current version matches, and returns the new version.
-// Version 0 creates the record.
+// Put writes a record if its stored version equals version, and returns the new
+// version. Pass version 0 to create a record.
 //
 // Errors: [scheduler.ErrConflict] on a version mismatch or if a size limit is
 // exceeded; [scheduler.ErrInvalid]; the scheduler's common write errors.

@@ -72,7 +72,7 @@ func (d dataDirReader) nodeID() string {
 // under different rules, and only state.db records which rules to use.
 func (d dataDirReader) mayBeLegacy() bool { return !d.hasAny("in-use-by", "starts") }
 
-// read passes the contents of a file to consume. A missing file is corruption.
+// read passes the named file to consume. It reports a missing file as corruption.
 func (d dataDirReader) read(ctx context.Context, name string, consume func(io.Reader) error) error {
 	f, err := os.Open(filepath.Join(d.path, name))
 	if errors.Is(err, os.ErrNotExist) {

@@ -74,19 +74,19 @@ func (o *Options) progress(step string, done, total int64) {
 	}
 }
 
-// Recover creates dir, which must be empty or absent, from the data directory of a
-// stopped node. The result is a new single-node cluster, which other nodes join
+// Recover creates dir, which must be empty or absent, from source, the data directory
+// of a stopped node. The result is a new single-node cluster, which other nodes join
 // with empty data directories. Use it when a majority of the nodes is permanently
 // lost, or when a single node's files are corrupt.
 //
-// Recover applies the node's whole log, including entries not known to be
-// committed. Writes that had not reached this node are lost; the report gives the
-// time. If several nodes survive, [Inspect] them and use the one with the highest
-// Term and then Index. A corrupt state.db is rebuilt from the log if that is still
+// Recover applies the node's whole log, including entries not known to be committed.
+// Writes that had not reached this node are lost; [Report.Time] gives the cutoff. If
+// several nodes survive, [Inspect] them and use the one with the highest Term and
+// then Index. A corrupt state.db is rebuilt from the log if the log is still
 // complete, and otherwise from [Options.Backups] followed by the log.
 //
-// Old members halt permanently when they reach the recovered node, so keep its ID
-// and address. A majority of them that cannot reach it would keep running.
+// Keep the node's ID and address: members of the old cluster halt permanently when
+// they connect to it. A majority of them that cannot reach it would keep running.
 func Recover(ctx context.Context, dir, source string, opts Options) (*Report, error) {
 	if !isDataDir(source) {
 		return nil, opError("recover", source, fmt.Errorf("not a data directory; for a backup, run `escapement restore`: %w", store.ErrInvalid))
@@ -166,7 +166,6 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 	return report, nil
 }
 
-// verifyBackups adds the corrupt files of a backup location to report.
 func verifyBackups(ctx context.Context, location string, opts Options, report *Report) error {
 	source, err := opts.openLocation(location)
 	if err != nil {
@@ -248,7 +247,8 @@ func isCompressed(path string) bool {
 
 func isURL(location string) bool { return strings.Contains(location, "://") }
 
-// opError adds the operation, and the remedy for corruption, to a non-nil error.
+// opError prefixes err with op and source and, for corruption, adds how to recover.
+// It returns nil if err is nil.
 func opError(op, source string, err error) error {
 	if err == nil {
 		return nil

@@ -80,7 +80,6 @@ func (r *Report) warnf(format string, args ...any) {
 	r.Warnings = append(r.Warnings, fmt.Sprintf(format, args...))
 }
 
-// warnOfLoss records that the recovered data may lack the latest writes.
 func (r *Report) warnOfLoss() {
 	r.warnf("any writes acknowledged after %s (log index %d) are lost, and runs that finished since then execute again",
 		r.Time.Format(time.RFC3339Nano), r.Index)

@@ -133,7 +133,8 @@ func (s *stateRebuilder) logIsComplete() bool {
 	return err == nil && first == 1
 }
 
-// loadBackup restores the latest backup, and checks that the Raft log belongs to it.
+// loadBackup restores the latest backup, and checks that the node's Raft log contains
+// the entry at which the backup ends.
 func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 	plan, err := s.openBackup(ctx, s.opts.Backups)
 	if err == nil {

@@ -15,11 +15,11 @@ import (
 //
 // The test fails if a handler succeeds without declaring a step that it declared
 // before a restart, as when it branches on the time or on a random number. Side
-// effects outside of steps are repeated, where the test's assertions see them.
+// effects outside of steps are repeated, so the test's assertions can detect them.
 //
-// Restarts use no attempts and no virtual time. There are none while an inline
-// step is executing, or after waits on other goroutines, with a deadline of
-// their own, or for runs that are not steps.
+// Restarts use no attempts and no virtual time. A handler is not restarted while an
+// inline step is executing. Nor is it restarted after a wait that ran on another
+// goroutine, had its own deadline, or was for a run that is not a step.
 func ForceReplay(tb testing.TB) scheduler.Option {
 	tb.Helper()
 	replayer := &workflow.Replayer{Report: func(err error) { tb.Error(err) }}

@@ -103,7 +103,6 @@ func (s *Scheduler) start() {
 	}
 }
 
-// stop shuts the scheduler down, allowing handlers one virtual minute.
 func (s *Scheduler) stop() {
 	s.t.Helper()
 	s.shutDown(time.Minute)

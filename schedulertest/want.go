@@ -10,7 +10,6 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// formatTime formats a time, omitting zero seconds.
 func formatTime(at time.Time) string {
 	if at.Second() == 0 {
 		return at.Format("Mon 2006-01-02 15:04")

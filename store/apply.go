@@ -70,7 +70,7 @@ func (s *State) applyOnce(c *Command) Result {
 	return res
 }
 
-// apply executes a command and, if it names its author, adds it to the audit log.
+// apply executes a command, and adds it to the audit log if it has an author (c.By).
 func (s *State) apply(c *Command) Result {
 	if s.meta.Legacy != nil {
 		return legacyCommandHandler{s}.applyCommand(c)

@@ -21,12 +21,12 @@ type attemptCommandHandler struct {
 // the leader's early dispatch plus the commit latency.
 const maxLeaseLead = int64(200e6)
 
-// maxDecodeFailures is the number of input decoding failures that fails a run. It is
-// independent of the retry policy, because the handler never started, and leaves
-// hours to finish a rolling deploy or revert a type change.
+// maxDecodeFailures is how often decoding a run's input may fail before the run fails.
+// The retry policy's attempt limit does not apply, because the handler never started.
+// The value leaves hours to finish a rolling deploy or revert a type change.
 const maxDecodeFailures = 25
 
-// crashAdvice is appended to the error of a run that exhausts its crash budget.
+// crashAdvice is appended to the error of a run that fails after too many worker crashes.
 const crashAdvice = ": nobody knows how far it came; RetryNow runs it again, if that is safe"
 
 // outcomeUnknown is the error of an interrupted at-most-once run.
@@ -161,8 +161,9 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 	return OK
 }
 
-// fail records an unsuccessful attempt on n, the copy of run r. It then fails the
-// run if final is true or the run is at-most-once, and otherwise schedules a retry.
+// fail records an unsuccessful attempt on n, the updated copy of run r. It then fails
+// the run if final is true or an at-most-once handler may have started. Otherwise it
+// schedules a retry.
 func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.cloneMore()
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
@@ -235,8 +236,8 @@ func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	}
 }
 
-// maxFreeInterrupts prevents endless restarts. Losing a worker while the handler waits
-// for another run counts as a crash once the run has this many interruptions.
+// maxFreeInterrupts prevents endless restarts. Losing a worker while its handler waits
+// for another run counts as a crash only after the run was interrupted this many times.
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
@@ -283,7 +284,8 @@ func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 	return Result{}
 }
 
-// yield releases or reacquires the concurrency permit of a waiting handler.
+// yield frees a run's slot under its queue's concurrency limit while the handler waits.
+// If y.Back is set, the wait is over and the run requests a slot again.
 func (h *attemptCommandHandler) yield(y *Yield) Result {
 	r := h.runs.leasedRun(y.Run, y.Fence)
 	if r == nil {

@@ -2,8 +2,8 @@ package store
 
 import "fmt"
 
-// Reverted is the prefix of [ScheduleVersion].Trial when a canary version was
-// rolled back.
+// Reverted is the prefix of [ScheduleVersion].Trial, the outcome of a canary, when
+// that schedule version was rolled back.
 const Reverted = "reverted"
 
 // sameConfig reports whether two canaries have the same configuration, ignoring their
@@ -24,8 +24,8 @@ func (sc *Schedule) usesCanary(nominal int64) bool {
 	return sc.Canary != nil && uint32((h^h>>32)%1000) < sc.Canary.Share
 }
 
-// startCanary starts trying the schedule definition n on a share of the ticks of
-// the existing schedule, old. The two may differ only in run options, input and metadata.
+// startCanary makes a share of the ticks of the existing schedule, old, use the new
+// definition n. The two may differ only in run options, input and metadata.
 func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
@@ -119,7 +119,6 @@ func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 	h.emit(Event{Kind: EventScheduleSet, Schedule: n})
 }
 
-// saveVersion stores a schedule version, retaining only the last MaxVersions.
 func (h *scheduleCommandHandler) saveVersion(v *ScheduleVersion) {
 	h.dirty.Versions[VersionKey{v.Number, v.Version}] = v
 	if v.Version > MaxVersions {

@@ -8,9 +8,9 @@ import "slices"
 
 const maxFailedCleanup = 1000
 
-// Owner returns the workflow run that is responsible for the step, normally its
-// parent. The exception is a compensation (Undo) step of a child workflow. When the
-// child succeeds, the enclosing workflow takes the step over, in case it fails later.
+// Owner returns the workflow run that is responsible for the step, normally its parent.
+// When a child workflow succeeds, its compensation (Undo) steps pass to the enclosing
+// workflow, which runs them if it fails later.
 func (s *Step) Owner() RunID {
 	if s.Adoption != nil {
 		return s.Adoption.Owner
@@ -18,8 +18,8 @@ func (s *Step) Owner() RunID {
 	return s.Parent
 }
 
-// path returns a key that sorts a workflow's steps in declaration order. It is the
-// step's number, preceded by the numbers of any child workflows it was inherited from.
+// path returns a key that sorts a workflow's steps in declaration order. The key is the
+// step's number. For a step taken over from child workflows, their numbers come first.
 func (s *Step) path() []uint32 {
 	if s.Adoption != nil {
 		return s.Adoption.Path
@@ -49,8 +49,8 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 	return false
 }
 
-// mayDeclareCleanup reports whether workflow r could still add cleanup steps if
-// canceled. It can if its handler executes steps itself and has not returned.
+// mayDeclareCleanup reports whether workflow r could still add cleanup steps after
+// being canceled. It could if its handler uses inline steps and has not returned.
 func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
 	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
 }
@@ -75,15 +75,14 @@ func (s *stepIndex) insertCleanup(r *Run) {
 	}
 }
 
-// updateSteps applies change to a copy of a run's workflow state and stores the copy.
 func (f *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
 	n := r.mutableCopy()
 	change(n.editSteps())
 	f.runs.publish(r, &n, EventSteps)
 }
 
-// neededByCleanup reports whether a cleanup step depends on the result of step. If
-// so, and step has started, it may finish even after its workflow fails or is canceled.
+// neededByCleanup reports whether a cleanup step needs the result of step. A needed
+// step that has started may finish even if its workflow fails or is canceled.
 func (f *runFinalizer) neededByCleanup(step *Run) bool {
 	return f.stepIndex.neededBy(step, StepUndo) || f.AtLevel(Level2) && f.stepIndex.neededBy(step, StepFinally)
 }
@@ -108,9 +107,8 @@ func (f *runFinalizer) transferCompensation(child *Run, group *workflowStepSet) 
 }
 
 // propagateToOwner updates a workflow after one of its steps has finished. The workflow
-// takes over the step's list of failed cleanups, and waits for any of the step's
-// canceled handlers that are still executing. A finished regular step also counts
-// as progress, which resets the workflow's failure count.
+// inherits the step's failed cleanups and waits for the step's canceled handlers to
+// stop. Finishing a non-cleanup step is progress: it resets the workflow's failure count.
 func (f *runFinalizer) propagateToOwner(step *Run) {
 	leases := f.stepIndex.stillRevoked(f.stepIndex.leasesForOwner[step.ID])
 	delete(f.stepIndex.leasesForOwner, step.ID)
@@ -165,10 +163,9 @@ func (f *runFinalizer) checkCleanupRetry(row *Run) Result {
 	return Result{}
 }
 
-// retryCleanup requeues a finished cleanup step.
-//
-// If its workflow has finished, it stays finished. Reopening it would report its
-// outcome twice, and would fail if a newer run has taken its unique key or schedule.
+// retryCleanup requeues a finished cleanup step. It never reopens a finished workflow,
+// because that would report the workflow's outcome twice, and would fail if a newer
+// run has taken the workflow's unique key or schedule.
 func (f *runFinalizer) retryCleanup(n *Run) {
 	step := *n.Step
 	step.node = &stepGraphNode{run: n.ID}

@@ -40,9 +40,8 @@ func (r *Run) setDebounce(d DebounceState) {
 	r.setDeadline(r.Due)
 }
 
-// debounceDue returns a debounced run's new due time: c.Delay from now, but at most
-// c.MaxDelay after the run was first enqueued. The parameter since is the time of
-// that first enqueue. Both times are on the monotonic clock.
+// debounceDue returns a debounced run's new due time on the monotonic clock: c.Delay
+// from now, but at most c.MaxDelay (if set) after the first enqueue at time since.
 func (s *stateMachineContext) debounceDue(c *Debounce, since int64) int64 {
 	due := s.after(c.Delay)
 	if c.MaxDelay > 0 && c.MaxDelay < due-since {

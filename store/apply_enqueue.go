@@ -2,8 +2,6 @@ package store
 
 import "fmt"
 
-// enqueueCommandHandler applies the commands that enqueue, reschedule and manually
-// retry runs.
 type enqueueCommandHandler struct {
 	*stateMachineContext
 	history         *historySegmentTable
@@ -101,8 +99,8 @@ func (h *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	return Result{}
 }
 
-// expedite makes a pending run, and any of its steps that await a retry, due now. A
-// run that is blocked by steps, its schedule or its debounce key keeps waiting.
+// expedite makes a pending run, and any of its steps that await a retry, due now. A run
+// still waits for its steps and for earlier runs with the same schedule or debounce key.
 func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	switch n, more := h.finalizer.expedite(r, true); {
 	case more:
@@ -131,7 +129,6 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	return Result{}
 }
 
-// checkRetry checks whether a finished run may be retried.
 func (h *enqueueCommandHandler) checkRetry(c *RunCommand) Result {
 	if c.Row == nil {
 		return Result{Code: CodeNotFound, Run: c.ID}

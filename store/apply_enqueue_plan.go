@@ -18,8 +18,8 @@ func (e *Enqueue) debounces() bool {
 // plan validates all of e.Runs before any is added, so no rollback is needed. On
 // success, [Result].Runs identifies the items that reuse an existing run.
 //
-// Only caller-chosen IDs can collide, so recent run IDs are searched only if e, or
-// a command applied after log index e.AsOf, contains one.
+// Generated run IDs cannot collide. So plan searches the recent runs for a duplicate
+// only if a caller chose an ID, in e or in a command applied after log index e.AsOf.
 func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < h.meta.Named
 	if named && e.AsOf < h.meta.Forgotten {
@@ -65,7 +65,8 @@ func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	return res
 }
 
-// uniqueHolder returns the run, stored or earlier in the command, with n's unique key.
+// uniqueHolder returns the run that already holds n's unique key, if any. That run
+// may be stored, or may be an earlier item of the same enqueue command.
 func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplicateRunChecker) (RunID, bool) {
 	key := spec.ScopeUnique(n.Unique)
 	if holder, held := h.uniques.UniqueHolder(spec.Task, key, h.meta.Elapsed); held {
@@ -125,7 +126,6 @@ func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 	return target, OK
 }
 
-// setExisting records that item i of an n-item [Enqueue] maps to the existing run id.
 func (r *Result) setExisting(i, n int, id RunID, code Code) {
 	if r.Runs == nil {
 		r.Runs = make([]RunID, n)
@@ -144,7 +144,6 @@ func (r *Result) Existing(i int) (id RunID, merged bool) {
 	return r.Runs[i], r.Each == nil || r.Each[i] == OK
 }
 
-// created returns the items of an [Enqueue] that were not deduplicated or merged.
 func (r *Result) created(calls []NewRun) []NewRun {
 	if r.Runs == nil {
 		return calls

@@ -28,8 +28,8 @@ type runFinalizer struct {
 	batched      int     // steps canceled or expedited in bulk by this entry
 }
 
-// cancelRun cancels a run on request and records who did so. A run that represents
-// a held lock is left as is, since the lock cannot be reassigned until its holder stops.
+// cancelRun cancels a run on request and records who asked. Distributed locks are also
+// stored as runs. A held lock is not canceled, because its holder must stop first.
 func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
 	r := f.runs.LiveRun(c.ID)
 	if r == nil {
@@ -101,7 +101,6 @@ func (f *runFinalizer) expire(e *Expire) Result {
 	return Result{}
 }
 
-// notLiveResult returns the command result for a run that is finished or unknown.
 func (c *RunCommand) notLiveResult() Result {
 	if c.Row != nil && c.Row.ID == c.ID && c.Row.State.Final() {
 		return Result{Code: CodeFinal, Run: c.ID, N: uint64(c.Row.State)}
@@ -153,7 +152,6 @@ func (f *runFinalizer) timeOut(r *Run) {
 	f.finish(r, &n, OutcomeTimedOut)
 }
 
-// setPaused pauses or resumes a run and returns its current record.
 func (f *runFinalizer) setPaused(r *Run, paused bool) *Run {
 	if st := r.Steps(); paused == (st != nil && st.Paused) {
 		return r
@@ -178,8 +176,8 @@ func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	}
 }
 
-// finalize replaces the unfinished run r with n, its finished copy, in the history.
-// It releases r's keys, updates its schedule and starts any continue-as-new run.
+// finalize removes the unfinished run r and adds its finished copy n to the history. It
+// releases r's unique and debounce keys, updates r's schedule and starts any successor.
 func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = f.meta.Wall, f.meta.Index, PlaceHeld
 	f.transferRevoked(r, n, outcome)
@@ -276,9 +274,9 @@ func (f *runFinalizer) cancelUnusedWaits(steps []RunID) {
 // cancelSteps cancels up to limit steps of a failed or canceled workflow, and
 // returns limit minus the number canceled.
 //
-// A step that has started may finish if a cleanup step needs its result, even if it
-// is suspended or retrying. A compensation step that lists no dependencies could
-// need any result, so in that case no executing step is canceled, at any depth.
+// It spares a started step whose result a cleanup step needs, even one that is
+// suspended or retrying. If a compensation step at any depth lists no dependencies,
+// it could need any result, so every executing step is spared.
 func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining int) {
 	blanketUndo := f.stepIndex.hasBlanketUndo(group)
 	for _, id := range group.steps {

@@ -2,8 +2,7 @@ package store
 
 import "slices"
 
-// propagate propagates the effects of finished steps to their dependents and
-// parents, repeating until no more runs finish.
+// propagate updates the dependents and parents of finished steps until no more finish.
 func (f *runFinalizer) propagate() {
 	if len(f.stopped) > 0 {
 		f.processStoppedHandlers()
@@ -85,8 +84,8 @@ func (f *runFinalizer) unblock(r *Run) {
 	}
 }
 
-// makeDue sets the due time and deadlines of a step whose dependencies have
-// succeeded, modifying r in place. Timers and signal waits get no due time.
+// makeDue sets, in place, the due time and deadlines of a step whose dependencies have
+// succeeded. Steps that sleep or wait for a signal get only the deadlines.
 func (f *runFinalizer) makeDue(r *Run) {
 	due := f.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > f.meta.Wall
@@ -207,8 +206,8 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 	f.finalize(r, &n, 0)
 }
 
-// recordCleanup notes on workflow r that the given cleanup step is about to undo
-// some of its work. A later retry of r must not assume that this work is still in place.
+// recordCleanup notes on workflow r that the given cleanup step is about to undo some
+// of r's work, so that a retry of r does not rely on that work.
 func (f *runFinalizer) recordCleanup(r *Run, step *Step) {
 	switch undoes := step.When == StepUndo; {
 	case undoes && !r.Steps().Undone:

@@ -38,9 +38,8 @@ func (f *runFinalizer) canGetVerdict(wait *Run) bool {
 	return wait.Step.Guard() == GuardReplay || f.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 
-// acceptUnvalidatedSignals is called when a workflow's handler has returned. Some signals may
-// still be waiting for that handler to validate them. If it cannot be invoked again
-// to do so, they are accepted without validation.
+// acceptUnvalidatedSignals accepts the signals that a workflow's handler left
+// unvalidated when it returned, unless the handler can be invoked again to validate them.
 func (f *runFinalizer) acceptUnvalidatedSignals(run *Run) {
 	for _, held := range run.Waits().Held {
 		if wait := f.stepIndex.liveStep(held.Step); wait == nil || !f.canGetVerdict(wait) {
@@ -49,9 +48,8 @@ func (f *runFinalizer) acceptUnvalidatedSignals(run *Run) {
 	}
 }
 
-// receiveSignal delivers a signal to wait, the workflow step that is waiting for it. This
-// normally completes the step. If the workflow's handler must validate the signal
-// first, it stores the signal and wakes the handler instead.
+// receiveSignal completes wait, a workflow step, with the signal it was waiting for. If
+// the handler must validate the signal first, it stores the signal and wakes the handler.
 func (f *runFinalizer) receiveSignal(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !f.canGetVerdict(wait) {
 		f.completeWait(wait, message)
@@ -96,9 +94,8 @@ func (f *runFinalizer) wakeForVerdict(id RunID) {
 	f.runs.publish(r, &n, EventRescheduled)
 }
 
-// applyVerdict applies the handler's validation of a signal. A valid signal
-// completes its step; an invalid one is set aside and the step waits again. It is
-// idempotent.
+// applyVerdict acts, idempotently, on the handler's validation of a signal. A valid one
+// completes the waiting step. An invalid one is rejected, and the step keeps waiting.
 func (f *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	at := slices.IndexFunc(run.Waits().Held, func(h HeldSignal) bool { return h.Number == v.Number })
 	if at < 0 {
@@ -129,7 +126,6 @@ func (f *runFinalizer) applyVerdict(run *Run, v *SignalVerdict) {
 	}
 }
 
-// setSignalGuard sets how an unfinished step of the run validates the signal it waits for.
 func (f *runFinalizer) setSignalGuard(run RunID, g *WaitGuard) {
 	wait := f.runs.LiveRun(g.Step)
 	if wait == nil || !wait.IsSignalWait() || wait.Step.Parent != run {

@@ -46,7 +46,7 @@ func (sc *Schedule) skipReason() string {
 
 const maxWaiting = 4096
 
-// queueStart queues the blocked run or ticks w on the schedule, ordered by kind, then arrival.
+// queueStart adds w to the schedule's pending starts, sorted by kind, then by arrival.
 func (sc *Schedule) queueStart(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])

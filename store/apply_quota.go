@@ -15,7 +15,6 @@ type quotaRequest struct {
 	hasLowPriority bool // some have Low priority
 }
 
-// quotaRequests counts the new runs per queue and per tenant.
 func (t *queueTable) quotaRequests(specs []*Spec, runs []NewRun) []*quotaRequest {
 	runsPerSpec := make([]int, len(specs))
 	for i := range runs {
@@ -85,8 +84,8 @@ func (t *queueTable) fullReason(q *queueState, added int) string {
 	return fmt.Sprintf("%s has %d runs waiting, and may have %d", q.displayName(), q.waiting, limit)
 }
 
-// lowPriorityLimit returns the backlog at which the queue rejects low-priority runs,
-// reserving the rest for higher priorities. It is 0 for tenants and if no limit applies.
+// lowPriorityLimit returns how many pending runs the queue may have before it rejects
+// low-priority ones. It is 0 (no limit) for a tenant, or if r has no low-priority runs.
 func (r *quotaRequest) lowPriorityLimit() int {
 	if _, isTenant := r.q.OfTenant(); isTenant || !r.hasLowPriority {
 		return 0
@@ -94,7 +93,6 @@ func (r *quotaRequest) lowPriorityLimit() int {
 	return int(r.q.MaxWaiting) * 7 / 10
 }
 
-// lowFullReason explains why the queue cannot accept low-priority runs, or returns "".
 func (r *quotaRequest) lowFullReason() string {
 	limit := r.lowPriorityLimit()
 	if limit == 0 || r.q.waiting+r.runs <= limit {
@@ -104,7 +102,7 @@ func (r *quotaRequest) lowFullReason() string {
 }
 
 // checkRequestRate checks a tenant's enqueue rate limit. A tenant under the limit may
-// enqueue a batch of any size, and then waits correspondingly longer.
+// enqueue a batch of any size; a larger batch delays its next enqueue for longer.
 func (t *queueTable) checkRequestRate(q *queueState, now int64) Result {
 	rate := t.limits(q).Calls
 	if rate.N == 0 {

@@ -39,7 +39,6 @@ func (h *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	return Result{}
 }
 
-// conflictReason returns why the unfinished run r cannot be rescheduled as c asks, or "".
 func (c *Reschedule) conflictReason(r *Run) string {
 	moves := c.Queue != "" && c.Queue != r.Spec.Queue
 	switch {
@@ -55,8 +54,8 @@ func (c *Reschedule) conflictReason(r *Run) string {
 	return ""
 }
 
-// setDue sets the due time of run n in place, and returns it on the monotonic
-// clock. due is a timestamp if clock is Wall, and otherwise a delay, in ns.
+// setDue sets the due time of run n in place, and returns that time on the monotonic
+// clock. The argument due, in ns, is a timestamp if clock is Wall, and otherwise a delay.
 func (h *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed int64) {
 	delay := due
 	if clock == Wall {
@@ -82,7 +81,6 @@ func (h *enqueueCommandHandler) setDue(n *Run, clock Clock, due int64) (elapsed 
 	return elapsed
 }
 
-// publishMoved replaces the pending run r with n, whose due time or options may differ.
 func (t *runTable) publishMoved(r, n *Run) {
 	t.replace(r, n)
 	t.emit(Event{Kind: EventRescheduled, Run: n, Previous: r})

@@ -2,9 +2,9 @@ package store
 
 import "slices"
 
-// validateResumeAfter validates the dependencies of the child workflows that u
-// retries. Each must be an unfinished, non-cleanup step of the parent run. added
-// holds the steps that the same command adds or retries, which also qualify.
+// validateResumeAfter checks the child workflows that u retries. They may depend only
+// on unfinished, non-cleanup steps of their parent, run. These include the steps in
+// added, which the same command adds or retries.
 func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {

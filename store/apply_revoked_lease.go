@@ -78,7 +78,6 @@ func (s *stepIndex) forgetRevoked(leases ...RevokedLease) {
 	}
 }
 
-// stillRevoked filters leases to those whose handlers have not stopped yet.
 func (s *stepIndex) stillRevoked(leases []RevokedLease) (remaining []RevokedLease) {
 	for _, l := range leases {
 		if s.Revoked(l) {
@@ -108,10 +107,9 @@ func (t *runTable) BlocksKey(r *Run) bool {
 	return t.queues.admissionQueues > 0 && r.Key != "" && !r.admissionExempt() && t.queues.peek(r.Spec.Queue).Ordered
 }
 
-// keyAwaitsHandlers reports whether finishing r must be delayed so that the next
-// run with the same ordering or debounce key does not overlap it. This happens when
-// a canceled handler of r or of its steps may still be executing. outcome is how
-// r's attempt ended.
+// keyAwaitsHandlers reports whether r must wait for its own or its steps' canceled
+// handlers to stop before it finishes. Otherwise the next run with the same ordering or
+// debounce key could overlap them. outcome is how r's attempt ended.
 func (f *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
 	stopping := len(f.revokedBy(r, outcome)) > 0
 	if st := r.Steps(); st != nil {
@@ -136,10 +134,9 @@ func (f *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	f.stepIndex.indexRevoked(id, leases...)
 }
 
-// transferRevoked handles canceled handlers that are still executing when run r
-// finishes. If r is a workflow step, its parent takes over waiting for them.
-// Otherwise they are no longer tracked. In both cases they are removed from n, the
-// final record of r.
+// transferRevoked removes the canceled but still executing handlers of run r from n,
+// its final record. If r is a workflow step, its parent takes over waiting for them.
+// Otherwise they are no longer tracked.
 func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -182,7 +179,7 @@ func (f *runFinalizer) processStoppedHandlers() {
 	f.stopped = f.stopped[:0]
 }
 
-// stopDeadline returns the elapsed time, in ns, at which cleanup stops waiting for
+// stopDeadline returns the monotonic time, in ns, at which cleanup stops waiting for
 // canceled handlers, or 0 if the run's outcome is not decided yet.
 func (r *Run) stopDeadline() int64 {
 	if st := r.Steps(); st != nil && st.Ending != 0 {

@@ -71,7 +71,8 @@ func (h *scheduleCommandHandler) put(p *PutSchedule) Result {
 	return Result{N: n.Version}
 }
 
-// checkQuota checks the tenant's schedule count and request rate. old may be nil.
+// checkQuota checks that replacing schedule old (nil if there is none) with n stays
+// within the tenant's limits on schedule count and request rate.
 func (h *scheduleCommandHandler) checkQuota(old, n *Schedule) Result {
 	tenant := n.Spec.Tenant
 	q, adds := h.queues.ensure(TenantQueue(tenant)), old == nil || old.Spec.Tenant != tenant
@@ -199,9 +200,8 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll reports whether the updated schedule sc has catch-up limits that
-// allow every overdue tick of its previous version, old. This package cannot
-// compute tick times, so it returns false when in doubt.
+// catchesUpAll reports whether the updated schedule sc certainly allows all overdue ticks
+// of its previous version, old, to run late. When in doubt, it returns false.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	overdue := old.undecidedSpans(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
@@ -240,8 +240,6 @@ func (h *scheduleCommandHandler) refreshUnstarted(n *Schedule) {
 	}
 }
 
-// sameRequirements reports whether two runs' options have equal handler, limits and
-// resources.
 func sameRequirements(a, b *Spec) bool {
 	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
 }
@@ -273,9 +271,9 @@ func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	n.startDecidedSpan(h.now(newClock))
 }
 
-// redeclare handles an application declaring a schedule that needs no update. It
-// records only the application's name, generation and definition hash. If the
-// application has gone back to the active definition, any canary is reverted.
+// redeclare records which application declared the schedule sc, when the declaration
+// requires no update. If the application has rolled back to the active definition,
+// redeclare also reverts the schedule's canary version.
 func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule) {
 	n := *sc
 	n.setDeclaration(declared.App, declared.Gen, declared.Declared)
@@ -348,8 +346,8 @@ func (h *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	n.Waiting = requested
 }
 
-// dropOverdueTicks records an outcome for the overdue ticks of schedule n before
-// its trigger is removed.
+// dropOverdueTicks records the overdue ticks of schedule n as missed or paused. It is
+// called before n's trigger is removed.
 func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	now := h.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
@@ -382,7 +380,6 @@ func (h *scheduleCommandHandler) setFixedDelayTick(n *Schedule) {
 	}
 }
 
-// stopAtMaxRuns clears the next and queued ticks of a schedule that reached MaxRuns.
 func (h *scheduleCommandHandler) stopAtMaxRuns(n *Schedule) {
 	n.Next = 0
 	h.dropQueuedTicks(n, "the schedule had made its last run")
@@ -449,8 +446,8 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	}
 }
 
-// recordSuccessInTombstone records a successful run of a deleted schedule, so that
-// a recreated schedule does not give a new run the same time range to process.
+// recordSuccessInTombstone records a successful run of a deleted schedule. If the
+// schedule is recreated, its runs then skip the time range that r has processed.
 func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	if r.State != Succeeded || r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
@@ -479,8 +476,8 @@ func (h *scheduleCommandHandler) addRetriedRun(r *Run) {
 	h.schedules.publish(&n)
 }
 
-// addRetriedRunToTombstone records a retried run of a deleted schedule, so that a
-// recreated schedule counts it as live.
+// addRetriedRunToTombstone records a retried run of a deleted schedule. If the
+// schedule is recreated, it then counts r among its unfinished runs.
 func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	if r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
@@ -490,8 +487,8 @@ func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	h.schedules.setDeleted(&n)
 }
 
-// advanceLastSuccess updates n.Done, the scheduled time of the latest successful run. It
-// never decreases, unless it lies in the future because the clock was wrong.
+// advanceLastSuccess sets n.Done, the scheduled time of the latest successful run, to
+// nominal. n.Done moves back only if a wrong clock had put it in the future.
 func (h *scheduleCommandHandler) advanceLastSuccess(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > h.now(n.Trigger.TickClock())+maxLeaseLead {
 		n.Done = nominal

@@ -48,7 +48,6 @@ func (h *stepCommandHandler) signal(c *SendSignal, author *Author) Result {
 	return res
 }
 
-// enqueueWithSignal enqueues runs and sends a signal to the first, atomically.
 func (h *stepCommandHandler) enqueueWithSignal(e *Enqueue, author *Author) Result {
 	res := h.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {
@@ -87,10 +86,10 @@ func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	return h.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal sent to the step wait could take
-// effect, for example by starting other steps, before the workflow's handler reads
-// it. Such a signal is validated on arrival. Others are left to the handler, since
-// a deploy may change the expected type.
+// bypassesHandler reports whether a signal for the waiting step could take effect, such
+// as by starting other steps, before the workflow's handler reads it. Such a signal must
+// be validated on arrival. The handler validates all other signals, because a deploy
+// may change the expected type.
 func (h *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }
@@ -159,8 +158,8 @@ func (h *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 	return blocked
 }
 
-// receiveBuffered delivers a signal that arrived early, if any, to the step r,
-// which is now ready for it. Buffered signals of the wrong type are set aside.
+// receiveBuffered delivers a signal that arrived early, if any, to the step r, which
+// is now ready for it. Signals of the wrong type move to the workflow's rejected list.
 func (f *runFinalizer) receiveBuffered(r *Run) {
 	if own := r.Answer(); own != nil {
 		f.receiveSignal(r, *own)
@@ -186,7 +185,6 @@ func (f *runFinalizer) receiveBuffered(r *Run) {
 	}
 }
 
-// completeWait finishes the step r with the signal as its result and records the sender.
 func (f *runFinalizer) completeWait(r *Run, message Signal) {
 	n := r.mutableCopy()
 	n.State = Succeeded
@@ -199,8 +197,8 @@ func (f *runFinalizer) completeWait(r *Run, message Signal) {
 // IsSignalWait reports whether the run is a step that waits for a signal.
 func (r *Run) IsSignalWait() bool { return r.Step != nil && r.Step.Kind == StepSignal }
 
-// Answer returns the signal that this step was waiting for, or nil if none has
-// arrived. Once the step has succeeded, the signal's Value is moved to its result.
+// Answer returns the signal that the waiting step r has received, or nil. Once the step
+// has succeeded, the signal's Value is empty: it has become the step's result.
 func (r *Run) Answer() *Signal {
 	if st := r.Steps(); st != nil && r.IsSignalWait() && len(st.Signals) > 0 {
 		return &st.Signals[0]
@@ -220,7 +218,6 @@ func (w *Waits) reject(message Signal) {
 	w.Rejected = appendLatest(w.Rejected, message, maxRejectedSignals)
 }
 
-// appendLatest appends v to a copy of list, keeping only the last limit elements.
 func appendLatest[T any](list []T, v T, limit int) []T {
 	return append(slices.Clip(list[max(len(list)+1-limit, 0):]), v)
 }

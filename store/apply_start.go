@@ -58,7 +58,7 @@ func (s *scheduledRunCreator) runNow(c *RunNow) Result {
 	return Result{Run: c.Run}
 }
 
-// quotaRetryDelay is the ns until a tick blocked by a quota is reconsidered.
+// quotaRetryDelay is how long, in ns, a tick blocked by a quota waits before a retry.
 const quotaRetryDelay = int64(10 * time.Second)
 
 // startQueued starts as many of a schedule's queued runs or ticks as its overlap policy allows.
@@ -172,12 +172,11 @@ func (s *scheduledRunCreator) startTick(n *Schedule, w *Wait, start RunNow) {
 	}
 }
 
-// queuedTickExpired reports whether a queued tick has waited too long to run.
 func (s *scheduledRunCreator) queuedTickExpired(sc *Schedule, w *Wait, tick int64) bool {
 	return sc.queuedTickExpired(w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
-// queuedTickExpired reports whether a queued tick that is overdue by late ns is too old to run.
+// queuedTickExpired reports whether a queued tick, late ns overdue, is too old to run.
 func (sc *Schedule) queuedTickExpired(w *Wait, late int64) bool {
 	limit := sc.Spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
@@ -280,8 +279,8 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 	return Result{N: s.scheduleHandler.lastImminentStart(old)}
 }
 
-// catchUpThreshold is the delay, in ns, beyond which a tick counts as catch-up. It exceeds
-// the duration of an election.
+// catchUpThreshold is how overdue, in ns, a tick must be to count as missed and run as
+// a catch-up. It is longer than a leader election takes.
 const catchUpThreshold = int64(10e9)
 
 // cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
@@ -297,8 +296,8 @@ func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	}
 }
 
-// newRun returns a run of sc that is due now, without adding it to the state. A zero
-// nominal time means a manual start.
+// newRun returns a run of sc that is due now, without adding it to the state.
+// req.Nominal is the scheduled time, or 0 for a manual start.
 func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 	r := &Run{
 		ID: req.Run, Spec: sc.Spec, Input: sc.Input, Clock: Elapsed, Due: s.meta.Elapsed, Created: s.meta.Wall,
@@ -343,16 +342,16 @@ func (s *scheduledRunCreator) addRun(n *Schedule, r *Run) {
 }
 
 // queueRun stores the new run r and queues it behind the schedule's active runs. It
-// starts no earlier than notBefore, in ns elapsed.
+// starts no earlier than the monotonic time notBefore, in ns.
 func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 	r.Due, r.More.ExpireAt = Never, 0
 	s.runs.publish(nil, r, EventEnqueued)
 	n.queueStart(Wait{Kind: WaitManual, Run: r.ID, At: notBefore})
 }
 
-// replaceLive implements [OverlapReplace]: it cancels the schedule's unfinished
-// runs, including a queued one. It returns false if the new run must wait for their
-// cleanup steps. The caller stores n.
+// replaceLive implements [OverlapReplace]: it cancels the active and queued runs of
+// schedule n, which the caller then stores. It returns false if their replacement must
+// wait for their cleanup steps.
 func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID
@@ -373,7 +372,6 @@ func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	return len(cleaning) == 0
 }
 
-// valid reports whether the ticks to start ascend and lie within c.Wait's time range.
 func (c *StartCommand) valid() bool {
 	if c.Wait.Kind.OfRun() {
 		return len(c.Ticks) == 1 && c.Ticks[0].Run == c.Wait.Run && c.Ticks[0].Nominal == 0 && c.Left == 0

@@ -173,7 +173,7 @@ func (h *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	return waiting+group.blocked > maxBlocked
 }
 
-// addStep adds a validated step to its workflow, whose metadata it inherits.
+// addStep adds a validated step to a workflow. The step inherits the workflow's metadata.
 func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStepSet, node *stepGraphNode, number uint32, more *RunMore) {
 	node.run = n.Run.ID
 	step := n.Step

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// idInUse is the reason for a tick whose run ID is taken.
+// idInUse is the reason recorded for a tick that did not run because its run ID is taken.
 const idInUse = "its run ID is in use"
 
 // HadExpired is the reason recorded for a tick that was processed too late for its
 // run to meet the start deadline.
 const HadExpired = "it had expired before it could start"
 
-// TooOld is the reason for a tick older than the schedule's MaxAge.
+// TooOld is the reason recorded for a tick that was older than its schedule's MaxAge.
 const TooOld = "it was older than the schedule allows"
 
 // WasPaused is the reason for a tick that a pause delayed or suppressed.
@@ -159,13 +159,10 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, decision overl
 	return nil
 }
 
-// expedite keeps a long retry backoff from stalling a schedule. When the unfinished
-// runs in live block a tick and none is executing, it makes the first one due
-// within delay ns. It returns the blocking run and a description of what that run
-// is waiting for, or "" if it is executing.
-//
-// A run keeps its due time if its handler chose that time, or if its input is
-// undecodable, which takes a deploy to fix.
+// expedite keeps a long retry backoff from stalling a schedule. live lists the runs that
+// block a tick. If none is executing, expedite makes the first due within delay ns,
+// unless its handler chose its due time or its input is undecodable (which needs a
+// deploy). status describes what the blocking run waits for, or is "" if it is executing.
 func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (blocker RunID, status string) {
 	var r *Run
 	for _, id := range live {
@@ -203,8 +200,6 @@ func (t *TickCommand) stale(sc *Schedule) bool {
 		t.Nominal != 0 && sc.anyDecided(t.Nominal, t.Nominal)
 }
 
-// valid reports whether the command is well formed: its ticks ascend from the
-// schedule's next tick, and its run ID and jitter are valid.
 func (t *TickCommand) valid(sc *Schedule) bool {
 	last := t.Armed - 1
 	for _, d := range t.Spans {

@@ -39,7 +39,6 @@ func (r *tickOutcomeRecorder) reserve(n *Schedule, from, to int64) {
 	n.markDecided(Tick{From: from, To: to})
 }
 
-// emitTick emits an event for the tick outcome t, filling in its schedule and timestamps.
 func (r *tickOutcomeRecorder) emitTick(n *Schedule, t *Tick) {
 	if t.Schedule == 0 {
 		t.Schedule, _ = n.Ledgers()
@@ -56,12 +55,9 @@ func (r *tickOutcomeRecorder) writeRow(t Tick) {
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitProvisional prepares the tick outcome t to replace earlier, provisional outcomes
-// of the same ticks, such as "missed". It removes t's time range from n.Loose,
-// which lists those outcomes, and returns the history rows to write for t.
-//
-// A row's key is the end of its time range. To overwrite the old rows, t is
-// therefore split wherever one of them ends.
+// splitProvisional returns the history rows to write for the tick outcome t. They
+// overwrite provisional outcomes of the same ticks, such as "missed", which it removes
+// from n.Loose. Rows are keyed by end time, so t is split wherever an old row ends.
 func (r *tickOutcomeRecorder) splitProvisional(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

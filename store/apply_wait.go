@@ -15,7 +15,7 @@ func (r *Run) CanceledWithParent() bool {
 	return r.State == Canceled && r.More != nil && strings.HasPrefix(r.More.Error, canceledWithParent)
 }
 
-// usesWaits reports whether c records what a workflow waited for, which needs [Level2].
+// usesWaits reports whether c uses the [Level2] fields that track a workflow's waits.
 func usesWaits(c *Command) bool {
 	return c.Steps != nil && (c.Steps.Waits != nil || slices.ContainsFunc(c.Steps.Steps, func(n NewStep) bool {
 		return n.Step.More != nil || n.Step.Marker || n.Step.Nested
@@ -112,8 +112,6 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	}
 }
 
-// updateWaitSteps applies u to a workflow's steps: it cancels abandoned signal
-// waits, redelivers their signals, updates signal validation and retries child workflows.
 func (h *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := h.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
@@ -167,7 +165,7 @@ func (f *runFinalizer) resumeChild(n *Run) {
 	}
 }
 
-// awaitSteps registers a suspended handler with the steps that it waits for.
+// awaitSteps registers the suspended workflow r to be woken by the steps it waits for.
 func (s *stepIndex) awaitSteps(r *Run) {
 	node := s.ensure(r.ID).parent
 	if s.addDependencies(node, r.Steps().Awaits) > 0 && r.Steps().AwaitsAny {

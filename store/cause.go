@@ -36,7 +36,7 @@ func (r *Run) Cause() Cause {
 }
 
 // hasCause reports whether the run failed or is retrying after an error. It is
-// false for a canceled run that is being compensated.
+// false for a canceled run, even while its cleanup steps are still executing.
 func (r *Run) hasCause() bool {
 	end := r.Becomes()
 	return r.More != nil && r.More.Error != "" && (!end.Final() || end == Failed)
@@ -62,7 +62,7 @@ func ParseCause(s string) (Cause, error) {
 	return Cause(binary.BigEndian.Uint64(b)), nil
 }
 
-// maxCauseBytes limits the hashed prefix of an error's first line.
+// maxCauseBytes is how many bytes of an error's first line are hashed.
 const maxCauseBytes = 300
 
 // appendNormalized appends an error's first line, with quoted text and run-specific
@@ -95,7 +95,7 @@ func appendNormalized(b []byte, err string) []byte {
 	return b
 }
 
-// quotedLen returns the length of the quoted string that starts line, or 0.
+// quotedLen returns the length of the quoted string at the start of line, or 0.
 func quotedLen(line string) int {
 	quote := line[0]
 	if quote != '"' && quote != '\'' && quote != '`' {

@@ -28,7 +28,6 @@ type Leap struct {
 // and so may not really have been reached. It is false for a nil Leap.
 func (l *Leap) Passed(t int64) bool { return l != nil && l.outageIndex(t) >= 0 }
 
-// outageIndex returns the index of the estimated outage that contains time t, or -1.
 func (l *Leap) outageIndex(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
@@ -48,8 +47,8 @@ func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 // FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime.
 // now must come from a wall clock that is known to be correct.
 //
-// It compares now with a clock reading from before the outage, preferring the
-// trusted m.Known to the last log entry's timestamp.
+// It compares now with a clock reading from before the outage: the trusted reading
+// m.Known if there is one, or else the timestamp of the last entry before the outage.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -66,9 +65,9 @@ type clockJumpAdjuster struct {
 }
 
 // newAdjuster returns an adjuster that corrects stored times after the cluster's
-// downtime was overestimated by excess ns. With several outages, it subtracts as
-// much of the excess as possible from the latest, then from the one before it. A
-// time in an outage moves by the total subtracted from that and later outages.
+// downtime was overestimated by excess ns. The excess is assigned to the outages, latest
+// first, each up to its length. A time within an outage is postponed by the excess
+// assigned to that outage and all later ones.
 func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
@@ -94,7 +93,8 @@ func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	return t + min(by, math.MaxInt64-t)
 }
 
-// shiftPast corrects the monotonic timestamp of a past event for the clock jump.
+// shiftPast moves the monotonic time t of a past event forward, so that overestimated
+// downtime does not count toward the event's age.
 func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	for i, s := range c.Over {
 		if t <= s.From {
@@ -159,7 +159,7 @@ func (s *State) correctRuns() {
 	s.meta.Correction = nil
 }
 
-// updateExpiry indexes the new expiry of an unfinished run's unique key, if any.
+// updateExpiry copies the expiry time of r's unique key into the table, if r holds one.
 func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
@@ -169,8 +169,8 @@ func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	}
 }
 
-// correctFinishing is called when r finishes. If a [LeapCorrection] has yet to
-// process r, it fixes r's unique key expiry now and returns a copy, otherwise r.
+// correctFinishing adjusts the times of a run that finishes before a [LeapCorrection]
+// reaches it, including its unique key's expiry. It returns r or an adjusted copy.
 func (t *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	if p := t.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
 		r = cmp.Or(p.Leap.newAdjuster(p.Excess).adjustRun(r, p.At, t.runs), r)
@@ -218,8 +218,8 @@ func (t *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 	t.sortByLastWrite()
 }
 
-// adjustRun returns a copy of r with corrected times, or nil if none changes. A retry
-// that is due after the clock jump stays as is, since it may have been scheduled afterward.
+// adjustRun returns a copy of r with its times corrected for the clock jump, or nil if
+// none changes. A retry due after the jump is not moved: its time may be correct already.
 func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
@@ -243,7 +243,6 @@ func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 	return &n
 }
 
-// shiftDebounce corrects run n's debounce times for the clock jump, in place.
 func (c *clockJumpAdjuster) shiftDebounce(n *Run, now int64) {
 	if !n.Debouncing() {
 		return
@@ -275,10 +274,8 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 }
 
 // predatesLeap reports whether r's deadline t was certainly set before the clock
-// jumped. offset is the timeout, in ns, from which t was computed.
-//
-// Most runs get their deadlines when created. Steps, manual runs and rescheduled
-// runs may get them later, at t-offset.
+// jumped. offset is the timeout, in ns, from which t was computed. The run's creation
+// time is not enough: steps, manual runs and rescheduled runs may get deadlines later.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step

@@ -79,9 +79,9 @@ const (
 // A Command is one state change in the replicated log. Kind selects the operation,
 // and only the matching argument field is set.
 //
-// Session and Seq deduplicate retries: the state caches the result until a later
-// command acknowledges it, and returns it for any duplicate. Seq is 0 for commands
-// that are inherently idempotent.
+// Session and Seq identify a command, so that a retry returns the cached result of the
+// original. The result stays cached until a later command acknowledges it in Ack. Seq
+// is 0 for commands that are inherently idempotent.
 type Command struct {
 	Kind    Kind   `msg:"k"`
 	Session uint64 `msg:"s,omitempty"`
@@ -261,11 +261,10 @@ type Checkpoint struct {
 	Data  []byte `msg:"d"`
 }
 
-// Yield is the command that exempts a run from concurrency limits while its handler
-// waits for another run. With Back set, it requests to count again so that the
-// handler can continue. That request takes precedence over new leases, and
-// [Run].Place shows when it is granted. Yield is idempotent, and is rejected if
-// Fence is stale.
+// Yield is the command that releases a run's concurrency permit while its handler waits
+// for another run. With Back set, it requests the permit back, ahead of runs that have
+// yet to start; [Run].Place shows when the permit is granted. Yield is idempotent, and
+// is rejected if Fence, the attempt's fencing token, is stale.
 type Yield struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
@@ -334,11 +333,12 @@ type PauseSchedule struct {
 	Paused bool   `msg:"p,omitempty"`
 }
 
-// DeleteSchedule removes a schedule; its runs continue. Result.N is as for [PauseSchedule].
+// DeleteSchedule removes a schedule; its runs continue. Result.N is for how many ns a
+// run that was already sent to a worker may still start.
 //
-// App and Gen optionally identify the application that requests the deletion, and
-// its generation. The command then also cancels unstarted catch-up runs. It is
-// rejected if the schedule was last declared by another application or a newer generation.
+// If App and Gen identify the requesting application and its generation, the command
+// also cancels unstarted catch-up runs. It is then rejected if another application or
+// a newer generation last declared the schedule.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
@@ -475,9 +475,9 @@ func EncodeBatch(dst []byte, b *Batch) ([]byte, error) {
 	return b.MarshalMsg(dst)
 }
 
-// DecodeBatch decodes a log entry. Only the encoded run options alias data, which
-// must stay valid until the batch is applied. Errors wrap [ErrFormat], and also
-// [ErrNewer] for an unsupported format level.
+// DecodeBatch decodes a log entry. The batch's encoded run options point into data, so
+// data must stay valid until the batch is applied. All else is copied. Errors wrap
+// [ErrFormat], and also [ErrNewer] for an unsupported format level.
 func DecodeBatch(data []byte) (*Batch, error) {
 	if err := checkLevel(peekLevel(data, "l")); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrFormat, err)
@@ -514,7 +514,6 @@ func DecodeBatch(data []byte) (*Batch, error) {
 	return b, nil
 }
 
-// hasBody reports whether the command's kind is known and its body present.
 func (c *Command) hasBody() bool {
 	has := [kindEnd]bool{
 		KindEnqueue: c.Enqueue != nil, KindLease: c.Lease != nil, KindComplete: c.Complete != nil, KindEndLease: c.EndLease != nil,

@@ -10,11 +10,11 @@ import (
 )
 
 // Digest returns a canonical hash of the state, which is equal on replicas that
-// applied the same entries. It excludes unflushed history and derived indexes. It
-// encodes every live record.
+// applied the same entries. It excludes unflushed history and derived indexes. It is
+// expensive, because it encodes every live record.
 //
-// Evicted payloads are read back, so eviction does not affect the digest. If one
-// is unreadable, the digest differs from that of an intact replica.
+// It reads evicted payloads back from disk, so eviction does not affect the digest. If
+// one is unreadable, the digest differs from that of an intact replica.
 func (s *State) Digest() uint64 {
 	d := stateHasher{h: xxhash.New(), throttle: s.throttle}
 	d.add(&s.meta)

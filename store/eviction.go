@@ -58,7 +58,7 @@ func (e *Eviction) inlineBytes() int {
 	return min(maxInlineBytes, e.CacheBytes>>10)
 }
 
-// evictableBytes returns the length of a payload that can be evicted, or 0.
+// evictableBytes returns len(payload), or 0 if it is too small or already evicted.
 func (e *Eviction) evictableBytes(payload []byte) int {
 	if len(payload) <= e.inlineBytes() || isPlaceholder(payload) {
 		return 0
@@ -79,9 +79,8 @@ func (e *Eviction) savings(r *Run) int {
 	return n
 }
 
-// flushBytes returns the payload size that a changed run adds to
-// [State.DirtyBytes]. Small payloads are ignored, because flushes are also limited
-// by run count.
+// flushBytes returns the payload size that a changed run adds to [State.DirtyBytes].
+// Small payloads count as 0, because a flush's run limit already bounds their total.
 func (e *Eviction) flushBytes(r *Run) int {
 	if e == nil || r == nil || r.PayloadBytes() <= e.inlineBytes() {
 		return 0
@@ -89,9 +88,8 @@ func (e *Eviction) flushBytes(r *Run) int {
 	return r.PayloadBytes()
 }
 
-// spill passes r to the e.Spill callback, so that its input and checkpoint can be
-// read back after they are dropped from memory. It does nothing if there is no
-// callback or nothing large enough to drop.
+// spill saves r through the optional e.Spill callback, if r has an input or checkpoint
+// large enough to drop from memory. They can then be read back.
 func (e *Eviction) spill(r *Run) error {
 	if e.Spill == nil || e.evictableBytes(r.Input)+e.evictableBytes(r.checkpoint()) == 0 {
 		return nil

@@ -74,7 +74,6 @@ var features = append([]versionGatedFeature{
 	}},
 }, specCommandFeatures()...)
 
-// specCommandFeatures returns a command-level check for each version-gated run option.
 func specCommandFeatures() (all []versionGatedFeature) {
 	for _, f := range specFeatures {
 		all = append(all, versionGatedFeature{f.name, f.level, usesSpec(f.tag, f.usedBy)})

@@ -2,9 +2,9 @@ package store
 
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
 
-// A Flush holds the state changes since the last write to disk. A backend writes it
-// in one durable transaction to reach Meta.Index. The records are immutable; the
-// maps belong to the Flush.
+// A Flush holds the state changes since the last write to disk, up to log index
+// Meta.Index. A backend writes it in one durable transaction. The records are
+// immutable; the maps belong to the Flush.
 type Flush struct {
 	Meta Meta
 
@@ -137,8 +137,8 @@ type Arrived struct {
 	Runs  uint32 `msg:"r"`
 }
 
-// Unique records which run holds a unique key. It is stored separately only after
-// the run has finished, until [Spec].UniqueFor has passed.
+// Unique records which run holds a unique key. It gets its own row on disk only once
+// the run has finished, and is kept until [Spec].UniqueFor has passed.
 type Unique struct {
 	Key    string `msg:"k"` // task, NUL, key
 	Holder RunID  `msg:"h"`
@@ -192,8 +192,8 @@ func newFlush(runs int) *Flush {
 	}
 }
 
-// addRun appends an element to Runs and returns its index. The first call
-// preallocates, so an idle scheduler allocates nothing.
+// addRun appends an empty element to Runs and returns its index. Runs is allocated
+// on first use, so an idle scheduler allocates nothing.
 func (f *Flush) addRun() uint32 {
 	if f.Runs == nil {
 		f.Runs, f.finished = make([]ChangedRun, 0, f.runsHint), newFinishedRunIndex(f.runsHint)

@@ -108,7 +108,6 @@ func UnpackEvents(row PackedEvents) iter.Seq2[EventRecord, error] {
 	}
 }
 
-// storedEventDecoder reads the fields of stored events and records whether any is malformed.
 type storedEventDecoder struct {
 	b         []byte
 	malformed bool

@@ -30,8 +30,8 @@ func (k KeyID) Name() string {
 	return k.Queue + "\x00" + k.Tenant + "\x00" + k.Key
 }
 
-// KeyNamed is the inverse of [KeyID.Name]. NUL separates the components, except
-// that a leading NUL marks a tenant queue.
+// KeyNamed is the inverse of [KeyID.Name]. NUL bytes separate queue, tenant and key. A
+// name that starts with NUL is a [TenantQueue] name, and is not split.
 func KeyNamed(name string) KeyID {
 	if strings.IndexByte(name, 0) <= 0 {
 		return KeyID{Queue: name}
@@ -41,9 +41,9 @@ func KeyNamed(name string) KeyID {
 	return KeyID{queue, tenant, key}
 }
 
-// A KeyMap is a hash map for short-lived state per concurrency key. Most keys have
-// a single run, so it recycles values and lets the caller hash a key once. It uses
-// linear probing and is at most half full.
+// A KeyMap is a hash map for short-lived state per concurrency key. Most keys come and
+// go with a single run, so the map reuses deleted values and accepts precomputed
+// hashes. It uses linear probing and is at most half full.
 type KeyMap[T any, P keyMapValueConstraint[T]] struct {
 	seed  maphash.Seed
 	slots []hashTableSlot[T] // length is a power of two

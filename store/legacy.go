@@ -4,20 +4,19 @@ import (
 	"slices"
 )
 
-// Legacy marks a state written by commit a39920b whose migration is unfinished,
-// and holds the metadata that only that release uses.
+// Legacy marks a state that is still being migrated from the first release (commit
+// a39920b), and holds the metadata that only that release uses.
 //
-// Migration has two phases, because the log may end in entries that are neither
-// flushed nor known to be committed, and each member has flushed a different
-// prefix of it:
+// Migration has two phases, because each member has flushed a different prefix of
+// the log, and the last entries may be neither flushed nor known to be committed:
 //
 //  1. The backend converts the encoding of every row and sets [Meta].Legacy.
-//     While it is set, [State.Apply] follows the rules of a39920b, so remaining
-//     entries have exactly the effect that was acknowledged.
+//     While it is set, [State.Apply] follows the first release's rules, so the
+//     remaining entries have exactly the effect that was acknowledged.
 //  2. The first new leader appends [Legacy.FinalEntry]. Every member applies it at
 //     the same index, and establishes the invariants of [Level1] there.
 //
-// The field tags are those of the Meta row of a39920b.
+// The field tags are those of the first release's Meta row.
 type Legacy struct {
 	Revivals      []LegacyRevival `msg:"r,omitempty"` // most recent retries of finished runs
 	RevivedBefore uint64          `msg:"b,omitempty"` // index up to which Revivals is incomplete

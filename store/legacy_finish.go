@@ -50,8 +50,7 @@ func (h legacyCommandHandler) finishMigration() {
 	}
 }
 
-// migrateLedger returns sc with its record of processed ticks upgraded from the
-// first release.
+// migrateLedger converts sc's record of processed ticks from the first release's format.
 func (h legacyCommandHandler) migrateLedger(sc Schedule) *Schedule {
 	sc.Loose = withoutIndexes(sc.Loose)
 	if sc.Other != nil {
@@ -77,7 +76,6 @@ func withoutIndexes(ticks []Tick) []Tick {
 	return ticks
 }
 
-// withZone returns a copy of the run options with the time zone of trigger t.
 func (h legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	spec = spec.Copy()
 	spec.Zone = t.Zone

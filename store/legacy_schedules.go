@@ -111,7 +111,6 @@ func (h legacyCommandHandler) removeFromSchedule(r *Run) {
 	h.scheduleTable.set(&n)
 }
 
-// setFixedDelayTick sets the next tick of a fixed-delay schedule with no unfinished runs.
 func (h legacyCommandHandler) setFixedDelayTick(n *Schedule) {
 	n.Next = h.after(n.Trigger.Every)
 	if len(n.Live) > 0 || n.reachedMaxRuns() || n.Trigger.Until != 0 && n.Next >= n.Trigger.Until {
@@ -162,8 +161,8 @@ func (h legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	}
 }
 
-// recordTick stores a tick's outcome as the first release did: if a schedule has
-// too many provisional outcomes, the oldest becomes final rather than the shortest range.
+// recordTick stores a tick's outcome as the first release did. If the list of missed
+// tick ranges overflows, it drops the oldest range. Current code drops the shortest.
 func (h legacyCommandHandler) recordTick(n *Schedule, t Tick) {
 	h.tickRecorder.emitTick(n, &t)
 	rows := h.tickRecorder.splitProvisional(n, t)

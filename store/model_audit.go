@@ -25,8 +25,8 @@ type Author struct {
 	Filter    string `msg:"fi,omitempty"` // how that operation selected its runs
 }
 
-// encodedAuditAuthor carries the generated codec for [Author]. Generating it on Author
-// would turn its released value-receiver methods into pointer-receiver ones.
+// encodedAuditAuthor carries the generated codec for [Author]. Generating the codec on
+// Author itself would change its public methods from value to pointer receivers.
 type encodedAuditAuthor struct {
 	Name      string `msg:"n"`
 	Note      string `msg:"t,omitempty"`
@@ -99,8 +99,7 @@ const (
 )
 
 // canMergeInto reports whether the audit entry n can be merged into an earlier one.
-// They must have the same author and action and be close in time. Unless it is a
-// denial, n must have no Detail. Their targets may differ.
+// Their targets may differ.
 func (n *Change) canMergeInto(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&

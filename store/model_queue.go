@@ -158,7 +158,7 @@ type Rate struct {
 // IsZero reports whether r is the zero Rate.
 func (r Rate) IsZero() bool { return r == Rate{} }
 
-// interval returns the ns between two run starts at this rate.
+// interval returns the time between two run starts at this rate, in ns.
 func (r Rate) interval() int64 { return divCeil(r.Per, int64(r.N)) }
 
 // divCeil returns a/b rounded up, without overflowing.
@@ -169,8 +169,7 @@ func divCeil(a, b int64) int64 {
 	return a / b
 }
 
-// slowInterval is the interval between starts, in ns, above which prefetching at a
-// worker would noticeably distort a rate limit.
+// slowInterval is the threshold for [Rate.Slow], in ns.
 const slowInterval = int64(10e6)
 
 // Slow reports whether the rate spaces starts more than 10 ms apart. Runs under
@@ -238,8 +237,8 @@ type Breaker struct {
 // IsZero reports whether there is no breaker.
 func (b Breaker) IsZero() bool { return b == Breaker{} }
 
-// Shut is the state of a tripped circuit breaker. Nothing starts before Until; then
-// one probe run starts per Pause until the breaker resets.
+// Shut is the state of a tripped circuit breaker. No run starts before Until. After
+// that, one trial run starts every Pause ns until the breaker resets.
 type Shut struct {
 	Until  int64  `msg:"u,omitempty"` // ns elapsed
 	Pause  int64  `msg:"p,omitempty"` // ns between probes; 0 if not tripped

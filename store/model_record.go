@@ -10,9 +10,9 @@ type Record struct {
 	Data    []byte `msg:"d"`
 }
 
-// PutRecord creates, updates or deletes a record by compare-and-swap. It conflicts
-// unless Record.Version is the current version, or 0 for a new record. Result.N is
-// the new version.
+// PutRecord creates, updates or deletes a record by compare-and-swap. Record.Version
+// must be the current version, or 0 for a new record; otherwise the result is a
+// conflict. Result.N is the new version.
 type PutRecord struct {
 	Record Record `msg:"r"`
 	Delete bool   `msg:"x,omitempty"`

@@ -214,14 +214,13 @@ const Outcomes = Outcome(len(outcomeNames))
 // String returns the outcome's name.
 func (o Outcome) String() string { return enumName(outcomeNames[:], o) }
 
-// ReturnsStart reports whether the attempt's rate limit token is refunded, because
-// the handler did not run or its process stopped. [Spec.CrashBudget] limits how
-// often a run that crashes its workers is refunded.
+// ReturnsStart reports whether an attempt with this outcome gets its rate limit token
+// back. It does if the handler did not run or its process stopped. [Spec.CrashBudget]
+// limits the refunds for a run that keeps crashing its workers.
 func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
 
-// abandoned reports whether the attempt was cut short by a crash or shutdown.
 func (o Outcome) abandoned() bool { return o == OutcomeInterrupted || o == OutcomeCrashed }
 
 // OutcomeUnknown reports whether r is an at-most-once run that failed because its
@@ -231,8 +230,8 @@ func (r *Run) OutcomeUnknown() bool {
 	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
 }
 
-// Timeout returns the attempt timeout in ns, or 0 for none. set is false if the
-// value is the schedule's default rather than [Spec].Timeout.
+// Timeout returns the attempt timeout in ns; 0 and [NoTimeout] mean none. set is false
+// if [Spec].Timeout is 0 and the result is the run's default, [RunMore].Limit.
 func (r *Run) Timeout() (ns int64, set bool) {
 	if r.Spec.Timeout == 0 && r.More != nil {
 		return r.More.Limit, false
@@ -240,7 +239,6 @@ func (r *Run) Timeout() (ns int64, set bool) {
 	return r.Spec.Timeout, true
 }
 
-// cloneMore returns a mutable copy of the run's less common fields, never nil.
 func (r *Run) cloneMore() *RunMore {
 	if r.More == nil {
 		return new(RunMore)
@@ -308,8 +306,8 @@ func (r *Run) storedSize() int64 {
 	return int64(n)
 }
 
-// Phase returns the run's state at the given time (ns). A Scheduled run that is due
-// is reported as Ready, and a Running run that is not due yet as Assigned.
+// Phase returns the run's state at the given wall and monotonic times (ns). A Scheduled
+// run that is due is Ready. A run leased to a worker before it is due is Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
 // setDeadline starts the run's total timeout at the monotonic time due. It modifies r.
@@ -344,7 +342,6 @@ func (r *Run) Deadline() int64 {
 	return min(start, end)
 }
 
-// setStartDeadline sets the start deadline to spec.ExpireAfter past the monotonic time from.
 func (m *RunMore) setStartDeadline(spec *Spec, from int64) {
 	if m.ExpireAt = 0; spec.ExpireAfter > 0 {
 		m.ExpireAt = from + min(spec.ExpireAfter, math.MaxInt64-from)

@@ -224,10 +224,9 @@ type Decided struct {
 	Loose  []Tick `msg:"q,omitempty"` // see [Schedule].Loose
 }
 
-// Ledgers returns the IDs of the schedule's tick histories. A schedule keeps one
-// history for wall-clock triggers and one for interval triggers. The first result
-// is for its current kind of trigger. The second is for the other kind, or 0 if it
-// never had one.
+// Ledgers returns the IDs of the schedule's two tick histories: one for wall-clock
+// triggers and one for interval triggers. current is for the kind of trigger in use.
+// other is for the other kind, or 0 if the schedule never used that kind.
 func (sc *Schedule) Ledgers() (current, other uint64) {
 	if sc.Other != nil {
 		other = sc.Other.Ledger
@@ -235,7 +234,6 @@ func (sc *Schedule) Ledgers() (current, other uint64) {
 	return cmp.Or(sc.Ledger, sc.Number), other
 }
 
-// ledgerID returns the ID of the schedule's tick history for the given clock.
 func (sc *Schedule) ledgerID(c Clock) uint64 {
 	current, other := sc.Ledgers()
 	if c == sc.Trigger.TickClock() {
@@ -327,7 +325,6 @@ func (sc *Schedule) TriggerOf(w *Wait) *Trigger {
 	return &sc.Trigger
 }
 
-// usesCalendar reports whether the current or an earlier trigger excludes the calendar.
 func (sc *Schedule) usesCalendar(calendar string) bool {
 	return sc.Trigger.Uses(calendar) ||
 		slices.ContainsFunc(sc.Earlier, func(t EarlierTrigger) bool { return t.Trigger.Uses(calendar) })
@@ -357,7 +354,7 @@ func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queuedStarts() > 0)
 }
 
-// queuedStarts counts the schedule's pending starts for its QueueMax limit, excluding retries.
+// queuedStarts counts the manual starts and on-time ticks that QueueMax limits.
 func (sc *Schedule) queuedStarts() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
@@ -372,8 +369,7 @@ func (sc *Schedule) queuedStarts() (n int) {
 }
 
 // WaitsFor returns the active run that must finish before the given queued run can
-// start. If the schedule has no active run, it returns its argument. ok is false if
-// the given run is not in the schedule's queue.
+// start, or the queued run itself if none is active. ok is false if run is not queued.
 func (sc *Schedule) WaitsFor(run RunID) (blocker RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false
@@ -427,9 +423,9 @@ type Tick struct {
 	Late     int64       `msg:"l,omitempty"` // ns from the scheduled time until the run was created
 }
 
-// LetGo reports whether the ticks were dropped without getting a run. Such an
-// outcome is provisional: they may still fire if the clock is set back. A tick that
-// was merged into an existing run is final.
+// LetGo reports whether the ticks that t covers were dropped without getting a run.
+// Such ticks may still fire if the clock is set back. It is false for a tick that was
+// merged into an existing run.
 func (t *Tick) LetGo() bool {
 	return t.Outcome == TickMissed || t.Outcome == TickMerged && t.Run.IsZero()
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 )
 
-// anyDecided reports whether the schedule has processed ticks anywhere in [from, to].
 func (sc *Schedule) anyDecided(from, to int64) bool {
 	return slices.ContainsFunc(sc.Decided, func(d Span) bool { return d.From <= to && from <= d.To })
 }
@@ -51,7 +50,7 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	return Span{}, false
 }
 
-// maxDecided limits a schedule's lists of processed and of missed tick ranges.
+// maxDecided limits the number of time ranges in [Schedule].Decided and [Schedule].Loose.
 const maxDecided = 16
 
 // startDecidedSpan appends a new range, starting at now, to sc.Decided, the time ranges
@@ -93,8 +92,8 @@ func mergeNearest(spans []Span, n int) []Span {
 // addProvisional records ranges of missed ticks in sc.Loose. These ticks may still
 // fire if the clock is set back.
 //
-// If the list overflows, the shortest range is dropped and can never fire. After a
-// clock error, a long range may cover years of future ticks.
+// If the list overflows, a range is dropped and can never fire. The shortest is chosen,
+// because after a clock error a long one may cover years of future ticks.
 func (sc *Schedule) addProvisional(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -111,7 +110,7 @@ func (sc *Schedule) addProvisional(rows []Tick) {
 	sc.Loose = loose
 }
 
-// markDecided marks the schedule ticks that t covers as processed, so they cannot fire again.
+// markDecided marks the ticks that t covers as processed, so they cannot fire again.
 func (sc *Schedule) markDecided(t Tick) {
 	if len(sc.Decided) == 0 {
 		sc.Decided = []Span{{t.From, t.From}}
@@ -123,7 +122,6 @@ func (sc *Schedule) markDecided(t Tick) {
 	sc.Decided = extendLastSpan(sc.Decided, t.From, t.To)
 }
 
-// extendLastSpan extends the last time range to include [from, to], and merges overlapping ranges.
 func extendLastSpan(decided []Span, from, to int64) []Span {
 	spans := slices.Clone(decided)
 	cur := &spans[len(spans)-1]
@@ -157,9 +155,9 @@ func (sc *Schedule) markPastDecided(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// resumeDecidedSpan restarts the tracking of processed ticks at now. Each new tick
-// extends the last range in sc.Decided, so it puts a range containing now last.
-// Extending an older range would mark the ticks in between as processed.
+// resumeDecidedSpan makes the last range in sc.Decided one that contains now, moving or
+// adding a range as needed. Each new tick extends the last range, and extending one
+// that ended earlier would wrongly mark the ticks in between as processed.
 func (sc *Schedule) resumeDecidedSpan(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

@@ -24,7 +24,6 @@ func Sum(sc *Schedule, canary *Canary) uint64 {
 // SameTrigger reports whether two triggers are equal.
 func SameTrigger(a, b *Trigger) bool { return sameEncoding(a, b) }
 
-// definition returns a copy of sc with only the user-specified fields.
 func (sc *Schedule) definition() *Schedule {
 	return &Schedule{
 		ID: sc.ID, Trigger: sc.Trigger, Spec: sc.Spec, Input: sc.Input, Meta: sc.Meta,

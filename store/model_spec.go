@@ -23,7 +23,7 @@ const (
 	priorityEnd
 )
 
-// NoTimeout as [Spec].Timeout disables a schedule's default timeout.
+// NoTimeout is the [Spec].Timeout value that disables a scheduled run's default timeout.
 const NoTimeout = math.MaxInt64
 
 // NumPriorities is the number of priority classes.
@@ -147,7 +147,7 @@ type Retry struct {
 	Attempts uint32  `msg:"a"`           // number of handler errors that fails the run; ≥ 1
 }
 
-// minRetryDelay, in ns, keeps full jitter or Initial = 0 from causing a busy loop.
+// minRetryDelay, in ns, prevents a busy loop when the backoff would be close to zero.
 const minRetryDelay = int64(1e6)
 
 // Delay returns the backoff in ns after the given number of failures (≥ 1), using
@@ -174,8 +174,8 @@ func (s *Spec) CrashBudget() uint32 { return min(3, max(s.Retry.Attempts, 1)) }
 // times would fail if that happened again; see [Spec.CrashBudget].
 func (s *Spec) LastChance(crashes uint32) bool { return crashes+1 >= s.CrashBudget() }
 
-// Copy returns a shallow copy that may be modified. A decoded Spec caches its
-// encoding, so changes to the original would not be stored.
+// Copy returns a shallow copy that may be modified. Do not modify a decoded Spec
+// directly: it caches its encoding, so the changes would not be stored.
 func (s *Spec) Copy() *Spec {
 	clone := *s
 	clone.raw = nil

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// A Step makes a run a step of another run, its parent. It is immutable. A step's
-// ID has the same timestamp as its parent's, so the rows of a workflow are adjacent
-// in the history.
+// A Step is the immutable part of a run that makes it a step of a workflow, its parent
+// run. A step's ID has the same timestamp as its parent's, so the rows of a workflow
+// are adjacent in the history.
 //
-// A run that depends on other runs is Scheduled and due [Never] until the log entry
-// that finishes the last of them. There are three cases:
+// A run that waits for other runs has state Scheduled and due time [Never] until the
+// last of them finishes. There are three cases:
 //
 //   - A step starts once all its Needs have succeeded, and is skipped if one does not.
 //   - A suspended handler resumes once [Steps.Awaits] have finished.
@@ -191,8 +191,8 @@ type NewStep struct {
 // Open returns the step's dependencies that had not finished when it was declared.
 func (n *NewStep) Open() []RunID { return n.Step.Needs[min(int(n.Met), len(n.Step.Needs)):] }
 
-// SendSignal delivers a signal to the run's step that waits for it, or buffers it
-// until one does. Run may also be the ID of that step.
+// SendSignal delivers a signal to the workflow step that waits for it, or buffers the
+// signal until a step does. Run is the ID of the workflow or of the waiting step.
 type SendSignal struct {
 	Run    RunID  `msg:"i"`
 	Signal Signal `msg:"s"`
@@ -224,7 +224,6 @@ func (r *Run) Steps() *Steps {
 
 func (r *Run) hasSteps() bool { return r.Steps() != nil && r.Steps().Added > 0 }
 
-// isStepOf reports whether r, which may be nil, was declared by the workflow parent.
 func (r *Run) isStepOf(parent RunID) bool {
 	return r != nil && r.Step != nil && r.Step.Parent == parent
 }
@@ -243,16 +242,15 @@ func (r *Run) Becomes() RunState {
 // longer affect the run.
 func (st *Steps) hasOwnResult() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
-// suspended reports whether a workflow run is waiting for its steps with no handler
-// executing. The handler has either exited until certain steps finish, or is done.
+// suspended reports whether a workflow is waiting for its steps with no handler
+// executing. Its handler is either done, or will be invoked again after certain steps.
 func (r *Run) suspended() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
 }
 
-// hasStarted reports whether the run has been leased to a worker, other than leases
-// returned unstarted. Suspended attempts are not counted in r.Attempt, so it also
-// checks for declared steps.
+// hasStarted reports whether a worker has begun executing the run. r.Attempt omits
+// attempts that suspended to wait for steps, so having steps also counts.
 func (r *Run) hasStarted() bool { return r.Attempt > 0 || r.hasSteps() }
 
 // unblocked reports whether a step is no longer blocked by its dependencies. It may
@@ -278,7 +276,6 @@ func (r *Run) Fault() string {
 	return strings.ToValidUTF8(text[:min(len(text), maxSkipReasonBytes)], "")
 }
 
-// describeFailure describes an unsuccessful step by its name, state and full error.
 func (r *Run) describeFailure() string {
 	text := fmt.Sprintf("step %q %v", r.Step.Name, r.State)
 	if r.More != nil && r.More.Error != "" && r.State != Skipped {

@@ -99,8 +99,8 @@ type SignalVerdict struct {
 // A Withdrawal abandons a workflow step that waits for a signal.
 //
 // If the Signal field is nil, the step must still be waiting, and is canceled.
-// Otherwise the step has received a signal that the handler never read. That signal
-// returns to the run's inbox or, if Rejected is true, is set aside as undecodable.
+// Otherwise the step has received a signal that the handler never read. That signal is
+// buffered for a later step or, if Rejected is true, recorded in [Waits].Rejected.
 type Withdrawal struct {
 	Step     RunID   `msg:"i"`
 	Number   uint32  `msg:"#"`
@@ -162,7 +162,7 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position counts a workflow's repeated, unnamed waits, such as receiving the
+// A Position counts how often a workflow has repeated an unnamed wait, such as for the
 // same signal in a loop. On replay, the nth wait gets the nth recorded result.
 type Position struct {
 	Sequence string `msg:"s"`

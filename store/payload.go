@@ -56,8 +56,8 @@ func (r *Run) PayloadBytes() int {
 	return r.inputRef.sizeOf(r.Input) + r.checkpointRef.sizeOf(r.checkpoint())
 }
 
-// withPayloadsOf returns a copy of r with its evicted input and checkpoint restored
-// from stored, which may be another version of the run.
+// withPayloadsOf returns a copy of r whose input and checkpoint, if dropped from memory,
+// are restored from stored. stored may be a different version of the same run.
 func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	if stored == nil {
 		return nil, &CorruptError{Reason: "the run is missing from storage"}
@@ -83,9 +83,9 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 // e may be nil if no run is evicted.
 //
 // Load stops at the first error, which names the run. It returns [ErrCorrupt] if a
-// stored payload differs from the evicted one. That also happens to an outdated
-// record whose payload has since been replaced or pruned. A payload lost to disk
-// corruption is not an error; see [Run.PayloadLost].
+// payload on disk differs from the dropped one, which can also mean that the caller's
+// copy of the run is outdated. A payload already marked as lost to disk corruption
+// is not an error; see [Run.PayloadLost].
 func (e *Eviction) Load(runs []*Run) error {
 	var ids []RunID
 	for _, r := range runs {

@@ -95,9 +95,8 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether the query filters on fields, such as metadata, that
-// require decoding every run in full. A filter on q.Cause does not count, because
-// only failed runs are decoded for it.
+// Records reports whether the query has a filter, such as metadata, that requires
+// decoding every run in full. q.Cause is not such a filter: it decodes only failed runs.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
@@ -144,7 +143,7 @@ func (q *Query) finishedSince(r *Run) bool {
 	return r.Finished >= q.FinishedSince
 }
 
-// containsText reports whether JSON data contains Text, escaped or verbatim.
+// containsText reports whether data contains q.Text, verbatim or JSON-escaped.
 func (q *Query) containsText(data []byte) bool {
 	return bytes.Contains(data, q.Quoted) || bytes.Contains(data, []byte(q.Text))
 }
@@ -177,7 +176,8 @@ func (r *Run) Brief() Brief {
 // Retrying reports whether the run is unfinished and has a failed attempt.
 func (b Brief) Retrying() bool { return b.Failed && !b.State.Final() }
 
-// Phase returns the run's state at the given clock readings; see [Run.Phase].
+// Phase is [Run.Phase] for a run summary. It returns the run's state at the given wall
+// and monotonic times, in ns. For example, a Scheduled run is Ready once it is due.
 func (b Brief) Phase(wall, elapsed int64) RunState {
 	now := elapsed
 	if b.Clock == Wall {

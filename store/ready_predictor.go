@@ -2,9 +2,9 @@ package store
 
 import "iter"
 
-// A readyRunPredictor predicts which runs a batch of completions will unblock, so
-// the leader can lease them in the same log entry. It does not change the state. If
-// another command invalidates the prediction, Apply rejects the lease.
+// A readyRunPredictor predicts which runs a batch of completions will unblock, so the
+// leader can lease them in the same log entry as the completions. It does not change
+// the state. If another command invalidates the prediction, Apply rejects the lease.
 type readyRunPredictor struct {
 	steps   *stepIndex
 	yield   func(*Run) bool
@@ -13,8 +13,9 @@ type readyRunPredictor struct {
 	stopped bool                     // yield returned false
 }
 
-// SetFree yields the runs that the reported attempt outcomes are expected to
-// unblock, in order. It does not change the state. Cost: O(reports and their dependents).
+// SetFree predicts which waiting workflow runs and steps the given attempt reports will
+// unblock, and yields them in report order. It does not change the state.
+// Cost: O(reports and their dependents).
 func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		if len(s.byParent) == 0 {

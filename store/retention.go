@@ -7,9 +7,8 @@ import "slices"
 // steps of live workflows to a new part. Each node derives those rows from its
 // state, so the log does not carry them.
 
-// A Keep protects workflow steps that are still needed when their history segment
-// is pruned. The steps of the workflows in Keep.Parents move to the segment Keep.To
-// instead of being deleted.
+// A Keep lists the workflows whose finished steps must survive the pruning of a history
+// segment. The steps of Parents move to the segment To instead of being deleted.
 type Keep struct {
 	To      SegmentKey
 	Parents map[RunID]struct{}

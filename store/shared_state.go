@@ -28,12 +28,9 @@ func newStateMachineContext() *stateMachineContext {
 // Meta returns the state's log position and clocks.
 func (s *stateMachineContext) Meta() Meta { return s.meta }
 
-// advanceClocks sets the state's clocks to the timestamps of batch b, and usually
-// returns nil.
-//
-// After an outage, the monotonic clock jumps ahead by the estimated downtime (see
-// [Leap]). If b reports that the estimate was too high, advanceClocks returns the
-// correction to apply to stored times.
+// advanceClocks sets the state's clocks to the timestamps of b. It returns nil unless
+// b reports that an outage was shorter than estimated (see [Leap]). The monotonic clock
+// then jumped too far ahead, and the result is the correction to apply to stored times.
 func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
@@ -70,7 +67,7 @@ func (s *stateMachineContext) now(c Clock) int64 {
 	return s.meta.Elapsed
 }
 
-// after returns the monotonic time max(d, 0) ns from now, saturating on overflow.
+// after returns the monotonic time d ns from now, or now if d < 0, capped at MaxInt64.
 func (s *stateMachineContext) after(d int64) int64 {
 	return s.meta.Elapsed + min(max(d, 0), math.MaxInt64-s.meta.Elapsed)
 }
@@ -116,7 +113,7 @@ func (s *stateMachineContext) emitOutcome(kind EventKind, r, n *Run, outcome Out
 	s.emit(e)
 }
 
-// unflushed returns the changes being written to disk, if any, followed by the newer ones.
+// unflushed returns the flush being written to disk, if any, and then the next one.
 func (s *stateMachineContext) unflushed() []*Flush {
 	if s.flushing == nil {
 		return []*Flush{s.dirty}

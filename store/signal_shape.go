@@ -10,7 +10,7 @@ import (
 const encodedPrefix = `"\u0024codec:`
 
 // acceptsSignal reports whether a JSON value matches the signal type that the step
-// expects ([StepMore].Shape). It never rejects a decodable value.
+// expects ([StepMore].Shape). It never rejects a value that would decode into that type.
 func (s *Step) acceptsSignal(value []byte) bool {
 	if s.More == nil || s.More.Shape == "" || bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return true

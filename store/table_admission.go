@@ -68,9 +68,9 @@ func (r *Run) active() bool {
 	return (r.hasStarted() || !r.Waits().Origin.IsZero()) && (r.More == nil || r.Fence >= r.More.ActiveFrom)
 }
 
-// hasQueuePosition reports whether r is no longer blocked by dependencies or an overlap
-// policy. A run gets its position in an ordered queue only at that point. Otherwise
-// it could be placed ahead of a run that it waits for, and deadlock.
+// hasQueuePosition reports whether r may take a position in an ordered queue. It may
+// once neither its dependencies nor its schedule's overlap policy block it. If placed
+// earlier, r could end up ahead of a run that it waits for, and deadlock.
 func (r *Run) hasQueuePosition() bool { return r.unblocked() || r.Asked }
 
 func (l *activeRunLimiter) stateOf(r *Run) runAdmissionState {
@@ -123,7 +123,7 @@ func (t *runTable) updateAdmission(r, n *Run) {
 	}
 }
 
-// add starts tracking a run. In an ordered queue, it goes behind others with its key.
+// add counts a run and, in an ordered queue, appends it to its concurrency key's runs.
 func (l *activeRunLimiter) add(e *runAdmissionState) {
 	if e.active {
 		e.queue.admission.Active++
@@ -144,7 +144,7 @@ func (l *activeRunLimiter) add(e *runAdmissionState) {
 	l.keys.put(&k)
 }
 
-// setActive updates active run counts when a run is first leased or returned unstarted.
+// setActive increments the active run counts if e.active, and otherwise decrements them.
 func (l *activeRunLimiter) setActive(e *runAdmissionState) {
 	delta := -1
 	if e.active {
@@ -261,8 +261,8 @@ func (t *runTable) AwaitsTurn(r *Run) bool {
 
 // OrderedBehind returns the run that blocks r in an ordered queue, and the number
 // of runs that must finish before r starts. [State.AwaitsTurn] must be true for r.
-// Cost: usually logarithmic in the key's runs, and linear if the active one is not
-// the oldest.
+// Cost: O(log n) for n runs with r's concurrency key, or O(n) if the run that has
+// started is not first in line.
 func (t *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	k, own := t.admission.keys.get(r.KeyID()), sortKeyOf(r)
 	rest := t.admission.keys.rest[k.hash]
@@ -282,10 +282,10 @@ func (t *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	return active.id, ahead
 }
 
-// OrderedRuns returns the number of runs with a concurrency key in an ordered queue.
+// OrderedRuns returns how many runs in an ordered queue have the given concurrency key.
 func (t *runTable) OrderedRuns(key KeyID) int { return int(t.admission.keys.get(key).length) }
 
-// KeyActive returns how many runs with a concurrency key count against KeyMaxActive.
+// KeyActive returns how many runs with the key count against [Queue].KeyMaxActive.
 func (t *runTable) KeyActive(key KeyID) int { return int(t.admission.keys.get(key).active) }
 
 // AdmissionChanges returns the queues and concurrency keys whose counts of ordered
@@ -296,10 +296,9 @@ func (t *runTable) AdmissionChanges() []AdmissionChange { return t.admission.cha
 // Admission counts the runs subject to a queue's Ordered, MaxActive or KeyMaxActive.
 func (t *queueTable) Admission(queue string) AdmissionCounts { return t.peek(queue).admission }
 
-// configureAdmission must be called before a queue's settings are replaced with
-// rec. It updates the number of queues that use Ordered, MaxActive or KeyMaxActive.
-// If one of these is turned on or off for a nonempty queue, it also marks the run
-// counts for rebuilding.
+// configureAdmission must be called before a queue's settings are replaced with rec.
+// It tracks how many queues use Ordered, MaxActive or KeyMaxActive. If rec turns one of
+// these on or off for a nonempty queue, the run counts are marked for rebuilding.
 func (t *queueTable) configureAdmission(current *queueState, rec *Queue) {
 	if current.ControlsAdmission() {
 		t.admissionQueues--

@@ -19,7 +19,6 @@ type concurrencyKeyIndex struct {
 // collision is less likely than one between run IDs.
 type concurrencyKeyHash [2]uint64
 
-// A concurrencyKeySummary holds a concurrency key's run counts and its first run.
 type concurrencyKeySummary struct {
 	first  runSortKey // zero if length is 0
 	length int32      // ordered runs, including active ones
@@ -33,7 +32,7 @@ type concurrencyKeyEntry struct {
 	hash concurrencyKeyHash
 }
 
-// A runSortKey is a run's position among those with its key in an ordered queue.
+// A runSortKey orders the runs that share a concurrency key in an ordered queue.
 type runSortKey struct {
 	position int64
 	id       RunID
@@ -43,9 +42,8 @@ func (k runSortKey) compare(o runSortKey) int {
 	return cmp.Or(cmp.Compare(k.position, o.position), k.id.Compare(o.id))
 }
 
-// sortKeyOf returns a run's sort key in an ordered queue. Runs sort by creation time,
-// then by ID. In rare cases that differs from the order in which they entered the
-// queue, and an offset stored on the run corrects the time.
+// sortKeyOf returns r's sort key in an ordered queue: creation time, then ID. If r
+// joined the queue out of creation order, its OrderOffset adjusts the time to match.
 func sortKeyOf(r *Run) runSortKey {
 	if r.More != nil {
 		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
@@ -78,7 +76,7 @@ func (x *concurrencyKeyIndex) put(k *concurrencyKeyEntry) {
 	}
 }
 
-// isNext reports whether a run is first for its concurrency key, with none active.
+// isNext reports whether run is first in line for key, and key has no active run.
 func (x *concurrencyKeyIndex) isNext(key KeyID, run RunID) bool {
 	k := x.get(key)
 	return k.active == 0 && k.first.id == run

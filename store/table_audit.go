@@ -8,8 +8,8 @@ import (
 	"sort"
 )
 
-// An auditRetentionClass is a group of audit log entries with its own retention
-// limit, so that neither a busy application nor a denied user can evict operators' changes.
+// An auditRetentionClass is a group of audit log entries with its own retention limit,
+// so that a flood of routine or denied requests cannot evict operators' changes.
 type auditRetentionClass int
 
 const (
@@ -140,8 +140,8 @@ func (l *auditLog) add(n Change, routine bool) {
 	l.append(class, &row)
 }
 
-// addLevel1 adds an audit log entry as format level 1 does, merging consecutive
-// identical actions even if their targets differ. This behavior is frozen.
+// addLevel1 adds an audit log entry in a cluster at format level 1. It merges repeats of
+// an action even if their targets differ. For compatibility, this must not change.
 func (l *auditLog) addLevel1(n Change) {
 	if i := len(l.rows[auditChanges]) - 1; i >= 0 {
 		if earlier := l.rows[auditChanges][i].decodeChange(); n.canMergeInto(&earlier) {
@@ -152,7 +152,7 @@ func (l *auditLog) addLevel1(n Change) {
 	l.emit(Event{Kind: EventChanged, Change: &n})
 }
 
-// mergeEarlier merges the earlier audit record at index i into n, and deletes it.
+// mergeEarlier merges earlier, the class's audit entry i, into n and deletes entry i.
 func (l *auditLog) mergeEarlier(class auditRetentionClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
 	l.dirty.Records[l.rows[class][i].ID()] = nil
@@ -172,7 +172,7 @@ func (l *auditLog) append(class auditRetentionClass, n *Change) {
 	}
 }
 
-// Changes yields the audit log entries last changed after a log index, oldest first.
+// Changes yields the audit log entries written after the given log index, oldest first.
 func (s *State) Changes(after uint64) iter.Seq[Change] {
 	recent := s.audit.rows
 	for class, rows := range recent { // copies, because merging deletes rows

@@ -68,8 +68,8 @@ func (t *calendarTable) drop(name string, users iter.Seq[*Schedule]) Result {
 	return Result{}
 }
 
-// CalendarsOf returns a value that changes whenever a calendar used by the
-// schedule's trigger does: the sum of their versions.
+// CalendarsOf returns the sum of the versions of the calendars that sc's trigger uses.
+// The sum changes whenever one of those calendars is edited.
 func (t *calendarTable) CalendarsOf(sc *Schedule) (sum uint64) {
 	for i := range sc.Trigger.Except {
 		if c := t.byName[sc.Trigger.Except[i].Calendar]; c != nil {

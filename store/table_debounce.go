@@ -51,7 +51,8 @@ func (x *debounceIndex) load(r *Run) {
 	}
 }
 
-// add indexes a run under its debounce key and returns the key's one other run, if any.
+// add indexes a run under its debounce key. If the key already has a current run, the
+// new one is queued behind it, and add returns the current run's ID.
 func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	h := x.hash(spec, key)
 	if behind = x.byKey[h].current; behind.IsZero() {
@@ -62,9 +63,9 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes run r from its debounce key and returns the run queued behind it,
-// if any. The key passes to successor, r's continue-as-new run, or to the queued
-// run if successor is zero.
+// remove removes r from the index and returns the run queued behind r, if any. If r was
+// its debounce key's current run, successor (r's continue-as-new run) takes its place.
+// If successor is zero, the queued run does.
 func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -82,8 +83,8 @@ func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	return runs.followUp
 }
 
-// An outbox can deliver requests out of order. To detect late ones, each debounce
-// key has an expiring watermark, stored as a unique key: its newest [relayRank].
+// An outbox can deliver enqueue requests out of order. To detect late ones, each debounce
+// key has a watermark: its newest request's [relayRank], kept as an expiring unique key.
 const (
 	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
 	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry
@@ -92,22 +93,19 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// relayRank returns the sort key of a debounced enqueue request from an outbox,
-// which may deliver requests out of order. Requests sort by micros, a Unix time in
-// microseconds, and then by id.
+// relayRank returns the sort key of a debounced enqueue request from an outbox, which
+// may deliver out of order. Requests sort by micros (Unix microseconds), then by id.
 //
-// The result is a RunID so that it can be stored as the holder of a unique key. Its
-// UUID version bits are zero, so it never matches a live run, which would prevent
-// the key from expiring.
+// The result is a RunID so that it can be stored as the holder of a unique key. A key
+// held by a live run cannot expire, so the UUID version bits are zero to match no run.
 func relayRank(micros int64, id RunID) (rank RunID) {
 	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
 	copy(rank[8:], id[:8])
 	return rank
 }
 
-// watermark returns the [relayRank] of the newest outbox request applied to a
-// debounce key, or zero. It is used to keep a delayed, older request from
-// overwriting newer input.
+// watermark returns the [relayRank] of the newest outbox request applied to a debounce
+// key, or zero. It keeps a delayed, older request from overwriting newer input.
 func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := t.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder

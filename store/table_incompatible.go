@@ -10,7 +10,7 @@ import (
 // continuing would return wrong data. The attempt is instead retried, without being
 // counted, until a worker has compatible code.
 
-// Backoff range for a run that waits for compatible code, in ns.
+// Retry backoff range, in ns, for a run that a worker could not decode or replay.
 const (
 	minIncompatibleDelay = int64(1e9)
 	maxIncompatibleDelay = int64(600e9)
@@ -60,8 +60,8 @@ func (t *runTable) countIncompatible(r *Run, reason Outcome, delta int) {
 	}
 }
 
-// Misfits yields, in no order, the pending runs whose last handler was incompatible
-// with their recorded workflow steps. Each run's error names the step.
+// Misfits yields, in no order, the pending workflow runs whose last attempt found that
+// the handler's code does not match the recorded steps. Each run's error names the step.
 func (t *runTable) Misfits() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for id := range t.incompatible {

@@ -6,8 +6,8 @@ import (
 	"maps"
 )
 
-// KeyBreakerSpace is the reserved [Record] space of tripped per-key circuit
-// breakers. A record's key is [KeyID.Name] and its data a [Shut].
+// KeyBreakerSpace is the [Record] namespace for the tripped circuit breakers of
+// concurrency keys. Each record maps a [KeyID.Name] to the breaker's state, a [Shut].
 const KeyBreakerSpace = "\x01key-breakers"
 
 func (t *queueTable) putKeyBreaker(key KeyID, next Shut) {

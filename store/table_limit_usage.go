@@ -122,8 +122,8 @@ func (t *rateAndConcurrencyTable) load(r *Rated) {
 	u.next, u.excess, u.stored = r.Next, r.Excess, true
 }
 
-// addToFlush adds the changed rate limit states to f. Expired states are deleted
-// instead, so that a later clock correction cannot make them apply again.
+// addToFlush adds the changed rate limiter states to f. It deletes fully refilled ones
+// from disk instead, so that a later clock correction cannot make them throttle again.
 func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
 	for _, u := range t.changed {
 		u.changedPos = 0
@@ -153,7 +153,7 @@ func (t *rateAndConcurrencyTable) sweep() {
 	t.sweepAt = 2 * t.byKey.Len()
 }
 
-// unexpiredRates returns the unexpired rate limit states, sorted by key.
+// unexpiredRates returns the rate limiters that have not fully refilled, sorted by key.
 func (t *rateAndConcurrencyTable) unexpiredRates() (list []*Rated) {
 	for u := range t.byKey.All() {
 		if u.refilledAt() > t.meta.Elapsed {

@@ -68,7 +68,6 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 	return t
 }
 
-// queuesFor returns the queue and tenant that runs with these options count against.
 func (t *queueTable) queuesFor(spec *Spec) queueAndTenant {
 	if t.last.spec != spec || t.last.revision != t.revision {
 		queue, tenant := t.ensure(spec.Queue), t.ensure(TenantQueue(spec.Tenant))
@@ -78,7 +77,7 @@ func (t *queueTable) queuesFor(spec *Spec) queueAndTenant {
 	return t.last.of
 }
 
-// limits returns the effective configuration of q, which must not be modified.
+// limits returns q's configuration, including inherited limits. The result is read-only.
 func (t *queueTable) limits(q *queueState) *Queue {
 	if q.effective != nil && q.revision == t.revision {
 		return q.effective
@@ -99,9 +98,9 @@ func (t *queueTable) limits(q *queueState) *Queue {
 // hasCapacity reports whether q's concurrency limit allows leasing another run of
 // the given priority.
 //
-// Workers lease short runs in advance, so more runs may be leased than are
-// executing. To permit this, the limit is ignored if all workers together have too
-// few slots to exceed it. It is never ignored for Critical runs, which can use extra slots.
+// The limit is ignored if all workers together have too few slots to exceed it. This
+// lets workers lease short runs ahead of executing them. Critical runs can use extra
+// slots, so the limit always applies to them.
 func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
 	limit := t.limits(q).Limit
 	return limit == 0 || q.leased-q.yielded < int(limit) || priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)
@@ -111,7 +110,6 @@ func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
 // for Critical runs.
 func (t *queueTable) Slots() uint64 { return t.slots }
 
-// withinConcurrency reports whether r's queue, tenant and key are all below their concurrency limits.
 func (t *queueTable) withinConcurrency(queues queueAndTenant, r *Run) bool {
 	queue, priority := queues[0], r.Spec.Priority
 	return t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority) && (queue.KeyLimit == 0 || r.Key == "" || t.usage.keyUsage(r).permits < queue.KeyLimit)
@@ -142,7 +140,7 @@ func (t *queueTable) checkStart(r *Run) Code {
 }
 
 // chargeStart counts a start against r's rate limits. If a circuit breaker has
-// tripped, it also delays the next probe.
+// tripped, r is its trial run (probe), so chargeStart also delays the next trial.
 func (t *queueTable) chargeStart(r *Run) {
 	queue := t.queuesFor(r.Spec)[0]
 	if state := queue.keyBreaker(r); state.Pause > 0 {
@@ -162,9 +160,8 @@ func (t *queueTable) refundStart(r *Run) { t.eachRate(r, t.usage.refund) }
 // its tenant. A tenant is always charged one, because its queues may use different units.
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
-// eachRate calls f with each queue, tenant and key rate limit that applies to run
-// r, and with that limiter's state. Each rate is scaled to the number of tokens
-// that r consumes.
+// eachRate calls f with each queue, tenant and key rate limit that applies to r,
+// scaled to r's cost in tokens, and with that limiter's state.
 func (t *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	queues := t.queuesFor(r.Spec)
 	for i, q := range queues {
@@ -177,8 +174,7 @@ func (t *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	}
 }
 
-// put updates a stored queue or tenant from q. The part argument selects what to
-// update, such as the configuration or the paused flag.
+// put copies the selected part of q, such as the pause, to the stored queue or tenant.
 func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
@@ -288,10 +284,9 @@ func (t *queueTable) set(current *queueState, rec Queue) {
 }
 
 // affectedLimiters yields the rate limiters to update when the limits of queue or
-// tenant q change. shared must be true if other tenants inherit q's limits.
-//
-// It yields all limiters, unless q is a tenant that no other inherits from. Then
-// it yields only q's own, which keeps configuring thousands of tenants fast.
+// tenant q change. shared must be true if other tenants inherit q's limits. For an
+// unshared tenant it yields only q's own limiters, which keeps configuring thousands
+// of tenants fast. Otherwise it yields all limiters.
 func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, isTenant := q.OfTenant(); isTenant && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, requestRateKey(q)})
@@ -447,8 +442,8 @@ func (t *queueTable) KeyAtWork(id KeyID) int {
 // AllQueues yields the configured, active and recently used queues, in no order.
 func (t *queueTable) AllQueues() iter.Seq[QueueStats] { return t.all(false) }
 
-// AllTenants is [State.AllQueues] for tenants. It omits inherited limits; see
-// [State.Bounds].
+// AllTenants yields the configured, active and recently used tenants, in no order.
+// Their configurations omit inherited limits, which [State.Bounds] includes.
 func (t *queueTable) AllTenants() iter.Seq[QueueStats] { return t.all(true) }
 
 func (t *queueTable) all(tenants bool) iter.Seq[QueueStats] {

@@ -9,11 +9,10 @@ import (
 // recentRunIDs records the IDs of recently enqueued or retried runs, to detect
 // commands that are based on a stale read.
 //
-// [State.Apply] never reads finished runs from disk. The sender of a command does
-// so instead, for example to check that an ID is unused, and includes the log index
-// of that read. The read is stale if the run was recorded here at a later index.
-// Generated IDs are recorded too, because a caller may reuse one when it retries an
-// enqueue.
+// [State.Apply] never reads finished runs from disk. A command's sender reads them, for
+// example to check that an ID is unused, and puts the log index of that read in the
+// command. The read is stale if the ID was recorded here at a later index. Generated
+// IDs are recorded too, because a caller may reuse one when it retries an enqueue.
 //
 // IDs are stored in pages, oldest first, so a flush writes only the newest pages. A
 // lookup visits only the pages newer than the command's index, usually one.
@@ -60,7 +59,7 @@ func (r *recentRunIDs) add(id RunID) {
 	}
 }
 
-// addMerged records the ID of a debounced call along with the run that it updated.
+// addMerged records that debouncing merged the enqueue call into an existing run.
 func (r *recentRunIDs) addMerged(call, run RunID) {
 	r.add(call)
 	p := r.pages[len(r.pages)-1]
@@ -68,8 +67,8 @@ func (r *recentRunIDs) addMerged(call, run RunID) {
 	p.MergedInto[len(p.Runs)-1] = run
 }
 
-// runOf returns the run that an already applied call created or, according to
-// addMerged, updated.
+// runOf returns the ID of the run that an already applied enqueue call created, or of
+// the existing run that debouncing merged the call into.
 func (r *recentRunIDs) runOf(call *NewRun) RunID {
 	if call.Debounce == nil || call.Exists {
 		return call.ID
@@ -88,8 +87,8 @@ func (r *recentRunIDs) runOf(call *NewRun) RunID {
 	return call.ID
 }
 
-// addedAfter reports whether the run was enqueued or retried after the given log
-// index. It may miss a run if index predates the retained run IDs (Meta.Forgotten).
+// addedAfter reports whether the run was enqueued or retried after the given log index.
+// Old IDs are discarded, so false is unreliable if index is below Meta.Forgotten.
 func (r *recentRunIDs) addedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(r.pages) {
 		if p.lastIndex() <= index || p.newest < idPrefix(id) {
@@ -113,7 +112,6 @@ func (r *recentRunIDs) addToFlush(f *Flush) {
 	}
 }
 
-// load restores the recent run IDs from their stored pages, given in any order.
 func (r *recentRunIDs) load(pages []*Arrivals) {
 	slices.SortFunc(pages, func(a, b *Arrivals) int { return cmp.Compare(a.Number, b.Number) })
 	var newest uint64
@@ -154,7 +152,6 @@ func (p *recentRunIDPage) addedAfter(id RunID, index uint64) bool {
 	return false
 }
 
-// mayContain checks the page's Bloom filter for a run ID. It has no false negatives.
 func (p *recentRunIDPage) mayContain(id RunID) bool {
 	for ; p.inFilter < len(p.Runs); p.inFilter++ {
 		a, b := filterBits(p.Runs[p.inFilter])

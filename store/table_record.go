@@ -66,7 +66,7 @@ func (t *documentTable) load(r *Record) {
 	t.bytes += r.size()
 }
 
-// sortedRecords returns every [Record], including audit and circuit breaker ones, by ID.
+// sortedRecords returns every [Record], even audit and breaker records, sorted by ID.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
 	all = append(all, s.keyBreakerRecords()...)

@@ -33,7 +33,7 @@ func (ses *Session) hasLabel(key, value string) bool {
 		!slices.ContainsFunc(ses.Labels, func(l Pair) bool { return l.Key == VersionLabel })
 }
 
-// Has returns the worker's capacity for a resource.
+// Has returns how many units of a resource the worker has in total, used or not.
 func (ses *Session) Has(resource string) int {
 	for _, r := range ses.Resources {
 		if r.Name == resource {
@@ -63,9 +63,9 @@ func (u resourceUsage) count(r *Run, n int) {
 
 // fits reports whether a worker has the labels and free resources for a run.
 //
-// The dispatcher checks this before it proposes a lease, but may be wrong. After a
-// restart, it does not see the leases still being committed. And if an enqueue was
-// repeated, it may have checked options that differ from the stored run's.
+// This repeats the dispatcher's check, which can be wrong: a restarted dispatcher does
+// not see leases still being committed, and a duplicate enqueue may carry options that
+// differ from the stored run's.
 func (u resourceUsage) fits(ses *Session, r *Run) bool {
 	return ses.Labeled(r.Spec.Labels) && !slices.ContainsFunc(r.Spec.Uses, func(use Use) bool {
 		return u[workerResourceKey{ses.ID, use.Name}]+int(use.N) > ses.Has(use.Name)

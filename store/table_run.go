@@ -122,7 +122,7 @@ func (t *runTable) requeue(r, n *Run, outcome Outcome) {
 	t.emitOutcome(EventRescheduled, r, n, outcome)
 }
 
-// archive removes the unfinished run r and writes its finished copy n to the history.
+// archive replaces the unfinished run r with its finished copy n in history segment seg.
 func (t *runTable) archive(r, n *Run, seg SegmentKey) {
 	if t.queues.admissionQueues > 0 {
 		t.updateAdmission(r, nil)
@@ -174,8 +174,8 @@ func (t *runTable) singleUnstarted(live []RunID) bool {
 	return len(live) == 1 && !t.LiveRun(live[0]).hasStarted()
 }
 
-// PausedBy returns the nearest paused run among r and its ancestors, or nil. A
-// pause is stored only on that run, so it covers any number of current and future steps.
+// PausedBy returns r if it is paused, or else its closest paused ancestor workflow, or
+// nil. Pausing a workflow marks only that run, yet holds its current and future steps.
 func (t *runTable) PausedBy(r *Run) *Run {
 	if t.paused == 0 { // fast path for every lease
 		return nil
@@ -193,9 +193,8 @@ func (t *runTable) PausedBy(r *Run) *Run {
 }
 
 // Run returns an unfinished run, or a finished one not yet on disk. If it returns
-// nil, the backend may have the run.
-//
-// Flush progress differs between nodes, so Apply must use only live runs.
+// nil, the backend may have the run. Apply must use LiveRun instead, because nodes
+// write finished runs to disk at different times.
 func (t *runTable) Run(id RunID) *Run {
 	if r := t.LiveRun(id); r != nil {
 		return r
@@ -203,7 +202,6 @@ func (t *runTable) Run(id RunID) *Run {
 	return t.unflushedFinishedRun(id)
 }
 
-// unflushedFinishedRun returns a finished run that is not yet on disk, or nil.
 func (t *runTable) unflushedFinishedRun(id RunID) *Run {
 	if c := t.dirty.finished.find(t.dirty.Runs, id); c != nil {
 		return c.Run
@@ -218,8 +216,8 @@ func (t *runTable) unflushedFinishedRun(id RunID) *Run {
 	return c.Run
 }
 
-// LiveRun returns an unfinished run, or nil. In a state with an [Eviction], each
-// call may return a new copy, and any record may be [Run.Evicted].
+// LiveRun returns an unfinished run, or nil. If the state has an [Eviction], each
+// call may return a new copy, and the run may lack its payloads; see [Run.Evicted].
 func (t *runTable) LiveRun(id RunID) *Run {
 	r := t.decoded[id]
 	if r != nil || t.onlyPacked == 0 {
@@ -239,9 +237,9 @@ func (t *runTable) leasedRun(id RunID, fence uint64) *Run {
 	return nil
 }
 
-// Newest reports whether r is still the current version of an unfinished run. r
-// must come from an event of the last log entry, which may have changed the run
-// again afterward. Newest usually avoids a map lookup.
+// Newest reports whether r is still the current version of an unfinished run. r must
+// come from an event of the last applied log entry, which can change a run several
+// times. Newest usually avoids a map lookup.
 func (t *runTable) Newest(r *Run) bool {
 	if r.lastFlush != t.flushNumber || int(r.flushIndex) >= len(t.dirty.Runs) {
 		return t.decoded[r.ID] == r

@@ -27,8 +27,8 @@ type packedRunPage struct {
 // packedPageRuns is the number of runs per page, chosen to fill a Go allocator size class.
 const packedPageRuns = 256
 
-// A packedRun holds the fields that every pending run has. Any others are in its
-// page's extra bytes, as one msgp binary with these contents:
+// A packedRun holds the fields that every pending run has. The run's other fields are
+// encoded in packedRunPage.extra, as one MessagePack (msgp) binary with these contents:
 //
 //	input, unless evicted     msgp binary
 //	key                       msgp string
@@ -155,7 +155,7 @@ func (t *packedRuns) addGarbage(page int) {
 	}
 }
 
-// appendAfter appends the next batch of run IDs above id, in ascending order.
+// appendAfter appends up to one page of the run IDs above id, in ascending order.
 func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
 	page, at, found := t.search(id)
 	if found {
@@ -170,7 +170,7 @@ func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
 	return ids
 }
 
-// appendBefore appends the next batch of run IDs below id, in descending order.
+// appendBefore appends up to one page of the run IDs below id, in descending order.
 func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
 	page, at, _ := t.search(id)
 	if at == 0 && page > 0 {
@@ -204,7 +204,6 @@ func (p *packedRunPage) extraOf(c *packedRun) []byte {
 	return extra
 }
 
-// copyRange returns a new, compacted page with the runs at indexes [from, to).
 func (p *packedRunPage) copyRange(from, to int) *packedRunPage {
 	n := &packedRunPage{runs: slices.Clone(p.runs[from:to])}
 	for i := range n.runs {
@@ -243,8 +242,7 @@ func decodeExtra(b []byte, r *Run) {
 	r.Input, r.Key = nilIfEmpty(slices.Clip(input)), key
 }
 
-// checkPacking panics on an error, which is impossible because packed runs never
-// leave memory.
+// checkPacking panics if err is not nil. Packed runs stay in memory, so errors are bugs.
 func checkPacking(err error) {
 	if err != nil {
 		panic("store: packed run: " + err.Error())

@@ -23,16 +23,15 @@ func (t *runTable) NewestRuns() iter.Seq[*Run] {
 
 func (t *runTable) oldestRuns() iter.Seq[*Run] { return t.runsAfter(RunID{}) }
 
-// runsAfter yields the unfinished runs with IDs above id, in ascending order.
 func (t *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return t.sortedRuns(id, RunID.Compare, t.packed.appendAfter)
 }
 
-// sortedRuns yields the unfinished runs whose IDs follow start in the order defined
-// by compare. It merges t.decoded with t.packed, whose IDs it reads through nextPage.
+// sortedRuns yields the unfinished runs with IDs after start, ordered by compare. It
+// merges t.decoded with t.packed, whose IDs it reads through nextPage.
 //
-// A run is not missed if it moves between the two during the iteration. The decoded
-// IDs are collected up front, and an ID stays in t.packed until its run finishes.
+// A run that is packed or unpacked during the iteration is not missed: the IDs in
+// t.decoded are collected up front, and an ID stays in t.packed until its run finishes.
 func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {
@@ -65,8 +64,8 @@ func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 	}
 }
 
-// LeasedRuns yields the assigned and running runs in no order, without scanning
-// evicted runs.
+// LeasedRuns yields the runs leased to workers, started or not, in no order. It does
+// not scan the backlog of compactly stored pending runs.
 func (t *runTable) LeasedRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		for _, r := range t.decoded {
@@ -78,7 +77,7 @@ func (t *runTable) LeasedRuns() iter.Seq[*Run] {
 }
 
 // ScanRuns is a faster [State.LiveRuns] for a caller that holds the state's lock
-// throughout. A pending run's record may be overwritten in the next iteration.
+// throughout. Do not retain a yielded pending run: the next iteration may overwrite it.
 func (t *runTable) ScanRuns() iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		shadowed := make(map[RunID]bool) // much smaller than decoded, and so faster

@@ -85,7 +85,7 @@ type ScheduleRef struct {
 // Schedule returns the schedule, decoding it if needed. It does not need the state's lock.
 func (r ScheduleRef) Schedule() *Schedule { return r.schedule(r.id) }
 
-// Declared reports, without decoding, whether an application declared the schedule.
+// Declared reports whether the schedule was declared in code. It decodes nothing.
 func (r ScheduleRef) Declared() bool {
 	if r.sc != nil {
 		return r.sc.Declared != 0
@@ -165,9 +165,8 @@ func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	}
 }
 
-// SchedulesWithout yields, in no order, the schedules that use the named calendar
-// to exclude times. A schedule also counts if an earlier trigger used the calendar
-// and still has queued ticks.
+// SchedulesWithout yields, in no order, the schedules that use the named calendar to
+// exclude times, in their current trigger or in a previous one with ticks still queued.
 func (t *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return t.rearmable(func(sc *Schedule) bool { return sc.usesCalendar(calendar) })
 }
@@ -178,9 +177,8 @@ func (t *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return t.rearmable(func(sc *Schedule) bool { return sc.Trigger.hasWallClockBounds() })
 }
 
-// rearmable yields the schedules whose next tick may need recomputing after a
-// calendar or the wall clock changes, filtered by the given function. It skips all
-// other schedules without decoding them.
+// rearmable yields the schedules that satisfy matches. It decodes and tests only those
+// whose next tick can be affected by a calendar edit or a wall clock jump.
 func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, entry := range t.byID {
@@ -198,8 +196,8 @@ func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedu
 // reported by [State.Silenced].
 const ManySkips = 3
 
-// Silenced yields, in no order, the schedules in which an unfinished run has caused
-// at least [ManySkips] consecutive skipped ticks.
+// Silenced yields, in no order, the schedules that have skipped at least [ManySkips]
+// ticks in a row because an earlier run has not finished.
 func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id := range t.stalled {
@@ -210,8 +208,8 @@ func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	}
 }
 
-// installPacked saves memory by replacing idle schedules with their compact
-// encodings, which [Flush.Rest] prepared. It skips schedules that have changed since.
+// installPacked saves memory by replacing idle schedules with the encodings that
+// [Flush.Rest] prepared in f. It skips schedules that changed after f was created.
 func (t *scheduleTable) installPacked(f *Flush) {
 	for id, entry := range f.packed {
 		if current := t.byID[id]; current != nil && current.sc == f.Schedules[id] {

@@ -130,9 +130,9 @@ func (t *scheduleTable) Lacks() iter.Seq[Lack] {
 	return slices.Values(missing)
 }
 
-// notifyDependents records that schedule id succeeded in the schedules that depend
-// on it. Those whose dependencies have all succeeded get a tick, which is subject
-// to pauses and the overlap and catch-up policies like any other.
+// notifyDependents records a success of schedule id in each schedule that depends on it.
+// A schedule whose dependencies have now all succeeded gets a tick. Pauses and the
+// overlap and catch-up policies apply to that tick as usual.
 func (h *scheduleCommandHandler) notifyDependents(id string) {
 	for _, next := range h.schedules.graph.dependents(id) {
 		old := h.schedules.Schedule(next)

@@ -22,8 +22,7 @@ const (
 	flagDeclared             // see [ScheduleRef.Declared]
 )
 
-// packHorizon is the time to its next tick, in ns, above which an idle schedule is
-// kept encoded.
+// A schedule is kept encoded to save memory only if no tick is due within packHorizon ns.
 const packHorizon = int64(10e9)
 
 // schedule returns the decoded schedule with the given ID, or nil if e is nil.

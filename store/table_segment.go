@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// historySegmentTable tracks the size of each history [Segment]. The runs and ticks
-// are in the backend; the sizes are replicated so that all nodes prune the same
+// historySegmentTable tracks the size of each [Segment], the unit in which run and tick
+// history is pruned. The sizes are replicated so that all nodes prune the same
 // segments. A busy hour or day has several segments ("parts"), and only the last grows.
 type historySegmentTable struct {
 	*stateMachineContext
@@ -122,9 +122,8 @@ func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
 	t.dirtySegments[key] = struct{}{}
 }
 
-// drop deletes a segment of history, except for finished steps that the workflows
-// in parents still need. Those move to a new segment. parents and steps are the
-// results of [stepIndex.stepsToRetain].
+// drop deletes a history segment, but moves the finished steps that the workflows in
+// parents still need to a new one. parents and steps come from [stepIndex.stepsToRetain].
 func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
@@ -169,9 +168,8 @@ func (t *historySegmentTable) markIncomplete(pruned *Segment) {
 // retainSteps creates a history segment for the workflow steps that must survive
 // the pruning of seg, and returns its key.
 //
-// steps becomes the new segment's run count. It may be an overestimate if the hour
-// has several segments, but never exceeds seg's count. The error disappears when
-// the new segment is pruned.
+// steps becomes the new segment's run count. It never exceeds seg's count, but may be
+// too high if the hour has several segments. Pruning the new segment removes the excess.
 func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
 	t.parts[bucket]++
@@ -199,8 +197,8 @@ func (t *historySegmentTable) resetPart(key SegmentKey) {
 	}
 }
 
-// Remembers reports whether retention has kept the record of every run enqueued at
-// or after a wall time, in ns.
+// Remembers reports whether pruning has spared every run that was enqueued at or after
+// wall, a Unix time in ns.
 func (t *historySegmentTable) Remembers(wall int64) bool {
 	return t.meta.Dropped == 0 || t.elapsedAt(Wall, wall) > t.meta.Dropped
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // sessionTable holds the sessions of nodes and workers, and every task they have
-// registered. It caches each command's result by sequence number until it is
-// acknowledged, so that retries are idempotent.
+// registered. To make retries idempotent, it caches each command's result by sequence
+// number until the sender acknowledges the result.
 type sessionTable struct {
 	*stateMachineContext
 	queues *queueTable
@@ -171,7 +171,8 @@ func (ses *sessionState) acknowledge(ack uint64) {
 	ses.Acked = ack
 }
 
-// Session returns a node or worker session, without cached results, and whether it exists.
+// Session returns the node or worker session with the given ID, and whether it exists.
+// The session omits the command results that are cached to deduplicate retries.
 func (t *sessionTable) Session(id uint64) (Session, bool) {
 	ses := t.byID[id]
 	if ses == nil {
@@ -180,7 +181,7 @@ func (t *sessionTable) Session(id uint64) (Session, bool) {
 	return ses.Session, true
 }
 
-// Sessions yields all node and worker sessions, without cached results, in no order.
+// Sessions yields node and worker sessions, in no order, without cached command results.
 func (t *sessionTable) Sessions() iter.Seq[Session] {
 	return func(yield func(Session) bool) {
 		for _, ses := range t.byID {

@@ -25,8 +25,8 @@ type stepIndex struct {
 
 const maxSharedShapes = 256
 
-// internShape interns m if it holds only a signal's type description, to save memory
-// when many steps wait for the same signal. Otherwise it returns m.
+// internShape returns a shared copy of m if only m.Shape (a signal's expected type) is
+// set, and otherwise m. This saves memory when many steps wait for the same signal.
 func (s *stepIndex) internShape(m *StepMore) *StepMore {
 	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape}) {
 		return m
@@ -137,7 +137,6 @@ func (s *stepIndex) addDependencies(node *stepGraphNode, steps []RunID) (n int) 
 	return n
 }
 
-// load rebuilds the workflow dependency graph from the unfinished runs.
 func (s *stepIndex) load() {
 	var steps, parents []*Run
 	for _, r := range s.runs.decoded { // steps and workflows are never packed
@@ -180,7 +179,7 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	return slices.DeleteFunc(list, func(id RunID) bool { return s.liveStep(id) == nil })
 }
 
-// neededBy reports whether a live cleanup step of the given kind depends on step.
+// neededBy reports whether an unfinished step with the given When value depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
@@ -196,9 +195,9 @@ func (s *stepIndex) hasDependents(step *Run) bool {
 	})
 }
 
-// hasBlanketUndo reports whether a failed or canceled workflow has a compensation
-// step that does not specify which steps it undoes. All work must stop before such
-// a step starts. The search continues upward through failed or canceled parents.
+// hasBlanketUndo reports whether a failed or canceled workflow has a compensation step
+// that does not list the steps it undoes, and so must wait for all work to stop. It
+// checks group's workflow, then each ancestor, until one is neither failed nor canceled.
 func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 	for ; group != nil; group = group.parent.group {
 		if r := s.runs.LiveRun(group.parent.run); r == nil || r.Steps().Ending <= Succeeded {
@@ -261,7 +260,7 @@ func (s *stepIndex) Asks(id RunID) bool {
 	return group != nil && group.signals > 0
 }
 
-// LiveSteps yields a run's unfinished steps, excluding cleanup steps.
+// LiveSteps yields a workflow's unfinished steps, except [StepUndo] and [StepFinally].
 func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		group := s.byParent[id]
@@ -276,9 +275,9 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	}
 }
 
-// OpenSteps returns the first unfinished step that r waits for, and how many more
-// there are. A running handler counts as waiting for all its steps. Cleanup steps
-// come last, in execution order. Cost: O(awaited steps).
+// OpenSteps returns the first unfinished step that r waits for, and how many others it
+// waits for. A running workflow counts as waiting for all its steps, with cleanup steps
+// (undo and finally) last, in execution order. Cost: O(awaited steps).
 func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	var ids []RunID
 	switch st, group := r.Steps(), s.byParent[r.ID]; {
@@ -299,7 +298,7 @@ func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	return nil, 0
 }
 
-// LateSteps returns the number of a workflow's unfinished cleanup steps.
+// LateSteps counts a workflow's unfinished [StepUndo] and [StepFinally] steps.
 func (s *stepIndex) LateSteps(id RunID) int {
 	if group := s.byParent[id]; group != nil {
 		return group.liveCleanup

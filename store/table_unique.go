@@ -35,8 +35,8 @@ func (t *uniqueKeyTable) loadRun(r *Run) {
 	}
 }
 
-// UniqueHolder returns the run that holds a task's unique key at the given
-// elapsed time. key is the result of [Spec.ScopeUnique].
+// UniqueHolder returns the run that holds a task's unique key at the monotonic time
+// elapsed (ns), and whether there is one. key must come from [Spec.ScopeUnique].
 func (t *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, bool) {
 	u := t.byKey[uniqueKey(task, key)]
 	if u == nil || t.runs.LiveRun(u.Holder) == nil && u.Until <= elapsed && !t.meta.Leap.Passed(u.Until) {
@@ -45,7 +45,7 @@ func (t *uniqueKeyTable) UniqueHolder(task, key string, elapsed int64) (RunID, b
 	return u.Holder, true
 }
 
-// acquire assigns r its unique key. It modifies r, which must not be stored yet.
+// acquire makes r the holder of its unique key. It modifies r, so call it before storing.
 func (t *uniqueKeyTable) acquire(r *Run) {
 	key := r.uniqueKey()
 	if r.Spec.UniqueFor > 0 && r.More.UniqueUntil == 0 {
@@ -108,7 +108,7 @@ func (t *uniqueKeyTable) deleteExpired() {
 }
 
 // A uniqueKeyExpiry records when to release a unique key that a finished run still
-// holds. The record is stale if the key has been acquired again since.
+// holds. It becomes stale if the key is acquired again.
 type uniqueKeyExpiry struct {
 	until int64 // ns elapsed
 	key   string

@@ -127,7 +127,8 @@ func (c *Counted) AddRun(n int64, r *Run) {
 	}
 }
 
-// A Histogram counts runs by duration, accurate to 1%, or 1 µs below 64 µs.
+// A Histogram counts runs by duration. It is accurate to 1%, or to 1 µs for durations
+// below 64 µs.
 type Histogram []Bin
 
 // A Bin is a histogram bucket.
@@ -139,7 +140,7 @@ type Bin struct {
 // binsPerOctave is the number of bins between consecutive powers of two.
 const binsPerOctave = 64
 
-// BinOf returns the histogram bucket for a duration in ns. It is monotonic.
+// BinOf returns the histogram bucket for a duration in ns. Buckets ascend with duration.
 func BinOf(duration int64) uint16 {
 	us := uint64(max(duration, 0)) >> 10 // approximately µs
 	if us < binsPerOctave {

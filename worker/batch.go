@@ -135,7 +135,6 @@ func (x *Execution) lastTry() bool {
 	return r.Failures > 0 && r.Failures+1 >= r.Spec.Retry.Attempts || r.Crashes > 0 && r.Spec.LastChance(r.Crashes)
 }
 
-// closeLocked stops batch g from accepting more attempts.
 func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 	if b.open[g.like] == g { // otherwise slots.seats describes another group
 		delete(b.open, g.like)
@@ -170,7 +169,6 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In,
 	return true, true
 }
 
-// execute waits for batch g to fill or time out, then calls the batch function.
 func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 	b.takeSlot(g)
 	timer := time.NewTimer(b.wait)

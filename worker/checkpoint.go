@@ -83,7 +83,6 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	}
 }
 
-// lostOwnership reports whether cause means that the attempt no longer owns the run.
 func lostOwnership(cause error) bool {
 	return errors.Is(cause, ErrLeaseLost) || errors.Is(cause, ErrCanceled)
 }

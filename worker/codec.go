@@ -18,8 +18,8 @@ type Codec interface {
 	Decode(ctx context.Context, r *store.Run, data []byte) ([]byte, error)
 }
 
-// sealed prefixes codec output, which is stored as a JSON string. JSON encoders
-// never escape a dollar sign, so user data cannot collide with it.
+// sealed prefixes codec output, which is stored as a JSON string. The prefix starts
+// with an escaped "$", which JSON encoders never emit, so user data cannot match it.
 var sealed = []byte(`"\u0024codec:`)
 
 var errSealed = errors.New("payload is encoded, but this process has no codec: set WithCodec")
@@ -68,8 +68,8 @@ func (x *Execution) Input(ctx context.Context) ([]byte, error) {
 	return Open(ctx, x.pool.cfg.Codec, x.run, x.run.Input)
 }
 
-// OpenCheckpoint decodes an earlier attempt's checkpoint. If it fails the handler
-// must not be called, because it would see no checkpoint and repeat its work.
+// OpenCheckpoint decodes an earlier attempt's checkpoint with the codec. On error, do
+// not call the handler: it would see no checkpoint and repeat its work.
 func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	saved := x.Saved()
 	if !bytes.HasPrefix(saved, sealed) {
@@ -82,8 +82,8 @@ func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	return err
 }
 
-// Seal encodes a payload of the run. It uses [Execution.Lasting], so finished work
-// is not lost when the handler's context is canceled.
+// Seal encodes a payload with the pool's codec, if any. Encoding can outlast the
+// handler's context (see [Execution.Lasting]), so that finished work is not lost.
 func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	if x.pool.cfg.Codec == nil {
 		return plain, nil

@@ -96,7 +96,6 @@ const (
 	defaultGrace      = 5 * time.Second
 )
 
-// complete returns c with defaults applied, and all validation errors.
 func (c Config) complete() (Config, error) {
 	var errs []error
 	invalid := func(format string, args ...any) {

@@ -52,7 +52,6 @@ func (c *handlerContext) Value(key any) any {
 // String describes the context, so that printing it does not race on its fields.
 func (c *handlerContext) String() string { return "worker.Context(" + (*Execution)(c).String() + ")" }
 
-// std returns the underlying standard context, creating it if needed.
 func (c *handlerContext) std() context.Context {
 	if in := c.inner.Load(); in != nil {
 		return in.ctx
@@ -78,7 +77,8 @@ func (c *handlerContext) std() context.Context {
 	return in.ctx
 }
 
-// timedOut returns ErrTimeout, with a hint if the schedule's default timeout applied.
+// timedOut returns ErrTimeout, adding advice to set a timeout if the run has none of
+// its own and used the default for scheduled runs.
 func (c *handlerContext) timedOut() error {
 	if t, set := c.run.Timeout(); !set {
 		return fmt.Errorf("%w after %v, the default for runs of its schedule: set scheduler.Timeout", ErrTimeout, time.Duration(t))
@@ -122,8 +122,8 @@ func (x *Execution) goneLocked() chan struct{} {
 	return x.gone
 }
 
-// endLocked records the first cancellation cause, and returns the context to cancel
-// after unlocking.
+// endLocked records cause unless an earlier one is set. It returns the context that the
+// caller must cancel after unlocking.
 func (x *Execution) endLocked(cause error) *cancelableContext {
 	if x.cause == nil {
 		x.cause = cause

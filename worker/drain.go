@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// Drain shuts the pool down as described in the package documentation, taking up to
-// twice Config.Grace longer than ctx. It returns nil if every attempt finished and
-// was reported, and a [*DrainError] otherwise. With concurrent calls the first
-// context to be done applies, and all return the same result.
+// Drain shuts the pool down. It returns unstarted attempts to the scheduler and lets
+// handlers run until ctx is done. It then cancels them and waits up to twice
+// Config.Grace. It returns nil if every attempt finished and was reported, and a
+// [*DrainError] otherwise. Concurrent calls obey the first context to be done, and
+// return the same result.
 func (p *Pool) Drain(ctx context.Context) error {
 	p.beginDrain()
 	p.stop(ErrShutdown, func(x *Execution) bool { return x.yields > 0 }) // the runs they await may never start
@@ -40,8 +41,8 @@ func (p *Pool) Drain(ctx context.Context) error {
 	return p.drainErr
 }
 
-// beginDrain releases the attempts that have not started, and closes a pool that
-// was never opened.
+// beginDrain returns unstarted attempts to the scheduler. If the pool was never
+// opened, beginDrain also closes it.
 func (p *Pool) beginDrain() {
 	now := p.now()
 	p.mu.Lock()
@@ -185,7 +186,6 @@ func (p *Pool) waitFor(ok func() bool, stop <-chan struct{}, limit int64) bool {
 	}
 }
 
-// notifyLocked wakes the callers of waitFor.
 func (p *Pool) notifyLocked() {
 	if p.changed != nil {
 		close(p.changed)

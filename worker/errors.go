@@ -131,7 +131,7 @@ func IsSnooze(err error) bool {
 	return errors.As(err, &s)
 }
 
-// minSnooze prevents a busy loop through the log.
+// minSnooze keeps a handler that always snoozes from flooding the Raft log.
 const minSnooze = time.Millisecond
 
 type snoozeError struct{ delay time.Duration }

@@ -94,7 +94,6 @@ func (x *Execution) begin(g *executor, now clockReading) {
 	}
 }
 
-// call invokes the handler and converts a panic to an error.
 func (x *Execution) call() (result []byte, err error) {
 	if x.handler == nil {
 		return nil, ErrNoHandler
@@ -147,8 +146,8 @@ func Current(ctx context.Context) *Execution {
 // ID returns the run's ID.
 func (x *Execution) ID() store.RunID { return x.run.ID }
 
-// First returns the run's ID or, for a step that a workflow retry recreated, the ID
-// of the original step.
+// First returns the run's ID. If the run is a workflow step that was recreated when
+// its workflow was retried, First returns the original step's ID instead.
 func (x *Execution) First() store.RunID {
 	if step := x.run.Step; step != nil && !step.First.IsZero() {
 		return step.First
@@ -177,9 +176,9 @@ func (x *Execution) Schedule() string {
 	return ""
 }
 
-// ScheduledAt returns the tick time of a scheduled run, or the creation time if it
-// was triggered manually; both are stable across attempts. For other runs it
-// returns this attempt's due time.
+// ScheduledAt returns the time for which the run was scheduled. For a schedule's run,
+// this is the tick time, or the creation time if triggered manually, and is the same
+// in every attempt. For any other run, it is this attempt's due time.
 func (x *Execution) ScheduledAt() time.Time {
 	if m := x.run.More; m != nil && m.Schedule != "" {
 		return time.Unix(0, cmp.Or(m.Nominal, x.run.Created)).UTC()

@@ -15,15 +15,16 @@ type healthSampler struct {
 	before []uint64   // histogram at the previous sample
 }
 
-// Thresholds for a score of 100 and of 10.
+// Health score thresholds. The first of each pair scores 100 and the second scores 10.
 const (
 	shortWait, longWait        = 1e-3, 50e-3 // p99 scheduling latency, seconds
 	highMemory, criticalMemory = 0.70, 0.95  // fraction of the memory limit
 	minSamples                 = 100         // fewer samples are ignored
 )
 
-// Health scores the process from 10 to 100 by the worse of its scheduling latency
-// since the previous call and its use of the memory limit.
+// Health scores the process from 10 (overloaded) to 100 (healthy). It returns the lower
+// of two scores: one for goroutine scheduling latency since the previous call, and one
+// for the live heap as a fraction of GOMEMLIMIT.
 func (p *Pool) Health() int {
 	if clock.Virtual() {
 		return 100 // machine load must not affect virtual-time tests

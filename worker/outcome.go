@@ -26,8 +26,8 @@ func unstarted(cause error) store.Outcome {
 	return store.OutcomeCanceled
 }
 
-// conclude cancels the handler's context and builds the attempt's result for the
-// scheduler. Its outcome is 0 if the lease was lost.
+// conclude cancels the handler's context and builds the attempt's report. The report's
+// Outcome is 0 if the lease was lost.
 func (x *Execution) conclude(result []byte, err error, now clockReading) store.Report {
 	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
 
@@ -63,7 +63,8 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	return rep
 }
 
-// classify maps the handler's error and the cancellation cause, if any, to an outcome.
+// classify maps the handler's error and its context's cancellation cause (verdict) to
+// an outcome, or 0 if the lease was lost. delay is the ns set by Snooze or RetryAfter.
 func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	switch {
 	case rank(verdict) == rank(ErrLeaseLost):
@@ -104,8 +105,8 @@ func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	return store.OutcomeFailed, 0
 }
 
-// wrapsCause reports whether the handler's error, err, wraps the cause with which
-// its context was canceled, verdict. Any two errors that wrap ErrTimeout also match.
+// wrapsCause reports whether the handler's error wraps verdict, the cancellation cause
+// of its context, or both wrap ErrTimeout.
 func wrapsCause(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }

@@ -107,8 +107,8 @@ func New(cfg Config) (*Pool, error) {
 	return p, nil
 }
 
-// Open activates the pool: every assignment is now executed or reported, even if
-// Drain is called before [Pool.Run]. Run must follow, because Drain waits for it.
+// Open commits the pool to executing or reporting every assignment, even if Drain is
+// called before [Pool.Run]. The caller must then call Run, because Drain waits for it.
 // Handlers see the values of ctx. A second call returns [ErrStarted].
 func (p *Pool) Open(ctx context.Context) error {
 	p.mu.Lock()
@@ -276,7 +276,7 @@ func (p *Pool) StartUntil(t time.Time) {
 	}
 }
 
-// dropLocked finishes an attempt that has not started. A zero outcome is not reported.
+// dropLocked ends an unstarted attempt and reports outcome, unless outcome is 0.
 func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now clockReading) {
 	x.state = stateDone
 	if outcome == 0 {
@@ -288,7 +288,7 @@ func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now clockReading)
 	p.notifyLocked()
 }
 
-// dropAllLocked releases all attempts that have not started.
+// dropAllLocked returns all unstarted attempts to the scheduler.
 func (p *Pool) dropAllLocked(now clockReading) {
 	for _, x := range p.live {
 		if x.state == stateWaiting {
@@ -310,7 +310,8 @@ func (p *Pool) committedLocked(took int64) {
 	p.notifyLocked()
 }
 
-// Running returns the number of running handlers, including those that have yielded.
+// Running returns the number of running handlers, including those that gave up their
+// slot with [Execution.Yield].
 func (p *Pool) Running() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()

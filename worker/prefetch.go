@@ -30,8 +30,8 @@ func (f *prefetchEstimator) measure(took int64) {
 
 func (f *prefetchEstimator) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
 
-// collapse disables prefetching until handlers finish quickly again. It is needed
-// because the average duration does not reflect slow handlers that are still running.
+// collapse disables prefetching until handlers finish quickly again. The average handler
+// duration cannot trigger this, because it omits slow handlers that are still running.
 func (f *prefetchEstimator) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
 
 func (f *prefetchEstimator) want() int {
@@ -108,10 +108,9 @@ func (p *Pool) measureLocked(took int64) {
 	p.offerLocked()
 }
 
-// offerLocked schedules a call to Config.OnCapacity if the pool's capacity has
-// changed by more than an eighth. A handler that releases its slot through
-// [Execution.Yield] always triggers the call, because it may be waiting for a run
-// that needs that slot.
+// offerLocked schedules a call to Config.OnCapacity if the pool's capacity changed by
+// more than an eighth. It also does so whenever a handler frees its slot with
+// [Execution.Yield], because the run that the handler awaits may need that slot.
 func (p *Pool) offerLocked() {
 	c, f := p.capacityLocked(), &p.prefetch
 	away := p.slots.yielded - p.slots.lost

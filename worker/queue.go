@@ -7,7 +7,6 @@ type delayQueue [store.NumPriorities]dueTimeHeap
 
 func (w *delayQueue) push(x *Execution) { w[x.class].push(x) }
 
-// next returns the earliest due time.
 func (w *delayQueue) next() (due int64, ok bool) {
 	for c := range w {
 		if at, some := w[c].next(); some && (!ok || at < due) {
@@ -56,7 +55,6 @@ func (w *dueTimeHeap) push(x *Execution) {
 	}
 }
 
-// next returns the earliest due time.
 func (w *dueTimeHeap) next() (due int64, ok bool) {
 	if len(w.heap) == 0 {
 		return 0, false
@@ -126,9 +124,8 @@ func (r *readyQueue) pop(now int64, critical bool) *Execution {
 	return r.queues[best].pop()
 }
 
-// overdue removes and returns the attempts that have waited too long: those with
-// readyAt <= limit. The keep argument is the number of attempts at the front of the
-// queue to leave in place regardless.
+// overdue removes and returns the attempts that became ready at or before limit. It
+// leaves the first keep attempts of the queue in place, however long they have waited.
 func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0; c-- {
 		out = append(out, r.queues[c].sift(r.queues[c].n, func(x *Execution) bool {

@@ -39,16 +39,15 @@ type resultReporter struct {
 func (r *resultReporter) lenLocked() int                { return len(r.inFlight) + len(r.out) }
 func (r *resultReporter) pendingLocked() []store.Report { return slices.Concat(r.inFlight, r.out) }
 
-// sendLocked queues an attempt's result and wakes the delivery goroutine.
 func (r *resultReporter) sendLocked(rep store.Report) {
 	if r.gatherLocked(rep) {
 		wake(r.wake)
 	}
 }
 
-// gatherLocked queues an attempt's result, and returns true if the delivery
-// goroutine must be woken. The queue is bounded, because unacknowledged attempts
-// count against the pool's capacity.
+// gatherLocked queues an attempt's result and reports whether the caller must wake the
+// delivery goroutine. The queue needs no limit, because unacknowledged attempts count
+// against the pool's capacity.
 func (r *resultReporter) gatherLocked(rep store.Report) (first bool) {
 	r.out = append(r.out, rep)
 	return len(r.out) == 1

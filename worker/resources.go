@@ -18,7 +18,8 @@ type resourceAllocator struct {
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
 
-// numbered is the most units a resource can have and still assign them by index.
+// numbered is the largest unit count for which a resource's units, such as individual
+// GPUs, are assigned by index. Larger resources are only counted.
 const numbered = 64
 
 type resourceUsage struct {

@@ -45,7 +45,8 @@ func (x *Execution) Output() io.Writer {
 	return io.Discard
 }
 
-// Say appends a line to the run log, and copies it to the handler logger at Debug level.
+// Say appends a line to the run log and logs it to Config.HandlerLogger at Debug level.
+// source names the line's origin, such as "stdout".
 func (x *Execution) Say(source, line string) {
 	if s := x.openLog(); s != nil {
 		s.writer.Say(runlog.Line{Time: x.pool.now().wall, Source: source, Text: line})
@@ -65,7 +66,6 @@ func (x *Execution) Logger() *slog.Logger {
 	return slog.New(&logHandler{x: x, to: to.Handler()})
 }
 
-// A logHandler copies records to the run log.
 type logHandler struct {
 	x     *Execution
 	to    slog.Handler

@@ -25,7 +25,7 @@ type slotManager struct {
 	fillPausedUntil int64          // see batchFillPause
 }
 
-// A slotWaiter is a handler queued to reacquire a worker slot after waiting.
+// A slotWaiter is a handler that gave up its worker slot and is queued to get one back.
 type slotWaiter struct {
 	x     *Execution
 	ready chan struct{} // closed when it may continue
@@ -40,7 +40,6 @@ func reservedOf(n int) int {
 	return max(1, n/8)
 }
 
-// admits reports whether a worker slot is free for the given priority.
 func (s *slotManager) admits(class store.Priority) bool {
 	if s.used >= s.limit+s.reserved {
 		return false
@@ -80,7 +79,6 @@ func (s *slotManager) markLost(x *Execution) {
 	s.lost++
 }
 
-// release frees the worker slot of a handler that returned.
 func (s *slotManager) release(x *Execution, now int64) {
 	if x.lost {
 		s.lost--

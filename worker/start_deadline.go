@@ -17,15 +17,14 @@ func (d *startDeadline) set(at, now int64) {
 	d.at, d.base = at, d.asleep
 }
 
-// passed reports whether the deadline has passed. The monotonic clock stops during
-// suspend, so suspend time is added.
+// passed reports whether the deadline has passed. It adds the time that the machine
+// spent asleep, which the monotonic clock omits.
 func (d *startDeadline) passed(now clockReading) bool {
 	return d.at != never && now.at+int64(d.suspended(now)-d.base) > d.at
 }
 
-// suspended returns the total time that the machine has spent in system sleep.
-// Reading this value costs as much as starting an attempt, so it is cached for a
-// millisecond. That is safe because suspending and resuming takes longer.
+// suspended returns the total time that the machine has spent asleep. The value is
+// costly to read, so it is cached for 1 ms, less than any suspend and resume takes.
 func (d *startDeadline) suspended(now clockReading) time.Duration {
 	if now.at-d.sampledAt > int64(time.Millisecond) {
 		d.asleep, d.sampledAt = d.sample(), now.at

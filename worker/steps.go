@@ -49,8 +49,9 @@ func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	runtime.Goexit()
 }
 
-// LeaveForAny is like Leave, but suspends the run until one of awaits has
-// finished. Passing more than one requires format level 2.
+// LeaveForAny is like Leave, but suspends the run until one of awaits has finished.
+// Passing more than one ID requires the cluster's data format to be [store.Level2] or
+// later.
 func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 	x.steps.awaitsAny = len(awaits) > 1
 	x.Leave(nil, awaits...)
@@ -60,16 +61,15 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
 // Follow makes the run take its result from the workflow step with the given ID.
-// Set followed if that step has already succeeded. It must be called on the
+// Pass true for followed if that step has already succeeded. Call Follow on the
 // handler's goroutine, after [Execution.Flow].
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
 
 // reportAnyway makes an attempt that lost its lease still report when its handler
-// returns, if other work may be waiting for that. After a cancellation or timeout,
-// a workflow's cleanup steps wait for the handler to stop. So does the next run
-// with the same ordering or debounce key.
+// returns, if other work may be waiting for the handler to stop. Such work is a
+// workflow's cleanup steps, or the next run with the same ordering or debounce key.
 func (x *Execution) reportAnyway() {
 	x.mu.Lock()
 	defer x.mu.Unlock()

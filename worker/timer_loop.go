@@ -23,7 +23,6 @@ const (
 	maxSlotWait = int64(100 * time.Millisecond) // before an attempt is released
 )
 
-// timerLoop serves all of the pool's timers until it is closed.
 func (p *Pool) timerLoop() {
 	alarm := clock.NewTimer()
 	defer alarm.Close()
@@ -55,7 +54,6 @@ func (p *Pool) timerLoop() {
 
 func (p *Pool) until(at int64) time.Duration { return time.Duration(at) - time.Since(p.epoch) }
 
-// wake signals a channel of capacity 1 without blocking.
 func wake(c chan<- struct{}) {
 	select {
 	case c <- struct{}{}:

@@ -26,7 +26,6 @@ func (w *stuckHandlerWatchdog) expectReturn(x *Execution, now int64) {
 	}
 }
 
-// checkBy schedules a scan for stuck handlers no later than the given time.
 func (w *stuckHandlerWatchdog) checkBy(at int64) {
 	if at < w.checkAt {
 		w.checkAt = at
@@ -90,7 +89,6 @@ func allStacks() []byte {
 	}
 }
 
-// stackOf extracts one goroutine's stack from a dump, or returns nil.
 func stackOf(dump []byte, id int64) []byte {
 	head := strconv.AppendInt([]byte("goroutine "), id, 10)
 	for part := range bytes.SplitSeq(dump, []byte("\n\n")) {
@@ -101,7 +99,6 @@ func stackOf(dump []byte, id int64) []byte {
 	return nil
 }
 
-// goroutineID returns the runtime's ID of the current goroutine, or 0.
 func goroutineID() int64 {
 	var buf [64]byte
 	text, _ := bytes.CutPrefix(buf[:runtime.Stack(buf[:], false)], []byte("goroutine "))

@@ -13,15 +13,15 @@ type releasedConcurrencyPermit struct {
 	err  error
 }
 
-// Yield releases the handler's slot and concurrency permit while it waits, for
-// example for another run. The pool takes on other work meanwhile, so the number of
-// yielded handlers is unbounded.
+// Yield releases the handler's worker slot and its share of the run's concurrency limits
+// (its permit) while the handler waits, for example for another run. The pool takes on
+// other work meanwhile, so the number of yielded handlers is unbounded.
 //
-// The handler must call resume before continuing. resume reacquires both, ahead of
-// attempts that have not started. If ctx is done before a slot is free, it returns
-// the cause and the handler should return. Only the handler's own context
-// interrupts the wait for the permit, so that limits are never exceeded. resume is
-// idempotent, and with concurrent yields the last one reacquires the slot.
+// The handler must call resume before continuing. resume reacquires the slot and permit,
+// ahead of unstarted attempts. If ctx is done before a slot is free, resume returns the
+// cause and the handler should return. The wait for the permit ignores ctx and obeys
+// only the handler's context, so that limits are never exceeded. resume is idempotent.
+// After concurrent yields, only the last resume reacquires the slot.
 //
 // If the pool is draining, the handler is canceled with [ErrShutdown], since the
 // awaited run may never start.
@@ -69,7 +69,6 @@ func (p *Pool) yieldSlotLocked(x *Execution, now int64) {
 	p.offerLocked()
 }
 
-// yieldPermitLocked releases a waiting handler's concurrency permit.
 func (p *Pool) yieldPermitLocked(x *Execution) {
 	if p.cfg.Yield == nil || p.state == closed {
 		x.permit = nil // or resume would close the previous one twice
@@ -133,7 +132,6 @@ func (x *Execution) resume(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// awaitSlotLocked queues a handler for a worker slot.
 func (p *Pool) awaitSlotLocked(x *Execution) *slotWaiter {
 	r := &slotWaiter{x, make(chan struct{})}
 	x.waiter = r

@@ -24,11 +24,12 @@ const instructions = "Tools to inspect a job scheduler and propose changes. Star
 
 type callerContextKey struct{}
 
-// Handler serves the tools over stateless streamable HTTP, under any path.
+// Handler serves the advisor's tools over MCP's stateless Streamable HTTP transport,
+// under any path.
 //
-// Every request needs a bearer token, which who maps to a caller. If who returns an
-// error, the response is 401. Callers see only the tools they may use. The token is
-// the only access control, so who must verify it even on a loopback listener.
+// Every request needs a bearer token. The who callback maps the token to a caller;
+// if it returns an error, the response is 401. Callers see only the tools they may
+// use. There is no other access control, so verify the token even on loopback.
 //
 // Proposals are also available as the resource escapement://proposals/{id}. Closing
 // a request cancels its tool call.
@@ -59,7 +60,6 @@ func Handler(a *ai.Advisor, who func(ctx context.Context, token string) (ai.Call
 	}))
 }
 
-// bearerToken returns the request's token. The scheme is case-insensitive.
 func bearerToken(r *http.Request) (token string, ok bool) {
 	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
 	token = strings.TrimLeft(token, " ")
@@ -78,7 +78,7 @@ var proposals = mcp.ResourceTemplate{
 	Name: "proposal", URITemplate: "escapement://proposals/{id}", MIMEType: "application/json", Description: "A proposed change and its status.",
 }
 
-// serverFor returns a single-request server with the caller's tools.
+// serverFor returns an MCP server for one HTTP request, with the tools that c may use.
 func serverFor(request context.Context, a *ai.Advisor, c ai.Caller) *mcp.Server {
 	s := newServer()
 	call := func(callCtx context.Context, tool string, input json.RawMessage) (string, error) {

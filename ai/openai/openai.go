@@ -117,9 +117,10 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Chat implements [ai.Model]. If the server rejects a feature or corrupts a tool
-// call, Chat retries without that feature and, if that helps, avoids it for 15
-// minutes. After five consecutive failures or timeouts, it fails fast for a minute.
+// Chat implements [ai.Model]. If the server rejects a feature, such as streaming, or
+// returns a malformed tool call, Chat retries without that feature. If that resolves
+// a rejection, later calls avoid the feature for 15 minutes. After five consecutive
+// failures or timeouts, calls fail immediately for a minute.
 func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) bool) (ai.Reply, error) {
 	known, err := m.admit()
 	if err != nil {
@@ -169,7 +170,6 @@ func (m *Model) remember(quirks serverQuirks) {
 	m.quirks, m.quirksExpire = quirks, time.Now().Add(quirkLifetime)
 }
 
-// record updates the circuit breaker with the outcome of a request.
 func (m *Model) record(err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

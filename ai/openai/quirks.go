@@ -83,8 +83,8 @@ func (e *serverError) Error() string {
 	return fmt.Sprintf("server returned %d %s", e.status, http.StatusText(e.status))
 }
 
-// isBadCall reports whether the server rejected the model's own output, in which
-// case the same request may succeed. e may be nil.
+// isBadCall reports whether the server rejected a tool call that the model
+// generated. Retrying the same request may then succeed. e may be nil.
 func (e *serverError) isBadCall() bool { return e != nil && e.code == "tool_use_failed" }
 
 // blamesRequest reports whether the error may be due to an unsupported request parameter.

@@ -104,7 +104,6 @@ func tokens(u openai.CompletionUsage) (in, out int) {
 	return int(u.PromptTokens), int(max(u.CompletionTokens, u.TotalTokens-u.PromptTokens))
 }
 
-// complete sends a non-streaming request.
 func (t *chatAttempt) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
 	res, err := m.service.New(ctx, p, option.WithMiddleware(t.intercept))
 	if err != nil {

@@ -69,7 +69,7 @@ func Causes(cases []Case) []Cause {
 	return found
 }
 
-// A Share is a failure ratio: Bad counts the failures among Of cases.
+// A Share is a failure ratio: the field Bad counts failures, and Of counts all cases.
 type Share struct{ Bad, Of int }
 
 func (s Share) plus(bad, of int) Share { return Share{s.Bad + bad, s.Of + of} }

@@ -16,12 +16,12 @@ const (
 	MinHours = 4 * week
 )
 
-// Expect forecasts the hours that follow a series of hourly counts. It returns nil
-// with less than four weeks of history.
+// Expect forecasts run counts for the given number of hours, from the hourly counts
+// in past. It returns nil with less than four weeks of history.
 //
-// Each prediction is the median of the same hour over six weeks, scaled to last
-// week's level. Intervals come from backtesting. Holt–Winters is no more
-// accurate, and a burst skews it for days.
+// Each prediction is the median of the same hour of the week over six weeks, scaled
+// to last week's volume. Intervals come from backtesting. Expect avoids Holt–Winters
+// smoothing, which is no more accurate and stays skewed for days after a burst.
 func Expect(past []float64, hours int) []Expectation {
 	if len(past) < MinHours {
 		return nil
@@ -40,7 +40,6 @@ func Expect(past []float64, hours int) []Expectation {
 	return list
 }
 
-// predict returns the expected run counts of the hours that follow past.
 func predict(past []float64, hours int) []float64 {
 	baseline := func(at int) float64 { // median of the same hour in earlier weeks
 		var same []float64

@@ -35,7 +35,6 @@ type nodeConfig struct {
 	Self, Seed   cluster.Peer // zero for a single node
 }
 
-// A timeAndHeapUsage holds the measurements of one benchmark step.
 type timeAndHeapUsage struct {
 	Took           time.Duration
 	Heap, PeakHeap uint64 // live bytes: afterward, and the most during it
@@ -126,7 +125,6 @@ func (n *benchmarkNode) options() []scheduler.Option {
 	return opts
 }
 
-// measure times an operation and samples the live heap while it runs.
 func (n *benchmarkNode) measure(op string, do func(context.Context) error) (r timeAndHeapUsage, err error) {
 	if n.Profile != "" {
 		f, err := os.Create(n.Profile + "." + op + ".pprof")
@@ -162,7 +160,6 @@ func (n *benchmarkNode) measure(op string, do func(context.Context) error) (r ti
 	return r, err
 }
 
-// fill enqueues the backlog, with random inputs. A rejected call is an error.
 func (n *benchmarkNode) fill(ctx context.Context) error {
 	if err := n.s.PauseQueue(ctx, queue); err != nil {
 		return err
@@ -185,7 +182,6 @@ func (n *benchmarkNode) fill(ctx context.Context) error {
 	return internals.Node(n.s).Replica.Raft().Flush(ctx)
 }
 
-// drain executes the backlog and writes the results to storage.
 func (n *benchmarkNode) drain(ctx context.Context) error {
 	if err := n.s.ResumeQueue(ctx, queue); err != nil {
 		return err
@@ -208,7 +204,6 @@ func (n *benchmarkNode) probe(ctx context.Context) error {
 	return err
 }
 
-// view loads the scheduler's state with Scheduler.At and searches its runs.
 func (n *benchmarkNode) view(ctx context.Context) error {
 	then, err := n.s.At(ctx, time.Now())
 	if err != nil {

@@ -63,8 +63,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		scheduler.WithRetention(scheduler.Retention{MaxAge: 30 * 24 * time.Hour, MaxRuns: 100_000_000, MaxBytes: 1 << 40}))
 }
 
-// database generates a test database, benchmarks queries on it, and restores it as
-// a data directory.
+// database generates a test database and benchmarks queries on it. It then creates
+// a scheduler data directory from that database at the path node.
 func database(ctx context.Context, p *program.BenchmarkConfig, node string) error {
 	s, err := boltstore.Open(p.Dir, boltstore.Options{})
 	if err != nil {
@@ -181,7 +181,6 @@ const (
 	perFlush  = 50_000
 )
 
-// A syntheticRunHistory is a week of synthetic run history.
 type syntheticRunHistory struct {
 	rng        *rand.Rand
 	begin, end time.Time

@@ -48,7 +48,7 @@ func (w *syntheticRunHistory) node(p *program.BenchmarkConfig, s *boltstore.Stor
 	return scheduler.Restore(dir, copied, "bench")
 }
 
-// pages measures the console's API requests in process.
+// pages times the web console's API requests by calling h directly, with no network.
 func pages(ctx context.Context, h http.Handler) error {
 	fmt.Printf("\n%-32s %8s %8s %8s %8s %8s %10s %8s\n", "path of the HTTP API", "first ms", "full ms", "p50 ms", "p99 ms", "max ms", "CPU ms", "bytes")
 	for _, path := range []string{
@@ -77,9 +77,8 @@ func pages(ctx context.Context, h http.Handler) error {
 	return nil
 }
 
-// firstOf polls a console API path until its run counts have finished loading. It
-// returns the time to the first response and the time to the first response with
-// complete counts.
+// firstOf polls a console API path. It returns the time to the first response, and
+// the time to the first response whose run counts have finished loading.
 func firstOf(ctx context.Context, h http.Handler, path string) (first, known time.Duration, err error) {
 	for began := time.Now(); ; {
 		_, whole, err := get(ctx, h, path)
@@ -113,7 +112,6 @@ func get(ctx context.Context, h http.Handler, path string) (text string, whole b
 
 const consoles = 10
 
-// light is a task with negligible cost.
 var light = scheduler.NewTask[int, int]("bench.light")
 
 // openConsoles compares scheduler performance with zero and ten open consoles.
@@ -149,9 +147,9 @@ func openConsoles(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.
 	return nil
 }
 
-// load executes runs and appends CPU microseconds per run to to[0], runs per second
-// to to[1], and the subsequent idle CPU use to to[2]. It runs long enough to
-// amortize a console's initial requests.
+// load executes runs and appends three measurements: CPU µs per run to to[0], runs
+// per second to to[1], and cores used while idle afterward to to[2]. It runs long
+// enough to amortize the initial requests of an open web console.
 func load(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, to *[3][]float64) error {
 	const perCall = 1000
 	before, began := conditions.CPU(), time.Now()

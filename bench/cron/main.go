@@ -18,8 +18,8 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 )
 
-// exprs has common expressions and two sparse ones. All use UTC, since not every
-// library supports time zones.
+// exprs holds common cron expressions and two that rarely fire. All use UTC, since
+// not every benchmarked library supports time zones.
 var exprs = []string{
 	"* * * * *", "*/15 9-17 * * 1-5", "0 9 * * 1-5", "30 2 * * *", "0 0 1 * *", "5,20,35,50 0,6,12,18 1,15 * *", "0 0 29 2 *", "0 0 13 * 5",
 }
@@ -108,8 +108,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// measure benchmarks f for several rounds and returns the median nanoseconds per
-// call. The parameter share is the minimum duration that it aims for in each round.
+// measure benchmarks f and returns the median nanoseconds per call across rounds.
+// Each round aims to last at least the duration share.
 func measure(rounds int, share time.Duration, f func()) int64 {
 	n, took := 1, time.Duration(0)
 	for ; took < share && n < 1<<24; n *= 2 {

@@ -114,7 +114,6 @@ func node(c *harness.ParentProcessConn) error {
 	return nil // exit without a graceful shutdown
 }
 
-// watch reports Raft leader changes to the parent process.
 func watch(ctx context.Context, s *scheduler.Scheduler, c *harness.ParentProcessConn) {
 	for seen := "?"; ; time.Sleep(5 * time.Millisecond) {
 		h := s.Health(ctx)
@@ -194,10 +193,10 @@ func (t *testCluster) handleEvent(id string, _ int, line []byte) {
 	}
 }
 
-// awaitTimeout only detects hangs.
+// awaitTimeout is generous because its only purpose is to detect a hung cluster.
 const awaitTimeout = 60 * time.Second
 
-// await polls a condition with t.mu held.
+// await polls until the callback returns true. It locks t.mu around each call.
 func (t *testCluster) await(ctx context.Context, what string, is func() bool) error {
 	for end := time.Now().Add(awaitTimeout); ; {
 		t.mu.Lock()
@@ -323,9 +322,8 @@ func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Dura
 	return gap, t.start(leader)
 }
 
-// pause returns how long the cluster started no runs after its leader was stopped.
-// The parameter ended is the time of the stop. It returns 0 until runs have been
-// starting again for at least a second.
+// pause returns how long the cluster started no runs after its leader was stopped at
+// the time ended. It returns 0 until run starts have resumed for at least a second.
 func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
 	var at []time.Time
 	for _, s := range t.starts {

@@ -76,9 +76,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// gonum adds all edges to a graph from the gonum library, as a baseline. It checks
-// the final edges for cycles and returns how long each took to check and add. The
-// parameter last is the number of edges to time.
+// gonum adds all edges to a gonum graph, as a baseline. For each edge in
+// all[len(all)-last:], it returns the time to check for a cycle and add the edge.
 func gonum(ctx context.Context, all []graphEdge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)

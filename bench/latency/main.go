@@ -135,8 +135,8 @@ func idle(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Schedule
 	return nil
 }
 
-// paced enqueues at a steady rate, with one goroutine per call to avoid coordinated
-// omission.
+// paced measures latency while enqueueing at a steady rate. Each call gets its own
+// goroutine, so a slow call cannot delay later ones and hide their latency.
 func paced(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, handlers *startTimeRecorder) error {
 	d := *length
 	if d == 0 {

@@ -214,7 +214,8 @@ func stream(ctx context.Context, p *program.BenchmarkConfig) error {
 	})
 }
 
-// every measures the start lateness of -rate schedules that fire once per second.
+// every measures how late runs start for schedules that fire once per second. The
+// -rate flag sets the number of schedules.
 func every(ctx context.Context, p *program.BenchmarkConfig) error {
 	var r startDelayRecorder
 	handler := func(ctx context.Context, _ int) error {
@@ -276,7 +277,7 @@ func spreadOut(ctx context.Context, s *scheduler.Scheduler) error {
 	return errors.Join(errs...)
 }
 
-// together measures a burst of runs due at one instant.
+// together measures how late runs start when many are due at the same instant.
 func together(ctx context.Context, p *program.BenchmarkConfig) error {
 	var r startDelayRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {

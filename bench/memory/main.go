@@ -335,7 +335,8 @@ func printMemory(when string) {
 		when, m.RSS>>20, m.Anon>>20, m.File>>20, m.Heap>>20)
 }
 
-// printDisk prints the flushes since the last call, and the sizes of the files.
+// printDisk prints the durations of database flushes since the previous call, and
+// the sizes of the database files.
 func printDisk(m *meter.RecordingProvider) {
 	var rows float64
 	for _, n := range m.Take(meter.FlushRows) {

@@ -228,7 +228,6 @@ func bulkLoad(ctx context.Context, s *scheduler.Scheduler, runs int, opts ...sch
 	return nil
 }
 
-// awaitSnapshot waits until the node's backup is restorable.
 func awaitSnapshot(ctx context.Context, s *scheduler.Scheduler) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

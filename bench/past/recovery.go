@@ -14,7 +14,6 @@ import (
 
 var timed = scheduler.NewTask[time.Time, string]("timed")
 
-// startDelayRecorder records how long after their due times runs start.
 type startDelayRecorder struct {
 	mu   sync.Mutex
 	late []time.Duration // guarded by mu
@@ -28,9 +27,8 @@ func (s *startDelayRecorder) handle(_ context.Context, due time.Time) (string, e
 	return "", nil
 }
 
-// during measures how late runs start while the callback do executes. It enqueues
-// runs that are due one millisecond apart for the duration d, and returns their
-// start delays.
+// during calls do and returns how late runs start meanwhile. The runs that it
+// enqueues for this are due one millisecond apart, over the duration d.
 func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.SortedDurations, error) {
 	s.mu.Lock()
 	s.late = nil

@@ -21,7 +21,6 @@ const (
 	rowHeight   = 21
 )
 
-// chart returns an SVG image with a bar chart per metric, in two columns.
 func (r *benchmarkReport) chart() string {
 	var b strings.Builder
 	rows := (len(r.metrics) + 1) / 2

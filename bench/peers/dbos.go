@@ -8,9 +8,8 @@ import (
 	"github.com/dbos-inc/dbos-transact-golang/dbos"
 )
 
-// withDBOS starts DBOS, passes the use callback a function that runs one workflow,
-// and then shuts DBOS down. Workflows start directly, because a DBOS queue would
-// add polling delay.
+// withDBOS starts DBOS, calls use with a function that runs one workflow, and shuts
+// DBOS down. Workflows start directly, because a DBOS queue would add polling delay.
 func withDBOS(ctx context.Context, dir string, handle func(), use func(workflowFunc) error) (err error) {
 	engine, err := dbos.NewContext(ctx, dbos.Config{AppName: "peers", DatabaseURL: postgresDSN(dir), Logger: errorLog})
 	if err != nil {

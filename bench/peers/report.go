@@ -26,14 +26,14 @@ type metric struct{ title, unit string }
 
 func (m metric) higherIsBetter() bool { return strings.HasSuffix(m.unit, "/s") }
 
-// A benchmarkReport collects the measurements of all systems under test.
 type benchmarkReport struct {
 	conditions string   // versions, sizes and machine load
 	metrics    []metric // in the order measured
 	samples    map[metric]map[*systemUnderTest][]float64
 }
 
-// newBenchmarkReport records the conditions of the run. It fails if a server is not installed.
+// newBenchmarkReport returns a report with the software versions and machine load
+// filled in. It fails if PostgreSQL or Redis is not installed.
 func newBenchmarkReport(ctx context.Context) (*benchmarkReport, error) {
 	versions := make(map[string]string) // by base name of the module or program
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -78,7 +78,6 @@ func (r *benchmarkReport) medians(m metric) map[*systemUnderTest]float64 {
 	return medians
 }
 
-// markdown returns the results as a table, with the best of each row in bold.
 func (r *benchmarkReport) markdown() string {
 	var b strings.Builder
 	b.WriteString("| Measurement |")
@@ -110,7 +109,7 @@ func (r *benchmarkReport) markdown() string {
 	return b.String()
 }
 
-// publish replaces the table and the chart in the documentation directory.
+// publish writes the results table and chart to the documentation directory dir.
 func (r *benchmarkReport) publish(dir string) error {
 	const begin, end = "<!-- begin bench/peers -->", "<!-- end bench/peers -->"
 	const image = "\n![Bar charts of the table above](pictures/peers.svg)\n\n"

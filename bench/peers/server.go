@@ -23,7 +23,6 @@ type databaseServer struct {
 	exited  chan struct{}
 }
 
-// startServer starts cmd and waits until ready reports true.
 func startServer(ctx context.Context, cmd *exec.Cmd, ready func() bool) (*databaseServer, error) {
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output

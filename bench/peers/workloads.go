@@ -37,7 +37,8 @@ func (w workload) passes() int {
 	return *passes
 }
 
-// The backlog comes first, before other workloads have grown the heap.
+// workloads lists the experiments in order. The backlog experiment measures memory,
+// so it runs before the others have grown the heap.
 var workloads = []workload{
 	{name: "backlog", systems: queues, run: backlog, singlePass: true, metrics: []metric{
 		{"Backlog: application memory", "MB"}, {"Backlog: memory with server", "MB"}, {"Backlog: application restart", "ms"},
@@ -62,7 +63,6 @@ type benchmarkRun struct {
 
 func (t *benchmarkRun) count() { t.executed.Add(1) }
 
-// verify checks the number of handler calls.
 func (t *benchmarkRun) verify(want int64) error {
 	if got := t.executed.Load(); got != want {
 		return fmt.Errorf("%d jobs or steps executed, want %d", got, want)
@@ -217,7 +217,6 @@ func afterWarmUp(pass func(time.Duration) error) error {
 	return pass(*duration)
 }
 
-// repeat calls f in a loop on n goroutines, until d has passed or a call fails.
 func repeat(ctx context.Context, n int, d time.Duration, f func() error) error {
 	end := time.Now().Add(d)
 	g, ctx := errgroup.WithContext(ctx)
@@ -234,7 +233,6 @@ func repeat(ctx context.Context, n int, d time.Duration, f func() error) error {
 	return g.Wait()
 }
 
-// poll calls done until it reports true or fails.
 func poll(ctx context.Context, done func() (bool, error)) error {
 	for {
 		if ok, err := done(); ok || err != nil {

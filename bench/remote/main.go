@@ -143,8 +143,8 @@ func profile(file string) (stop func(), err error) {
 	return func() { pprof.StopCPUProfile(); f.Close() }, nil
 }
 
-// pass executes n runs, prints the results with the label "by", and returns the
-// runs per second. It calls workerCPU to read the worker process's CPU time.
+// pass executes n runs, prints the results, and returns the runs per second.
+// by labels the output. workerCPU reads the worker process's CPU time.
 func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerCPU func() (time.Duration, error)) (rate float64, err error) {
 	calls := make([]scheduler.Call, 1000)
 	for i := range calls {
@@ -180,7 +180,7 @@ func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerC
 	return rate, nil
 }
 
-// lateness measures the start lateness of timed runs on the worker.
+// lateness measures how long after their due time runs start on a remote worker.
 func lateness(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
 		w, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"a"}})
@@ -279,7 +279,7 @@ func kill(ctx context.Context, p *program.BenchmarkConfig, again bool) (took tim
 	})
 }
 
-// idlers measures the cost of idle workers.
+// idlers measures an idle worker's memory, and the node's CPU use with many of them.
 func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 	return serve(ctx, p, func(s *scheduler.Scheduler, address string) error {
 		one, err := spawn(ctx, workerProcessConfig{Address: address, Names: []string{"one"}})

@@ -59,11 +59,9 @@ func (k taskWorkload[In]) handler(done *cpuSampler) scheduler.Option {
 	})
 }
 
-// readEvery is the number of runs between CPU samples. Contention only adds cost,
-// so the 20th percentile is the most stable statistic.
+// readEvery is the number of runs between CPU samples.
 const readEvery = 40_000
 
-// cpuSampler counts executed runs and samples their CPU cost.
 type cpuSampler struct {
 	executed atomic.Int64
 
@@ -78,7 +76,6 @@ func (w *cpuSampler) begin() {
 	w.last = conditions.CPU()
 }
 
-// add counts an executed run and samples CPU time every readEvery runs.
 func (w *cpuSampler) add() {
 	if w.executed.Add(1)%readEvery != 0 {
 		return
@@ -90,7 +87,8 @@ func (w *cpuSampler) add() {
 	w.last = now
 }
 
-// String returns the 20th percentile of the CPU samples, or "" if there are none.
+// String reports the 20th percentile of CPU µs per run, or "" without samples. A low
+// percentile is the most stable, because contention only adds cost.
 func (w *cpuSampler) String() string {
 	w.mu.Lock()
 	defer w.mu.Unlock()

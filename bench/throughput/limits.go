@@ -32,7 +32,7 @@ type queueLimitConfig struct {
 
 const manyKeys = 100_000
 
-// debouncedCalls selects keys in turn, so that as few calls as possible are merged.
+// debouncedCalls rotates through the debounce keys, so that few enqueues are merged.
 var debouncedCalls atomic.Int64
 
 var limits = map[string]queueLimitConfig{
@@ -73,7 +73,6 @@ func (l queueLimitConfig) options() []scheduler.Option {
 	return opts
 }
 
-// tenant returns an option that picks a random tenant, or nil if none are used.
 func (l queueLimitConfig) tenant() scheduler.RunOption {
 	if l.tenants == 0 {
 		return nil

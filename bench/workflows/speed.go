@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// fan measures concurrent fan-out and join workflows, compared with plain runs.
+// fan compares the throughput of fan-out/join workflows with that of independent runs.
 func fan(ctx context.Context, p *program.BenchmarkConfig) error {
 	flows, steps := program.Pick(p, 1000, 20), 100
 	gather := scheduler.NewTask[int, int]("gather")
@@ -146,7 +146,7 @@ func chain(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// inlineSteps measures sequential inline steps in many concurrent handlers.
+// inlineSteps measures [scheduler.Step] calls per second in many concurrent handlers.
 func inlineSteps(ctx context.Context, p *program.BenchmarkConfig) error {
 	const handlers = 256
 	each := program.Pick(p, 400, 10)

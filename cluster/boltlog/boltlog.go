@@ -21,7 +21,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 )
 
-// File names of this store and of the default one.
+// Paths in the data directory of this bbolt log and of the default log, seglog.
 const (
 	fileName    = "raft.db"
 	segmentsDir = "log"
@@ -72,9 +72,8 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// openChecked opens, locks and validates a bbolt file. A file that bbolt would roll
-// back by one transaction is rejected as corrupt, because that transaction may have
-// been acknowledged.
+// openChecked opens, locks and validates a bbolt file. If bbolt would discard the
+// last transaction, which may have been acknowledged, the file is rejected as corrupt.
 func openChecked(path string, flag int, perm os.FileMode) (*os.File, error) {
 	f, err := os.OpenFile(path, flag, perm)
 	if err != nil {

@@ -50,7 +50,8 @@ func (l *Log) DeleteRange(lo, hi uint64) error {
 	return l.deleteTail(lo - 1)
 }
 
-// deleteHead deletes the entries before first, which must exist. The caller holds deleteMu.
+// deleteHead deletes the entries before index first, which must be in the log.
+// The caller holds deleteMu.
 func (l *Log) deleteHead(first uint64) error {
 	l.mu.RLock()
 	count := 0
@@ -75,8 +76,8 @@ func (l *Log) deleteHead(first uint64) error {
 	return l.unlink(dropped)
 }
 
-// deleteTail deletes the entries after last, which must exist. The caller holds
-// deleteMu and writeMu.
+// deleteTail deletes the entries after index last, which must be in the log. The
+// caller holds deleteMu and writeMu.
 func (l *Log) deleteTail(last uint64) error {
 	l.mu.RLock()
 	keep := len(l.segments)

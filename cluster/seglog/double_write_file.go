@@ -9,9 +9,9 @@ import (
 
 // doubleWriteFile stores two copies (slots) of one value, written and synced in
 // turn. A torn write leaves the other copy intact, and an acknowledged value
-// survives corruption of either.
+// survives corruption of either. Each slot has this layout, with sizes in bytes:
 //
-//	slot, twice:  magic 8 | version 4 | length 4 | sequence 8 | CRC32C of all the rest 4 | value
+//	magic 8 | version 4 | length 4 | sequence 8 | CRC32C of the other fields 4 | value
 type doubleWriteFile struct {
 	name string
 	f    fileHandle

@@ -39,8 +39,8 @@ const maxEntryOverhead = 2 + 5*binary.MaxVarintLen64
 
 var errMalformedEntry = errors.New("malformed log entry")
 
-// decodeEntry decodes the first Raft log entry of b into l and returns the rest. l
-// aliases b, its time is in UTC, and empty slices are nil.
+// decodeEntry decodes the first Raft log entry of b into l and returns the rest of b.
+// The slices in l alias b, or are nil if empty. l.AppendedAt is in UTC.
 func decodeEntry(b []byte, index uint64, l *raft.Log) ([]byte, error) {
 	r := byteReader{b: b}
 	*l = raft.Log{Index: index, Type: raft.LogType(r.byte())}

@@ -6,15 +6,15 @@ import (
 	"hash/crc32"
 )
 
-// A batchFrame holds one StoreLogs call: a 32-byte header, the entries, and zero padding
-// to a multiple of 32. A header thus never spans sectors, so a torn write leaves it
-// complete or zero.
+// A batchFrame holds one StoreLogs call: a 32-byte header, the entries, and zero
+// padding to a multiple of 32. A header thus never spans disk sectors, so a torn
+// write leaves it complete or all zero. Its fields, with sizes in bytes, are:
 //
-//	CRC32C of the rest of the header, seeded with salt and offset 4 | CRC32C of the entries 4 | their length 4 |
-//	their count 4 | index of the first 8 | zero sectors 4 | high half of the salt 4
+//	header CRC32C 4 | entries' CRC32C 4 | entries' length 4 | entry count 4 |
+//	first index 8 | count of all-zero sectors 4 | high half of the salt 4
 //
-// The random per-segment salt keeps user data and misplaced writes from passing as
-// a header.
+// The header CRC is seeded with the frame's file offset and a random per-segment
+// salt, so that user data and misplaced writes cannot pass as a header.
 type batchFrame struct {
 	sum         uint32 // checksum of the entries
 	n           uint32 // length of the entries

@@ -48,7 +48,6 @@ var (
 	_ io.Closer              = (*Log)(nil)
 )
 
-// checkWritable returns an error if the log is closed or an earlier write failed.
 func (l *Log) checkWritable() error {
 	if l.closed.Load() {
 		return ErrClosed
@@ -104,9 +103,9 @@ func (l *Log) bounds() (first, last uint64, err error) {
 	return l.first, l.last, nil
 }
 
-// Bytes returns the size of the log's entries. Preallocated and partly deleted
-// segments add at most three segments on disk. Its cost is linear in the number of
-// segments.
+// Bytes returns the size of the log's entries, in time linear in the number of
+// segment files. Disk usage can be up to three segments larger, because of
+// preallocated and partly deleted segments.
 func (l *Log) Bytes() int64 {
 	l.mu.RLock()
 	defer l.mu.RUnlock()
@@ -154,10 +153,10 @@ func (l *Log) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log
 // StoreLogs implements [raft.LogStore]. It blocks until the entries are durable,
 // which may include waiting for a new segment. It does not retain its arguments.
 //
-// It fails with ErrNotNext, ErrTooLarge, ErrPoisoned, ErrClosed or an I/O error.
-// The entries are then unreadable, and can appear after reopening only if the log
-// was poisoned. Lack of space for a new segment does not poison the log, so the
-// call can be retried.
+// It fails with ErrNotNext, ErrTooLarge, ErrPoisoned, ErrClosed or an I/O error,
+// and the entries cannot then be read. A failed write or sync poisons the log: later
+// writes return ErrPoisoned. Only in that case may the entries appear after reopening.
+// Lack of space for a new segment does not poison the log, so the call can be retried.
 func (l *Log) StoreLogs(logs []*raft.Log) error {
 	l.writeMu.Lock()
 	defer l.writeMu.Unlock()

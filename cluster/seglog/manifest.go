@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// manifest lists the log's segments, bounds and stable store values. It is
-// immutable; each commit creates a new one.
+// A manifest records the log's segment files, its index bounds and Raft's stable
+// store values. It is immutable; each update creates a new one.
 type manifest struct {
 	first    uint64            // earlier entries are deleted; 0 if none are
 	minLast  uint64            // an acknowledged index; a log that ends earlier is corrupt
@@ -45,7 +45,7 @@ func (m *manifest) truncateSegment(id, last uint64) {
 
 // encode returns a deterministic encoding in which all numbers are uvarints.
 //
-//	first | floor | next | count (id | limit)… | count (length key | length value)…
+//	first | minLast | nextID | count (id | limit)… | count (length key | length value)…
 func (m *manifest) encode() []byte {
 	var b []byte
 	for _, n := range []uint64{m.first, m.minLast, m.nextID, uint64(len(m.segments))} {

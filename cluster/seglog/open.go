@@ -177,7 +177,8 @@ func (l *Log) appendSegment(s *segment) {
 	l.last = s.last()
 }
 
-// recoverTail checks the log's bounds against the manifest and repairs its end.
+// recoverTail returns a CorruptError if entries that the manifest requires are missing.
+// Otherwise it repairs any write that a crash interrupted at the end of the log.
 func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 	current := l.meta.current.Load()
 	if current.first != 0 && l.first > current.first {
@@ -209,7 +210,6 @@ func (l *Log) recoverTail(tail, torn *segmentScanner) error {
 	return tail.repairTail()
 }
 
-// removeOrphans deletes temporary files and segments absent from the manifest.
 func (l *Log) removeOrphans(names []string) error {
 	removed := false
 	for _, name := range names {

@@ -52,8 +52,7 @@ func (p *segmentPreallocator) start() {
 	p.done.Go(p.run)
 }
 
-// stop ends the goroutine and closes the spare segments, which stay on disk for the
-// next Open.
+// stop ends preallocation and closes the unused segments. The next Open reuses them.
 func (p *segmentPreallocator) stop() error {
 	close(p.quit)
 	p.done.Wait()
@@ -174,9 +173,9 @@ func (p *segmentPreallocator) create(size int64) (*segment, error) {
 	return s, nil
 }
 
-// Each sync delays appends, so segments are filled in small steps with pauses.
-// While an append is waiting for the segment, the rest is allocated without being
-// written or, if that fails, filled in larger steps without pauses.
+// Syncing a new segment file delays appends, so it is zero-filled in small steps with
+// pauses. If an append is waiting for the file, the remaining space is only reserved.
+// If reserving fails, the space is filled in larger steps without pauses.
 const (
 	fillStep        = 256 << 10
 	urgentFillStep  = 1 << 20

@@ -25,9 +25,9 @@ func (sc *segmentScanner) corrupt(off int64, format string, args ...any) error {
 	return &CorruptError{sc.seg.name, off, fmt.Sprintf(format, args...)}
 }
 
-// load reads the segment into buf, growing it if needed, scans it and returns the
-// buffer. It first checks for an empty segment with small reads, which avoids the
-// page faults of a full-size buffer.
+// load reads the segment file into buf, indexes its entries and returns the buffer,
+// grown if needed. An empty segment is detected first, with small reads, to avoid
+// the page faults of a full-size buffer.
 func (sc *segmentScanner) load(buf []byte) ([]byte, error) {
 	buf, err := sc.mem.ensureCapacity(buf, windowSize)
 	if err != nil {
@@ -55,7 +55,6 @@ const windowSize = 256 << 10
 // Go heap would permanently grow it by 128 MiB or more.
 type scanBuffers [][]byte
 
-// ensureCapacity returns b, or a new buffer if its capacity is below n.
 func (seg *scanBuffers) ensureCapacity(b []byte, n int64) ([]byte, error) {
 	if int64(cap(b)) >= n {
 		return b, nil
@@ -209,8 +208,8 @@ func (sc *segmentScanner) frameAfter(off int64) (int64, bool) {
 	return 0, false
 }
 
-// repairTail zeroes a torn write. It also rewrites the last batch of entries, which
-// may exist only in the page cache if its sync failed.
+// repairTail zeroes a torn write at the end of the segment file. It also rewrites the
+// last complete batch, which may exist only in the page cache if its sync failed.
 func (sc *segmentScanner) repairTail() error {
 	if sc.torn {
 		end := sc.seg.size

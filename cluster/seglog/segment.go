@@ -31,7 +31,6 @@ type segment struct {
 	locations []entryLocation
 }
 
-// entryLocation locates a log entry within a segment file.
 type entryLocation struct {
 	off uint32
 	n   uint32

@@ -22,7 +22,7 @@ type jsonSchema struct {
 	Values     *jsonSchema           `json:"additionalProperties"`
 }
 
-// UnmarshalJSON also accepts the boolean schemas, which carry no type.
+// UnmarshalJSON decodes a schema. The schemas true and false leave s unchanged.
 func (s *jsonSchema) UnmarshalJSON(data []byte) error {
 	if text := string(data); text == "true" || text == "false" {
 		return nil
@@ -59,7 +59,7 @@ func (s *jsonSchema) typeScript(indent string) string {
 	return "unknown"
 }
 
-// union returns the alternatives of s, or nil if it has a single type.
+// union returns the members of the TypeScript union for s, or nil if s is not a union.
 func (s *jsonSchema) union(indent string) (members []string) {
 	for _, value := range s.Enum {
 		members = append(members, string(value))
@@ -91,7 +91,6 @@ func (s *jsonSchema) object(indent string) string {
 	return "{\n" + b.String() + indent + "}"
 }
 
-// generateTypes returns the contents of src/types.ts.
 func generateTypes() ([]byte, error) {
 	data, err := os.ReadFile(filepath.Join(dist, "openapi.json"))
 	if err != nil {

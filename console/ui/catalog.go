@@ -24,8 +24,8 @@ type catalogMessage struct {
 // formatVerb matches a printf verb and captures its argument index and letter.
 var formatVerb = regexp.MustCompile(`%(?:\[(\d)\])?(?:\.\d)?([a-z%])`)
 
-// verbPatterns holds the text that each verb can produce. Free text stops at
-// "; ", which separates messages.
+// verbPatterns maps each printf verb to a regular expression for its output. The one
+// for %s stops at "; ", which separates joined messages.
 var verbPatterns = map[string]string{
 	"c": `.`,
 	"d": `-?\d+`,
@@ -113,7 +113,6 @@ func (m catalogMessage) pattern() string {
 	return "^" + strings.ReplaceAll(b.String(), "/", `\/`) + "$"
 }
 
-// generateMessages returns the contents of src/messages_gen.ts.
 func generateMessages() ([]byte, error) {
 	all, err := loadCatalog()
 	if err != nil {

@@ -26,7 +26,6 @@ const dist = "../dist"
 // console loads within a second on a mobile connection.
 const maxBytes = 150 << 10
 
-// generators maps each generated source file to the function that produces it.
 var generators = map[string]func() ([]byte, error){
 	"src/messages_gen.ts": generateMessages,
 	"src/stored_gen.ts":   generateDisplayForms,
@@ -112,9 +111,9 @@ func build() error {
 
 var labelKey = regexp.MustCompile(`(?m)^  (?:'((?:[^'\\]|\\.)*)'|(\w+)): '`)
 
-// hashLabelKeys replaces the English keys of zh.ts with their FNV-1a hashes,
-// which keeps a second copy of every label out of the Chinese bundle. Function
-// chinese in translate.ts computes the same hash.
+// hashLabelKeys shrinks the Chinese translation bundle by replacing its keys, the
+// English labels in zh.ts, with FNV-1a hashes. The chinese function in translate.ts
+// must compute the same hash.
 func hashLabelKeys(build api.PluginBuild) {
 	build.OnLoad(api.OnLoadOptions{Filter: `/zh\.ts$`}, func(file api.OnLoadArgs) (api.OnLoadResult, error) {
 		b, err := os.ReadFile(file.Path)

@@ -23,7 +23,6 @@ type AST struct {
 	Both bool // the weekday field starts with +, so both day fields must match
 }
 
-// fields yields the fields that are present, in expression order.
 func (a *AST) fields() iter.Seq2[Field, Node] {
 	return func(yield func(Field, Node) bool) {
 		for i, n := range [...]Node{a.Second, a.Minute, a.Hour, a.DayOfMonth, a.Month, a.DayOfWeek, a.Year} {

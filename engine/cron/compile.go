@@ -85,7 +85,8 @@ func (dm *dayMatcher) addWeekdays(n Node, key string) {
 	}
 }
 
-// forEachValue calls yield with each value of a cron list element without L, W or #.
+// forEachValue calls yield with each value that n matches in cron field f. n must not
+// be a list or use the L, W or # modifiers. key is hashed to choose the value of H.
 func forEachValue(n Node, f Field, key string, yield func(int)) {
 	lo, hi := f.bounds()
 

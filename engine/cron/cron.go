@@ -106,8 +106,8 @@ func (e *Expr) Location() *time.Location { return e.zone.loc }
 // Source returns the original text of the expression.
 func (e *Expr) Source() string { return e.src }
 
-// Options returns the parse options with the dialect version pinned.
-// Options().Parse(Source()) yields the same schedule, even in later releases.
+// Options returns the parse options, including the exact version of the cron dialect.
+// Options().Parse(Source()) therefore yields the same schedule even in later releases.
 func (e *Expr) Options() Options { return e.opts }
 
 // AST returns the syntax tree. To save memory, an Expr does not retain it, so each
@@ -120,7 +120,6 @@ func (e *Expr) AST() AST {
 	return ast
 }
 
-// toTime converts Unix seconds to the expression's zone, or to the zero Time if !ok.
 func (e *Expr) toTime(unix int64, ok bool) time.Time {
 	if !ok {
 		return time.Time{}

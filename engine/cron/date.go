@@ -18,7 +18,6 @@ var monthStart = [2][14]uint16{
 	{0, 0, 31, 60, 91, 121, 152, 182, 213, 244, 274, 305, 335, 366},
 }
 
-// leapDays returns 1 for leap years and 0 for others.
 func leapDays(y int) int {
 	if y%4 == 0 && (y%100 != 0 || y%400 == 0) {
 		return 1
@@ -26,7 +25,7 @@ func leapDays(y int) int {
 	return 0
 }
 
-// yearStart returns January 1 in days since the epoch.
+// yearStart returns the number of days from the Unix epoch to January 1 of year y.
 func yearStart(y int) int {
 	p := y - 1
 	return 365*(y-minYear) + p/4 - p/100 + p/400 - 477

@@ -109,8 +109,7 @@ func weekdaysToDays(dow uint8, first int) uint32 {
 	return uint32(uint64(dow)*weeks>>first) << 1
 }
 
-// matchesEveryMonth reports whether every month has a matching day. It may return
-// false negatives.
+// matchesEveryMonth returns true only if every month is sure to have a matching day.
 func (dm *dayMatcher) matchesEveryMonth() bool {
 	const inEveryMonth = 1<<29 - 2 // days 1 to 28
 	dom := dm.anyDOM || dm.dom&inEveryMonth != 0 || dm.last&(1<<28-1) != 0 ||

@@ -26,8 +26,8 @@ func (l Lang) Duration(d time.Duration) string {
 	return englishDescriber{}.duration(d)
 }
 
-// Describe returns a human-readable description: "at 09:00 on weekdays", "工作日
-// 09:00". H appears as its resolved value. Unknown languages fall back to English.
+// Describe returns a description such as "at 09:00 on weekdays" or "工作日 09:00". A hashed
+// field (H) appears as the value chosen for it. Unknown languages fall back to English.
 func (e *Expr) Describe(lang Lang) string {
 	var describer interface {
 		interval(every string) string
@@ -68,8 +68,8 @@ func evenlySpaced(mask uint64, size int) (start, step int, ok bool) {
 	return start, step, start < step
 }
 
-// contiguous reports whether mask is a single range, possibly wrapping, in a field
-// of size values.
+// contiguous reports whether the set bits of mask form one range, and returns its ends.
+// The range may wrap from bit size-1 to bit 0, like Friday to Monday.
 func contiguous(mask uint64, size int) (from, to int, ok bool) {
 	all := uint64(1)<<size - 1
 	rotated := (mask<<1 | mask>>(size-1)) & all
@@ -89,7 +89,6 @@ const (
 	weekend     = 1<<time.Saturday | 1<<time.Sunday
 )
 
-// timeDescriptionStyle selects how a description words the times of day.
 type timeDescriptionStyle uint8
 
 const (
@@ -142,7 +141,7 @@ func (tm *timeMatcher) times() []string {
 	return ts
 }
 
-// yearRanges returns the years as ranges and single years; nil if there is no restriction.
+// yearRanges formats the matching years, as in "2026" or "2028–2030"; nil if all match.
 func (tm *timeMatcher) yearRanges() []string {
 	var ys []string
 	for y := minYear; y <= maxYear; y++ {

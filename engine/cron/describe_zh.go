@@ -92,7 +92,8 @@ func (zh chineseDescriber) secondsOrMinutes(mask uint64, unit, name string) stri
 	}
 }
 
-// perHour returns the "every hour" prefix for unevenly spaced minutes.
+// perHour returns "每小时" (every hour) if all hours match and the minutes are unevenly
+// spaced. Otherwise it returns "".
 func (zh chineseDescriber) perHour(tm *timeMatcher) string {
 	if _, _, even := evenlySpaced(tm.minute, 60); even || tm.hour != allHours {
 		return ""
@@ -234,7 +235,7 @@ func (zh chineseDescriber) nthWeekdays(s *dayMatcher) []string {
 	return parts
 }
 
-// numerals returns the Chinese weekday numerals, Monday first.
+// numerals returns the Chinese numerals of the weekdays in the mask dow, Monday first.
 func (zh chineseDescriber) numerals(dow uint8) []string {
 	var ds []string
 	names := [...]string{"一", "二", "三", "四", "五", "六", "日"}

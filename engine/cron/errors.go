@@ -85,7 +85,8 @@ type SyntaxError struct {
 	Hint  string // suggested fix, if any
 }
 
-// Error returns `cron: parse "0 25 * * *": hour at offset 2: 25 is outside 0-23`, and the hint.
+// Error returns a message such as `cron: parse "0 25 * * *": hour at offset 2: 25 is
+// outside 0-23`, followed by Hint if it is set.
 func (e *SyntaxError) Error() string {
 	s := fmt.Sprintf("cron: parse %q: %s at offset %d: %s", e.Expr, e.Field.displayName(), e.Pos, e.Msg)
 	if e.Hint != "" {
@@ -105,7 +106,8 @@ type ZoneError struct {
 	Hint string // suggested fix, if any
 }
 
-// Error returns `cron: zone "Mars/Olympus": unknown zone`, and the hint.
+// Error returns a message such as `cron: zone "Mars/Olympus": unknown zone`, followed
+// by Hint if it is set.
 func (e *ZoneError) Error() string {
 	s := fmt.Sprintf("cron: zone %q: %s", e.Zone, e.Msg)
 	if e.Hint != "" {
@@ -124,7 +126,7 @@ type OptionError struct {
 	Msg    string
 }
 
-// Error returns `cron: option dialect: unknown flags 0x8000`.
+// Error returns a message such as `cron: option dialect: unknown flags 0x8000`.
 func (e *OptionError) Error() string { return "cron: option " + e.Option + ": " + e.Msg }
 
 // Unwrap returns ErrOption.

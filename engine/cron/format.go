@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// String returns the canonical form: single spaces, no leading zeros, named
-// weekdays and one spelling of L and #. Parsing it with the same options yields the
-// same schedule and the same string.
+// String returns the expression in canonical form: single spaces, no leading zeros,
+// weekday names, and a uniform spelling of the L (last) and # (nth weekday) modifiers.
+// Parsing the result with the same options yields the same schedule and string.
 func (e *Expr) String() string {
 	a := e.AST()
 	return a.format(e.opts.Dialect)
@@ -102,7 +102,6 @@ func (p *exprPrinter) writeNode(n Node) {
 	}
 }
 
-// writeValue writes one number of a cron field, or its name if it is a weekday.
 func (p *exprPrinter) writeValue(n int) {
 	if p.field == FieldDayOfWeek {
 		p.write(dayName(time.Weekday(n % 7)))

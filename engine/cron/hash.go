@@ -1,8 +1,8 @@
 package cron
 
-// hashValue derives the value of H, in [0, n), from the hash key and cron field. It
-// is part of dialect version 1 and must never change. It uses 64-bit FNV-1a,
-// followed by the MurmurHash3 finalizer to mix the low bits.
+// hashValue picks the value in [0, n) that H stands for in a cron field, by hashing
+// the key and the field's name (64-bit FNV-1a, then the MurmurHash3 finalizer to
+// mix the low bits). It must never change: it is part of dialect version 1.
 func hashValue(key string, f Field, n int) int {
 	const offset, prime = 14695981039346656037, 1099511628211
 	h := uint64(offset)

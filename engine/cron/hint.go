@@ -71,7 +71,6 @@ func durationHint(arg string) string {
 	return message.HintDuration
 }
 
-// charHint suggests an ASCII replacement for c.
 func charHint(c rune) string {
 	switch {
 	case c == '"' || c == '\'' || c == '`' || c == '“' || c == '”':

@@ -13,7 +13,6 @@ import (
 
 const awsPrefix = "cron("
 
-// cutAWSWrapper returns the text inside cron(...), and whether it was wrapped.
 func cutAWSWrapper(text string) (inner string, ok bool) {
 	inner, opened := strings.CutPrefix(text, awsPrefix)
 	inner, closed := strings.CutSuffix(strings.TrimRight(inner, " \t"), ")")
@@ -68,7 +67,7 @@ func (p *parser) explainForeignSyntax(pos int) {
 
 const crontabFields = 5
 
-// endsWithCommand reports whether fields are a whole crontab line.
+// endsWithCommand reports whether fields are a cron expression plus a shell command.
 func endsWithCommand(fields []string) bool {
 	if len(fields) <= crontabFields || !commandStart.MatchString(strings.Join(fields[crontabFields:], " ")) {
 		return false

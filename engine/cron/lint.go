@@ -58,7 +58,7 @@ type Finding struct {
 	Times    []time.Time `json:"times,omitempty"` // affected instants, if any, in the expression's zone
 }
 
-// String returns "warning: either-day: ...".
+// String formats f as "severity: rule: text".
 func (f Finding) String() string { return fmt.Sprintf("%s: %s: %s", f.Severity, f.Rule, f.Text) }
 
 // Lint reports likely mistakes in a valid expression, and the effects of DST

@@ -9,7 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// checkDayFields warns that two restricted day fields are ORed.
+// checkDayFields warns that if both day of month and day of week are restricted, a
+// date needs to match only one of them.
 func (l *linter) checkDayFields() {
 	s := &l.e.matcher.days
 	if s.both || s.anyDOM || s.anyDOW {
@@ -162,7 +163,6 @@ func (l *linter) checkDuplicates(f Field, n Node) {
 	}
 }
 
-// checkSkippedYears flags an expression that does not fire every year.
 func (l *linter) checkSkippedYears() {
 	const nonLeapLayouts = 1<<7 - 1
 	tm := &l.e.matcher

@@ -19,7 +19,7 @@ type timeMatcher struct {
 const allYearLayouts = 1<<14 - 1
 
 // next returns the first matching local time at or after l, or false if there is
-// none in the supported years. Years without a match are skipped in one step.
+// none in the supported years. Both times are local seconds since the epoch.
 func (tm *timeMatcher) next(l int64) (r int64, ok bool) {
 	l = max(l, 0)
 	if l >= localEnd {
@@ -79,8 +79,8 @@ func (tm *timeMatcher) yearInfo(y int) (start, lp int, ok bool) {
 	return start, lp, tm.hasYear(y) && tm.yearLayouts>>(lp*7+weekday(start))&1 != 0
 }
 
-// nextDay returns the first matching day on or after the date. d may be past the
-// end of the month.
+// nextDay returns the first matching day on or after y-m-d, in days since the
+// epoch. d may be past the end of the month.
 func (tm *timeMatcher) nextDay(y, m, d int) (day int, ok bool) {
 	from := ^uint64(0) << d
 	for ; y <= maxYear; y, m, from = y+1, 1, ^uint64(0) {
@@ -107,7 +107,8 @@ func (tm *timeMatcher) nextDay(y, m, d int) (day int, ok bool) {
 	return 0, false
 }
 
-// prevDay returns the last matching day on or before the date. d may be zero.
+// prevDay returns the last matching day on or before y-m-d, in days since the
+// epoch. If d is zero, the search starts in the previous month.
 func (tm *timeMatcher) prevDay(y, m, d int) (day int, ok bool) {
 	upTo := uint64(1)<<(d+1) - 1
 	for ; y >= minYear; y, m, upTo = y-1, 12, ^uint64(0) {
@@ -135,8 +136,8 @@ func (tm *timeMatcher) prevDay(y, m, d int) (day int, ok bool) {
 	return 0, false
 }
 
-// nextTimeOfDay returns the first matching second of the day at or after clock. There
-// must be one.
+// nextTimeOfDay returns the first matching time at or after clock, in seconds since
+// midnight. The caller must ensure that one exists.
 func (tm *timeMatcher) nextTimeOfDay(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 
@@ -157,8 +158,8 @@ func (tm *timeMatcher) nextTimeOfDay(clock int) int {
 	return h*3600 + bits.TrailingZeros64(tm.minute)*60 + bits.TrailingZeros64(tm.second)
 }
 
-// prevTimeOfDay returns the last matching second of the day at or before clock. There
-// must be one.
+// prevTimeOfDay returns the last matching time at or before clock, in seconds since
+// midnight. The caller must ensure that one exists.
 func (tm *timeMatcher) prevTimeOfDay(clock int) int {
 	h, m, s := clock/3600, clock/60%60, clock%60
 

@@ -146,11 +146,11 @@ func (d Dialect) String() string {
 	return fmt.Sprintf("v%d %s", d.Version(), strings.Join(names, "|"))
 }
 
-// DSTPolicy controls local times that a UTC offset change skips (a gap) or repeats
-// (an overlap).
+// DSTPolicy specifies how a schedule treats local times that a UTC offset change
+// skips or repeats.
 //
 // It applies only to fixed times of day. An expression whose minute or hour field
-// is * or */n always fires in both passes of an overlap, and never for a gap.
+// is * or */n always fires twice for a repeated time, and never for a skipped one.
 type DSTPolicy uint8
 
 // DST policies. The values are persisted and must not change.
@@ -205,8 +205,8 @@ func WithDialect(d Dialect) Option { return func(o *Options) { o.Dialect = d } }
 // WithDST sets the daylight saving time policy; the default is RunOnce.
 func WithDST(p DSTPolicy) Option { return func(o *Options) { o.DST = p } }
 
-// WithHashKey sets the string that is hashed to pick the value of H in an
-// expression. Without it, H is an error.
+// WithHashKey sets the string that is hashed to pick a fixed value for H, as in
+// "H 9 * * *". Without a key, an expression that uses H is an error.
 func WithHashKey(key string) Option { return func(o *Options) { o.HashKey = key } }
 
 func (o Options) validate() error {

@@ -34,8 +34,8 @@ func parse(expr string, o Options) (ast AST, z *zoneOffsetTable, err error) {
 	return ast, p.zone, nil
 }
 
-// checkCanonicalLength ensures that the output of String can be parsed again. It
-// may be longer than the source, because weekday numbers become names.
+// checkCanonicalLength fails if the expression's String form would exceed MaxLength
+// and so could not be parsed again. Weekday numbers become longer names in that form.
 func (p *parser) checkCanonicalLength(ast *AST) bool {
 	if len(p.expr) < MaxLength/3 { // names at most double the length, plus a few bytes
 		return true
@@ -47,7 +47,6 @@ func (p *parser) checkCanonicalLength(ast *AST) bool {
 	return true
 }
 
-// fail records the first error and returns false.
 func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	if p.err == nil {
 		p.err = &SyntaxError{Expr: p.expr, Field: p.field, Pos: pos, Kind: kind, Msg: msg, Hint: hint}
@@ -55,7 +54,6 @@ func (p *parser) fail(kind Kind, pos int, msg, hint string) bool {
 	return false
 }
 
-// parseExpression parses an optional TZ= prefix, followed by a macro or fields.
 func (p *parser) parseExpression(ast *AST) bool {
 	pos, ok := p.parseZonePrefix(ast, p.skipBlanks(0))
 	if !ok {
@@ -78,9 +76,9 @@ func (p *parser) parseExpression(ast *AST) bool {
 	return true
 }
 
-// parseZonePrefix parses an optional TZ= or CRON_TZ= prefix and returns the offset after it.
-// It loads the zone before the fields are parsed. A missing space, as in "TZ=UTC0 9
-// * * *", is then reported as a bad zone name rather than a missing field.
+// parseZonePrefix parses an optional TZ= or CRON_TZ= prefix and returns where it
+// ends. It loads the zone right away, so that the typo "TZ=UTC0 9 * * *" is reported
+// as a bad zone name rather than a missing field.
 func (p *parser) parseZonePrefix(ast *AST, pos int) (end int, ok bool) {
 	rest := p.expr[pos:]
 	if !strings.HasPrefix(rest, "TZ=") && !strings.HasPrefix(rest, "CRON_TZ=") {
@@ -165,7 +163,8 @@ func (p *parser) parseFields(ast *AST, pos int) bool {
 	return ok && p.checkQuestionMarks(ast, in[4].pos)
 }
 
-// parseWeekdayField parses the weekday field and its optional + prefix.
+// parseWeekdayField parses the weekday field. A + prefix means that a date must
+// match both the weekday and the day of month.
 func (p *parser) parseWeekdayField(tok token, ast *AST) bool {
 	if len(tok.text) > 1 && tok.text[0] == '+' {
 		ast.Both = true

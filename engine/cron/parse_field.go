@@ -88,7 +88,6 @@ func (p *parser) checkChars(tok token) bool {
 	return true
 }
 
-// parseItem parses one comma-separated element of a field.
 func (p *parser) parseItem(tok token, inList bool) (Node, bool) {
 	if tok.text == "" {
 		return nil, p.fail(KindShape, tok.pos, message.CronEmptyItem, message.HintExtraComma)

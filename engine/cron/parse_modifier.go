@@ -22,7 +22,8 @@ func (p *parser) rejectModifiers(tok token) (handled, ok bool) {
 	return true, p.fail(KindBadModifier, tok.pos+len(tok.text)-1, fmt.Sprintf(message.CronModifierField, end), "")
 }
 
-// parseDayModifier parses the day-of-month forms L, L-n, LW, L-nW and nW.
+// parseDayModifier parses the day-of-month forms L (last day), L-n, LW, L-nW and nW
+// (weekday nearest day n). handled is false if tok has none of these forms.
 func (p *parser) parseDayModifier(tok token, inList bool) (n Node, handled, ok bool) {
 	body, nearest := strings.CutSuffix(tok.text, "W")
 	before, fromEnd := strings.CutPrefix(body, "L-")
@@ -55,7 +56,8 @@ func (p *parser) parseDayModifier(tok token, inList bool) (n Node, handled, ok b
 	return NearestWeekday{Day: v}, true, ok
 }
 
-// parseLastDay parses the end-of-month forms L-n, LW and L-nW.
+// parseLastDay parses L-n (n days before the month's last day), and LW and L-nW
+// (the weekday nearest to L or L-n).
 func (p *parser) parseLastDay(tok token, before string, noOffset, nearest bool) (Node, bool) {
 	if !p.dialect.Has(Ext) {
 		return nil, p.fail(KindBadModifier, tok.pos, fmt.Sprintf(message.CronRequiresExt, tok.text), "")
@@ -79,7 +81,8 @@ func (p *parser) parseLastDay(tok token, before string, noOffset, nearest bool) 
 	return Last{Before: v}, true
 }
 
-// parseWeekdayModifier parses the weekday forms day#n, day#L, dayL and Quartz's bare L.
+// parseWeekdayModifier parses forms such as FRI#2 (second Friday), FRI#L or 5L (last
+// Friday), and Quartz's bare L (Saturday). handled is false for any other form.
 func (p *parser) parseWeekdayModifier(tok token, inList bool) (n Node, handled, ok bool) {
 	day, nth, hasNth := strings.Cut(tok.text, "#")
 	if hasNth {

@@ -24,7 +24,7 @@ func parseDigits(s string) (n int, digits bool) {
 	return n, s != ""
 }
 
-// parseValue parses and range-checks a number or name. Weekdays are returned as 0 to 7.
+// parseValue parses and range-checks a number or name. Sunday is returned as 0 or 7.
 func (p *parser) parseValue(tok token) (int, bool) {
 	if n, digits := parseDigits(tok.text); digits {
 		return p.checkRange(tok, n)

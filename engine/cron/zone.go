@@ -40,7 +40,6 @@ const (
 	distantFuture = math.MaxInt64 / 4
 )
 
-// periodAt returns the index of the UTC offset period that contains Unix time t.
 func (z *zoneOffsetTable) periodAt(t int64) int {
 	lo, hi := 0, len(z.periods)
 	for hi-lo > 1 {
@@ -154,7 +153,7 @@ var (
 	zoneCache sync.Map // name → *zoneOffsetTable
 )
 
-// loadZone returns the named zone, or a *ZoneError with the given position.
+// loadZone returns the named zone, or a *ZoneError whose Pos is pos.
 func loadZone(name string, pos int) (*zoneOffsetTable, error) {
 	if name == "" || name == "UTC" {
 		return utc, nil

@@ -77,7 +77,6 @@ func (sup *nodeSupervisor) running(id string) bool {
 	}
 }
 
-// start re-executes this program as a node.
 func (sup *nodeSupervisor) start(id string) error {
 	if sup.running(id) {
 		return fmt.Errorf("node %s is already running", id)
@@ -124,7 +123,6 @@ func (sup *nodeSupervisor) start(id string) error {
 	return nil
 }
 
-// do executes a user command, such as "kill a".
 func (sup *nodeSupervisor) do(text string) error {
 	words := strings.Fields(text)
 	if len(words) == 0 {
@@ -160,8 +158,7 @@ func (sup *nodeSupervisor) do(text string) error {
 }
 
 // await waits up to a minute for a node to print a line that starts with word, and
-// returns that node's ID. If the "by" argument is not empty, only the node with
-// that ID counts.
+// returns that node's ID. A nonempty "by" restricts it to the node with that ID.
 func (sup *nodeSupervisor) await(ctx context.Context, word, by string) (id string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -177,7 +174,7 @@ func (sup *nodeSupervisor) await(ctx context.Context, word, by string) (id strin
 	}
 }
 
-// close stops all nodes gracefully, killing them after ten seconds.
+// close stops all nodes gracefully, and kills any that remain after ten seconds.
 func (sup *nodeSupervisor) close() {
 	for _, p := range sup.nodes {
 		_ = p.cmd.Process.Signal(syscall.SIGCONT)

@@ -18,7 +18,6 @@ type workerProcess struct {
 	stdin io.WriteCloser // closing it stops the worker
 }
 
-// do executes a command: kill, stop or start, followed by a worker's name.
 func (sup *workerSupervisor) do(line string) error {
 	do, name, _ := strings.Cut(line, " ")
 	p := sup.workers[name]
@@ -44,7 +43,6 @@ func (sup *workerSupervisor) do(line string) error {
 	return nil
 }
 
-// start re-executes this program as a worker.
 func (sup *workerSupervisor) start(name string) error {
 	cmd := exec.Command(os.Args[0], "-worker", name, "-node", sup.address)
 	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr

@@ -157,8 +157,8 @@ func resize(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// demo kills a worker mid-run. Restarting it under the same name releases its
-// leases immediately.
+// demo kills a worker mid-run and restarts it under the same name, which
+// immediately releases the killed worker's leases.
 func demo(ctx context.Context, s *scheduler.Scheduler, sup *workerSupervisor) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

@@ -47,7 +47,6 @@ func main() {
 	}
 }
 
-// run serves until SIGINT or SIGTERM.
 func run(cfg *config, once bool) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()

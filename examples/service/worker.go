@@ -12,7 +12,6 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// runWorker runs a stateless remote worker until ctx is done.
 func runWorker(ctx context.Context, cfg *config, mux *http.ServeMux, opts []scheduler.Option) error {
 	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token}
 	if cfg.grpc.caFile != "" {

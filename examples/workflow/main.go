@@ -25,7 +25,7 @@ import (
 // Order is the input of the order workflow.
 type Order struct{ Card, Goods string }
 
-// The tasks. Each step is a run of one of them.
+// The example's tasks: its workflows and the steps that they execute.
 var (
 	Pay     = scheduler.NewTask[string, string]("pay")
 	Refund  = scheduler.NewJob[string]("refund")

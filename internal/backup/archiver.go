@@ -103,7 +103,6 @@ func (a *logArchiver) run(ctx context.Context) {
 	}
 }
 
-// recordResult records an archiving attempt's result, and logs failure and recovery.
 func (a *logArchiver) recordResult(ctx context.Context, err error) {
 	if ctx.Err() != nil || errors.Is(err, cluster.ErrClosed) || errors.Is(err, store.ErrClosed) {
 		return
@@ -173,7 +172,8 @@ func (a *logArchiver) lock(ctx context.Context) error {
 	}
 }
 
-// open resumes the existing archive. It reports false until the cluster has an ID.
+// open prepares to append to the existing archive. ready is false if that is not
+// possible yet, as when the cluster has no ID.
 func (a *logArchiver) open() (ready bool, err error) {
 	if a.w != nil {
 		return true, nil
@@ -206,9 +206,10 @@ func (a *logArchiver) open() (ready bool, err error) {
 	return true, nil
 }
 
-// checkContinuity reports whether the log continues the archive. If the last
-// archived entry is missing from the log or differs, the data directory was rolled
-// back manually, and appending would mix two histories.
+// checkContinuity reports whether the Raft log continues where the archive ends. It
+// fails if the log ends before the last archived entry or has a different one there.
+// That indicates a manual rollback of the data directory, and appending would mix
+// two histories.
 func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
 	if w.Last() == 0 {
 		return true, nil
@@ -228,10 +229,8 @@ func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool
 
 // beginSegment starts a new archive file with a snapshot of the state. If
 // contiguous is true, it first extends the previous file up to the snapshot's log
-// index, leaving no gap.
-//
-// Taking a snapshot blocks the node's storage. It is therefore written to the data
-// directory first, in case the archive's disk is slow.
+// index, leaving no gap. The snapshot is staged in the data directory, because
+// taking it blocks the node's storage and the archive's disk may be slow.
 func (a *logArchiver) beginSegment(ctx context.Context, contiguous bool) (err error) {
 	if a.rotateErr != nil && time.Since(a.rotatedAt) < failureBackoff { // back off; the disk is probably still full
 		return a.rotateErr
@@ -305,8 +304,8 @@ func (a *logArchiver) rescan() {
 
 // verify replays a random archive file once a day and compares the result with the
 // next file's snapshot. This detects disk corruption and builds that apply old logs
-// differently. A failure requests a new backup, and that file is checked each day
-// until it is deleted.
+// differently. If a file fails, verify requests a new backup and rechecks the same
+// file daily until it passes or is deleted.
 func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return
@@ -346,8 +345,8 @@ func (a *logArchiver) verify(ctx context.Context) {
 	a.requestBackup()
 }
 
-// status returns the time since which every point can be restored, and a message
-// for each problem with the archive.
+// status returns the start of the unbroken restorable period that extends to the
+// present (zero if there is none), and a message for each problem with the archive.
 func (a *logArchiver) status() (since time.Time, reasons []string) {
 	if failure := a.failure.Load(); failure != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))

@@ -32,8 +32,8 @@ type Status struct {
 }
 
 // runBackups writes periodic backups until ctx is done. A slow backup delays the
-// next. It first waits for log archiving to start, because rolling a backup forward
-// needs every log entry after it.
+// next one. runBackups first waits for log archiving to start, because point-in-time
+// recovery needs every log entry that follows a backup.
 func (s *Service) runBackups(ctx context.Context) {
 	select {
 	case <-s.archiver.started:
@@ -105,9 +105,9 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// mergedWith returns the status to publish after a backup attempt that returned b and
-// err. If the attempt wrote no file, the file name and time are copied from last,
-// the previous status. last is shared, so it is not modified.
+// mergedWith returns the status to publish after a backup attempt that returned b
+// and err. If no file was written, it copies the file name and time from last, the
+// previous status, which is shared and is not modified.
 func (b Status) mergedWith(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time

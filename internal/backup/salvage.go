@@ -11,13 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ScanPayloads searches the local log archive, and the entries that have yet to be
-// archived, for the payloads of runs; see [archive.Archive.ScanPayloads]. Unlike
-// [Service.OpenArchive], it does not bring the archive up to date first, because
-// that could block on a database flush.
+// ScanPayloads searches the local log archive and the unarchived Raft log entries
+// for the payloads of runs; see [archive.Archive.ScanPayloads]. Unlike
+// [Service.OpenArchive], it does not update the archive first, which could block on
+// a database flush.
 //
-// It returns an error if a later search may find more, as after an I/O error.
-// Corruption of the archive is permanent, and is only logged.
+// It returns an error if a retry may find more, as after an I/O error. Archive
+// corruption is permanent, so it is only logged.
 func (s *Service) ScanPayloads(ctx context.Context, runs []*store.Run, found func(data []byte)) error {
 	// Entries move from the log to the archive, so this order misses none.
 	return errors.Join(s.scanUnarchived(found), s.scanArchive(ctx, runs, found))

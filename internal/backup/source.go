@@ -66,8 +66,8 @@ type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
 // restored cluster must issue higher ones, even if its clock is behind.
 type IDHighWaterMarks struct{ Fence, Session uint64 }
 
-// ProgressFunc receives the progress of one phase of a restore or verification;
-// total is 0 if unknown. It may be nil.
+// ProgressFunc receives the progress of one phase of a restore or verification.
+// total is 0 if unknown. A nil ProgressFunc is valid.
 type ProgressFunc func(step string, done, total int64)
 
 // Report calls p unless it is nil.
@@ -120,9 +120,8 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 }
 
 // applyFrom loads snapshot into db, closes the snapshot and replays the plan's log
-// entries. replayed is the number of entries applied. After an error, loaded
-// reports whether the replay had begun. If not, the snapshot may be corrupt despite
-// a valid checksum, and the caller can try an older one.
+// entries. After an error, loaded reports whether the replay had begun. If not, the
+// snapshot may be corrupt despite a valid checksum, and the caller can try an older one.
 func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress ProgressFunc) (replayed uint64, loaded bool, err error) {
 	err = errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
 	if err != nil || p.Entries == nil {

@@ -115,8 +115,9 @@ func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt [
 	return append(corrupt, more...), err
 }
 
-// RunChecks calls each function and collects the corruption errors. It skips
-// files that were pruned meanwhile, and stops at any other error.
+// RunChecks runs file integrity checks concurrently and collects their
+// [store.ErrCorrupt] errors. It ignores [os.ErrNotExist], since files may be pruned
+// meanwhile, and stops at any other error.
 func RunChecks(ctx context.Context, checks []func() error, concurrency int, progress ProgressFunc) (corrupt []error, err error) {
 	var done int64
 	run := func(_ context.Context, check func() error) (struct{}, error) { return struct{}{}, check() }

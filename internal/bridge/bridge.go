@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// TypeConverters holds the conversions that the root package registers. The type
-// parameters stand for its types, which cannot be imported here without a cycle.
+// TypeConverters gives other packages access to the root package's internals. The
+// type parameters stand for root package types, since importing them would be a cycle.
 type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Node     func(Scheduler) *node.Node
 	Settings func(Scheduler) []Setting
@@ -75,8 +75,7 @@ type TestOverrides struct {
 var registered any
 
 // Register stores the converters. The root package calls it once, during
-// initialization. It returns an empty struct only so that it can be called as "var
-// _ = Register(...)".
+// initialization. The result exists only to allow "var _ = Register(...)".
 func Register[S, O, C, F, R any](c TypeConverters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}

@@ -87,8 +87,7 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 	return cmd
 }
 
-// fillPath replaces the wildcards in r's path with the leading arguments, and
-// returns the others.
+// fillPath fills r's path wildcards from the leading arguments and returns the rest.
 func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest []string, err error) {
 	segments := strings.Split(r.path, "/")
 	for i, segment := range segments {
@@ -124,8 +123,6 @@ func (a *app) resolveRunIDFlag(ctx context.Context, flags []*apiFlag, field stri
 	return nil
 }
 
-// fillFields sets r's query and body from the command's flags and its remaining
-// positional arguments.
 func (a *app) fillFields(r *apiRequest, flags []*apiFlag, argFields, args []string) error {
 	body := make(map[string]any)
 	for _, f := range flags {

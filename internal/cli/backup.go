@@ -63,7 +63,8 @@ func (a *app) saveBackup(ctx context.Context, path string) error {
 	return a.print(map[string]any{"file": path, "bytes": size}, table("", "file", "bytes"))
 }
 
-// verifyDownload checks a backup, because a proxy can hide an aborted response.
+// verifyDownload checks a downloaded backup's integrity, because a proxy can make a
+// truncated response look complete.
 func (a *app) verifyDownload(ctx context.Context, path string) error {
 	stop := a.showProgress(func() string { return "Verifying the backup" })
 	_, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path)})

@@ -105,8 +105,8 @@ func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
 	}
 }
 
-// parentCommand returns a command that only has subcommands. By default, cobra
-// would exit with 0 for a misspelled one.
+// parentCommand returns a command that only groups subcommands. Unlike cobra's
+// default, it fails if a subcommand is misspelled.
 func parentCommand(name, short string, children ...*cobra.Command) *cobra.Command {
 	cmd := &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 	cmd.AddCommand(children...)

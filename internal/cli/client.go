@@ -93,7 +93,6 @@ func (c *apiClient) configure() error {
 	return nil
 }
 
-// call sends r and decodes the JSON response, if there is one, into out.
 func (c *apiClient) call(ctx context.Context, r *apiRequest, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -198,7 +197,8 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	return req, nil
 }
 
-// responseError converts an error response, or one that is not from the API.
+// responseError returns the CLI error, with its exit code, for an API error response
+// or for a response from something else, such as a proxy.
 func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType string) error {
 	code := statusExitCodes[res.StatusCode]
 	problem := new(console.Problem)
@@ -229,9 +229,9 @@ func (c *apiClient) responseError(r *apiRequest, res *http.Response, mediaType s
 	return &exitError{err, cmp.Or(code, exitCode(err))}
 }
 
-// lostResponseError wraps err for a request that may have reached the server but got no
-// usable response. A GET is reported as "server unavailable". Any other method is
-// reported as "outcome unknown", because the change may have been applied.
+// lostResponseError wraps err for a request that may have reached the server but got
+// no usable response. It reports "server unavailable" for a GET, and otherwise
+// "outcome unknown", because the change may have been applied.
 func (r *apiRequest) lostResponseError(err error) error {
 	if r.method == http.MethodGet {
 		return &exitError{err, exitUnavailable}

@@ -58,7 +58,6 @@ func (f *apiFlag) String() string { return strings.Join(f.rawValues, ",") }
 
 func (f *apiFlag) Type() string { return strings.Replace(f.schema.kind(), "boolean", "bool", 1) }
 
-// apply stores the flag's value in r's query or in body.
 func (f *apiFlag) apply(r *apiRequest, body map[string]any, stdin io.Reader) error {
 	value, err := parseValues(&f.schema, f.rawValues, stdin)
 	if err != nil {
@@ -154,8 +153,7 @@ func parseValue(kind, text string, stdin io.Reader) (any, error) {
 	return parseJSON(text, stdin)
 }
 
-// parseScalar returns text as a JSON boolean or number if it is one, and otherwise
-// as a string.
+// parseScalar returns text as a JSON boolean or number if possible, or else as a string.
 func parseScalar(text string) any {
 	if text == "true" || text == "false" {
 		return text == "true"

@@ -58,7 +58,6 @@ func (a *app) lintCommand() *cobra.Command {
 	return cmd
 }
 
-// lint checks all arguments, and returns an error if the command should fail.
 func (l *scheduleLinter) lint(ctx context.Context, args []string) error {
 	for _, arg := range args {
 		var err error

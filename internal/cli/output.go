@@ -18,8 +18,7 @@ import (
 // aligned. An empty row starts a new table.
 type tableRenderer func(doc json.RawMessage) [][]string
 
-// print writes a result to standard output, as JSON if --json is set and otherwise
-// as tables, one renderer after another.
+// print writes a result to standard output as tables, or as JSON if --json is set.
 func (a *app) print(result any, renderers ...tableRenderer) error {
 	var doc bytes.Buffer
 	enc := json.NewEncoder(&doc)
@@ -110,7 +109,8 @@ func tableCell(item json.RawMessage, field string) string {
 	return text
 }
 
-// userFields hold application data, which details prints as unmodified JSON.
+// userFields names the fields that hold application data. The details renderer
+// prints them as unmodified JSON.
 var userFields = []string{"input", "result", "published", "meta"}
 
 // details returns a renderer that lists an object's fields, one per line, except
@@ -144,8 +144,8 @@ func details(omit ...string) tableRenderer {
 	}
 }
 
-// fieldText formats a field's value. Stored errors and reasons get the same wording
-// as in the console.
+// fieldText formats a field's value for display. It rewords "error" and "reason"
+// fields to match the web console.
 func fieldText(name string, value json.RawMessage) string {
 	if name == "error" || name == "reason" {
 		return message.Display(formatCell(value))
@@ -181,15 +181,13 @@ func jsonPath(doc json.RawMessage, path string) json.RawMessage {
 	return doc
 }
 
-// jsonField returns a field of a JSON object, or nil if there is none.
 func jsonField(object json.RawMessage, name string) json.RawMessage {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(object, &fields) // other values have no fields
 	return fields[name]
 }
 
-// jsonElements returns the elements of a JSON array. Any other value except null is
-// returned as a slice of one element.
+// jsonElements returns a JSON array's elements. Any other non-null value is one element.
 func jsonElements(value json.RawMessage) (items []json.RawMessage) {
 	if value != nil && json.Unmarshal(value, &items) != nil {
 		return []json.RawMessage{value}

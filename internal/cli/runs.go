@@ -21,8 +21,8 @@ var (
 	runDetails = details("gist")
 )
 
-// A runPage is a page of runs. They stay encoded to preserve fields that only a
-// newer server has.
+// A runPage is a page of runs. Each run is kept as raw JSON, to preserve fields that
+// only a newer server has.
 type runPage struct {
 	Runs  []json.RawMessage `json:"runs"`
 	Next  string            `json:"next,omitempty"`
@@ -116,7 +116,6 @@ func (a *app) listRunsCommand() *cobra.Command {
 	return cmd
 }
 
-// listRuns requests pages until it has limit runs or there are no more.
 func (a *app) listRuns(ctx context.Context, r *apiRequest, limit int) (runPage, error) {
 	stop := a.showProgress(func() string { return "Listing runs" })
 	defer stop()
@@ -136,8 +135,8 @@ func (a *app) listRuns(ctx context.Context, r *apiRequest, limit int) (runPage, 
 	}
 }
 
-// buildEnqueue builds a command that creates a run. It prints only the run's ID,
-// for use in scripts, or the finished run with --wait.
+// buildEnqueue builds a command that creates a run. The command prints only the run's
+// ID, for use in scripts. With --wait, it prints the finished run instead.
 func (a *app) buildEnqueue(c apiCommand) *cobra.Command {
 	var wait bool
 	c.idempotent = true
@@ -173,7 +172,6 @@ func (a *app) enqueueMany(ctx context.Context, r *apiRequest, args []string) (er
 	return a.callAndPrint(ctx, r, table("runs", runColumns...))
 }
 
-// waitForRun repeats r until the run has finished, and prints it.
 func (a *app) waitForRun(ctx context.Context, r *apiRequest) error {
 	var run json.RawMessage
 	var state scheduler.RunState

@@ -47,8 +47,7 @@ func (p *logPrinter) run(ctx context.Context, r *apiRequest) error {
 	})
 }
 
-// stream requests and prints a run's log, and reports whether the server marked it
-// as complete.
+// stream prints a run's log, and reports whether the server marked it as complete.
 func (p *logPrinter) stream(ctx context.Context, r *apiRequest, media string) (ended bool, err error) {
 	body, err := p.app.client.open(ctx, r, media)
 	if err != nil {

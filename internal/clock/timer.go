@@ -5,9 +5,9 @@ import "time"
 // A Timer fires at most once per Reset, and never early. After Reset or Stop
 // returns, no stale value is received. It is safe for concurrent use and must be closed.
 //
-// Runtime timers wake on whole milliseconds. On Linux a Timer is instead a timerfd
-// read through the network poller, so it holds no thread (see BenchmarkLateness).
-// Elsewhere it falls back to a time.Timer.
+// On Linux it is more precise than a time.Timer, which wakes on whole milliseconds
+// (see BenchmarkLateness). It uses a timerfd, read through Go's network poller so
+// that no thread is blocked. Elsewhere it falls back to a time.Timer.
 type Timer struct{ backend timerBackend }
 
 // A timerBackend is a timerfd or a time.Timer.

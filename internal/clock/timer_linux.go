@@ -114,7 +114,6 @@ func (t *fdTimer) fire() {
 	t.fires <- now // cannot block: the channel is empty while armed
 }
 
-// disarmLocked cancels any pending or undelivered firing.
 func (t *fdTimer) disarmLocked() {
 	t.armed = false
 	select {

@@ -195,7 +195,8 @@ func (c *pageChecker) claimPage(id uint64) ([]byte, error) {
 	return c.pages.read(id, overflow+1)
 }
 
-// checkBranch validates a branch page. p must not alias the page cache.
+// checkBranch validates a branch page and its subtrees. p must be a copy, because
+// reading the subtrees can overwrite the page cache.
 func (c *pageChecker) checkBranch(path string, id uint64, p, low, high []byte) error {
 	count := int(byteOrder.Uint16(p[10:]))
 	offset := pageHeader + count*branchHeader // where the next element's key must be
@@ -236,7 +237,6 @@ func (c *pageChecker) checkBranch(path string, id uint64, p, low, high []byte) e
 	return nil
 }
 
-// checkLeaf validates a leaf page, and the buckets whose roots are in it.
 func (c *pageChecker) checkLeaf(path string, id uint64, p, low, high []byte) error {
 	if byteOrder.Uint16(p[8:]) != leafFlag {
 		return corruptf("page %d is neither branch nor leaf", id)
@@ -279,7 +279,6 @@ func (c *pageChecker) checkLeaf(path string, id uint64, p, low, high []byte) err
 	return nil
 }
 
-// checkElement validates a bbolt leaf element: a key-value pair or a nested bucket.
 func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte) error {
 	switch {
 	case flags == 0 && path != "":

@@ -23,5 +23,6 @@ func Lock(f *os.File) error {
 	}
 }
 
-// Unlock releases the file lock. Closing a memory-mapped file does not.
+// Unlock releases the file lock. Closing the file is not enough while it is
+// memory-mapped.
 func Unlock(f *os.File) error { return syscall.Flock(int(f.Fd()), syscall.LOCK_UN) }

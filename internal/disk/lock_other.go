@@ -4,7 +4,7 @@ package disk
 
 import "os"
 
-// Lock does nothing, because bbolt's lock is not reentrant on these systems.
+// Lock does nothing on these systems: bbolt could not lock a file that is already locked.
 func Lock(*os.File) error { return nil }
 
 // Unlock does nothing.

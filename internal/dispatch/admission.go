@@ -15,16 +15,16 @@ type activeRunCount struct {
 
 func (a activeRunCount) total() int { return int(a.applied + a.proposed) }
 
-// free returns how many more runs may start under limit; 0 is unlimited.
+// free returns how many more runs may start under limit. A limit of 0 means no limit.
 func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.total()) }
 
 // activates reports whether starting r would add to the count of started,
 // unfinished runs that the queue's MaxActive and KeyMaxActive settings limit.
 func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
-// countProposed makes a proposed lease count toward the MaxActive and KeyMaxActive
-// limits before it is applied. n is +1 to add the lease and -1 to remove it. It
-// does nothing if the lease is already applied or does not make a new run active.
+// countProposed adds (n = 1) or removes (n = -1) a lease in the counts that MaxActive
+// and KeyMaxActive limit. It does nothing if the lease is already applied from the
+// Raft log, or does not add to the number of started, unfinished runs.
 func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
@@ -72,10 +72,10 @@ func (lim *rateAndConcurrencyLimiter) syncKeyActive(st *store.State, q *queueSta
 	}
 }
 
-// claimTurn reports whether a new run in an ordered queue may start because no
-// earlier run has the same key. If so, it claims the key for the rest of this pass.
-// An earlier run in an uncommitted log entry goes unnoticed here, but State.Apply
-// then rejects the lease.
+// claimTurn reports whether a new run in an ordered queue may start, which requires
+// that no earlier run has the same key. If so, it reserves the key for the rest of
+// this scheduling pass. It cannot see earlier runs in uncommitted log entries; in
+// that case, State.Apply rejects the new run's lease.
 func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false

@@ -171,8 +171,8 @@ func (d *Dispatcher) runFinished(st *store.State, e *store.Event) {
 	d.timers.freed(st, e.Run)
 }
 
-// Dropped rebuilds the dispatcher from the state after a batch failed or its
-// outcome is unknown. The caller holds the state lock.
+// Dropped rebuilds the dispatcher from the state. Call it, with the state lock held,
+// when a proposed Raft log entry failed to commit or its outcome is unknown.
 func (d *Dispatcher) Dropped(st *store.State) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -181,9 +181,9 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	}
 }
 
-// clockLeapChanged updates the timers after a change to the cluster's estimate of
-// how long it was down before a restart (see [store.Leap]). The "untrue" argument
-// is how much too long the previous estimate was, in ns.
+// clockLeapChanged updates the timers when the cluster revises its estimate of how
+// long it was down before a restart (see [store.Leap]). The previous estimate was
+// too long by "untrue" nanoseconds.
 func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now clockReading) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap

@@ -9,9 +9,9 @@ import (
 )
 
 // circuitBreaker counts the recent attempts of a queue or concurrency key for its
-// circuit breaker ([store.Breaker]). Tripping pauses its runs for ten seconds, and
-// each failed probe doubles the pause. A slow probe delays the next one by at most
-// one pause.
+// [store.Breaker]. When the breaker trips, runs pause for ten seconds, and then a
+// trial attempt (a probe) starts. Each failed probe doubles the pause, up to
+// ten minutes. A slow probe delays the next one by at most one pause.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
 // tripped breaker stays tripped.
@@ -74,7 +74,6 @@ func (k *circuitBreaker) record(cfg store.Breaker, state store.Shut, probe bool,
 	return state
 }
 
-// count adds an attempt to the breaker's sliding window of failure counts.
 func (k *circuitBreaker) count(half, elapsed int64, failed uint32) {
 	switch since := elapsed - k.half; {
 	case since >= 2*half:

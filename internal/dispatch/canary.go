@@ -16,8 +16,8 @@ import (
 // A CanaryRollout routes a share of a task's runs to workers of a new version, and the
 // rest to the other workers. If either side has no live worker, the other gets all runs.
 //
-// It is stored as a cluster record, which the leader updates on failures. Once they
-// exceed the threshold, the version receives no more runs.
+// It is stored as a replicated record, in which the leader counts the new version's
+// failed attempts. Once Failed exceeds Failures, that version receives no more runs.
 type CanaryRollout struct {
 	Version    string        `json:"version"`           // value of the workers' version label
 	Share      float64       `json:"share,omitempty"`   // fraction of tenants, or of runs without a tenant
@@ -29,7 +29,7 @@ type CanaryRollout struct {
 	Error  string `json:"error,omitempty"`  // most recent failure
 }
 
-// Canaries is the record space for canaries, keyed by task.
+// Canaries is the namespace of the stored [CanaryRollout] records, keyed by task.
 const Canaries = "scheduler.canaries"
 
 // Over reports whether the canary version has exceeded its failure threshold.
@@ -66,7 +66,6 @@ type canaryState struct {
 	proposed []byte // record data in flight, or nil
 }
 
-// canaryOrStable selects canary or stable workers.
 type canaryOrStable uint8
 
 const (
@@ -92,8 +91,7 @@ func (c *CanaryRollout) of(ses *store.Session) bool {
 }
 
 // recordCanaryFailure counts a failed attempt against the task's canary rollout, if
-// the session's worker runs the canary version. The "why" argument is the failure
-// message; if it is empty, nothing is counted.
+// the session's worker runs the canary version and the message "why" is not empty.
 func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
 	c := r.canaries.byTask[run.Spec.Task]
 	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {

@@ -7,17 +7,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// missedAfter is how late a tick may run under CatchUpNone. It covers an election
-// or a restart.
+// missedAfter is how late a tick may be, in ns, and still run under CatchUpNone. It
+// is long enough for a leader election or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision decides what to do with a schedule's due ticks. t is the command that
-// runs or skips them, or nil if none is due. next is the time of the following
-// tick, or 0 if there is none.
+// decision returns the command t that runs or skips a schedule's due ticks, or nil
+// if none is due. next is the time of the following tick, or 0 if there is none.
 //
-// The tick at sc.Next is ignored if excluded is true, which means that a calendar
-// excludes it. It is also ignored if it was already handled, which can happen after
-// the clock is set back.
+// It ignores the tick at sc.Next if a calendar excludes it (excluded is true), or if
+// it was already handled, as can happen after the clock is set back.
 func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -71,7 +69,7 @@ func verdict(rule CompiledTrigger, sc *store.Schedule, now int64) *store.TickCom
 	return t
 }
 
-// These reasons are persisted in the ledger and must not change.
+// Reasons for skipping a tick. They are persisted in the ledger and must not change.
 const (
 	notRunning = "the scheduler was not running"
 	noAnswer   = "the trigger had given no answer"
@@ -116,9 +114,8 @@ func firstToRun(rule CompiledTrigger, sc *store.Schedule, last, now int64) (firs
 	return last, skipped
 }
 
-// nthBefore finds where to start so that only the n newest ticks in [first, last]
-// run, and returns that tick's time. It returns first if the range has fewer ticks,
-// or if n is 0 (no limit).
+// nthBefore returns the time of the nth newest tick in [first, last]. It returns
+// first if the range has fewer than n ticks, or if n is 0 (no limit).
 func nthBefore(rule CompiledTrigger, sc *store.Schedule, last, first int64, n uint32) int64 {
 	if n == 0 {
 		return first
@@ -145,8 +142,9 @@ func inPause(sc *store.Schedule, tick int64) bool {
 	return sc.Pause.To != 0 && sc.Pause.From <= tick && tick <= sc.Pause.To
 }
 
-// skippedSpans returns the ranges of ticks up to last that have no outcome yet.
-// Ranges within a pause are marked as paused; the others get the given outcome.
+// skippedSpans returns the ranges of ticks, from sc.Next through last, that have no
+// outcome yet. Ranges that fall in a pause of the schedule are marked as paused. The
+// others take their outcome and reason from the "like" argument.
 func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
@@ -177,9 +175,8 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 }
 
 // lastUndecided returns the time of the schedule's latest due tick that has been
-// neither run nor skipped. This is usually just the latest due tick. After the
-// clock has stepped back and forward again, however, that tick may already have
-// been handled.
+// neither run nor skipped. That is the latest due tick, unless it was already
+// handled before the clock stepped back and forward again.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
@@ -212,9 +209,8 @@ func undecided(rule CompiledTrigger, sc *store.Schedule, first, last int64) []st
 	return spans
 }
 
-// tickAfter returns the schedule's first tick after t, which need not be a tick
-// time. It counts from sc.Next so that interval triggers stay aligned. sc.Next must
-// not be after t.
+// tickAfter returns the schedule's first tick after t. t may be any time at or after
+// sc.Next. The search starts from sc.Next so that interval triggers stay aligned.
 func tickAfter(rule CompiledTrigger, sc *store.Schedule, t int64) int64 {
 	return rule.Next(rule.Last(sc.Next, t))
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // followRevoked limits how long workflow cleanup waits for canceled handlers to
-// return. A disconnected worker cannot report that they have, so each session with
-// such a handler gets a deadline, which endRevoked enforces.
+// return, since a disconnected worker will never report their return. It sets a
+// deadline for each worker session with such a handler; endRevoked enforces it.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	for session := range r.revoked {
 		if !st.HasRevoked(session) {
@@ -53,8 +53,8 @@ func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 	}
 }
 
-// followHeldKey counts a run toward its key's concurrency limit while its cleanup
-// steps execute.
+// followHeldKey counts a workflow run toward its queue's per-key concurrency limit
+// while its cleanup steps execute, and stops counting it afterward.
 func (r *leaseTracker) followHeldKey(run *store.Run) {
 	switch k, counted := r.heldKeys[run.ID]; {
 	case counted == run.HoldsKey():

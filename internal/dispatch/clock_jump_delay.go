@@ -6,7 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxClockHold limits a clockSyncGracePeriod (ns), since the time server may be unreachable.
+// maxClockHold is how long runs wait for NTP to synchronize the clock after a restart,
+// in ns. The wait is limited because the time server may be unreachable.
 const maxClockHold = int64(2 * time.Minute)
 
 // A clockSyncGracePeriod gives NTP time to correct the clock after a single node
@@ -39,8 +40,8 @@ func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	return h.leap.Passed(r.Due) && r.Due < h.leap.To() // interrupted runs may be requeued at To
 }
 
-// setClockHold starts or ends the wait for clock synchronization after a restart,
-// and resets the timers of the runs that it delayed.
+// setClockHold starts or ends the wait for clock synchronization after a restart. It
+// also resets the timers of any runs that were waiting for that synchronization.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
 	d.timers.hold = newClockSyncGracePeriod(st.Meta(), now)

@@ -14,7 +14,8 @@ const (
 	keyTrigger  = "trigger"
 )
 
-// A CompiledTrigger computes a schedule's fire times, in ns on its own clock.
+// A CompiledTrigger computes a schedule's fire times. They are in ns on the clock
+// that the trigger uses, which is either the wall clock or the monotonic one.
 type CompiledTrigger interface {
 	// Next returns the first tick strictly after the given time, 0 if there is
 	// none.
@@ -41,8 +42,8 @@ type Worker interface {
 	Preempt(run *store.Run, fence uint64)
 }
 
-// WakeTimer is the timer the dispatcher sleeps on. Reset must leave nothing stale in
-// the channel.
+// WakeTimer is the timer the dispatcher sleeps on. Reset must discard any earlier
+// firing that is still in the channel.
 type WakeTimer interface {
 	Reset(d time.Duration)
 	C() <-chan time.Time
@@ -75,8 +76,8 @@ type Config struct {
 	LostAfter time.Duration
 }
 
-// RetentionPolicy limits the history of runs and schedule ticks; 0 means unlimited.
-// More may be retained, because history is deleted in chunks.
+// RetentionPolicy limits the history of runs and schedule ticks. A zero field means
+// no limit. History is deleted in chunks, so it may exceed the limits.
 type RetentionPolicy struct {
 	MaxAge   time.Duration
 	MaxRuns  int64

@@ -8,9 +8,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A deliveryQueue holds leased runs until their evicted payloads are loaded, which
-// happens outside all locks. Runs are leased before they are due and before a slot
-// is free, so loading overlaps with that wait.
+// A deliveryQueue holds leased runs while their payloads are read from disk, outside
+// all locks. Runs are leased ahead of their due time and of a free worker slot, so
+// the read overlaps with time that they would spend waiting anyway.
 //
 // While the queue is not empty, runs that need no loading also pass through it, so
 // that workers receive runs in lease order.
@@ -83,9 +83,8 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 	}
 }
 
-// countLoaded adds the size of the run's payload to w.loadedBytes if the payload
-// must be read from disk. That total limits prefetching, to bound memory use. Each
-// lease is counted only once.
+// countLoaded adds the size of a payload that must be read from disk to w.loadedBytes,
+// once per lease. That total limits prefetching, to bound memory use.
 func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 	if !run.Evicted() {
 		return
@@ -98,9 +97,9 @@ func (r *leaseTracker) countLoaded(w *workerState, run *store.Run) {
 }
 
 // RunLoader delivers the leased runs whose payloads are only on disk, until ctx is
-// done. load must replace them with complete records, like
-// cluster.Node.LoadPayloads. A run that cannot be loaded keeps its lease, and is
-// retried without using an attempt.
+// done. load must replace each run in its argument with a complete record, as
+// cluster.Node.LoadPayloads does. If loading fails, the run keeps its lease and the
+// load is retried; this does not count as an attempt.
 func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) error) {
 	retry := time.NewTimer(loadRetryDelay)
 	retry.Stop()

@@ -11,17 +11,17 @@ import (
 // A Dispatcher runs on the leader and decides which ticks and runs are due, which
 // pending runs may start, and on which worker. It is safe for concurrent use.
 //
-// It never changes the state. It appends commands to an entry before that is
-// written, and observes the results once it is applied:
+// It never changes the replicated state itself. It adds commands to a Raft log entry
+// before the entry is written, and observes the results once the entry is applied:
 //
 //	calls ─▶ batch ── Prepare ──▶ Raft log ─▶ State.Apply ── Applied ──▶ Worker.Assign
 //
-// A run moves from the [timerQueue] to the [readyQueue] to the [leaseTracker]. The
-// ready queue consults the [rateAndConcurrencyLimiter], [fairShareScheduler] and [workerIndex].
+// A run moves from the [timerQueue] to the [readyQueue] to the [leaseTracker]. The ready
+// queue consults the [rateAndConcurrencyLimiter], [fairShareScheduler] and [workerIndex].
 //
-// Several entries are in flight at once, so decisions are marked when proposed: a
-// tick as [deciding], a lease by a zero fence. State.Apply validates each one, and
-// rejected decisions are reverted and made again.
+// Several entries are in flight at once. To avoid deciding twice, the dispatcher marks
+// each proposed tick as [deciding], and each proposed lease with a zero fencing token.
+// If State.Apply rejects a decision, the dispatcher reverts it and decides again.
 //
 // Rejected alternatives:
 //   - Leasing a run after its enqueue is applied costs a second fsync per run.
@@ -82,7 +82,8 @@ func (d *Dispatcher) reset() {
 	d.ready.clear(d.tracker.workers)
 }
 
-// Lead rebuilds the dispatcher from st, or deactivates it. The caller holds the state lock.
+// Lead activates the dispatcher and rebuilds it from st if this node is the leader.
+// Otherwise it deactivates the dispatcher. The caller holds the state lock.
 func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -214,8 +215,8 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	}
 }
 
-// SetSlots updates a worker's effective slot count, which grows while handlers
-// yield their slots to wait for other runs. Zero is ignored.
+// SetSlots updates a worker's slot count, ignoring zero. The count grows when
+// handlers give up their slots while they wait for other runs.
 func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

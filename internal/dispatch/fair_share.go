@@ -48,8 +48,8 @@ type tenantState struct {
 	holding bool // some shares are blocked
 }
 
-// shortRun is the minimum usage (s) charged per start, so that tenants share a rate
-// limit even if their runs are instantaneous.
+// shortRun is the least worker time, in seconds, that a run adds to its tenant's
+// usage. Without it, tenants with instant runs would not share a rate limit fairly.
 const shortRun = 1e-3
 
 func (t *tenantState) name() string {
@@ -71,8 +71,8 @@ func (t *tenantState) accrue(elapsed int64) {
 }
 
 // reorder recomputes the tenant's fair-share sort key and repositions the tenant in
-// the heaps. As time passes, an outdated key can only be too low. To find the
-// lowest usage, it is therefore enough to refresh whichever tenant is at the top.
+// the heaps. Usage grows over time, so an outdated key can only be too low. To find
+// the lowest usage, callers thus need to reorder only the tenant at the top.
 func (t *tenantState) reorder(elapsed int64) {
 	t.asOf = elapsed
 	order := t.orderAt(elapsed)
@@ -123,9 +123,9 @@ const usageWindow = 60
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
 // served updates a tenant's usage when one of its runs is leased. It may also raise
-// f.floor, the minimum usage of all tenants, so that none falls too far behind. The
-// floor rises in large steps; if it rose continuously, all light users would stay
-// tied at that value.
+// f.floor, a lower bound on every tenant's usage that keeps light users from
+// building up unlimited credit. The floor rises in large steps, because a
+// continuous rise would leave all light users tied.
 func (f *fairShareScheduler) served(t *tenantState) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
@@ -190,13 +190,12 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], 
 	return f.firstServed(groups, 2*at+2, best)
 }
 
-// stopped reports whether a queue is paused or its breaker has tripped.
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join adjusts the usage of a tenant that starts competing for workers. It raises
-// the usage to the lowest among the waiting tenants, so that idling earns no
-// credit. A tenant whose runs were all executing was not idle, and is exempt from
-// this. join also caps the usage at maxLead above that lowest value.
+// join adjusts the usage of a tenant that starts competing for workers. An idle
+// tenant's usage is raised to the lowest among the waiting tenants, so that idling
+// earns no credit. A tenant whose runs were all executing does not count as idle.
+// In either case, the usage is capped at maxLead above that lowest value.
 func (f *fairShareScheduler) join(t *tenantState) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {
@@ -221,7 +220,6 @@ func (f *fairShareScheduler) joinAll(q *queueState) {
 	}
 }
 
-// contested reports whether there is more than one tenant.
 func (f *fairShareScheduler) contested() bool { return len(f.tenants) > 1 }
 
 // orderOf returns a tenant's fair-share sort key, or 0 if it is the only one.

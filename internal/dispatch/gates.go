@@ -67,8 +67,8 @@ func (w *runHeap) prefetch() prefetchPolicy {
 	return prefetchPolicyOf(w.partition.queue, w.partition.tenant, w.head().lastAttempt)
 }
 
-// inputFor returns the data needed to decide whether an unqueued run may start. The
-// caller sets its due time.
+// inputFor returns the data needed to decide whether a run that is not in the ready
+// queue may start. The caller must set the due time in the result.
 func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCheckInput {
 	needs := b.index.requirementsOf(spec, id)
 	l := runStartCheckInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
@@ -79,7 +79,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 	return l
 }
 
-// setKey changes the concurrency key, so that l can be reused for a similar run.
+// setKey changes l's concurrency key, so that l can be reused for a similar run.
 func (l *runStartCheckInput) setKey(lim *rateAndConcurrencyLimiter, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
@@ -311,7 +311,6 @@ func (l *runStartCheckInput) keyRateLimited() bool {
 	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
 }
 
-// describeCost describes how many rate limit tokens the run needs, if several.
 func (l *runStartCheckInput) describeCost() string {
 	if l.cost <= 1 {
 		return ""
@@ -319,7 +318,7 @@ func (l *runStartCheckInput) describeCost() string {
 	return fmt.Sprintf("; "+message.RunCosts, l.cost)
 }
 
-// describeRate describes a rate limit and when it next lets a run start.
+// describeRate describes r and the wait until opens (elapsed ns), when a run may start.
 func (l *runStartCheckInput) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
@@ -369,7 +368,7 @@ func (l *runStartCheckInput) soleTenant() (t *tenantState) {
 	return t
 }
 
-// blocked returns the first precondition that the run does not meet, or nil.
+// blocked returns the first start check that the run fails, or nil if it can start.
 func (l *runStartCheckInput) blocked() *runStartCheck {
 	for i := range gates {
 		if gates[i].blocks(l) {

@@ -8,7 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runSortKey orders ready runs by tenant usage, aged priority, due time and ID.
+// runSortKey orders ready runs by their tenant's fair-share usage, then by priority
+// (which rises as a run waits), due time and ID.
 type runSortKey struct {
 	order float64
 	rank  int64
@@ -72,8 +73,7 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 	}
 }
 
-// grant adds lease commands to a log entry, for queued runs and for those that its
-// commands create.
+// grant adds lease commands to e, both for queued runs and for runs that e creates.
 func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	g := d.newSchedulingPass(e)
 	for i := range calls {
@@ -208,9 +208,8 @@ func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	g.left--
 }
 
-// A leaseCandidate is a queued run that is considered for the next lease. Either it
-// can be leased now, or it is only waiting for a worker slot because its prefetch
-// policy forbids sending it earlier.
+// A leaseCandidate is a queued run considered for the next lease. Either it can be
+// leased now, or it lacks only a free worker slot and may not be prefetched.
 type leaseCandidate struct {
 	heap  *runHeap
 	input runStartCheckInput
@@ -250,9 +249,9 @@ func (g *schedulingPass) pick() leaseCandidate {
 	return best
 }
 
-// front is like [readyQueue.front], but handles a clock that was set back. It moves
-// runs that are no longer due back to the timer queue, so that they do not block
-// the runs behind them.
+// front returns the next run to lease in t, like [readyQueue.front]. If the clock
+// was set back, it first moves runs that are no longer due to the timer queue, so
+// that they do not block the runs behind them.
 func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)

@@ -15,8 +15,8 @@ type keyCircuitBreaker struct {
 	countsUntil int64 // when the counts have left the window, elapsed ns
 }
 
-// keyBreakerTTL is how long (ns) a key stays tripped without a probe. It bounds the
-// state of keys that are never used again.
+// keyBreakerTTL is how long (ns) a concurrency key's circuit breaker stays tripped if
+// no run tests it for recovery. It frees the state of keys that are never used again.
 const keyBreakerTTL = int64(24 * time.Hour)
 
 // breakerState returns a concurrency key's circuit breaker state. k may be nil.
@@ -58,7 +58,8 @@ func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
-// expireKeyBreakers resets per-key circuit breakers unprobed for keyBreakerTTL.
+// expireKeyBreakers resets the tripped circuit breakers of concurrency keys that no
+// run has tested for recovery within keyBreakerTTL.
 func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {

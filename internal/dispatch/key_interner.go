@@ -12,7 +12,6 @@ type keyInterner struct {
 	free []internedKeyID
 }
 
-// retain adds a reference to a concurrency key and returns its interned ID.
 func (t *keyInterner) retain(k *concurrencyKeyUsage) internedKeyID {
 	if k.loose++; k.loose > 1 {
 		return k.handle
@@ -27,7 +26,7 @@ func (t *keyInterner) retain(k *concurrencyKeyUsage) internedKeyID {
 	return k.handle
 }
 
-// release drops one reference to an interned concurrency key, and returns it.
+// release drops one reference to h, and returns the concurrency key that h stands for.
 func (t *keyInterner) release(h internedKeyID) *concurrencyKeyUsage {
 	k := t.keys[h-1]
 	if k.loose--; k.loose == 0 {

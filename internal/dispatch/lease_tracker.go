@@ -73,7 +73,8 @@ func (r *leaseTracker) reset() {
 // Unlike nodes, workers may get a new name with every container.
 const forgetAfter = 10 * int64(time.Minute)
 
-// trackSession starts the removal timer of a remote worker that is not attached.
+// trackSession sets the time at which a remote worker's session is removed, if the
+// worker is disconnected and no time is set yet.
 func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 	if _, known := r.silent[ses.ID]; ses.Worker && !ses.Ended && !known && r.workers[ses.ID] == nil {
 		r.silent[ses.ID] = elapsed + r.lostAfter(ses) + forgetAfter
@@ -147,8 +148,7 @@ func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	r.orphans = append(r.orphans, orphanedLease{run.ID, run.Fence, run.Session, due})
 }
 
-// orphanAll schedules the revocation of all of a session's leases at the times
-// given by due.
+// orphanAll schedules the revocation of each of a session's leases at due(run).
 func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
@@ -218,7 +218,7 @@ func (r *leaseTracker) revokeDelay(st *store.State, ses *store.Session, run *sto
 	return r.lostAfter(ses)
 }
 
-// restarted reports whether the node has since opened a newer worker session.
+// restarted reports whether the node that opened ses has opened a newer session.
 func restarted(st *store.State, ses *store.Session) bool {
 	for later := range st.Sessions() {
 		if later.Node == ses.Node && !later.Worker && later.ID > ses.ID {
@@ -336,7 +336,8 @@ func (r *leaseTracker) permitChanged(e *store.Event) {
 	r.leases[e.Run.ID] = l
 }
 
-// ended releases a lease, and notifies the worker if it may have been revoked.
+// ended releases the lease of a finished attempt. If the worker may not have
+// reported that outcome itself, as for a timeout, ended cancels the handler.
 func (r *leaseTracker) ended(e *store.Event) {
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
@@ -364,7 +365,7 @@ func (r *leaseTracker) recordDuration(run *store.Run) {
 	r.took[run.Spec.Task] = max(took, 1)
 }
 
-// rejected releases the leases that Apply rejected, and returns their runs.
+// rejected releases the leases in l that State.Apply rejected, and returns their runs.
 func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {
 	if w := r.workers[l.Session]; w != nil && res.Code == store.CodeSessionGone && !w.retired {
 		w.retired = true
@@ -393,8 +394,8 @@ func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	}
 }
 
-// recallLock notifies a lock's holder that its run was canceled. The lock stays
-// held until the holder releases it.
+// recallLock asks a worker to release a distributed lock. Each held lock is stored
+// as a run, and run is one that was canceled. The lock stays held until released.
 func (r *leaseTracker) recallLock(run *store.Run) {
 	if run == nil || run.State != store.Running || run.Spec.Task != store.Locks {
 		return
@@ -404,7 +405,7 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 	}
 }
 
-// release drops an applied or proposed lease.
+// release frees the capacity that a lease occupies, whether or not it was committed.
 func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
 	delete(r.victims, run)
@@ -509,8 +510,7 @@ func (r *leaseTracker) forgetSessions(e *logEntryBuilder) {
 	}
 }
 
-// next returns the time until a lease must next be revoked, or the sleep argument
-// if that is shorter. Both are in ns.
+// next returns the time until a lease must next be revoked, capped at sleep. Both are ns.
 func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	if len(r.deliveries.unstarted)+len(r.deliveries.lost) > 0 {
 		return 0

@@ -32,7 +32,7 @@ func (lim *rateAndConcurrencyLimiter) lead(now clockReading) {
 	lim.advance(now.elapsed)
 }
 
-// fewKeys is the number of keys below which forgetKeys does nothing.
+// fewKeys is how many concurrency keys may be tracked before idle ones are swept.
 const fewKeys = 4096
 
 func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
@@ -44,7 +44,8 @@ func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
 	return q
 }
 
-// key finds or creates the usage of a concurrency key; nil if the key is empty.
+// key returns a concurrency key's usage counters, creating them if needed. It
+// returns nil for an empty key.
 func (lim *rateAndConcurrencyLimiter) key(id store.KeyID) *concurrencyKeyUsage {
 	if id.Key == "" {
 		return nil
@@ -52,7 +53,6 @@ func (lim *rateAndConcurrencyLimiter) key(id store.KeyID) *concurrencyKeyUsage {
 	return lim.keys.At(lim.keys.Hash(id), id)
 }
 
-// forgetKey drops a concurrency key's usage counters if it is idle.
 func (lim *rateAndConcurrencyLimiter) forgetKey(k *concurrencyKeyUsage) {
 	if k.idle(lim.elapsed) {
 		lim.keys.Delete(k)
@@ -116,7 +116,8 @@ func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
 	}
 }
 
-// keyOf returns the usage of r's concurrency key, or nil if none is tracked.
+// keyOf returns the usage counters of r's concurrency key, or nil if r has no key or
+// its queue has no per-key settings.
 func (lim *rateAndConcurrencyLimiter) keyOf(r *store.Run) *concurrencyKeyUsage {
 	if r.Key == "" {
 		return nil
@@ -173,7 +174,6 @@ type leaseState struct {
 	loadedBytes int32 // see maxLoadedBytes
 }
 
-// queues returns the limits that apply to the lease: its queue's and its tenant's.
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
 
 // start counts a proposed lease toward its concurrency and rate limits.
@@ -196,8 +196,7 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	}
 }
 
-// count adds n (+1 or -1) to the concurrency usage of the lease's queue, tenant and
-// concurrency key.
+// count adds n (+1 or -1) to the concurrency in use by the lease's queue, tenant and key.
 func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
 	for _, q := range l.queues() {
@@ -213,7 +212,7 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	}
 }
 
-// end releases a lease, refunding its rate budget if it was never applied.
+// end releases a lease. If it was never committed, its rate limit tokens are refunded.
 func (lim *rateAndConcurrencyLimiter) end(l *leaseState) {
 	lim.count(l, -1)
 	l.countProposed(-1)
@@ -226,7 +225,6 @@ func (lim *rateAndConcurrencyLimiter) end(l *leaseState) {
 	}
 }
 
-// refundRate returns the lease's token to the queue, tenant and key rate limiters.
 func (l *leaseState) refundRate() {
 	l.queue.next = l.queue.Rate.Scaled(l.cost).Undo(l.queue.next)
 	l.tenant.next = l.tenant.Rate.Undo(l.tenant.next)
@@ -245,7 +243,6 @@ func (lim *rateAndConcurrencyLimiter) startReturned(st *store.State, r *store.Ru
 	l.unblock()
 }
 
-// unblock resumes dispatch for the lease's queue, tenant and concurrency key.
 func (l *leaseState) unblock() {
 	l.queue.unblock()
 	l.tenant.unblock()
@@ -254,8 +251,8 @@ func (l *leaseState) unblock() {
 	}
 }
 
-// syncRates catches up with the rate limiter state in st, which includes other
-// leaders' leases.
+// syncRates updates the lease's rate limiters from the replicated state st, which
+// also counts the leases that earlier leaders granted.
 func (l *leaseState) syncRates(st *store.State) {
 	if l.keyProbe {
 		l.key.syncBreaker(st)

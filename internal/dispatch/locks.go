@@ -7,15 +7,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// strayLocks reports whether [readyQueue.dropLocks] needs to look for pending
-// distributed lock requests from processes that have exited.
+// strayLocks reports whether a process may have exited while waiting for a
+// distributed lock. If so, [readyQueue.dropLocks] must look for its request.
 func (b *readyQueue) strayLocks() bool {
 	q := b.limits.queues[store.Locks]
 	return b.strays && q != nil && q.partitions > 0
 }
 
-// dropLocks cancels the distributed lock requests of ended worker sessions, which
-// no worker could execute.
+// dropLocks cancels the pending distributed lock requests of ended worker sessions.
+// A request can be granted only to the session that made it.
 func (b *readyQueue) dropLocks(e *logEntryBuilder) {
 	stray := b.strayLocks()
 	if b.strays = false; !stray {

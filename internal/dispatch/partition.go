@@ -21,7 +21,6 @@ type runPartitionKey struct {
 	activates bool // see [queueState.activates]
 }
 
-// uses returns the worker resources that each run of the partition needs.
 func (k *runPartitionKey) uses() []store.Use {
 	if k.requires == nil {
 		return nil
@@ -84,8 +83,6 @@ func (w *runHeap) isCurrent(e *queuedRun, r *store.Run) bool {
 		w.partition.at.matchesRequirements(r.Spec)
 }
 
-// retain increments the reference counts of the partition's queue, tenant and
-// concurrency key.
 func (l *pendingRunPartition) retain() {
 	l.queue.partitions++
 	l.tenant.partitions++
@@ -144,8 +141,8 @@ func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 // ofWorkflow reports whether r is a workflow step or a resuming workflow.
 func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 
-// queuedSince returns the time (elapsed ns) by which a workflow's run is ordered in
-// the ready queue. It moves the due time back toward the start of the workflow, so
+// queuedSince returns the time (elapsed ns) that determines a workflow run's place
+// in the ready queue. It is the due time, moved back toward the workflow's start so
 // that started workflows finish before new ones begin. To avoid starving other
 // runs, the shift is at most 15 seconds and at most half of [agingInterval].
 func queuedSince(id store.RunID, spec *store.Spec, due int64, now clockReading) int64 {
@@ -156,7 +153,6 @@ func queuedSince(id store.RunID, spec *store.Spec, due int64, now clockReading) 
 	return min(due, max(began, due-min(agingInterval(spec.Priority, spec.Within), agingStep)/2))
 }
 
-// before orders runs of equal priority by due time, then by ID.
 func (a *queuedRun) before(b *queuedRun) bool {
 	if a.since != b.since {
 		return a.since < b.since

@@ -112,7 +112,8 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wan
 	}
 }
 
-// makesRoom reports whether the run would fit on w if the given resources were freed.
+// makesRoom reports whether w would have enough resources for l's run if the
+// resources listed in has were freed.
 func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
 	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]

@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Prepare appends the leader's decisions to a batch that is about to be proposed:
-// ticks, expiries, lost leases and new leases, including for the batch's own runs.
-// The caller holds the state's read lock.
+// Prepare appends the leader's own commands to a batch that is about to be proposed.
+// They process schedule ticks, expire runs, revoke lost leases and grant new ones,
+// even for runs that the batch creates. The caller holds the state's read lock.
 func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

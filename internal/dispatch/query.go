@@ -42,8 +42,8 @@ type TriggerQueryResult struct {
 const maxListed = 256
 
 // Evaluate computes the query's result using rule, the schedule's trigger. It
-// normally calls rule a few times. After an outage it makes about a hundred calls,
-// plus one per catch-up tick if the schedule limits their number.
+// normally calls rule a few times, or about a hundred times after an outage. If the
+// schedule limits how many missed ticks it runs, each such tick adds one more call.
 func (q *TriggerQuery) Evaluate(rule CompiledTrigger) TriggerQueryResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
@@ -88,7 +88,8 @@ func NewQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, now in
 	return q
 }
 
-// precomputedTrigger is a [CompiledTrigger] with only two consecutive ticks.
+// precomputedTrigger is a [CompiledTrigger] that stands in for a custom trigger. It
+// has only two ticks: armed, the upcoming one, and next, the one after it.
 type precomputedTrigger struct{ armed, next int64 }
 
 func (k precomputedTrigger) Next(after int64) int64 {
@@ -123,7 +124,7 @@ type memoizedTrigger struct {
 	known map[int64]int64
 }
 
-// maxKnown limits the size of the cache.
+// maxKnown limits the number of results that a [memoizedTrigger] caches.
 const maxKnown = 1 << 16
 
 func (w *memoizedTrigger) Next(after int64) int64 {
@@ -136,8 +137,8 @@ func (w *memoizedTrigger) Next(after int64) int64 {
 	return next
 }
 
-// Last implements [CompiledTrigger]. Usually few ticks are due, so it steps through
-// them with Next. After 16 ticks it falls back to the wrapped trigger's Last.
+// Last returns the latest tick from armed through at. Usually few ticks are due, so
+// it steps through them with Next. After 16 ticks it calls the wrapped trigger's Last.
 func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)

@@ -40,7 +40,8 @@ type pendingTriggerQuery struct {
 	err      error
 }
 
-// ErrSlow reports that a trigger is still computing. A retry picks up its result.
+// ErrSlow means that a custom trigger timed out but is still computing. Retrying the
+// query picks up the result.
 var ErrSlow = errors.New("timed out")
 
 // Backoff for failed queries. The cap is lower after [ErrSlow], since the result
@@ -105,7 +106,6 @@ func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryR
 	return awaited
 }
 
-// failed records that evaluating a custom trigger failed, and schedules a retry.
 func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {

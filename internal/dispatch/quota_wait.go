@@ -11,14 +11,15 @@ import (
 // quotaPollInterval is how often (ns) a [QuotaBlockedTick] is reconsidered.
 const quotaPollInterval = int64(10 * time.Second)
 
-// A QuotaBlockedTick is a queued tick whose queue or tenant has reached MaxWaiting.
+// A QuotaBlockedTick is a schedule tick that cannot create its run, because the queue
+// or tenant has reached its limit on pending runs (MaxWaiting).
 type QuotaBlockedTick struct {
 	Schedule string
 	Queue    store.Queue // effective configuration of the full queue or tenant
 }
 
-// BlockedTicks returns each schedule's first tick that MaxWaiting blocks, in no
-// order. It is empty on a follower.
+// BlockedTicks returns, for each schedule, the first tick that is blocked by a limit
+// on pending runs (MaxWaiting). The result is unordered, and empty on a follower.
 func (d *Dispatcher) BlockedTicks() []QuotaBlockedTick {
 	d.mu.Lock()
 	defer d.mu.Unlock()

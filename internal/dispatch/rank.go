@@ -82,7 +82,6 @@ func (r *fairShareHeap[T]) Pop() any {
 	return t
 }
 
-// put inserts or repositions t if in is true, and removes it otherwise.
 func (r *fairShareHeap[T]) put(t T, in bool) {
 	switch at := t.place().at; {
 	case in && at < 0:
@@ -94,8 +93,7 @@ func (r *fairShareHeap[T]) put(t T, in bool) {
 	}
 }
 
-// reposition updates w's place in the dispatch order after its first run has
-// changed or it was blocked or unblocked.
+// reposition updates w's dispatch order after its first run or blocked state changed.
 func (w *runHeap) reposition() {
 	to := w.share
 	if len(w.entries) > 0 {

@@ -10,7 +10,8 @@ import (
 // A schedule's next tick must be recomputed when the wall clock steps back, when one of
 // its calendars changes, or when a clock step moves an interval's start or end time.
 
-// stepBack is the smallest change in clock offset that counts as a step.
+// stepBack is how far (ns) the wall clock may shift against the monotonic clock, in
+// either direction, before the shift counts as a clock jump.
 const stepBack = int64(time.Second)
 
 func stepped(offset, seen int64) bool { return offset < seen-stepBack || offset > seen+stepBack }
@@ -74,8 +75,8 @@ func (a *timerQueue) recompute(sc *store.Schedule) {
 	a.toRecompute = append(a.toRecompute, sc.Number)
 }
 
-// mayRecompute reports whether a schedule needs its next tick recomputed and has no
-// uncommitted command.
+// mayRecompute reports whether any schedule is ready to have its next tick
+// recomputed. A schedule with an uncommitted command is not ready.
 func (a *timerQueue) mayRecompute() bool {
 	return slices.ContainsFunc(a.toRecompute, func(number uint64) bool { return a.schedules.armed(number) != deciding })
 }
@@ -161,8 +162,8 @@ func nextIntervalTick(rule CompiledTrigger, sc *store.Schedule, now int64) int64
 	return rule.Next(now)
 }
 
-// recentCalendarChange is a generous bound on the age of a calendar change that the
-// previous leader may not have processed.
+// recentCalendarChange is how far back (ns) a new leader looks for calendar changes
+// that the previous leader may not have processed.
 const recentCalendarChange = int64(10 * time.Minute)
 
 // followCalendars recomputes the next tick of schedules that use a recently changed
@@ -175,7 +176,8 @@ func (a *timerQueue) followCalendars(st *store.State) {
 	}
 }
 
-// calendarSet recomputes the next tick of schedules that exclude the calendar.
+// calendarSet handles a change to the named calendar. It recomputes the next tick of
+// each schedule that skips the calendar's dates.
 func (a *timerQueue) calendarSet(st *store.State, name string) {
 	for sc := range st.SchedulesWithout(name) {
 		if a.triggers.forget(sc.Number) { // timers that fired while it failed to compile are gone

@@ -13,15 +13,16 @@ type historyPruner struct {
 	by   int64 // latest next check, elapsed ns
 }
 
-// Retention is checked every pruneEvery while entries are being written. Otherwise
-// pruneIdle suffices, because history then expires only by age, an hour at a time.
+// Retention limits are checked every pruneEvery while the Raft log is being written,
+// and otherwise every pruneIdle. Idle history expires only by age, in one-hour chunks.
 const (
 	pruneEvery = int64(10 * time.Second)
 	pruneIdle  = int64(time.Hour)
 )
 
-// Up to maxDeleted tombstones of deleted schedules are retained for as long as their
-// ledgers. Each stays for at least keepDeleted, since ticks are processed ahead of time.
+// A deleted schedule leaves a tombstone, which is retained as long as its tick
+// history. Beyond maxDeleted tombstones, the oldest are dropped early. Each stays at
+// least keepDeleted (ns), because ticks are processed before they are due.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)
@@ -55,8 +56,8 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 }
 
 // segmentsOver returns the segments (chunks of run or tick history) to delete to
-// meet the retention limits. The row and byte limits delete oldest first, and stop
-// before the history would fall below the limit. If doubt is set, the clock may be
+// meet the retention limits, oldest first. A row or byte limit never deletes a
+// segment if less than that limit would remain. If doubt is set, the clock may be
 // wrong and MaxAge is ignored.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}

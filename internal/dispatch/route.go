@@ -26,12 +26,10 @@ func (l *runStartCheckInput) choose() *workerState {
 	return best
 }
 
-// prefetchingWorkers returns the workers that would accept a blocked run if it
-// allowed prefetching (waiting in a worker's buffer for a slot). The caller must
-// restrict prefetching of less urgent runs on these workers too. Otherwise those
-// runs would take every slot that frees up.
-//
-// closed is the check that blocks the run, as returned by l.blocked.
+// prefetchingWorkers returns the workers that would accept l's blocked run if the
+// run could be prefetched (buffered on a worker until a slot is free). The caller
+// must restrict prefetching on these workers, or less urgent runs would take every
+// slot that frees up. closed is the start check that the run failed.
 func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
@@ -73,8 +71,8 @@ func (l *runStartCheckInput) prefers(w, other *workerState) bool {
 	return w.held*other.capacity*other.health < other.held*w.capacity*w.health
 }
 
-// avoids reports whether w is a last resort: it is unhealthy, or could not decode
-// the input.
+// avoids reports whether the run should go to w only as a last resort, because w is
+// unhealthy or has failed to decode the run's input.
 func (l *runStartCheckInput) avoids(w *workerState) bool {
 	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }

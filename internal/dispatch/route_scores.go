@@ -32,7 +32,6 @@ func (d *Dispatcher) TakeAttemptStats() map[uint64]map[string]AttemptStats {
 	return stats
 }
 
-// countAttempt adds an attempt's result to the custom router's statistics.
 func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
 	if run == nil {
 		return

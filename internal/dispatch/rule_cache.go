@@ -20,8 +20,8 @@ type triggerCacheEntry struct {
 	err     error
 }
 
-// maxRules limits the cache. A rule is as large as its schedule and compiles in
-// microseconds.
+// maxRules limits the number of cached triggers. Each takes about as much memory as
+// its schedule, and recompiling one takes only microseconds.
 const maxRules = 1 << 16
 
 // isCustom reports whether the schedule's trigger calls application code.
@@ -73,15 +73,15 @@ func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 	}
 }
 
-// lacksPeriodStart reports whether the start of the period that sc's next run
-// covers is unknown. That start is normally sc.Done, the time of the last success.
-// But sc.Done is zero after a migration, and may be in the future after a clock error.
+// lacksPeriodStart reports whether sc.Done, the time of the schedule's last success,
+// is unusable as the start of the period that the next run covers. sc.Done is zero
+// after a migration, and may be in the future after a clock error.
 func (*triggerCache) lacksPeriodStart(e *logEntryBuilder, sc *store.Schedule) bool {
 	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
 
-// before returns the tick preceding tick, or 0 if there is none or the trigger is
-// custom. rule may be nil.
+// before returns the time of sc's last tick before the given one, or 0 if there is
+// none or the trigger is custom. rule is sc's compiled trigger, or nil to compile it.
 func (t *triggerCache) before(st *store.State, sc *store.Schedule, rule CompiledTrigger, tick int64) int64 {
 	switch trigger := &sc.Trigger; {
 	case t.isCustom(sc):
@@ -99,8 +99,8 @@ func (t *triggerCache) before(st *store.State, sc *store.Schedule, rule Compiled
 	return rule.Last(0, tick-1)
 }
 
-// Default attempt timeouts (ns): the minimum, and the value for schedules whose
-// future ticks are unknown.
+// A scheduled run's default attempt timeout is at least minDefaultTimeout. It is
+// fallbackTimeout if the schedule's future ticks are unknown. Both are in ns.
 const (
 	minDefaultTimeout = int64(time.Hour)
 	fallbackTimeout   = int64(24 * time.Hour)

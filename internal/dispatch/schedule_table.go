@@ -57,7 +57,6 @@ func (r scheduleTable) arm(number uint64, tick int64) {
 	r.set(number, scheduleTimerState{r.id(number), tick})
 }
 
-// disarm clears the recorded tick of every schedule.
 func (r scheduleTable) disarm() {
 	for key, p := range r {
 		for i := range p.schedules {

@@ -82,8 +82,7 @@ func needsWorker(r *store.Run) bool {
 	return r.State == store.Scheduled && (r.Steps() == nil || r.Steps().Ending == 0)
 }
 
-// next returns how long the dispatcher may sleep, in ns, before it must check for
-// lost workers. The result is at most sleep.
+// next returns the time until the next check for lost workers, capped at sleep (both ns).
 func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 	for session := range s.bySession {
 		if w := s.tracker.workers[session]; w == nil || w.draining() {

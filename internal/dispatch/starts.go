@@ -4,7 +4,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxStarts limits the number of runs that one start command creates.
+// maxStarts limits how many of a schedule's queued ticks one command turns into runs.
 const maxStarts = 16
 
 // armWait sets the timer that starts a schedule's first queued tick or run, if its

@@ -148,12 +148,11 @@ func (q *queueState) headroom(elapsed int64, slots uint64) *spareCapacity {
 	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queueState]int)}
 }
 
-// fraction returns the share of the pending runs that the rate limit allows to start.
+// fraction returns the share of the demand, from 0 to 1, that the rate limit can meet.
 func (o *spareCapacity) fraction() float64 {
 	return min(float64(o.starts)/float64(max(o.demand, 1)), 1)
 }
 
-// queues returns the limits that apply to the runs: their queue's and their tenant's.
 func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
@@ -236,7 +235,7 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 	return at, float64(n) * min(own.fraction(), tenant.fraction())
 }
 
-// MaxAhead caps the count of [Dispatcher.Ahead], which holds the lock while counting.
+// MaxAhead caps the result of [Dispatcher.Ahead], which blocks dispatch while it counts.
 const MaxAhead = 1000
 
 // Ahead returns how many runs of the same queue and tenant are in line before r. It

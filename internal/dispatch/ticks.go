@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// deciding replaces the time of a schedule's timer while its command is uncommitted.
+// deciding is a sentinel stored in place of a schedule's timer time. It means that a
+// command for the schedule has been proposed but not yet applied.
 const deciding = int64(-1 << 63)
 
 // A deferredTick is a tick that must not be processed before its due time.
@@ -130,8 +131,8 @@ func (a *timerQueue) decideCustom(e *logEntryBuilder, sc *store.Schedule) {
 	}
 }
 
-// blameTrigger corrects the reason that t records for late ticks: the custom
-// trigger did not respond. By default, the reason is that the scheduler was down.
+// blameTrigger changes the reason that t records for late ticks from the default,
+// "the scheduler was down", to "the custom trigger did not respond".
 func blameTrigger(t *store.TickCommand) {
 	if t.Reason == notRunning {
 		t.Reason = noAnswer
@@ -177,7 +178,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.Ti
 	}
 }
 
-// mint returns a run ID whose timestamp is the tick's nominal time.
+// mint returns the ID for a tick's run. Its timestamp is nominal, the scheduled time.
 func (a *timerQueue) mint(schedule string, nominal int64) store.RunID {
 	if a.cfg.Mint != nil {
 		if id := a.cfg.Mint(schedule, nominal); !id.IsZero() {
@@ -188,7 +189,8 @@ func (a *timerQueue) mint(schedule string, nominal int64) store.RunID {
 	return store.NewRunID(time.Unix(0, max(nominal, 0)), store.Entropy(uint16(random()), random()))
 }
 
-// tickRejected rearms a tick whose command Apply rejected.
+// tickRejected resets a schedule's timers after State.Apply rejected its tick command.
+// If the command was invalid, a retry would fail too, so it only logs an error.
 func (a *timerQueue) tickRejected(st *store.State, t *store.TickCommand, res *store.Result) {
 	sc := st.Schedule(t.Schedule)
 	if sc == nil || a.schedules.armed(sc.Number) != deciding {

@@ -61,8 +61,8 @@ func scheduleTimer(number uint64, kind timerKind) timerEntry {
 
 func (t timerEntry) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
-// Timers fire up to releaseAhead (ns) early. The loop wakes gather (ns) after the
-// first one may fire, so that nearby timers share a log entry.
+// Timers may fire up to releaseAhead (ns) early. Once the first timer may fire, the
+// dispatcher waits another gather (ns), so that nearby timers share a log entry.
 const (
 	releaseAhead = int64(100 * time.Millisecond)
 	gather       = int64(25 * time.Millisecond)
@@ -107,9 +107,9 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 }
 
 // inDoubt reports whether r must not be leased yet because the clock has jumped and
-// may be wrong. This applies if the jump passed r's expiry time, or made r due
-// during a [clockSyncGracePeriod]. The run's timers are set again once the jump is
-// resolved or the grace period ends.
+// may be wrong. That is so if the clock jumped past r's expiry time, or if the jump
+// made r due and the clock is still awaiting NTP ([clockSyncGracePeriod]). r's
+// timers are set again once the jump is resolved or that wait ends.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
@@ -163,9 +163,9 @@ func (a *timerQueue) unwatch(r *store.Run) {
 }
 
 // needsCompaction reports whether enough timers are stale to justify rebuilding the
-// timing wheels. A rebuild scans all unfinished runs, and live is their number.
-// Comparing a.stale with the number of timers is not enough, because it also counts
-// runs that had no timer, such as workflow steps.
+// timing wheels. The threshold grows with live, the number of unfinished runs,
+// because a rebuild scans them all. The number of timers alone is a poor threshold:
+// a.stale also counts runs that had no timer, such as workflow steps.
 func (a *timerQueue) needsCompaction(live int) bool {
 	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)

@@ -75,7 +75,6 @@ type queueState struct {
 	last  float64            // turn of the most recently chosen worker
 }
 
-// mayBlock reports whether the queue has any setting that can block runs.
 func (q *queueState) mayBlock() bool {
 	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0
 }
@@ -118,7 +117,6 @@ type concurrencyKeyUsage struct {
 	breaker *keyCircuitBreaker // nil unless the queue has a KeyBreaker
 }
 
-// idle reports whether the concurrency key's usage counters can be dropped.
 func (k *concurrencyKeyUsage) idle(elapsed int64) bool {
 	return k.unused() && k.loose == 0 && k.next <= elapsed && k.active.total() == 0 && k.breaker.idle(elapsed)
 }
@@ -149,8 +147,8 @@ func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *con
 	return k
 }
 
-// maxLooseWithBreaker limits a key's runs in shared partitions, since each must
-// be moved if the key's circuit breaker trips.
+// maxLooseWithBreaker limits how many queued runs of one concurrency key may share a
+// heap with other keys' runs. Each must be moved if the key's circuit breaker trips.
 const maxLooseWithBreaker = 16
 
 // keyCapacity estimates how many more runs a concurrency key's limits let start.

@@ -2,8 +2,8 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// maxEarly limits a worker's grants that are not yet due. They do not count against
-// its capacity.
+// maxEarly limits how many runs a worker may lease before they are due. Such runs do
+// not count against the worker's capacity.
 const maxEarly = 16384
 
 // A worker may prefetch slots/lastAttemptDivisor runs that are on their last

@@ -90,9 +90,9 @@ func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 
 // eligible returns the workers that have a handler for task and meet the requirements n.
 //
-// If byRelease is set during a canary rollout, it returns only workers with the
-// handler version that n selects. It then also omits draining workers, since a
-// drain may take hours.
+// If byRelease is set and the task has a canary rollout, it returns only workers with
+// the handler version that n selects. Draining workers are then omitted too, because
+// a drain may take hours.
 func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
@@ -114,8 +114,8 @@ type workerGroup struct {
 	aging     []*priorityAgingGroup
 }
 
-// A priorityAgingGroup holds runs whose priority ages at the same rate, so their order
-// never changes.
+// A priorityAgingGroup holds runs whose priority rises at the same rate as they wait.
+// Waiting therefore does not change their order.
 type priorityAgingGroup struct {
 	within int64 // [store.Spec.Within]
 	tiers  [store.NumPriorities][numPrefetchPolicies]priorityTier
@@ -165,7 +165,8 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRe
 	return n
 }
 
-// maxInterned is the size below which unused requirements and groups are not pruned.
+// maxInterned is how many worker requirements, or worker groups, may be cached before
+// unused ones are pruned.
 const maxInterned = 256
 
 // sizeClass truncates resource amounts to two significant digits, so that runs with
@@ -197,7 +198,6 @@ func (w *workerState) hasFree(uses []store.Use) bool {
 	return true
 }
 
-// count adds a lease to the worker's load (n = +1) or removes it (n = -1).
 func (w *workerState) count(l *leaseState, n int) {
 	w.held += n
 	w.loadedBytes += n * int(l.loadedBytes)

@@ -122,15 +122,13 @@ func needsEscape(w uint64) bool {
 // bytesBelow returns a nonzero word if any byte of w is less than n, for n ≤ 128.
 func bytesBelow(w, n uint64) uint64 { return (w - n*lowBits) &^ w & highBits }
 
-// paddedWord loads fewer than eight bytes into a uint64, padded with spaces.
 func paddedWord(text []byte) uint64 {
 	word := [8]byte([]byte("        "))
 	copy(word[:], text)
 	return binary.LittleEndian.Uint64(word[:])
 }
 
-// decodesVerbatim reports whether a JSON string body is valid UTF-8 without escapes or
-// control characters.
+// decodesVerbatim reports whether text is UTF-8 with no escapes or control characters.
 func decodesVerbatim(text []byte) bool {
 	all, rest := uint64(0), text
 	for ; len(rest) >= 8; rest = rest[8:] {

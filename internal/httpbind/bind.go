@@ -124,7 +124,6 @@ func (b *binder) bindFields(v reflect.Value) error {
 	return nil
 }
 
-// bindParam consumes the query parameter name and stores it in v.
 func (b *binder) bindParam(name string, v reflect.Value) error {
 	if v.Kind() == reflect.Map {
 		return b.bindPrefix(name, v)
@@ -145,7 +144,6 @@ func (b *binder) bindParam(name string, v reflect.Value) error {
 	return nil
 }
 
-// bindPrefix consumes all parameters that start with prefix into the map v.
 func (b *binder) bindPrefix(prefix string, v reflect.Value) error {
 	for name := range b.query {
 		key, ok := strings.CutPrefix(name, prefix)

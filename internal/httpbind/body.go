@@ -77,7 +77,7 @@ type bodyChecker struct {
 	copied    int
 }
 
-// rawType accepts any JSON value.
+// rawType is the type to check against where any JSON value is acceptable.
 var rawType = reflect.TypeFor[json.RawMessage]()
 
 func (c *bodyChecker) checkValue(t reflect.Type) error {
@@ -180,7 +180,6 @@ func (c *bodyChecker) checkArray(t reflect.Type) error {
 	return err
 }
 
-// consumedSince returns the JSON read since offset, without leading separators.
 func (c *bodyChecker) consumedSince(offset int64) []byte {
 	return bytes.TrimLeft(c.data[offset:c.dec.InputOffset()], ":, \t\r\n")
 }
@@ -257,8 +256,7 @@ func typeError(t reflect.Type) error {
 // escapes matches one JSON escape sequence and captures an unpaired surrogate.
 var escapes = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|(\\ud[89a-f]..)|\\.`)
 
-// hasLoneSurrogate reports whether data has an escape that encoding/json would
-// replace with U+FFFD.
+// hasLoneSurrogate reports whether encoding/json would turn an escape into U+FFFD.
 func hasLoneSurrogate(data []byte) bool {
 	for {
 		match := escapes.FindSubmatchIndex(data)

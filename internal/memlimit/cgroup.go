@@ -56,7 +56,6 @@ func hierarchyLimit(root fs.FS, fsType, group, file string) uint64 {
 	return limit
 }
 
-// readText returns the trimmed content of an absolute path, or "" if it is unreadable.
 func readText(root fs.FS, name string) string {
 	data, _ := fs.ReadFile(root, strings.TrimPrefix(name, "/"))
 	return strings.TrimSpace(string(data))

@@ -14,9 +14,8 @@ const unlimited = math.MaxInt64
 
 var ownCgroupLimit = sync.OnceValue(func() uint64 { return cgroupLimit(os.DirFS("/")) })
 
-// Usage returns the fraction of GOMEMLIMIT or of the cgroup's limit, whichever is
-// lower, that the Go runtime needs. It is 0 without a limit. The cgroup's limit is
-// read once.
+// Usage returns the Go runtime's memory use as a fraction of GOMEMLIMIT or the cgroup's
+// limit, whichever is lower, or 0 if neither is set. The cgroup's limit is read once.
 func Usage() float64 {
 	soft, hard := uint64(debug.SetMemoryLimit(-1)), ownCgroupLimit()
 	if min(soft, hard) == unlimited {

@@ -1,8 +1,8 @@
 package message
 
-// Audit log actions. Package store persists these strings, and package console
-// those of denied requests. They are listed for translation only and must not
-// be reworded.
+// Audit log actions. Package store persists these strings, except that package
+// console writes the ones for denied requests. They are listed here only for
+// translation and must not be reworded.
 const (
 	AuditEnqueue          = "enqueue"
 	AuditCancel           = "cancel"

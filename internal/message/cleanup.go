@@ -1,6 +1,6 @@
 package message
 
-// Steps and handlers that block a workflow.
+// Messages that name the step or handler that a workflow is waiting for.
 const (
 	CleanupWaitsForHandler = "waiting for the canceled handler of run %v to return"
 	SkippedForStep         = "schedule %q has skipped %d ticks in a row: run %v is waiting for step %q (set scheduler.TotalTimeout on the step or on the schedule's call)"

@@ -26,7 +26,8 @@ import (
 // Any other text is returned unchanged.
 func Display(stored string) string { return display(stored, maxNesting) }
 
-// maxNesting bounds the work spent on an error, which handlers control.
+// maxNesting limits how deeply Display rewords errors nested in other errors. Handlers
+// control the error text, so the work must be bounded.
 const maxNesting = 4
 
 func display(stored string, depth int) string {

@@ -116,7 +116,6 @@ func (a *alertQueue) run(ctx context.Context) {
 	done = true
 }
 
-// deliver runs alerts until ctx is done or the queue is closed and empty.
 func (a *alertQueue) deliver(ctx context.Context) {
 	for ctx.Err() == nil {
 		if len(a.pending) == 0 { // any overflow has ended

@@ -67,7 +67,8 @@ func WithAuthor(ctx context.Context, name, note, address string) context.Context
 	return cluster.By(ctx, &store.Author{Name: name, Note: note, From: address})
 }
 
-// RecordDenial records in the audit log that ctx's author was denied an action.
+// RecordDenial records in the audit log that the user in ctx (see [WithAuthor]) was
+// denied an action on target. times is the number of denials that the record covers.
 func (r *Replica) RecordDenial(ctx context.Context, action, target string, times int) error {
 	return r.Call(ctx, store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: action, Target: target, Count: uint32(times)}})
 }

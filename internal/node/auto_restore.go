@@ -20,7 +20,7 @@ import (
 const autoRestoreMarker = "automatic\n"
 
 // backupQuietPeriod is how long backups must stay unchanged before an automatic
-// restore. It exceeds the default interval between their log writes.
+// restore. A running node, by default, writes to its backup more often than this.
 const backupQuietPeriod = 3 * time.Second
 
 func (c *Config) backupSources() (sources []backup.RestoreSource) {

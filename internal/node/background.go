@@ -14,8 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A backgroundTaskGroup runs the WithBackground functions from the end of startup until
-// shutdown.
+// A backgroundTaskGroup runs the WithBackground functions between startup and shutdown.
 type backgroundTaskGroup struct {
 	functions []func(ctx context.Context) error
 	log       *slog.Logger
@@ -49,7 +48,8 @@ func (b *backgroundTaskGroup) start(ctx context.Context) {
 
 var errGoexit = errors.New("called runtime.Goexit")
 
-// recordExit logs and returns a background function's error, unless it was canceled.
+// recordExit logs, records and returns a background function's error. It ignores the
+// error if ctx is done.
 func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return nil //nolint:nilerr // errors after cancellation are expected

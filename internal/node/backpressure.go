@@ -61,7 +61,6 @@ type overloadMetric struct {
 	retryAfter         time.Duration
 }
 
-// level returns the overload level with both thresholds multiplied by scale.
 func (m *overloadMetric) level(scale float64) overloadLevel {
 	switch {
 	case m.value >= scale*m.red:
@@ -72,8 +71,6 @@ func (m *overloadMetric) level(scale float64) overloadLevel {
 	return green
 }
 
-// worstMetric returns the metric with the highest overload level, breaking ties by the
-// ratio to the top threshold.
 func worstMetric(all []overloadMetric) overloadMetric {
 	return slices.MaxFunc(all, func(m, o overloadMetric) int {
 		return cmp.Or(cmp.Compare(m.level(1), o.level(1)), cmp.Compare(m.value/m.red, o.value/o.red))
@@ -198,8 +195,7 @@ func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedErro
 	return rejected
 }
 
-// check returns an error if any run in e must be rejected at r's overload level. A
-// nil r means that the node is not overloaded.
+// check returns an error if any run in e must be rejected. A nil r accepts every run.
 func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil

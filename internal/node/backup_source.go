@@ -91,7 +91,6 @@ type writerFunc func(b []byte) (int, error)
 
 func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
 
-// awaitWriters waits up to a second for backups in progress to stop.
 func (s *backupSource) awaitWriters() {
 	written := make(chan struct{})
 	go func() { // outlives the call only if a writer hangs

@@ -56,11 +56,11 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 }
 
 // EndsWithAncestor reports whether a bulk cancel can skip a workflow step because
-// an enclosing workflow will end it. That is so if parent, or one of its ancestors,
-// is already failing or is selected for cancellation.
+// an enclosing workflow will end the step. That is so if parent, or one of its
+// ancestors, is already failing or is selected for cancellation.
 //
-// Canceling the workflow lets the step finish and then be compensated. Canceling
-// the step directly would skip its compensation.
+// Skipping is safer: canceling the workflow lets the step finish and then be
+// compensated, whereas canceling the step directly would omit its compensation.
 func (r *RunService) EndsWithAncestor(parent store.RunID, selected func(*store.Run) bool) bool {
 	for !parent.IsZero() {
 		run, err := r.Find(parent)

@@ -34,9 +34,11 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 const canceledHandlerWait = 2 * time.Second
 
 // awaitCanceledHandler waits briefly for a canceled run to finish, because callers
-// of Cancel expect it to be finished and its unique key free. A run stays
-// unfinished until its handler returns if it is debounced, has a key in an ordered
-// queue, or uses inline steps. Runs with cleanup steps are not waited for.
+// of Cancel expect the run to be finished and its unique key to be free.
+//
+// Only some runs stay unfinished until their handler returns: debounced runs, keyed
+// runs in an ordered queue, and workflows with inline steps. It does not wait for a
+// workflow that has cleanup steps.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	stopping := false
 	r.replica.View(func(st *store.State) {

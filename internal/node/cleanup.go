@@ -10,11 +10,11 @@ import (
 )
 
 // retryCleanup retries a workflow's failed cleanup steps (compensations and Finally
-// steps). If handled is true, the caller must not also retry the workflow, which
-// may resume only after its compensations have succeeded.
+// steps). If handled is true, the caller must not also retry the workflow, because
+// a workflow may resume only after its compensations have succeeded.
 //
-// If only Finally steps failed and the workflow can resume, it does nothing and
-// returns false, because resuming executes those steps again.
+// If only Finally steps failed and the workflow can resume, retryCleanup does nothing
+// and returns false, because resuming executes those steps again.
 func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {

@@ -63,7 +63,6 @@ func (n *Node) Disk() (used, free int64) {
 	return used, free
 }
 
-// logsPath returns the path of the run log database, or "" if it is in memory.
 func (c *Config) logsPath() string {
 	if c.Dir == "" {
 		return ""
@@ -129,7 +128,7 @@ func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
 
 func newNodeID() string { return "node-" + uuid.NewString()[:8] }
 
-// resolveNodeID reads the directory's node ID, or writes one.
+// resolveNodeID returns the node ID stored in the data directory, storing one if needed.
 func resolveNodeID(cfg *Config, hasData bool) (string, error) {
 	path := filepath.Join(cfg.Dir, IDFile)
 	stored, err := os.ReadFile(path)

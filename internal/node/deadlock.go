@@ -10,16 +10,16 @@ import (
 
 type waitingRunContextKey struct{}
 
-// WithWaiter records in ctx which run's remote handler is calling, so that
+// WithWaiter marks ctx as a call from the handler of run on a remote worker, so that
 // [RunService.Await] can detect a deadlock. fence comes from [BlockedFence].
 func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
 	return context.WithValue(ctx, waitingRunContextKey{}, handlerWait{Run: run, Fence: fence})
 }
 
-// BlockedFence returns the calling handler's fencing token, which identifies it in
-// deadlock detection. It returns 0 if a wait with ctx cannot block a handler
-// indefinitely: the caller is on another goroutine, or ctx has its own deadline or
-// cancellation.
+// BlockedFence returns the calling handler's fencing token, which identifies the
+// handler in deadlock detection. It returns 0 if a wait with ctx cannot block a
+// handler forever. That is so if the caller is not on a handler's own goroutine, or
+// if ctx adds a deadline or cancellation to the handler's context.
 func BlockedFence(ctx context.Context) uint64 {
 	if x := worker.Current(ctx); x != nil && ctx.Done() == x.Context().Done() && x.OnOwnGoroutine() {
 		return x.Fence()
@@ -27,7 +27,7 @@ func BlockedFence(ctx context.Context) uint64 {
 	return 0
 }
 
-// newHandlerWait records which run, if any, is calling to wait for the awaited run.
+// newHandlerWait records that ctx's handler, if any, is waiting for the given run.
 func newHandlerWait(ctx context.Context, awaited *store.Run) handlerWait {
 	w, _ := ctx.Value(waitingRunContextKey{}).(handlerWait)
 	if x := worker.Current(ctx); x != nil {
@@ -40,9 +40,9 @@ func newHandlerWait(ctx context.Context, awaited *store.Run) handlerWait {
 	return w
 }
 
-// checkKeyDeadlock returns [store.ErrInvalid] if the handler of the run waiter would
-// wait forever for the awaited run. That happens when a shared ordering or debounce
-// key queues that run behind the handler's own run or an ancestor of it.
+// checkKeyDeadlock returns [store.ErrInvalid] if waiter's handler would wait forever
+// for awaited. That happens when awaited is queued behind waiter, or behind one of
+// waiter's parent workflows, because they share an ordering or debounce key.
 func (r *RunService) checkKeyDeadlock(waiter store.RunID, awaited *store.Run) (err error) {
 	if waiter.IsZero() || awaited.Key == "" && awaited.DebounceState() == nil {
 		return nil

@@ -43,9 +43,9 @@ func reachedLimits(st *store.State, run *store.Run) (limits []contendedResource)
 	return limits
 }
 
-// blockingLimits returns the MaxActive and KeyMaxActive limits that keep run
-// (which may be nil) from starting. Steps and expiring runs get none: they can be
-// canceled or expire without starting, so waiting for them is no deadlock.
+// blockingLimits returns the MaxActive and KeyMaxActive limits that keep run (which
+// may be nil) from starting. It returns nil for a workflow step or a run with a
+// deadline. Those can end without starting, so waiting for them cannot deadlock.
 func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
 		return nil
@@ -53,7 +53,7 @@ func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	return reachedLimits(st, run)
 }
 
-// A waitGraph holds the waiting handlers in order of run ID.
+// A waitGraph lists the handlers that are waiting for other runs, sorted by run ID.
 type waitGraph []*waitingHandler
 
 type waitingHandler struct {
@@ -80,7 +80,8 @@ func newWaitGraph(st *store.State, waits []handlerWait) (g waitGraph) {
 	return slices.CompactFunc(g, func(a, b *waitingHandler) bool { return a.Run == b.Run })
 }
 
-// addHolder records what stays blocked while h waits: run, its permits and its waiting parents.
+// addHolder adds to h.holds the resources that cannot be freed while h waits: run and
+// its concurrency permits. It recurses into a parent workflow that waits only for run.
 func (h *waitingHandler) addHolder(st *store.State, run *store.Run) {
 	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
 	if !run.NeedsAdmission() {

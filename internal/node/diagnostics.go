@@ -17,8 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// diagnosticsCollector derives health warnings and gauges from the state and the
-// dispatcher.
+// diagnosticsCollector derives health warnings and gauges from state and dispatcher data.
 type diagnosticsCollector struct {
 	replica  *Replica
 	runs     *RunService

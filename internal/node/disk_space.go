@@ -72,9 +72,9 @@ func (d *diskMonitor) metric() *overloadMetric {
 	}
 }
 
-// drainReserve estimates the bytes needed to finish all pending runs. It depends
-// on the stored data and not on the size of the disk, so a program that stores
-// little is not rejected on a small or mostly full disk.
+// drainReserve estimates the disk space, in bytes, needed to finish all pending runs.
+// It scales with the stored data rather than the disk size, so that a program with
+// little data can still enqueue runs on a small or mostly full disk.
 func drainReserve(s boltstore.Space) int64 {
 	// Leasing and finishing each copy a run, while the log and the event journal
 	// grow. All of these reuse their space, which caps the total.

@@ -37,9 +37,10 @@ func (g *IDGenerator) Next(at time.Time) store.RunID {
 // NewRunID returns an ID for a new run.
 func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
 
-// Enqueue atomically enqueues e's runs. It fills in missing IDs, which are valid
-// even if the outcome is unknown. task names the first run's task, for tracing. A
-// forwarded call may set e.AsOf to the log index at which it began.
+// Enqueue atomically enqueues e's runs. It fills in missing run IDs, so the caller
+// can look the runs up even if the call's outcome is unknown. task is the first run's
+// task, for tracing. A call forwarded from another node may set e.AsOf to the Raft
+// log index at which the call began, for duplicate detection.
 func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	_, err := r.Submit(ctx, task, e)
 	return err
@@ -112,8 +113,8 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 // reference the original.
 //
 // Errors: [store.ErrConflict] for an ID in use, unless e.SkipDuplicates is set;
-// [store.ErrNotFound] if an earlier call may have created the run so long ago that
-// retention has deleted it.
+// [store.ErrNotFound] if the call is a retry and the run history no longer reaches
+// back to the first try, so that a duplicate cannot be ruled out.
 func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)

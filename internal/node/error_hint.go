@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An ErrorWithHint is an error together with the command to run next.
+// An ErrorWithHint is an error with a suggested command for the operator to run.
 type ErrorWithHint struct {
 	Err    error
 	Remedy string

@@ -31,7 +31,7 @@ var (
 	errOutdated = errors.New("command was validated against an outdated log index")
 )
 
-// notRunningError is a [cluster.ErrClosed] that names the lifecycle phase.
+// notRunningError is a [cluster.ErrClosed] whose text states why the call was rejected.
 type notRunningError string
 
 const (

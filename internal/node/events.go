@@ -24,7 +24,7 @@ func (r *RunService) Events(ctx context.Context, after uint64) iter.Seq2[store.P
 	}
 }
 
-// localEvents is Events without waiting for this node to catch up.
+// localEvents is like [RunService.Events], but does not wait for this node to catch up.
 func (r *RunService) localEvents(ctx context.Context, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		// Collect unflushed events first, so that a concurrent flush loses none.

@@ -58,8 +58,8 @@ func matchRun(load payloadLoader, r *store.Run, q *store.Query, withPayloads boo
 	return r, nil
 }
 
-// ErrPayloadLost is the [ErrCorrupt] of a call that would execute a run without its
-// input or checkpoint; see [store.Run.PayloadLost].
+// ErrPayloadLost means that a run cannot be executed because its stored input or
+// checkpoint is lost. It wraps [ErrCorrupt]; see [store.Run.PayloadLost].
 var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)
 
 // findPayloads looks for intact copies of corrupt run payloads on the other nodes,

@@ -28,7 +28,6 @@ type RunStateExplanation struct {
 	SignalWait store.RunID // the step waiting for a signal, if any
 }
 
-// setBlocked records the named condition as the only reason that the run cannot start.
 func (e *RunStateExplanation) setBlocked(name, reason string) {
 	e.Reason, e.Gates = reason, []dispatch.RunStartCheckResult{{Name: name, Reason: reason}}
 }
@@ -87,7 +86,6 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	return e, err
 }
 
-// explainPending explains a run that has no lease.
 func (r *RunService) explainPending(ctx context.Context, e *RunStateExplanation) error {
 	run := e.Run
 	if reason := r.overlapReason(run); reason != "" {
@@ -134,7 +132,7 @@ func (r *RunService) explainOrder(e *RunStateExplanation) (blocked bool) {
 	return blocked
 }
 
-// pauseReason names the paused run that blocks run, or returns "".
+// pauseReason describes a pause of run or of a parent workflow, or returns "".
 func (r *RunService) pauseReason(run *store.Run) (reason string) {
 	r.replica.View(func(st *store.State) {
 		switch by := st.PausedBy(run); {
@@ -181,9 +179,9 @@ func retryReason(step *store.Run) string {
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether run is a workflow waiting for its steps, or a step
-// that cannot start yet. Neither has a due time. Any other run without one is
-// queued behind an earlier run of its schedule.
+// waitsForSteps reports whether run has no due time because it is a workflow waiting
+// for its steps, or a step that cannot start yet. The only other runs with no due
+// time are those queued behind an earlier run of their schedule.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))
@@ -228,7 +226,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	return fmt.Sprintf(message.DependsOn, description)
 }
 
-// describeSteps names the first workflow step, if known, and counts the rest.
+// describeSteps names the workflow step first, which may be nil, and counts the others.
 func describeSteps(first *store.Run, more int) string {
 	description, retryNote := message.OtherSteps, ""
 	if first != nil {
@@ -243,7 +241,8 @@ func describeSteps(first *store.Run, more int) string {
 	return description + retryNote
 }
 
-// waitDeadline returns when a run's sleep or signal wait expires, in elapsed ns, or 0.
+// waitDeadline returns when a run's sleep or signal wait expires, in ns on the
+// cluster's monotonic clock, or 0 if there is no such deadline.
 func (r *RunService) waitDeadline(run *store.Run) int64 {
 	if steps := run.Steps(); steps != nil && len(steps.Awaits) == 1 {
 		run = r.inMemory(steps.Awaits[0])
@@ -358,7 +357,7 @@ func resumeReason(st *store.State, run *store.Run, q *store.QueueStats) (gate, r
 	return "", "; " + message.AboutToResume
 }
 
-// runningReason describes a running attempt. h is zero if its node did not respond.
+// runningReason describes a running attempt and its progress h, which may be zero.
 func runningReason(run *store.Run, h *worker.Running) string {
 	text := fmt.Sprintf(message.AttemptRunning, run.Attempt)
 	if !h.Since.IsZero() { // remote workers report only progress
@@ -378,7 +377,6 @@ var finalMessages = map[store.RunState]string{
 	store.Expired: message.RunExpired, store.Skipped: message.RunSkipped,
 }
 
-// displayError returns the first line of a run's last error, worded for display.
 func displayError(run *store.Run) string { return message.Display(FirstLine(lastError(run))) }
 
 func lastError(run *store.Run) string {

@@ -23,7 +23,7 @@ func explainDue(g *dispatch.RunStartCheckResult, run *store.Run) {
 	}
 }
 
-// optionNotes describes the guarantees that an unfinished run has opted into.
+// optionNotes describes an unfinished run's at-most-once and per-tenant unique options.
 func optionNotes(run *store.Run) (notes string) {
 	if run.State.Final() {
 		return ""
@@ -37,7 +37,7 @@ func optionNotes(run *store.Run) (notes string) {
 	return notes
 }
 
-// signalNotes describes a run's continue-as-new successor and unread signals.
+// signalNotes names a run's unread or rejected signals, and any run that continues it.
 func signalNotes(run *store.Run) (notes string) {
 	w := run.Waits()
 	if !w.ContinuedAs.IsZero() {

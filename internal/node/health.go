@@ -25,8 +25,8 @@ type Health struct {
 	Pressure           string // "yellow", "red", or empty without backpressure
 }
 
-// roles maps Raft roles to Health.Role. An elected node is a candidate until it has
-// applied all earlier entries.
+// roles maps Raft roles to Health.Role. An election winner is reported as a
+// candidate until it has applied the log entries from before its election.
 var roles = map[cluster.Role]string{
 	cluster.Down: "stopped", cluster.Follower: "follower", cluster.Candidate: "candidate", cluster.Elected: "candidate", cluster.Leader: "leader",
 }
@@ -89,7 +89,6 @@ func (n *Node) Health() Health {
 	return h
 }
 
-// blockingProblems returns the conditions that make a node unhealthy.
 func blockingProblems(st cluster.Status) (reasons []string) {
 	if st.Parked != nil {
 		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, WithRemedy(st.Parked, "").Error()))
@@ -137,8 +136,8 @@ func (n *Node) AddHealthCheck(f func() []string) (remove func()) {
 	return func() { n.healthChecks.Delete(key) }
 }
 
-// lifecycleHealth returns the status implied by the lifecycle phase, and whether
-// the components are available for further checks.
+// lifecycleHealth returns the health implied by the node's lifecycle phase alone.
+// available is true if startup has succeeded and the node has not yet stopped.
 func (n *Node) lifecycleHealth() (h Health, available bool) {
 	phase, step := n.lifecycle.status()
 	id, raft := n.Replica.identity()

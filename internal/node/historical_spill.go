@@ -75,7 +75,6 @@ func (s *spillFile) flush() (err error) {
 	return err
 }
 
-// discard frees the temporary file after building a point-in-time view failed.
 func (s *spillFile) discard() {
 	if s.file != nil {
 		closeAndRemove(s.file)

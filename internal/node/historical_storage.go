@@ -28,7 +28,6 @@ func (*pointInTimeStorage) Backup(io.Writer) (store.Meta, []byte, error) {
 }
 func (*pointInTimeStorage) Close() error { return nil }
 
-// hadFinished reports whether r had finished by log index s.upTo.
 func (s *pointInTimeStorage) hadFinished(r *store.Run) bool {
 	return r.State.Final() && r.Index <= s.upTo
 }

@@ -27,11 +27,11 @@ const errReadOnly notRunningError = "a historical view is read-only"
 // about 1 GiB.
 const maxViewRows = 1 << 20
 
-// At returns a read-only view of the node just after the last log entry stamped at
-// or before t. It has no goroutines and needs no Shutdown.
+// At returns a read-only view of the node as of time t, including log entries
+// stamped exactly t. The view has no goroutines and needs no Shutdown.
 //
-// The state is rebuilt from the log archive. History older than the nearest archive
-// file comes from current storage, without the records written since.
+// At rebuilds the state by replaying archived Raft log entries. History from before
+// the replay's starting point is read from the node's current storage.
 //
 // Errors: [store.ErrNotFound] if t is not archived; [cluster.ErrOverloaded] if the
 // view is too large; [ErrCorrupt]; the context's error.
@@ -91,8 +91,8 @@ type fixedClock time.Time
 
 func (f fixedClock) Now() time.Time { return time.Time(f) }
 
-// historicalView returns a read-only node that serves state, the state as of time
-// t. It reads the history up to the given log index from n's storage.
+// historicalView returns a read-only node that shows the given state as of time t.
+// That node reads history from n's storage, up to the given log index.
 func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
 	view, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
 		id: n.Replica.id, state: state, clock: fixedClock(t),

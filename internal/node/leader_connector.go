@@ -47,8 +47,8 @@ func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderCon
 	return l
 }
 
-// newClient creates the worker pool's client for the leader. The pool and its session
-// must exist.
+// newClient creates the client that connects the worker pool to the leader. Call it
+// only after the pool and its session are open.
 func (c *leaderConnector) newClient() *session.Client {
 	c.client = session.NewClient(session.ClientConfig{
 		Dial:    c.dialLeader,
@@ -70,8 +70,8 @@ func (c *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) 
 	return session.NewConn(conn, 0), nil
 }
 
-// setLeaderTerm records a leadership change, under the state lock. term is 0 if this node
-// does not lead.
+// setLeaderTerm records the Raft term in which this node leads, or 0 if it does not
+// lead. It is called with the state lock held.
 func (c *leaderConnector) setLeaderTerm(term uint64) {
 	c.mu.Lock()
 	if c.endTerm != nil {
@@ -86,7 +86,6 @@ func (c *leaderConnector) setLeaderTerm(term uint64) {
 	c.wake()
 }
 
-// wake signals the run loop that the leader may have changed.
 func (c *leaderConnector) wake() { wake(c.leaderChanged) }
 
 // serve handles another node's worker session.
@@ -175,11 +174,9 @@ func (c *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc)
 	return func() { cancel(); <-retired }
 }
 
-// retireSession records that a worker is shutting down, so that it gets no new leases.
-// Call it before draining, during which the process may be killed.
-//
-// Once it returns, the session gets no further leases, so the worker can release
-// all that it has not started.
+// retireSession records that a worker is shutting down. Once it returns, the session
+// gets no new leases, so the worker can release the runs that it has not started.
+// Call it before draining, because the process may be killed during the drain.
 func (c *leaderConnector) retireSession(ctx context.Context, session uint64) error {
 	_, err := c.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {

@@ -70,7 +70,7 @@ func (l *lifecycle) beginStart(abort context.CancelFunc) error {
 }
 
 // finishStart leaves the starting phase. If err is nil and no shutdown has begun,
-// it calls onReady under the lock, so that a shutdown cannot overlap it.
+// it calls onReady with l.mu held, so that a shutdown cannot begin during that call.
 func (l *lifecycle) finishStart(err error, onReady func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -87,7 +87,6 @@ func (l *lifecycle) finishStart(err error, onReady func()) error {
 	return nil
 }
 
-// tryAdd calls group.Add(1) if the node is running, and reports whether it did.
 func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()

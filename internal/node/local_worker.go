@@ -21,8 +21,8 @@ import (
 )
 
 // drainGrace is the extra time that handlers get to return after the shutdown
-// deadline. Their results then get as long to commit. With the default drain
-// timeout, the total fits Docker's 10-second stop timeout.
+// deadline. Committing their results may take another drainGrace. With the default
+// drain timeout, the total fits Docker's 10-second stop timeout.
 const drainGrace = 2 * time.Second
 
 // A localWorker owns this node's worker pool and session. A node without a pool
@@ -44,7 +44,8 @@ type localWorker struct {
 	prior   *PriorAttempts
 }
 
-// openSession releases the previous process's unstarted runs and opens a new session.
+// openSession opens a worker session, after requeuing runs that this node leased
+// before it restarted but never started; see [localWorker.releaseUnstarted].
 func (w *localWorker) openSession(ctx context.Context) error {
 	if err := w.releaseUnstarted(ctx); err != nil {
 		return err
@@ -135,7 +136,8 @@ func (w *localWorker) attach() {
 	w.reportCapacity()
 }
 
-// reportCapacity reports worker capacity to the local and the leader's dispatcher.
+// reportCapacity sends the pool's capacity to both this node's dispatcher and the
+// leader's.
 func (w *localWorker) reportCapacity() {
 	if !w.replica.singleNode {
 		w.client.NotifyCapacity()
@@ -144,9 +146,9 @@ func (w *localWorker) reportCapacity() {
 	w.dispatch.SetCapacity(w.session, w.pool.Capacity(), w.pool.Reserved())
 }
 
-// cancelWhenParked cancels all attempts if the node stops permanently, as after
-// removal from the cluster. Their results could not be committed, and other nodes
-// rerun them.
+// cancelWhenParked waits for the node to halt permanently, as after removal from the
+// cluster, and then cancels all local attempts. Their results can no longer be
+// committed, and other nodes will execute the runs again.
 func (w *localWorker) cancelWhenParked(ctx context.Context) {
 	select {
 	case <-w.replica.raft.Parked():
@@ -162,11 +164,9 @@ func (w *localWorker) cancelWhenParked(ctx context.Context) {
 // its last results.
 const leaderlessDrainTimeout = 10 * time.Second
 
-// drain stops the worker pool.
-//
-// When a whole cluster shuts down, the last nodes have no quorum. Once their
-// handlers have returned they eventually discard the uncommitted results, and those
-// runs execute again.
+// drain stops the worker pool. If a cluster has no leader for leaderlessDrainTimeout
+// after the handlers return, drain discards their uncommitted results, and those runs
+// execute again. This happens to the last nodes when a whole cluster shuts down.
 func (w *localWorker) drain(ctx context.Context) error {
 	if w.replica.singleNode {
 		return w.pool.Drain(ctx)
@@ -217,7 +217,6 @@ func (w *localWorker) logUnreachableLimits() {
 	}
 }
 
-// workerPoolAdapter implements [dispatch.Worker] for the local pool.
 type workerPoolAdapter struct{ pool *worker.Pool }
 
 func (w workerPoolAdapter) Assign(grants []dispatch.LeaseGrant) {

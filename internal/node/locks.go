@@ -13,12 +13,13 @@ import (
 
 // LockService provides distributed locks.
 //
-// A lock is an exclusive run keyed by the lock's name and pinned to this node's
-// worker. Its handler wakes the caller and returns on Unlock. Ordering, fencing,
-// failover and Explain therefore work as for any run.
+// Each lock request is a run that executes on this node's worker, with the lock's
+// name as its key. Only one run per key executes at a time. The run's handler wakes
+// the caller of Lock and blocks until Unlock. Locks thus get the same ordering,
+// fencing, failover and Explain support as other runs.
 //
-// The handler uses no worker slot. Otherwise handlers waiting for a lock could fill all
-// slots and deadlock.
+// That handler uses no worker slot. Otherwise the application's handlers could fill
+// all slots while waiting for a lock, and deadlock.
 type LockService struct {
 	runs    *RunService
 	worker  *localWorker
@@ -37,7 +38,7 @@ type DistributedLock struct {
 	once     sync.Once
 }
 
-// errAcquired ends the wait for a lock.
+// errAcquired is the cancellation cause that wakes Lock once the lock is held.
 var errAcquired = errors.New("lock acquired")
 
 // Lock blocks until it acquires the named lock. Errors: those of [RunService.Enqueue];

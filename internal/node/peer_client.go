@@ -16,7 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// peerTimeout limits requests for optional details.
+// peerTimeout limits best-effort requests to other nodes.
 const peerTimeout = time.Second
 
 // PeerClient fetches unreplicated information, such as handler progress and dispatcher
@@ -92,8 +92,8 @@ func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunI
 	return p.tryRequest(ctx, owner.Node, peerRequest{Running: &runProgressRequest{id}}).Running
 }
 
-// startConditions queries the leader for a run's start preconditions (nil if it is
-// no longer pending) and the number of runs ahead of it. Errors:
+// startConditions queries the leader for the conditions that r must meet to start,
+// and the number of runs ahead of r. all is nil if r is no longer pending. Errors:
 // [cluster.ErrNotLeader]; the context's error.
 func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []dispatch.RunStartCheckResult, ahead int, err error) {
 	if all, isLeader := p.dispatch.Explain(r); isLeader {
@@ -140,7 +140,6 @@ func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 	return all
 }
 
-// stallReason implements [PeerClient.StallReason] on the leader.
 func stallReason(d *dispatch.Dispatcher, id string) string {
 	for _, u := range d.StalledSchedules() {
 		if u.Schedule == id {
@@ -155,7 +154,7 @@ func describeStall(u dispatch.StalledSchedule) string {
 }
 
 // StallReason explains why a schedule is waiting for its custom trigger. It returns
-// "" if it is not, or if there is no leader.
+// "" if the schedule is not waiting or there is no leader.
 func (p *PeerClient) StallReason(ctx context.Context, id string) string {
 	if p.replica.raft.Leading() {
 		return stallReason(p.dispatch, id)

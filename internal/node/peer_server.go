@@ -57,7 +57,6 @@ type peerResponse struct {
 	HandlerWaits []handlerWait             `json:"handler_waits,omitempty"`
 }
 
-// A peerServer serves the requests that other nodes send through [PeerClient].
 type peerServer struct {
 	replica   *Replica
 	dispatch  *dispatch.Dispatcher

@@ -31,8 +31,7 @@ func (p *concurrencyPermitTracker) watch(id store.RunID) <-chan struct{} {
 	return ch
 }
 
-// unwatch stops sending a run's concurrency permit changes to the given channel. It
-// does nothing if a newer channel has been registered for the run.
+// unwatch unregisters a run's watch channel, unless a newer one has replaced it.
 func (p *concurrencyPermitTracker) unwatch(id store.RunID, watch <-chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -87,11 +86,9 @@ const yieldRetryDelay = 100 * time.Millisecond
 // does not count against the run. Most waits are shorter and cost no log entry.
 const longWait = time.Second
 
-// yield releases a run's concurrency permit until resume is closed, and returns
-// once the permit is reacquired.
-//
-// It compares the actual and desired state after every change, so it tolerates
-// limit changes, failovers and missed events.
+// yield releases a run's concurrency permit, waits for resume to be closed, and
+// returns once the permit is reacquired. It rereads the permit's state on every
+// wakeup, so it tolerates limit changes, failovers and missed events.
 func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
 	endWait := replica.trackWait(ctx)
 	defer endWait()
@@ -149,14 +146,13 @@ func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, h
 	return permit, limited, held
 }
 
-// isLimited reports whether a queue, key or tenant concurrency limit applies to r.
 func isLimited(st *store.State, r *store.Run) bool {
 	q := st.Queue(r.Spec.Queue)
 	return q.Limit > 0 || q.KeyLimit > 0 && r.Key != "" || st.Bounds(store.TenantQueue(r.Spec.Tenant)).Limit > 0
 }
 
-// commitYield proposes releasing or reacquiring a run's concurrency permit, and
-// reports whether that succeeded and was applied locally.
+// commitYield releases or reacquires a run's concurrency permit through the Raft log.
+// It reports whether the change succeeded and this node has applied it.
 func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
 	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil

@@ -11,8 +11,8 @@ import (
 )
 
 // Pool returns the worker pool configuration shared by nodes and remote workers.
-// The caller adds the callbacks that write to the log. Each handler is wrapped in
-// the middleware and then in a tracing span.
+// The caller must add the callbacks that write to the Raft log. Each handler runs
+// inside the middleware, which runs inside a tracing span.
 func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 	observer := worker.Observer{
 		Started:  func(r *store.Run, late time.Duration) { tel.Started(r.Spec.Task, late) },

@@ -28,11 +28,11 @@ var ErrReplaced = errors.New("another process has taken the worker's name")
 // MaxPayload returns the size limit of an input, result or checkpoint in bytes.
 func (s *RemoteWorkerService) MaxPayload() int { return s.maxPayload }
 
-// OpenWorker opens a worker session and returns its ID. last is the process's
-// previous session, or 0.
+// OpenWorker opens a worker session and returns its ID. last is the ID of the
+// calling process's previous session, or 0.
 //
-// If two processes share a name, the newer one wins. When the older one reconnects
-// it gets [ErrReplaced], so that the two do not keep evicting each other.
+// If two processes use the same worker name, the newer replaces the older. The older
+// gets [ErrReplaced] on reconnecting, so that they do not keep evicting each other.
 func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
 	open.Worker = true
 	for {

@@ -23,8 +23,8 @@ import (
 // A ReplayMismatch is a scheduling decision that differs from its recording.
 type ReplayMismatch = replay.DecisionMismatch
 
-// Export writes an anonymized recording of a time range, for [Replay]. A zero to
-// means now. Errors: those of [Node.At] and w.
+// Export writes an anonymized recording of a time range, for [Replay]. If to is
+// zero, the range ends now. Errors: those of [Node.At] and w.
 func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) error {
 	if n.live != nil {
 		return n.live.Export(ctx, w, from, to)
@@ -43,9 +43,9 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 }
 
 // Replay prepares to rerun a recording from [Node.Export] with the tasks, queues
-// and schedules in cfg. It returns an offline node in the recording's initial
-// state, and a function that plays the recording on it. That function returns the
-// scheduling decisions that differ from the recorded ones, and leaves the node read-only.
+// and schedules in cfg. n is an offline node in the recording's initial state.
+// Calling play reruns the recording on n, returns the scheduling decisions that
+// differ from the recorded ones, and leaves n read-only.
 //
 // Errors: [store.ErrCorrupt], [store.ErrNewer], and those of the reader and ctx.
 // play may also return [ErrStateMismatch].
@@ -117,9 +117,9 @@ func (r *archivedLogReplayer) loadTrace() error {
 	return err
 }
 
-// onApply is called after each log entry of a replay. The program's own
-// declarations become overrides of the recorded configuration. For other entries,
-// it collects the outcomes to compare with the recording.
+// onApply is called after each log entry of a replay. An entry that declares the
+// program's own settings overrides the recorded configuration. For any other entry,
+// onApply collects the outcomes, to compare them with the recording.
 func (r *archivedLogReplayer) onApply(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
@@ -145,9 +145,9 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 	return r.trace.Differences(r.player.Outcomes), err
 }
 
-// declare applies the program's task, queue and schedule declarations to the replay
-// node. A schedule whose custom trigger is missing is normally retried in the
-// background. Those retries are stopped, since they cannot succeed in a replay.
+// declare applies the program's task, queue and schedule declarations to n. It then
+// stops the background retries for schedules whose custom trigger is missing,
+// because those retries cannot succeed in a replay.
 func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))

@@ -84,13 +84,14 @@ func (r *Replica) checkCaughtUp(ctx context.Context, cond func(*store.State) boo
 	return ok, err
 }
 
-// Walk iterates over a listing of n's state; see [cluster.Walk].
+// Walk iterates over list's results without holding n's state lock for long; see
+// [cluster.Walk].
 func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
 	return cluster.Walk(n.Replica.raft, list)
 }
 
-// Now returns the cluster's wall and elapsed clocks in ns. Before startup, both are
-// the local wall time.
+// Now returns this node's wall time and the cluster's monotonic time, in ns. Before
+// startup, both are the wall time.
 func (r *Replica) Now() (wall, elapsed int64) {
 	if r.raft == nil {
 		now := r.clock.Now().UnixNano()
@@ -175,7 +176,7 @@ func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, e
 	return res, callError(err)
 }
 
-// Call is like Propose, but converts the result to an error.
+// Call is like Propose, but returns only an error, which is nil if c succeeded.
 func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	res, err := r.Propose(ctx, c)
 	if err != nil {
@@ -184,7 +185,6 @@ func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	return r.resultError(res)
 }
 
-// resultError is [ResultError] with a hint for an unknown task.
 func (r *Replica) resultError(res store.Result) error {
 	if res.Code == store.CodeUnknownTask {
 		return r.unknownTask(res.Text)
@@ -211,8 +211,8 @@ func (r *Replica) unknownTask(name string) error {
 	return fmt.Errorf("%w %q: %s", store.ErrUnknownTask, name, hint)
 }
 
-// PutQueue updates some of a queue's settings. Pausing an unknown queue returns
-// [store.ErrNotFound].
+// PutQueue updates the settings of a queue that part selects. Pausing an unknown
+// queue returns [store.ErrNotFound].
 func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
 	err := r.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: part})
 	if !errors.Is(err, store.ErrNotFound) {

@@ -39,13 +39,14 @@ func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, 
 	return err
 }
 
-// A StorageInitFunc writes the state of a new data directory to db.
+// A StorageInitFunc writes the state of a new data directory to db. It returns upper
+// bounds on the fencing tokens and session IDs issued so far.
 type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
 
 // CreateDataDir creates the data directory of a new single-node cluster and
-// returns its node ID. dir must be empty or absent. An empty id selects the
-// original ID if the data came from a single node, and otherwise a new one. After
-// an error or crash, dir cannot be opened but can be created again.
+// returns its node ID. dir must be empty or absent. If id is empty, data that came
+// from a single node keeps that node's ID, and other data gets a new ID. After an
+// error or crash, no node can open dir, but CreateDataDir can be retried.
 func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
@@ -75,7 +76,8 @@ func CheckRestoreFinished(dir string) error {
 	return nil
 }
 
-// Files that package cluster writes to a data directory; see [cluster.FenceCluster].
+// Files that mark a data directory as replacing another cluster, or as having been
+// replaced; see [cluster.FenceCluster].
 const (
 	RecoveredFromFile = "recovered-from"
 	FencedFile        = "fenced"
@@ -87,10 +89,10 @@ var leftoverPatterns = []string{
 	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile,
 }
 
-// removeLeftovers cleans up after an interrupted restore. It deletes nothing if
-// there is any other file, which could be someone's only backup.
-//
-// Errors: [store.ErrConflict]; [boltstore.ErrInUse] if that restore is still running.
+// removeLeftovers deletes the files that an interrupted restore left in dir. If dir
+// also holds an unrelated file, which could be someone's only backup, it deletes
+// nothing and returns [store.ErrConflict]. It returns [boltstore.ErrInUse] if the
+// earlier restore is still running.
 func removeLeftovers(dir, marker string) error {
 	files, err := os.ReadDir(dir)
 	files = slices.DeleteFunc(files, func(f os.DirEntry) bool { return f.Name() == disk.LostAndFound }) // present on a new volume

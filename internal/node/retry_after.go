@@ -9,7 +9,8 @@ import (
 )
 
 // A retryAfterEstimator predicts when a full queue or tenant will have capacity,
-// from its recent drain rate. It tracks only those that rejected a call in the last minute.
+// from its recent drain rate. The rate is sampled only when a call is rejected, and
+// samples expire after a minute.
 type retryAfterEstimator struct {
 	mu    sync.Mutex
 	rates map[string]*queueDrainRate // by queue name
@@ -21,7 +22,6 @@ type queueDrainRate struct {
 	interval   time.Duration // mean time between departures in the previous window
 }
 
-// maxTrackedQueues limits the queues for which retry-after delays are estimated.
 const maxTrackedQueues = 1000
 
 // estimate predicts how long q needs to free capacity for the given number of runs.

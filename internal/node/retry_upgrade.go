@@ -10,11 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures upgrades a workflow's record from data format 1, which did
-// not store which step failures the workflow had handled. A retry must not repeat
-// those steps. A failure is assumed to be handled if the workflow went on to
-// declare another step, and its own error does not name the failed one. Newer
-// records are returned unchanged.
+// withHandledFailures returns row marked with the failed steps that the workflow
+// handled, which a retry must not repeat. Data format 1 did not store this, so it is
+// inferred: a failure counts as handled if the workflow declared a later step and
+// the workflow's error does not name the failed step. Records in newer formats are
+// returned unchanged.
 func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil

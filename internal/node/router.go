@@ -19,8 +19,8 @@ const routerInterval = time.Second
 
 var errRouterTimeout = errors.New("timed out")
 
-// A WorkerScoreFunc returns one score per candidate worker for a task, or none to
-// use the least-loaded worker.
+// A WorkerScoreFunc returns one score per candidate worker for a task; higher is
+// better. If it returns no scores, runs go to the least-loaded worker.
 type WorkerScoreFunc func(ctx context.Context, task string, candidates []CandidateWorker) ([]float64, error)
 
 // A CandidateWorker is a worker to be scored for a task, with statistics on its
@@ -74,8 +74,8 @@ func (n *Node) RunRouter(ctx context.Context, newRouter func() WorkerScoreFunc) 
 	}
 }
 
-// candidates returns the available workers of each task that has more than one. It
-// returns nil on a follower.
+// candidates returns the available workers by task, omitting tasks with fewer than
+// two. It returns nil on a follower.
 func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]CandidateWorker {
 	stats := l.dispatch.TakeAttemptStats()
 	if !l.peers.replica.raft.Leading() {
@@ -94,8 +94,9 @@ func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]Candida
 	return tasks
 }
 
-// refresh rescores the workers. After a timeout it clears the scores, but keeps
-// waiting for the router until ctx is done, so that calls never overlap.
+// refresh calls the application's router to rescore the workers. If the router times
+// out, refresh clears the scores. It then still waits for the router to return or
+// ctx to be done, so that router calls never overlap.
 func (l *workerScoringLoop) refresh(ctx context.Context, tasks map[string][]CandidateWorker) {
 	roundCtx, cancel := context.WithTimeout(ctx, routerInterval)
 	defer cancel()
@@ -139,7 +140,6 @@ func (l *workerScoringLoop) scoreAll(ctx context.Context, tasks map[string][]Can
 	return round
 }
 
-// score calls the custom router to score a task's workers, and checks the result.
 func (f WorkerScoreFunc) score(ctx context.Context, task string, candidates []CandidateWorker) (bySession map[uint64]float64, err error) {
 	defer func() {
 		if v := recover(); v != nil {

@@ -65,9 +65,8 @@ func (l *runLogService) pruneHourly(ctx context.Context) {
 	}
 }
 
-// prune deletes the logs of runs that retention has deleted. It checks only runs
-// old enough to have been deleted. It also skips those of the last hour, because a
-// run that a lagging node has not received yet would look deleted.
+// prune deletes the logs of runs that retention has deleted. It skips runs created
+// in the last hour: a lagging node may not have received them, so they look deleted.
 func (l *runLogService) prune() error {
 	m := l.replica.meta()
 	if m.Dropped == 0 {
@@ -129,7 +128,6 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 	}
 }
 
-// ended reports whether a run can produce no more output.
 func (l *runLogService) ended(id store.RunID) bool {
 	run, err := l.runs.Find(id)
 	return err != nil || run.State.Final()

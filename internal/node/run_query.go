@@ -47,7 +47,6 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 	}
 }
 
-// countRuns counts the runs that listRuns would yield.
 func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
 	unflushed := runsToMerge(ctx, n, maxMergedForCount)
 	tally, err := s.Count(ctx, q, by, unflushed)
@@ -71,8 +70,8 @@ func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*sto
 	return r == nil && err == nil || yield(r, err)
 }
 
-// Limits on the unflushed runs merged into a query. Counting costs more, since it
-// may look up each run's stored version.
+// Limits on how many runs not yet on disk a query merges with its stored results.
+// The limit for counting is lower, since a count may look up each run on disk.
 const (
 	maxMergedForList  = 10_000
 	maxMergedForCount = 1_000
@@ -91,9 +90,9 @@ func Relaxed(ctx context.Context) context.Context {
 }
 
 // runsToMerge returns the runs with changes not yet on disk, newest ID first, for a
-// query to merge with the stored runs. If there are more than limit, it tries to
-// flush them and return nil, which is cheaper than merging them in every query.
-// With a [Relaxed] context it omits them instead of flushing.
+// query to merge with the stored runs. Merging more than limit is costly, so it then
+// flushes them instead and returns nil, unless the flush fails. With a [Relaxed]
+// context it returns nil without that flush.
 func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
 	if n.Status().Unflushed > limit {
 		if ctx.Value(staleReadContextKey{}) != nil {

@@ -61,7 +61,8 @@ func (r *RunService) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
 }
 
-// allSteps yields a workflow's steps, finished or not. Their IDs share its timestamp.
+// allSteps yields a workflow's steps, finished or not. It scans only one millisecond,
+// because step IDs have the same timestamp as the workflow's ID.
 func (r *RunService) allSteps(ctx context.Context, id store.RunID) iter.Seq2[*store.Run, error] {
 	created := id.Time().UnixMilli()
 	return r.List(ctx, &store.Query{Parent: id, From: created, To: created + 1})
@@ -87,7 +88,8 @@ func (r *RunService) Finished(ids []store.RunID) []*store.Run {
 }
 
 // Await waits for a run to finish and returns it. Errors: [store.ErrNotFound];
-// [store.ErrInvalid] for a deadlock; [cluster.ErrParked]; the cause of ctx.
+// [store.ErrInvalid] for a deadlock; [cluster.ErrParked] if the node has halted; the
+// cause of ctx.
 func (r *RunService) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
 	return r.awaitUntil(ctx, id, nil)
 }
@@ -128,8 +130,6 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	return run, err
 }
 
-// receive returns the next run from a [runWaiters] channel. It fails if stop fires,
-// ctx is done or the node stops.
 func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, stop <-chan time.Time) (*store.Run, error) {
 	endWait := r.replica.trackWait(ctx)
 	defer endWait()
@@ -260,9 +260,8 @@ func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id stor
 	}
 }
 
-// finishedRunCommand reads a finished run's record from disk and returns a command that
-// carries it. The state machine never reads the disk, so a command that changes a
-// finished run must supply the record.
+// finishedRunCommand returns a command that carries a finished run's stored record.
+// The state machine needs it to change the run, because it never reads the disk.
 func (r *RunService) finishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id, AsOf: r.replica.meta().Index}
 	if err := r.replica.raft.Flush(ctx); err != nil {

@@ -13,11 +13,12 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// Signal sends a signal to a run or signal wait step, following any continue-as-new
-// chain, and returns the recipient's ID.
+// Signal sends a signal to a run, or to a workflow step that waits for one, and
+// returns the recipient's ID. If the run has continued as a new run, the latest run
+// in that chain receives the signal.
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or the
-// wait was already answered.
+// step has already received its signal.
 func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	for {
 		if next := r.liveSuccessor(id); next != nil {
@@ -78,9 +79,8 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// currentSignalWait redirects a signal that is addressed to an outdated step. If
-// the parent workflow has replaced the step wait with a new one, it returns the
-// replacement. Otherwise it returns wait.
+// currentSignalWait takes wait, a step of the workflow parent that waits for a signal.
+// It returns the step that has replaced wait, or wait itself if there is none.
 func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -116,7 +116,8 @@ func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
 	return run
 }
 
-// ErrStillFinishing means that SignalOrStart gave up waiting and had no effect.
+// ErrStillFinishing means that SignalOrStart had no effect. An existing run no longer
+// accepted signals, and the wait for that run to finish failed.
 var ErrStillFinishing = errors.New("a run with the same unique key or ID is still finishing")
 
 // SignalOrStart sends e.Signal to the existing run with the same unique key or ID

@@ -33,8 +33,8 @@ func (n *Node) startupSteps() []lifecycleStep {
 // workerLossTimeout is how long a disconnected worker retains its leases.
 const workerLossTimeout = 10 * time.Second
 
-// trailingBytes is how much Raft log a single node retains after its entries reach
-// the database. It is one large log file, so that space is reclaimed quickly.
+// trailingBytes is how much Raft log a single node retains after flushing it to the
+// database. It is only one large log file's worth, so disk space is reclaimed quickly.
 const trailingBytes = 64 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
@@ -198,9 +198,9 @@ func (n *Node) startLoops(ctx context.Context) error {
 	return nil
 }
 
-// declare applies the application's declared settings, such as queues and
-// schedules. They are idempotent, so it retries all of them after an unknown
-// outcome or overload.
+// declare applies the application's declared settings, such as queues and schedules.
+// This is idempotent, so it starts over if the cluster is overloaded or a write's
+// outcome is unknown.
 func (n *Node) declare(ctx context.Context) error {
 	n.worker.logUnreachableLimits()
 
@@ -222,9 +222,8 @@ func (n *Node) declareOnce(ctx context.Context) error {
 	return n.cfg.Declare(ctx)
 }
 
-// declareQueues stores the settings of the configured queues and tenants. A tenant
-// is stored as a queue. Tenants that inherit another's settings (the Like field)
-// are stored last.
+// declareQueues stores the configured queues and tenants. Tenants that inherit
+// another's settings (the Like field) are stored last.
 func (n *Node) declareQueues(ctx context.Context) error {
 	all := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
 	slices.SortFunc(all, func(a, b store.Queue) int {
@@ -242,7 +241,6 @@ func (n *Node) declareQueues(ctx context.Context) error {
 	return nil
 }
 
-// attachWorker lets the worker pool receive runs from the leader.
 func (n *Node) attachWorker() {
 	switch {
 	case n.worker.pool == nil:

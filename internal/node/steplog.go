@@ -14,7 +14,6 @@ import (
 // livePageSize is how many of a workflow's unfinished steps are listed per call.
 const livePageSize = 1 << 16
 
-// workflowStepStore implements [workflow.StepLog] on this node.
 type workflowStepStore struct {
 	replica *Replica
 	runs    *RunService
@@ -104,8 +103,8 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	}
 }
 
-// withWorkflowRecord adds the workflow's stored record to the command if the
-// workflow has finished.
+// withWorkflowRecord returns add with the workflow's stored record attached if the
+// workflow has finished, because the state machine cannot read it from disk.
 func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: s.run}
 	run, err := s.runs.Get(Linearizable(ctx), s.run)
@@ -122,9 +121,9 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 	return &add, err
 }
 
-// withChildRecords returns the command with the stored records of the child workflows
-// that it resumes, because the state machine cannot read them from disk. The
-// command may be a retry, so children that have already resumed are omitted.
+// withChildRecords attaches the stored record of each child workflow that add resumes,
+// because the state machine cannot read the disk. It omits children that have
+// already resumed, which happens if add is being retried.
 func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := s.runs.Get(Linearizable(ctx), s.run)
 	if err != nil {

@@ -46,8 +46,8 @@ func (t *TriggerService) Query(ctx context.Context) *triggereval.PreviewEvaluato
 }
 
 // Env returns the environment for compiling sc's trigger. It calls find for each
-// calendar that the trigger names, and does not retain it. q evaluates custom
-// triggers, which are unavailable if it is nil.
+// calendar that the trigger names, and does not call find after returning. q
+// evaluates custom triggers; if q is nil, they are unavailable.
 func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.PreviewEvaluator) trigger.CompileEnv {
 	wall, elapsed := t.replica.Now()
 	env := trigger.CompileEnv{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
@@ -75,8 +75,8 @@ func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (dispatch.
 	return compiled, nil
 }
 
-// FirstTick evaluates a new schedule's custom trigger for its first tick. Errors:
-// [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
+// FirstTick returns the time at which a new schedule's custom trigger first fires.
+// Errors: [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
 func (t *TriggerService) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
 	wall, _ := t.replica.LeaderNow()
 	var q *dispatch.TriggerQuery

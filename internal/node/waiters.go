@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// anyEvent subscribes to every applied entry. No run has this ID.
+// anyEvent is a placeholder run ID for waiters that wake on every applied log entry.
 var anyEvent store.RunID
 
 // runWaiters wakes callers that wait for a run to finish, or for [anyEvent]. It is
@@ -63,7 +63,6 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 	}
 }
 
-// notify wakes the callers that wait for a run that finished in events, or for any event.
 func (w *runWaiters) notify(events []store.Event) {
 	if w.count.Load() == 0 {
 		return
@@ -100,8 +99,8 @@ func (w *runWaiters) close() {
 // wake rechecks awaited runs after a snapshot install, which emits no events.
 func (w *runWaiters) wake() { wake(w.rescan) }
 
-// watch notifies the waiters of runs that finished without an event. It rescans
-// after each call to wake, until ctx is done.
+// watch wakes the waiters of runs whose completion arrived in a Raft snapshot, which
+// emits no events. It checks all awaited runs after each w.wake, until ctx is done.
 func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
 	for {
 		select {

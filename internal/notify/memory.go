@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A MemoryStore is an [IncidentStore] for one tracker. It ignores versions.
+// A MemoryStore is an in-memory [IncidentStore]. It ignores record versions, so only
+// one [IncidentTracker] may use it.
 type MemoryStore[T any] map[string]Incident[T]
 
 // All yields the incidents in no particular order.

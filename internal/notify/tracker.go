@@ -55,8 +55,8 @@ type IncidentTracker[T any] struct {
 	changedSince map[string]time.Time // by key: when a problem appeared or disappeared, until Delay has passed
 }
 
-// Reset restarts the delays before incidents open or resolve. Call it after a gap
-// in the calls to Observe.
+// Reset restarts the measurement of how long each problem has been present or absent.
+// Call it after a gap in the calls to Observe.
 func (t *IncidentTracker[T]) Reset() { t.changedSince = nil }
 
 // Observe opens an incident for each problem that has lasted for t.Delay, and
@@ -123,12 +123,13 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 	return rejected
 }
 
-// rejectionTimeout is how long after an incident is resolved its rejected
-// notifications are still retried.
+// rejectionTimeout is how long rejected notifications are retried, counted from the
+// time when their incident is resolved.
 const rejectionTimeout = time.Hour
 
-// dropIfExpired deletes a resolved incident that the webhook keeps rejecting. It
-// would otherwise count toward the incident limit and hide recurrences forever.
+// dropIfExpired deletes an incident that was resolved at least rejectionTimeout ago.
+// Otherwise one that the webhook always rejects would count toward [MaxIncidents]
+// forever, and prevent new incidents for the same problem.
 func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
 		return nil

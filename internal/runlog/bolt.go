@@ -28,7 +28,7 @@ func (b boltTable) cursor() kvCursor { return b.Cursor() }
 // ErrClosed means that the store was closed.
 var ErrClosed = errors.New("run log store is closed")
 
-// update calls f in a write transaction with the number of bytes in use.
+// update calls f in a write transaction. used is the store's current size in bytes.
 func (s *Store) update(f func(r kvTable, used int64) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -127,8 +127,8 @@ func recoverCorrupt(f func() error) (err error) {
 	return f()
 }
 
-// closeOnErrorLocked closes the file after an error; the next call reopens it. A
-// corrupt file bypasses DB.Close, because bbolt may still hold its locks.
+// closeOnErrorLocked closes the file if err is not nil; the next access reopens it.
+// For a corrupt file it skips DB.Close, because bbolt may still hold its own locks.
 func (s *Store) closeOnErrorLocked(err error) error {
 	if err == nil {
 		return nil

@@ -24,7 +24,7 @@ const (
 	Gap        = "gap"    // placeholder for missing lines, up to its own number
 )
 
-// lineOverhead is the accounted size of a line without its text, in bytes.
+// lineOverhead is the bytes added to a line's text length when computing its size.
 const lineOverhead = 48
 
 func (l *Line) size() int64 { return int64(len(l.Text)) + lineOverhead }
@@ -56,7 +56,7 @@ var endOfRun = Position{math.MaxUint64, -1}
 
 func (c *Chunk) position() Position { return Position{c.Fence, c.Offset} }
 
-// Keys sort by run, fence and offset.
+// A log chunk's key is its run ID, fencing token and offset, and sorts in that order.
 const (
 	runSize = len(store.RunID{})
 	keySize = runSize + 16

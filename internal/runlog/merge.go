@@ -118,7 +118,6 @@ func (m *PageMerger) unreachableReason() string {
 	return fmt.Sprintf("nodes %s are unreachable", strings.Join(m.Unreachable, ", "))
 }
 
-// gap returns a placeholder for missing log lines of l's attempt.
 func gap(l Entry, from, to int64, reason string) Entry {
 	l.Number, l.Source, l.Level = to, Gap, 0
 	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, reason)
@@ -128,7 +127,8 @@ func gap(l Entry, from, to int64, reason string) Entry {
 	return l
 }
 
-// End returns a closing notice if the log may be incomplete.
+// End returns a warning line to append to the log, and true, if lines may be missing
+// because a node is unreachable or has evicted them.
 func (m *PageMerger) End() (l Entry, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0

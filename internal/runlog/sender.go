@@ -61,7 +61,7 @@ func (s *Sender) add(v *Voice, l Line) {
 	s.buffered += l.size()
 }
 
-// Run flushes periodically until ctx is done. Later lines need [Sender.Flush].
+// Run flushes periodically until ctx is done. Then call [Sender.Flush] for the rest.
 func (s *Sender) Run(ctx context.Context) {
 	for pause := flushInterval; ; {
 		select {

@@ -31,8 +31,8 @@ type Store struct {
 	changed   chan struct{} // closed by the next write; nil without waiters
 }
 
-// Retention limits. The middle of a long attempt is dropped first, then the logs of
-// the oldest runs.
+// Size limits. Of an attempt's log, only the first headBytes and last tailBytes are
+// retained. When the store is full, it deletes the logs of the oldest runs.
 const (
 	headBytes  = 1 << 20 // bytes per attempt
 	tailBytes  = 3 << 20 // bytes per attempt
@@ -107,7 +107,6 @@ func (s *Store) Changed() <-chan struct{} {
 	return s.changed
 }
 
-// remove deletes the keys in [from, to).
 func remove(r kvTable, from, to []byte) error {
 	var keys [][]byte
 	c := r.cursor()
@@ -127,8 +126,8 @@ func removeAll(r kvTable, keys [][]byte) error {
 }
 
 // evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of
-// that limit. To record how far eviction has reached, it stores the timestamp of
-// the newest affected run in the table's sequence counter.
+// that limit. The table's sequence counter records the creation time, in Unix
+// milliseconds, of the newest run that has lost logs.
 func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil
@@ -205,7 +204,6 @@ func (p *Page) add(q Query, value []byte) (lines int) {
 	return len(c.Lines)
 }
 
-// readLast reads the newest q.Last lines.
 func (p *Page) readLast(r kvTable, q Query) {
 	c := r.cursor()
 	var key, value []byte
@@ -237,7 +235,8 @@ func (p *Page) readLast(r kvTable, q Query) {
 	slices.Reverse(p.Chunks)
 }
 
-// Prune deletes the logs of runs older than before for which gone returns true.
+// Prune calls gone for each run created before the given time, and deletes the
+// run's log if gone returns true.
 func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 	var old []store.RunID
 	err := s.view(func(r kvTable) error {

@@ -39,7 +39,6 @@ func (v *Voice) Say(l Line) {
 	}
 }
 
-// split cuts text at a rune boundary within limit bytes.
 func split(text string, limit int) (first, rest string) {
 	if len(text) <= limit {
 		return text, ""
@@ -87,7 +86,6 @@ func (o *LineWriter) Write(p []byte) (int, error) {
 	return n, nil
 }
 
-// splitLocked emits the start of an overlong line, up to a rune boundary.
 func (o *LineWriter) splitLocked() {
 	end := maxLine
 	for end > maxLine-utf8.UTFMax && !utf8.RuneStart(o.line[end]) {

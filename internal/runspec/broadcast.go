@@ -9,10 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// BroadcastLabel is the label of workers that can split a broadcast into one run per
-// worker. Every broadcast requires it, which keeps broadcasts away from older and
-// non-Go workers. [SetBroadcast] also stores the broadcast's policy under this label,
-// next to the wildcard value "".
+// BroadcastLabel marks the workers that can split a broadcast into one run per worker.
+// Workers of earlier releases and non-Go workers lack it, so they get no broadcasts.
+// [SetBroadcast] requires this label with two values: "", which matches any value,
+// and the broadcast's policy for lost workers.
 const BroadcastLabel = store.BroadcastLabel
 
 // Policies for a broadcast that loses one of its workers. The values are persisted.
@@ -24,8 +24,8 @@ const (
 
 var broadcastPolicies = []string{FailIfLost, SkipIfLost, ReassignIfLost}
 
-// When a worker is lost, the leader cancels its part of a broadcast with this author
-// and note. The canceled run's error is then LostShardError. All three are persisted.
+// When a worker is lost during a broadcast, the leader cancels that worker's run with
+// this author and note, and the run's error is LostShardError. All three are persisted.
 const (
 	LostShardAuthor = "scheduler"
 	LostShardNote   = "worker lost"
@@ -92,7 +92,6 @@ func CheckLabel(name string) error {
 	return CheckUnreservedName("label", name)
 }
 
-// labelValue returns the first non-empty value of key, or "".
 func labelValue(labels []store.Pair, key string) string {
 	for _, l := range labels {
 		if l.Key == key && l.Value != "" {

@@ -75,7 +75,6 @@ func nameCodec(what string, field func(*RunTemplate) *string) optionCodec {
 	return c
 }
 
-// delayCodec returns a codec for a duration that is stored in nanoseconds.
 func delayCodec(field func(*RunTemplate) *int64) optionCodec {
 	c := scalarCodec("string", field, func(d Decoder) int64 { return int64(d.Duration()) })
 	c.render = func(t *RunTemplate) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
@@ -122,7 +121,7 @@ func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) opti
 	return c
 }
 
-// withKeyword extends base with a keyword that represents a special value.
+// withKeyword returns a codec like base that also reads and writes value as keyword.
 func withKeyword[T comparable](base optionCodec, field func(*RunTemplate) *T, keyword string, value T) optionCodec {
 	c := base
 	c.parse = func(d Decoder) any {

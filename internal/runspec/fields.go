@@ -92,7 +92,6 @@ var Fields = []OptionField{
 	},
 }
 
-// enqueueOnlyFields lists the options that schedules do not accept.
 var enqueueOnlyFields = []OptionField{
 	{
 		"unique_for", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.UniqueFor }),

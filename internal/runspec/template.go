@@ -69,8 +69,8 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 
 var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool { return f.rule == nil })
 
-// Resolve validates and adjusts the combined run options in spec; see [withRule].
-// On an error it also returns the name of the invalid field.
+// Resolve checks the run options in spec for conflicts, and may adjust them. attempts
+// is the number that the user specified, or 0. On an error, field names the option.
 func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	for i := range fieldsWithRules {
 		if err := fieldsWithRules[i].rule(spec, attempts); err != nil {
@@ -80,8 +80,8 @@ func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	return "", nil
 }
 
-// MarshalJSON renders the task, the input and the options in [Fields] order. A
-// workflow step's JSON is part of its schedule's hash, so it must not change.
+// MarshalJSON renders the task, the input and the options in [Fields] order. The
+// format must not change: a schedule's hash covers this JSON for each workflow step.
 func (t RunTemplate) MarshalJSON() ([]byte, error) {
 	b, err := json.Marshal(struct {
 		Task  string          `json:"task,omitempty"`

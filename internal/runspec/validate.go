@@ -76,7 +76,7 @@ func CheckRequirements(spec *store.Spec) (err error) {
 	return err
 }
 
-// RoundUp rounds a positive n up to 1, 2 or 5 times a power of ten, at most 1e18.
+// RoundUp rounds a positive n up to the series 1, 2, 5, 10, 20, 50, ..., at most 1e18.
 // This keeps the number of distinct values small.
 func RoundUp(n int64) int64 {
 	for step := int64(1); ; step *= 10 {

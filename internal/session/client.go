@@ -62,11 +62,11 @@ const (
 // errRedial is the cause of a disconnect by [Client.Redial].
 var errRedial = errors.New("leader changed")
 
-// A Client is the worker side of a session. It keeps a pool connected to the
+// A Client is the worker side of a session. It keeps a worker pool connected to the
 // current leader, and is safe for concurrent use.
 //
-// A partitioned pool must stop starting attempts before the leader reassigns their
-// leases. Each response therefore permits starts only until TTL after its request was sent.
+// A disconnected worker must stop starting attempts before the leader reassigns its
+// leases. It may start them only for cfg.TTL after sending its last acknowledged request.
 type Client struct {
 	cfg      ClientConfig
 	cutoff   *time.Timer    // cancels exclusive attempts; set by Run
@@ -99,10 +99,10 @@ func NewClient(cfg ClientConfig) *Client {
 	return &Client{cfg: cfg, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 }
 
-// Run keeps the worker pool connected to the leader until ctx is done. The pool may
-// start attempts for one TTL. Each acknowledged ping extends that deadline.
+// Run keeps the worker pool connected to the leader until ctx is done. It lets the pool
+// start attempts until a deadline: cfg.TTL from now, extended by each acknowledged ping.
 //
-// A node calls Run as soon as it loses leadership. When it becomes leader again, it
+// A node calls Run as soon as it loses leadership. On becoming leader again, the node
 // waits for Run to return and clears the deadline with [worker.Pool.StartUntil].
 // Calls must not overlap.
 func (c *Client) Run(ctx context.Context) {
@@ -195,7 +195,7 @@ func (c *Client) Redial() {
 	}
 }
 
-// DisconnectedSince returns when the leader was lost, or zero while connected.
+// DisconnectedSince returns when the current outage began, or zero while connected.
 func (c *Client) DisconnectedSince() time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -225,9 +225,9 @@ func (c *Client) SetPaused(paused bool) {
 	c.NotifyCapacity()
 }
 
-// Retire permanently stops assignments to this worker. After a nil return, the pool
-// has received its last run. It requires Run to be active, and returns the cause of
-// ctx if that is done first.
+// Retire permanently stops the leader from assigning runs to this worker. It returns
+// nil once the last assignment has arrived, or an error that wraps the cause of ctx if
+// ctx is done first. [Client.Run] must be running.
 func (c *Client) Retire(ctx context.Context) error {
 	c.mu.Lock()
 	c.retiring = true
@@ -255,7 +255,6 @@ func (c *Client) credit() (want CapacityUpdate, retiring bool) {
 	return CapacityUpdate{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
 
-// markRetired records that the leader has stopped assigning runs, unblocking Retire.
 func (c *Client) markRetired() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

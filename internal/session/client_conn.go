@@ -23,8 +23,8 @@ type clientConn struct {
 	pingNow chan struct{} // capacity 1; requests an immediate ping
 }
 
-// attach performs the handshake: it lists the worker's leases and cancels those
-// that have ended.
+// attach performs the handshake. It sends the worker's leases to the leader, and
+// cancels those that the leader reports as ended.
 func (k *clientConn) attach() error {
 	hello := &AttachRequest{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
 
@@ -132,7 +132,6 @@ func (k *clientConn) ping() *Ping {
 	return p
 }
 
-// read handles the leader's messages until the connection closes.
 func (k *clientConn) read() error {
 	for {
 		f, err := k.conn.Receive()
@@ -231,9 +230,9 @@ func (k *clientConn) pong(f *Pong) error {
 	return nil
 }
 
-// extendDeadlines lets the worker keep running after the leader acknowledges a
-// request. It postpones the deadlines for starting attempts and for canceling
-// exclusive runs. Both are measured from the request's send time, sent.
+// extendDeadlines postpones the worker's deadlines for starting attempts and for
+// canceling exclusive (never overlapping) runs. Both count from sent, the send time of
+// the request that the leader just acknowledged.
 func (k *clientConn) extendDeadlines(sent int64) {
 	k.renewed = sent
 	ago := time.Duration(k.clock.now() - sent)

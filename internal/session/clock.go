@@ -18,18 +18,18 @@ func newMonotonicClock() monotonicClock { return monotonicClock{time.Now(), cloc
 // now returns nanoseconds since the clock was created, including suspended time.
 func (s monotonicClock) now() int64 { return int64(time.Since(s.epoch) + clock.Asleep() - s.suspended) }
 
-// A clockOffset lets a worker estimate the leader's monotonic clock without
-// overestimating it. It holds a lower bound on leader time minus worker time.
+// A clockOffset is a lower bound on the leader's monotonic clock minus the worker's,
+// so the worker never overestimates the leader's time.
 //
-// When a frame stamped t arrives, the leader's clock reads at least t, so the
-// fastest frame gives the tightest bound. The bound decays to allow for drift.
+// A frame sent at leader time t proves that the leader's clock is at least t on arrival.
+// The fastest frame gives the best bound, which is lowered over time to allow for drift.
 type clockOffset struct {
 	bound      int64 // ns
 	observedAt int64 // on the worker's clock
 	known      bool
 }
 
-// maxDrift bounds relative drift to 1 in 1000: two clocks slewed by 500 ppm each.
+// maxDrift means that two clocks diverge by at most 1 part in 1000 (500 ppm each).
 const maxDrift = 1000
 
 // observe updates the bound from a frame's send time on the leader's clock and its

@@ -25,14 +25,14 @@ type Conn interface {
 }
 
 // An IdleTimeoutExtension keeps a connection from timing out when an idle worker
-// pings less often. Each ping announces the delay until the next, and that delay is
-// added to the read timeout. The worker, the leader and any relay each track it.
+// pings less often. Each ping announces the extra delay before the next, which is
+// added to the read timeout. The worker, the leader and any relay each keep their own.
 type IdleTimeoutExtension struct{ pause atomic.Int64 }
 
 // maxIdleGrace caps the delay that a worker can announce.
 const maxIdleGrace = 10 * time.Second
 
-// Observe records the delay until the next ping, if f is a [*Ping].
+// Observe records the extra delay before the next ping, if f is a [*Ping].
 func (c *IdleTimeoutExtension) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
 		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))

@@ -43,7 +43,6 @@ func (*LeaseRevocation) kind() frameKind   { return kindCancel }
 func (*Pong) kind() frameKind              { return kindPong }
 func (*DrainResponse) kind() frameKind     { return kindDrainResponse }
 
-// newFrame returns an empty protocol message of kind k, or nil if k is unknown.
 func newFrame(k frameKind) wireFrame {
 	switch k {
 	case kindAttach:
@@ -70,8 +69,8 @@ func newFrame(k frameKind) wireFrame {
 	return nil
 }
 
-// check validates the worker's capacity. It allows session 0, which the leader
-// rejects as unknown so that the worker opens a new session.
+// check validates the worker's capacity. Session ID 0 is not a protocol error: the
+// leader rejects it later as unknown, which makes the worker open a new session.
 func (a *AttachRequest) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
 func (c *CapacityUpdate) check() error {

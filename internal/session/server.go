@@ -48,10 +48,10 @@ type ServerConfig struct {
 
 // A Server is the leader side of worker sessions. It is safe for concurrent use.
 //
-// A worker may reconnect before its old connection is detected as dead, so the
-// newest connection of a session wins. Leases are reconciled on attach:
-// acknowledging each assignment would cost a frame per run and still leave the last
-// ones in doubt.
+// A session's newest connection replaces the previous one, which may not have been
+// detected as dead yet. Workers list their leases on connecting instead of
+// acknowledging each assignment. Acknowledgments would cost a frame per run, and the
+// last ones could still be lost.
 type Server struct {
 	cfg   ServerConfig
 	clock monotonicClock
@@ -98,7 +98,6 @@ func (s *Server) Serve(ctx context.Context, conn Conn) error {
 	return nil
 }
 
-// readLoop handles the worker's messages until the connection closes.
 func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup) error {
 	f, err := l.conn.Receive()
 	if err != nil {

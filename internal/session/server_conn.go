@@ -116,7 +116,6 @@ func (l *serverConn) take(done []queuedMessage) []queuedMessage {
 	return queue
 }
 
-// write sends greeting, then queued messages, until ctx is done.
 func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 	if err := l.conn.Send(greeting); err != nil {
 		return err
@@ -144,7 +143,6 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 	}
 }
 
-// refuse sends the worker the reason that its connection is rejected.
 func (l *serverConn) refuse(reason RejectionReason) error {
 	return cmp.Or(l.conn.Send(&RejectionFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }

@@ -9,10 +9,10 @@ import "github.com/escapement-go/scheduler/store"
 //msgp:tuple Lease RevokedLease HandlerProgress encodedLeaseGrant
 //msgp:ignore frameKind Frame wireFrame AssignmentFrame LeaseGrant
 
-// maxListed limits list lengths. It must match the msgp limit above.
+// maxListed is the longest list allowed in a frame. It must equal the arrays value in
+// this file's msgp:limit directive.
 const maxListed = 131072
 
-// A frameKind identifies a protocol message's type on the wire.
 type frameKind uint8
 
 const (
@@ -124,8 +124,7 @@ type LeaseGrant struct {
 	Run *store.Run
 }
 
-// encodedAssignment is the encoded form of [AssignmentFrame], with shared run
-// options listed once.
+// encodedAssignment is an [AssignmentFrame] on the wire. Shared run options appear once.
 type encodedAssignment struct {
 	At     int64               `msg:"a"` // send time, ns on the leader's monotonic clock
 	Specs  [][]byte            `msg:"p"`

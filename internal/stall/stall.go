@@ -69,8 +69,8 @@ func (m *RetryLoopMonitor) Record(err error) {
 	t.failing[m] = s
 }
 
-// Try calls f and records its result. The loop is also considered stalled if f
-// blocks for too long, so f may retry internally. Calls must not overlap.
+// Try calls f and records its result. Time spent in f counts toward [Timeout], so a
+// stall is detected even if f blocks or retries internally. Calls must not overlap.
 func (m *RetryLoopMonitor) Try(f func() error) error {
 	t := m.tracker
 	t.mu.Lock()

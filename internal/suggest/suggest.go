@@ -3,7 +3,8 @@ package suggest
 
 import "iter"
 
-// Nearest returns the alphabetically first known word that is [Near] word, or "".
+// Nearest suggests a correction for word: the alphabetically first entry of known that
+// is one edit away (see [Near]). It returns "" if there is none.
 func Nearest(word string, known iter.Seq[string]) (best string) {
 	for k := range known {
 		if k != word && Near(word, k) && (best == "" || k < best) {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// An asyncLog delivers records to the application's handler on its own goroutine.
-// The handler's level is also queried there, and cached for a second.
+// An asyncLog calls the application's log handler on a dedicated goroutine, both to
+// deliver records and to query the minimum level. It caches that level for a second.
 type asyncLog struct {
 	*callbackQueue[logEntry]
 	handler    slog.Handler
@@ -72,7 +72,6 @@ func (l *asyncLog) write(entry logEntry) { writeIfEnabled(entry.handler.target()
 
 const keyLines = "lines" // a count
 
-// logDropped reports log records lost to a full queue.
 func (l *asyncLog) logDropped(n int) {
 	r := slog.NewRecord(time.Now(), slog.LevelWarn, "log records dropped", 0)
 	r.AddAttrs(slog.Int(keyLines, n))

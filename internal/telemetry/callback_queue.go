@@ -55,7 +55,7 @@ func (q *callbackQueue[T]) wake() {
 	}
 }
 
-// run passes values to the callback until the queue is drained after close, or abandoned.
+// run delivers values until the queue is closed and empty, or q.abandoned is set.
 func (q *callbackQueue[T]) run() {
 	defer close(q.done)
 	var batch []T
@@ -124,7 +124,6 @@ func (q *callbackQueue[T]) take(previous []T) (batch []T, dropped int, closing b
 	return batch, dropped, q.closing
 }
 
-// callSafely runs application code and returns false if it panicked.
 func (q *callbackQueue[T]) callSafely(call func()) (returned bool) {
 	defer func() {
 		if !returned {

@@ -38,7 +38,7 @@ func (m *metricRegistry) runLeased(task string, waited time.Duration) {
 	m.samples.put(histogramSample{runWait, int64(max(waited, 0)), m.tasks.get(task).started})
 }
 
-// Reported records the time from the end of an attempt to its commit.
+// Reported records the delay between an attempt's end and the commit of its result.
 func (t *Telemetry) Reported(delay time.Duration) {
 	if t == nil || t.metrics == nil {
 		return
@@ -61,9 +61,9 @@ func (m *metricRegistry) runStarted(task string, lateness time.Duration) {
 	m.samples.put(histogramSample{startLateness, int64(max(lateness, 0)), s})
 }
 
-// Finished updates the metrics when an attempt or a run ends. It counts an attempt
-// unless outcome is zero, which means that none was running. It counts a finished
-// run if state is final. The duration is recorded if positive.
+// Finished updates the metrics when an attempt or a run ends. It counts an attempt if
+// outcome is nonzero (zero means that no attempt was running), and a finished run if
+// state is final. It records duration if positive.
 func (t *Telemetry) Finished(task string, outcome store.Outcome, state store.RunState, duration time.Duration) {
 	if t == nil || t.metrics == nil {
 		return

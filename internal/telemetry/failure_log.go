@@ -165,9 +165,9 @@ func (l *failureLog) flushLocked(repeats *suppressedFailures) {
 	l.writeLocked(pending.newest, pending.n-1)
 }
 
-// writeLocked logs the failed attempt f. suppressed is the number of duplicates that rate
-// limiting dropped. If the run has failed permanently, its pending records are
-// written first, to keep the log in order.
+// writeLocked logs the failed attempt f. suppressed is the number of duplicates that
+// were not logged. If the run failed permanently, its earlier suppressed failures are
+// logged first, to keep the log in order.
 func (l *failureLog) writeLocked(f failedAttempt, suppressed int) {
 	r := f.run
 	if r.State == store.Failed {

@@ -20,9 +20,9 @@ type QueueGauge struct {
 	OldestAge time.Duration // since the oldest ready run was due; 0 if none is ready
 }
 
-// ObserveQueues sets the callback for the queue gauges. It runs during collection,
-// possibly concurrently, and never after [Telemetry.Close]. It may take the
-// scheduler's locks, since recording never waits for collection.
+// ObserveQueues sets the callback for the queue gauges. The callback runs during metric
+// collection, possibly concurrently, and never after [Telemetry.Close]. It may take the
+// scheduler's locks, because code that records metrics never waits for a collection.
 func (t *Telemetry) ObserveQueues(queues func() []QueueGauge) {
 	if t == nil || t.metrics == nil {
 		return

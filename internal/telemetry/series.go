@@ -53,7 +53,6 @@ func newEnumLabeledCounters[E stringerEnum](size int, key string, attrs ...attri
 	return &enumLabeledCounters[E]{key: key, attrs: attrs, series: make([]atomic.Pointer[metricSeries], size)}
 }
 
-// get returns the metric series for an enum value, creating it on first use.
 func (e *enumLabeledCounters[E]) get(value E) *metricSeries {
 	if int(value) >= len(e.series)-1 {
 		value = math.MaxUint8
@@ -98,7 +97,6 @@ func newBoundedLabelMap[V any](limit int, build func(name string) V) *boundedLab
 	return m
 }
 
-// get returns the value for name, or the shared overflow value.
 func (m *boundedLabelMap[V]) get(name string) V {
 	snap := m.snap.Load()
 	if v, ok := snap.byName[name]; ok {
@@ -110,9 +108,8 @@ func (m *boundedLabelMap[V]) get(name string) V {
 	return m.add(name)
 }
 
-// add creates and returns the value for name, or returns the overflow value if the
-// map is full. It copies the map so that readers need no lock. The size limit
-// bounds the number of copies.
+// add creates the value for name, or returns the overflow value if the map is full.
+// It copies the map so that readers need no lock; the size limit bounds that cost.
 func (m *boundedLabelMap[V]) add(name string) V {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -12,8 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxStatusBytes bounds the error text on a span, in bytes: an error may carry a stack
-// or a response body.
+// maxStatusBytes limits a span's error text, which may include a stack or response body.
 const maxStatusBytes = 4 << 10
 
 // Options shared by all spans of a kind.
@@ -40,8 +39,8 @@ func startEnqueue(ctx context.Context, tracer trace.Tracer, task string, n int) 
 	return ctx, Span{span}
 }
 
-// Traceparent returns the span in ctx as a W3C traceparent to store with a run, or
-// "" unless it is sampled.
+// Traceparent returns the span in ctx as a W3C traceparent to store with a run. It
+// returns "" if the span is not sampled.
 func (t *Telemetry) Traceparent(ctx context.Context) string {
 	if t == nil || t.tracer == nil {
 		return ""
@@ -59,8 +58,8 @@ func traceparent(ctx context.Context) string {
 }
 
 // StartAttempt starts an attempt's span as the root of a new trace, linked to
-// traceparent if that is valid. Pass the returned context to the handler, and end
-// the span with [Span.EndAttempt]. Samplers see only the task and the link.
+// traceparent if that is valid. Pass the returned context to the handler, and end the
+// span with [Span.EndAttempt]. run and attempt are added after the sampling decision.
 func (t *Telemetry) StartAttempt(
 	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
@@ -88,7 +87,6 @@ func startAttempt(
 	return ctx, Span{span}
 }
 
-// parseTraceparent returns the span context that traceparent names, or an invalid one.
 func parseTraceparent(ctx context.Context, traceparent string) trace.SpanContext {
 	if traceparent == "" {
 		return trace.SpanContext{}
@@ -141,7 +139,6 @@ func (s Span) endAttempt(outcome store.Outcome, err error) {
 	s.span.End()
 }
 
-// setError sets the Error status, and records the type of a non-nil err.
 func (s Span) setError(text string, err error) {
 	s.span.SetStatus(codes.Error, toValidUTF8(text[:min(len(text), maxStatusBytes)]))
 	if err != nil {

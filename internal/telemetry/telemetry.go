@@ -17,7 +17,8 @@ import (
 // Scope is the OpenTelemetry instrumentation scope of the scheduler.
 const Scope = "github.com/escapement-go/scheduler"
 
-// Other replaces task, queue, schedule and node names beyond the first 1,000 of each.
+// Other is the metric label value that replaces a task, queue, schedule or node name
+// once 1,000 distinct names of that kind are in use.
 const Other = "_OTHER"
 
 // maxLabelValues limits the cardinality of each attribute that holds a name.
@@ -43,8 +44,8 @@ type Telemetry struct {
 	closeErr  error
 }
 
-// New returns a Telemetry, or the provider's joined errors. A nil or no-op provider
-// or handler disables that signal at no cost. New starts no goroutines.
+// New returns a Telemetry, or the errors from creating mp's instruments. A nil or no-op
+// mp, tp or log disables metrics, traces or logs at no cost. New starts no goroutines.
 func New(mp metric.MeterProvider, tp trace.TracerProvider, log slog.Handler) (*Telemetry, error) {
 	t := new(Telemetry)
 	switch mp.(type) {

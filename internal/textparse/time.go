@@ -35,5 +35,4 @@ func Time(text string) (time.Time, error) {
 	return t, nil
 }
 
-// collapseSpace trims text and replaces each run of white space with one space.
 func collapseSpace(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A batch is written when it reaches one of these limits, so that it fits in a
-// log entry and the first steps run while the handler declares the rest.
+// Buffered steps are written when they reach one of these limits, so that they fit
+// in a log entry and can start while the handler declares more.
 const (
 	maxBatchSteps = 1000
 	maxBatchBytes = 1 << 20
@@ -92,7 +92,7 @@ func (b *uncommittedStepBuffer) hasCleanup() bool {
 	return slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.When != store.StepNow })
 }
 
-// commit removes the first n steps, which are now in the log.
+// commit removes the first n steps from the buffer after they were committed.
 func (b *uncommittedStepBuffer) commit(n int) {
 	b.written += uint32(n)
 	b.steps, b.sent, b.size = b.steps[n:], 0, 0
@@ -123,7 +123,7 @@ func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 	return dropped
 }
 
-// variableSize estimates the bytes that a step takes beyond the fixed overhead.
+// variableSize estimates the bytes in a step's variable-length fields, such as its input.
 func variableSize(n *store.NewStep) int {
 	size := len(n.Run.Input) + len(n.Result) + len(n.Error) + len(n.Step.Needs)*(len(store.RunID{})+2)
 	for _, p := range n.Run.Meta {

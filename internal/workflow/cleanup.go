@@ -6,12 +6,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declareCleanupLocked declares an Undo or Finally step. Steps are normally
-// buffered, but it writes the step immediately in two cases:
+// declareCleanupLocked declares a cleanup (Undo or Finally) step. The step is written
+// immediately, rather than buffered, in two cases:
 //
 //   - It is the first cleanup step, and nothing else is buffered. Once stored, it
-//     survives a crash and keeps a canceled run from finishing before its handler returns.
-//   - The handler was canceled. It would not be replayed after a crash, so a
+//     survives a crash and makes a canceled run wait for its handler to return.
+//   - The handler was canceled. Such a handler is not replayed after a crash, so a
 //     buffered step would be lost.
 func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if t.attempt.Ended() {
@@ -33,9 +33,9 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports the error, or writes the step without a lease
 }
 
-// markUsesInlineLocked records that the run executes steps inside its handler,
-// before the first one starts. Canceling such a run waits for the handler to
-// return, because it may still declare a compensation for the step in progress.
+// markUsesInlineLocked records that the run executes steps inside its handler. Call it
+// before the first such step. If the run is canceled, it then waits for the handler
+// to return, because the handler may still declare an Undo for the step in progress.
 func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	if t.usesInline || t.attempt.Ended() {
 		return nil
@@ -48,7 +48,6 @@ func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	return err
 }
 
-// inlineDone notifies [StepTracker.Exit] that an in-handler step has returned.
 func (t *StepTracker) inlineDone() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

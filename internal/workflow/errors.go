@@ -127,8 +127,9 @@ func (r *recordedError) Is(target error) bool {
 	return key == r.errorTypeAndMessage || slices.Contains(r.Matches, key) || r.delegateIs(target) || r.Matcher != nil && r.Matcher.is(r.Type, target)
 }
 
-// retryRequests lists the errors, such as Snooze, that request another attempt.
-// errors.As never finds them in a replayed error, or the run would loop forever.
+// retryRequests lists the error types, such as Snooze, that request another attempt.
+// A replayed error never matches them in errors.As. If it did, every replay would
+// request yet another attempt.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
 }

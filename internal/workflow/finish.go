@@ -60,8 +60,8 @@ func (t *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run,
 	return r, t.observe(ctx, r)
 }
 
-// Finish completes the attempt after the handler has returned err, and returns
-// the error to report. If next is not nil, the run continues as that new run.
+// Finish completes the attempt after the handler has returned err, and returns the
+// error to report. If next is not nil, a successful run continues as the new run next.
 func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continuation) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()
@@ -103,8 +103,9 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	return t.outcomes.finalize(err, wrapped, dropped)
 }
 
-// finalize makes a handler's error non-retryable if it wraps a stored step failure,
-// which a retry would only replay. The new message names the failed steps.
+// finalize makes the handler's error err non-retryable if it wraps a stored step
+// failure, which a retry would only replay. The new message names the failed steps.
+// wrapped holds indexes into t.failures; dropped holds steps that were never stored.
 func (t *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string

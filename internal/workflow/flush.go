@@ -20,9 +20,9 @@ func (t *StepTracker) Flush(ctx context.Context) error { return t.withLock(ctx, 
 
 // flushLocked writes all buffered workflow changes to the log.
 //
-// If the outcome of a write is unknown, exactly the same steps are resent, and
-// newer steps go in a separate command. The state machine detects a duplicate
-// command by its starting step number, so it would ignore steps appended to one.
+// If the outcome of a write is unknown, exactly the same steps are resent, and newer
+// steps go in a separate command. The state machine detects duplicates by their first
+// step number, so it would ignore any steps added to a resent command.
 func (t *StepTracker) flushLocked(ctx context.Context) error {
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
@@ -126,8 +126,8 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	return add, err
 }
 
-// sendLocked commits add unless it is empty. It resends the command if the leader's
-// response is lost, so that a dropped connection does not fail the handler.
+// sendLocked commits add unless it is empty, and resends it if the leader's response
+// is lost. If outdated is true, add had no effect because a step it refers to changed.
 func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil

@@ -31,8 +31,8 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepNumberingMode specifies whether a step was numbered in the order of the
-// handler's code, or may have been added later, as by a code change.
+// A stepNumberingMode specifies whether a step's sequence number reflects its position
+// in the handler's code. It may not if the step was added later, as by a code change.
 type stepNumberingMode bool
 
 const (
@@ -62,7 +62,6 @@ func newHistory(run *store.Run, log StepLog) stepHistory {
 	return h
 }
 
-// id returns the ID that a new step of this name gets.
 func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
 
 // find looks up a step of an earlier attempt. id must be h.id(name).

@@ -64,7 +64,6 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 	return out, err
 }
 
-// executeInline runs a step's function in the handler and records its outcome.
 func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer t.inlineDone()
 	name := n.Step.Name
@@ -89,10 +88,10 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	return out, t.withLock(ctx, t.flushResultLocked)
 }
 
-// prepareInlineLocked commits buffered changes before a step runs inside the
-// handler, so that a crash during the step loses neither cleanup steps nor results
-// that the handler has acted on. It does not commit just because a concurrent
-// inline step failed: once stored, that failure would not be retried.
+// prepareInlineLocked commits buffered changes before a step runs inside the handler,
+// so that a crash during the step loses neither cleanup steps nor results that the
+// handler has acted on. The buffered failure of a concurrent inline step does not by
+// itself cause a commit, because a stored failure would not be retried.
 func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
@@ -156,7 +155,7 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 
 func (t *StepTracker) replayInlineLocked(ctx context.Context, scope *inlineStepScope, r *store.Run) (InlineStepResult, error) {
 	if r.Step.Kind != store.StepValue {
-		return InlineStepResult{}, mismatchErrorf("step %q was a run of task %q, but this release executes it inline", r.Step.Name, r.Spec.Task)
+		return InlineStepResult{}, mismatchErrorf("step %q was a run of task %q, but the current code executes it inline", r.Step.Name, r.Spec.Task)
 	}
 	if more := r.Step.More; more != nil {
 		for _, p := range more.Positions {

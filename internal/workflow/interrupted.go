@@ -37,7 +37,6 @@ func (t *StepTracker) flushResultLocked(ctx context.Context) error {
 	return t.flushWithoutLeaseLocked(ctx, t.flushLocked(ctx))
 }
 
-// flushFinalLocked commits the buffered steps of an attempt that is ending.
 func (t *StepTracker) flushFinalLocked(ctx context.Context) error {
 	err := t.flushLocked(ctx)
 	if t.checkInterruptedLocked(err) && t.exited { // not earlier, since cleanup steps may start immediately

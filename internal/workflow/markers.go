@@ -14,8 +14,8 @@ import (
 // A marker is a finished step that records an outcome which no other step
 // holds, such as a missed deadline. Names of markers are a storage format.
 
-// internalName returns the name of a step that the handler did not name itself.
-// It stays within the length limit for names.
+// internalName returns a name for a step that the library adds on its own. A long
+// subject is shortened to fit the length limit for step names.
 func internalName(kind, subject string) string {
 	const maxSubject = 200
 	if len(subject) > maxSubject {
@@ -25,8 +25,8 @@ func internalName(kind, subject string) string {
 	return "$" + kind + " " + subject
 }
 
-// addMarkerLocked buffers a marker, an internal step that only stores result. An
-// unflushed marker is discarded if the handler fails.
+// addMarkerLocked buffers a marker: an internal step that stores a value for replay.
+// If the handler fails before the next flush, the marker is discarded.
 func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	n := store.NewStep{
 		Run:    store.NewRun{ID: t.history.id(name)},
@@ -90,9 +90,9 @@ type failedWaitError struct{ error }
 
 func (e *failedWaitError) Unwrap() error { return e.error }
 
-// failedWaitCounter names the counter that numbers a handler's failed waits (such
-// as timeouts) for one step or run, so that a replay can repeat them in order.
-// Successful waits are not counted, since all later waits succeed too.
+// failedWaitCounter returns the name of the counter that numbers the failed waits
+// (such as timeouts) for subject, a step or run. A replay repeats them in that order.
+// Successful waits need no number: once one succeeds, all later ones do too.
 func failedWaitCounter(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
@@ -128,8 +128,8 @@ func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineS
 }
 
 // Version returns which version of the named code change this workflow run must
-// follow. The first call stores the choice for replays. It chooses latest, unless
-// an earlier attempt passed this point before the call was added; that run gets 0.
+// follow. The first call chooses latest and stores the choice for replays. It chooses
+// 0 instead if an earlier attempt got past this point before the code called Version.
 func (t *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		var ok bool
@@ -153,7 +153,7 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 			t.addMarkerLocked(name, strconv.AppendInt(nil, int64(version), 10))
 			err = t.flushLocked(logCtx)
 		} else if r.More == nil || json.Unmarshal(r.More.Result, &version) != nil || version > latest {
-			return mismatchErrorf("the run recorded version %d of code change %q, but this release supports at most %d", version, change, latest)
+			return mismatchErrorf("the run recorded version %d of code change %q, but the current code supports at most %d", version, change, latest)
 		}
 
 		if t.versions == nil {

@@ -11,7 +11,6 @@ import (
 // maxMatcherDepth limits how deeply nested fields are recorded.
 const maxMatcherDepth = 4
 
-// An errorMatcher is an error with an Is method.
 type errorMatcher interface{ Is(target error) bool }
 
 // A serializedErrorFields stores the fields of an error that has an Is method, so
@@ -59,7 +58,7 @@ func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 // is rebuilds an error of the named type and calls its Is method.
 func (m *serializedErrorFields) is(typeName string, target error) bool {
 	t := findMatcherType(m.Package, typeName)
-	if t == nil { // this release no longer has it
+	if t == nil { // the current code no longer has it
 		return false
 	}
 	rebuilt := reflect.New(t)

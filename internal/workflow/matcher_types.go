@@ -33,7 +33,7 @@ var matcherTypes = sync.OnceValue(func() map[qualifiedTypeName]reflect.Type {
 	return types
 })
 
-// findMatcherType looks up the error type T by the name of T or *T; nil if unknown.
+// findMatcherType returns the error type T for the name "T" or "*T", or nil if unknown.
 func findMatcherType(pkg, name string) reflect.Type {
 	return matcherTypes()[qualifiedTypeName{pkg, strings.TrimPrefix(name, "*")}]
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxCauses limits how many steps are recorded as causing a workflow's failure, to
-// fit in a log entry. A retry repeats those; the next retry repeats the rest.
+// maxCauses limits how many steps are recorded as causes of a workflow's failure, so
+// that the list fits in a log entry. Any others are repeated only by a later retry.
 const maxCauses = 50_000
 
 // A failureTracker tracks the step failures that a workflow handler has seen, to
@@ -42,9 +42,9 @@ type returnedStepError struct {
 	scope    *inlineStepScope // that encloses the inline step
 }
 
-// A stepRef identifies a workflow step whose failure the handler may recover from.
-// Recovery is recorded by sequence number. The number is 0 for inline and internal
-// steps, whose recovery is recorded when the step itself is written.
+// A stepRef identifies a failed workflow step, so that it can be marked as handled
+// (not to be retried). number is the step's sequence number. It is 0 for inline and
+// internal steps, which are marked as handled when they are written.
 type stepRef struct {
 	id     store.RunID
 	number uint32

@@ -6,8 +6,8 @@ import "github.com/escapement-go/scheduler/store"
 // earlier attempts.
 //
 // Steps are numbered as they are first declared, which normally matches their order
-// in the code. A step inserted by a code change breaks that order. It therefore
-// stores the number of a step that follows it, in [store.StepMore].Precedes.
+// in the code. A step inserted by a code change is out of order, so that step stores
+// the number of a step that follows it, in [store.StepMore].Precedes.
 type replayProgress struct {
 	replayed []bool   // by step number
 	position uint32   // highest number of a replayed sequential step

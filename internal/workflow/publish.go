@@ -7,8 +7,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A queryableStatePublisher tracks the queryable state that a handler publishes
-// during one attempt.
 type queryableStatePublisher struct {
 	calls   uint64
 	stored  []byte           // the last value that this attempt wrote

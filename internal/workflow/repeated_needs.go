@@ -18,7 +18,8 @@ const keyStep = "step" // log attribute
 // With KeepDependents the payment is not repeated, but the steps after it still rely
 // on the lock, so they have to wait for the step that acquires it again.
 
-// A StepRerunPolicy overrides which steps a retried workflow repeats after its cleanup has run.
+// A StepRerunPolicy controls whether a step, or the steps that depend on it, execute
+// again when a workflow is retried after its cleanup steps have run.
 type StepRerunPolicy struct {
 	KeepDependents bool // repeating this step does not repeat its dependents
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
@@ -35,9 +36,9 @@ func (t *StepTracker) SetRerunPolicy(name string, p StepRerunPolicy) {
 	t.history.policies[name] = p
 }
 
-// idempotencyKeyLocked returns the original idempotency key of a step that a retry
-// repeats, or zero if there is no key to reuse. It logs a warning if completed work
-// is being repeated because a dependency was cleaned up.
+// idempotencyKeyLocked returns the key to reuse when a workflow retry repeats a step,
+// or zero if there is none. It logs a warning if completed work is being repeated
+// because a cleanup step reverted one of the step's dependencies.
 func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
@@ -73,9 +74,9 @@ func (t *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID)
 	t.repeatedNeeds[r.ID] = repeated
 }
 
-// withRepeatedNeedsLocked extends needs, a step's dependency list, with the
-// indirect dependencies that a retry has restarted. The step would otherwise not
-// wait for them, because its direct dependency has already finished.
+// withRepeatedNeedsLocked extends needs, a step's dependency list, with the indirect
+// dependencies that a retry has restarted. The step would otherwise not wait for
+// them, because the direct dependency in between has already finished.
 func (t *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {

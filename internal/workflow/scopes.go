@@ -11,8 +11,8 @@ import (
 )
 
 // A waitNumberAllocator numbers a workflow's unnamed waits in call order, so that a
-// replay can find their records. A replay skips the functions of finished inline
-// steps, so the waits inside each are counted and their numbers skipped too.
+// replay can find their records. It also counts the waits inside each inline step: a
+// replay does not call a finished step's function, so it must skip that many numbers.
 type waitNumberAllocator struct {
 	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence
@@ -84,7 +84,7 @@ func calledInScope() bool {
 	})
 }
 
-// goroutineName identifies the calling goroutine. It takes microseconds.
+// goroutineName returns "goroutine N" for the caller. A call costs microseconds.
 func goroutineName() string {
 	var buf [64]byte
 	name, _, _ := bytes.Cut(buf[:runtime.Stack(buf[:], false)], []byte(" ["))

@@ -29,7 +29,6 @@ type signalWaiter struct {
 	abandonedAt  int        // len(signalWaiterSet.all) when the handler gave up on it
 }
 
-// signalWaiterSet tracks the signals that one attempt of a workflow waits for.
 type signalWaiterSet struct {
 	all         []*signalWaiter
 	byStep      map[store.RunID]*signalWaiter
@@ -75,7 +74,8 @@ func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	}
 }
 
-// current returns the ID of the step that has replaced a signal wait, or else id.
+// current returns the ID of the step that now replaces the signal wait step id, or id
+// itself if that step was not replaced.
 func (s *signalWaiterSet) current(id store.RunID) store.RunID {
 	if w := s.byStep[id]; w != nil {
 		return w.id
@@ -94,8 +94,8 @@ func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 }
 
 // DeclareSignal is like [StepTracker.Declare] for a step that waits for a signal.
-// n.Step.More must be set. If decoder rejects a signal's payload, the signal is set
-// aside and the wait continues.
+// n.Step.More must be set. If decoder rejects a signal's payload, that signal is
+// never delivered and the wait continues.
 func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: t.scopes.current(ctx), index: len(t.signals.all)}
@@ -108,9 +108,9 @@ func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *
 	return id, err
 }
 
-// declareWaitStepLocked declares n as the step that receives w's signal, and returns its
-// ID. If an earlier attempt rejected that step's signal, w moves on to the step
-// that replaced it.
+// declareWaitStepLocked declares n as the step that receives w's signal, and returns
+// the step's ID. If an earlier attempt replaced that step because its signal could not
+// be decoded, w switches to the replacement.
 func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
 	found, err := t.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
@@ -138,8 +138,8 @@ func (w *signalWaiter) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
-// replaceWaitStepLocked declares a new step to receive w's signal in place of old. The new
-// step keeps the old deadline, unless the run was retried since.
+// replaceWaitStepLocked declares a new step to receive w's signal in place of old. It
+// keeps old's deadline, unless the run was manually retried after old was declared.
 func (t *StepTracker) replaceWaitStepLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
@@ -291,9 +291,9 @@ func newWithdrawal(r *store.Run) store.Withdrawal {
 	return w
 }
 
-// releaseUnreadLocked returns signals that the handler never read to the run's
-// inbox. There they remain visible, or pass to the next run after a
-// continue-as-new. The caller must first flush any buffered steps.
+// releaseUnreadLocked puts signals that the handler never read back in the run's inbox
+// of undelivered signals. There they remain visible, or pass to the next run after a
+// ContinueAsNew. The caller must first flush any buffered steps.
 func (t *StepTracker) releaseUnreadLocked(ctx context.Context) error {
 	t.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !t.follows { // otherwise the run waits for its remaining signals

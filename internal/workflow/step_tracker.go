@@ -112,7 +112,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 
 	if r := found.record; r != nil {
 		if r.Spec.Task != spec.Task {
-			return found, mismatchErrorf("step %q was a run of task %q, but this release declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
+			return found, mismatchErrorf("step %q was a run of task %q, but the current code declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
 		}
 		t.noteRepeatedNeedsLocked(r, n.Step.Needs)
 		return found, nil
@@ -152,7 +152,8 @@ func (t *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 	t.batch.add(n, spec, t.run.Spec)
 }
 
-// reserveNameLocked reserves a step name for this attempt and finds any stored step.
+// reserveNameLocked fails if this attempt has already used the step name. Otherwise it
+// marks the name as used and looks up the step that an earlier attempt stored under it.
 func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order stepNumberingMode) (stepLookupResult, error) {
 	id := t.history.id(name)
 	if _, duplicate := t.declared[id]; duplicate {
@@ -179,7 +180,8 @@ func (t *StepTracker) Has(id store.RunID) bool {
 	return ok
 }
 
-// RequireLevel2 returns a [*store.LevelError] unless data format 2 is active.
+// RequireLevel2 returns a [*store.LevelError] that names feature, unless the cluster
+// uses data format version 2 or later.
 func (t *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 	return t.withLock(ctx, func(logCtx context.Context) error {
 		if ok, err := t.atLevel2Locked(logCtx); ok || err != nil {
@@ -210,9 +212,9 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 	}())
 }
 
-// logContext returns the context for reading and writing steps. This is the
+// logContext returns the context for reading and writing steps. This is normally the
 // attempt's context, so that a deadline on ctx cannot make a replay behave
-// differently. Once the attempt has ended, it is ctx, unless that is done too.
+// differently. It returns ctx only if the attempt has ended and ctx is not done.
 func (t *StepTracker) logContext(ctx context.Context) context.Context {
 	if t.attempt.Ended() && ctx.Err() == nil {
 		return ctx

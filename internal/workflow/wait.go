@@ -21,9 +21,9 @@ const suspendAfter = time.Minute
 // immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
 const maxAwaitedInMemory = 32
 
-// Wait waits for a step and returns its record, or an error unless it succeeded.
-// If the wait is long or the attempt is interrupted, the handler is suspended
-// until the step finishes. It is never suspended if ctx has its own deadline.
+// Wait waits for a step to finish and returns its record, with an error if the step
+// did not succeed. If the wait is long or the attempt is interrupted, the handler is
+// suspended until the step finishes, unless ctx has its own deadline.
 func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := t.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
@@ -36,8 +36,8 @@ func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, err
 	return runs[0], t.observe(ctx, runs[0])
 }
 
-// WaitAny returns the index of the step that finished first, and records it
-// under the given name.
+// WaitAny waits for one of the steps in ids to finish and returns its index. It stores
+// the winner in a step called name, so that a replay gets the same result.
 func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunID) (winner int, err error) {
 	if err := t.RequireLevel2(ctx, "WaitAny"); err != nil {
 		return -1, err
@@ -90,11 +90,11 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 func (t *StepTracker) recordedWinnerLocked(marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
-		return -1, mismatchErrorf("step %q was recorded as another kind of step, but this release uses its name for WaitAny", marker.Step.Name)
+		return -1, mismatchErrorf("step %q was recorded as another kind of step, but the current code uses its name for WaitAny", marker.Step.Name)
 	}
 	winner := slices.IndexFunc(ids, func(id store.RunID) bool { return t.declared[id] == name })
 	if winner < 0 {
-		return -1, mismatchErrorf("step %q finished first in WaitAny %q, but this release no longer passes it to WaitAny", name, marker.Step.Name)
+		return -1, mismatchErrorf("step %q finished first in WaitAny %q, but the current code no longer passes it to WaitAny", name, marker.Step.Name)
 	}
 	return winner, nil
 }
@@ -216,8 +216,8 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 	}
 }
 
-// earliest returns the index of the step that finished first, or -1. Ties within a
-// log entry are broken by signal arrival or finish time, then by index.
+// earliest returns the index of the step that finished first, or -1 if none has. It
+// compares log indexes, then signal arrival or finish times, then positions in runs.
 func earliest(runs []*store.Run) int {
 	at := func(r *store.Run) int64 {
 		if answer := r.Answer(); answer != nil {
@@ -273,7 +273,7 @@ func mayFinishSoon(r *store.Run) bool {
 	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
 }
 
-// suspend ends the attempt until one of the steps has finished.
+// suspend ends the attempt. The run resumes when one of the given steps has finished.
 func (t *StepTracker) suspend(runs []*store.Run) {
 	ids := make([]store.RunID, len(runs))
 	for i, r := range runs {
@@ -318,8 +318,8 @@ func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs [
 }
 
 // abandonLocked records that the handler no longer waits for the given steps. It
-// returns those that execute tasks, so that the caller can keep their later
-// failures from failing the workflow or being retried with it.
+// returns those that execute tasks, so that the caller can ignore their later failures.
+// An ignored failure neither fails the workflow nor is retried with it.
 func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := t.signals.byStep[r.ID]; w != nil {

@@ -12,9 +12,9 @@ var advisorElements = map[string]*regexp.Regexp{
 	"JSON key":        regexp.MustCompile("`json:\"(\\w+)"),
 }
 
-// advisorContract returns the routes, query parameters and JSON keys in the
-// sources of package ai, whose HTTP API has no OpenAPI document. Keys are not
-// attributed to their types here; compareGoAPI does that for exported types.
+// advisorContract returns the routes, query parameters and JSON keys in the sources
+// of package ai, whose HTTP API has no OpenAPI document. It does not track which type
+// a key belongs to; compareGoAPI checks that for exported types.
 func advisorContract(tree fs.FS) (apiContract, error) {
 	files, err := fs.Glob(tree, "ai/*.go")
 	if err != nil {

@@ -24,7 +24,6 @@ func (c apiContract) brokenBy(current apiContract) (breaks []string) {
 	return breaks
 }
 
-// compareContracts lists the breaking API changes between two source trees.
 func compareContracts(extract func(fs.FS) (apiContract, error), released, current fs.FS) ([]string, error) {
 	was, err := extract(released)
 	if err != nil {

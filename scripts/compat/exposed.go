@@ -5,7 +5,6 @@ import (
 	"iter"
 )
 
-// A typeNamesByPackage holds type names by package path.
 type typeNamesByPackage map[string]map[string]bool
 
 // exposedTypes returns the named types reachable from the public API. Users can
@@ -18,7 +17,6 @@ func exposedTypes(library map[string]*types.Package) typeNamesByPackage {
 	return set
 }
 
-// publicObjects yields the exported declarations of non-internal packages.
 func publicObjects(library map[string]*types.Package) iter.Seq[types.Object] {
 	return func(yield func(types.Object) bool) {
 		for path, pkg := range library {

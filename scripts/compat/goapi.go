@@ -15,8 +15,8 @@ import (
 
 const modulePath = "github.com/escapement-go/scheduler"
 
-// packageMoves renames the internal packages whose types appear in public
-// signatures. Users cannot import them, so a move is not a break.
+// packageMoves maps the old paths of moved internal packages to the new ones. Their
+// types appear in public signatures, but users cannot import them, so moving is safe.
 var packageMoves = strings.NewReplacer(modulePath+"/internal/door", modulePath+"/internal/bridge")
 
 // These patterns match apidiff's messages, which are its only output.
@@ -108,8 +108,8 @@ func isPackageMove(message string) bool {
 	return m != nil && m[1] != m[2] && packageMoves.Replace(m[1]) == m[2]
 }
 
-// raisesFormatLevel reports whether a change increases store.FormatLevel, which
-// by definition is the newest level that a release supports.
+// raisesFormatLevel reports whether an apidiff message is about an increase of
+// store.FormatLevel, the newest supported data format. That is not a breaking change.
 func raisesFormatLevel(path, message string) bool {
 	var from, to int
 	_, err := fmt.Sscanf(message, "FormatLevel: value changed from %d to %d", &from, &to)

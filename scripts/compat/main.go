@@ -19,8 +19,8 @@ import (
 	"slices"
 )
 
-// A compatCheck returns one line per breaking change. An error means that the
-// comparison could not be made, which also fails the run.
+// A compatCheck is one compatibility check. run returns one line per breaking change,
+// or an error if it could not compare the versions. Either fails the check.
 type compatCheck struct {
 	name string
 	run  func() ([]string, error)
@@ -71,8 +71,6 @@ func run(ctx context.Context, repo, baseline string) (err error) {
 	})
 }
 
-// report runs every check, prints the results and returns an error if any
-// check failed.
 func report(w io.Writer, checks []compatCheck) error {
 	failed := 0
 	for _, c := range checks {

@@ -27,8 +27,8 @@ const (
 	response
 )
 
-// An openAPIDiff compares two OpenAPI documents. It works on plain JSON because
-// the baseline has a dangling reference, which validating loaders reject.
+// An openAPIDiff compares two OpenAPI documents. It works on plain JSON because the
+// released document has a dangling $ref, which validating loaders reject.
 type openAPIDiff struct {
 	oldSchemas, newSchemas jsonObject
 	visited                map[visitedSchemaKey]bool
@@ -222,7 +222,6 @@ func (d *openAPIDiff) report(format string, args ...any) {
 	d.breaks = append(d.breaks, fmt.Sprintf(format, args...))
 }
 
-// child returns the object at a path of keys, or nil if there is none.
 func child(o jsonObject, keys ...string) jsonObject {
 	for _, key := range keys {
 		o, _ = o[key].(jsonObject)
@@ -248,7 +247,6 @@ func byIndex(list any) jsonObject {
 	return indexed
 }
 
-// difference returns the scalars of a that are not in b.
 func difference(a, b any) []any {
 	return slices.DeleteFunc(slices.Clone(asList(a)), func(v any) bool { return slices.Contains(asList(b), v) })
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// A rowArena allocates encoded values, which bbolt references until the transaction ends.
+// A rowArena allocates buffers for database values. bbolt references them until the
+// transaction ends.
 type rowArena struct {
 	pool   *sync.Pool // recycled chunks
 	chunks []*arenaChunk

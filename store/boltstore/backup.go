@@ -28,15 +28,15 @@ const (
 	trailerSize  = len(trailerMagic) + 8
 )
 
-// Backup writes a consistent snapshot and returns its Meta and cluster
+// Backup writes a consistent snapshot to w and returns its Meta and cluster
 // configuration. It first copies the database to a temporary file in the data
 // directory, so that a slow w holds no transaction open. Commits continue
 // meanwhile; [Store.Close] aborts the copy.
 //
-// Backup fails with ENOSPC if it would take more than three quarters of the free
-// space, because the log usually shares the disk. It fails with [ErrCorrupt] if a
-// node could not start from the snapshot, so that retention never replaces usable
-// backups with such copies. Corrupt history rows are copied unchanged.
+// Backup fails with ENOSPC if the copy would take over three quarters of the free
+// space, because the Raft log usually shares the disk. It fails with [ErrCorrupt] if a
+// node could not start from the snapshot, so that an unusable backup never displaces a
+// good one. Corrupt history rows are copied unchanged.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	temp, err := createTempFile(s.dir)
 	if err != nil {
@@ -78,13 +78,12 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	return h.meta, h.config, nil
 }
 
-// An interruptibleFile fails writes once stop is set.
 type interruptibleFile struct {
 	f    *os.File
 	stop *atomic.Bool
 }
 
-// copyChunkBytes is the amount copied between checks of stop.
+// copyChunkBytes is how much an interruptibleFile copies between checks of its stop flag.
 const copyChunkBytes = 16 << 20
 
 func (w *interruptibleFile) Write(b []byte) (int, error) {
@@ -182,7 +181,7 @@ func (s *Store) replace(r io.Reader) error {
 	return disk.SyncDir(s.dir)
 }
 
-// canRenameOpenFiles is false where a rename fails if either file is open. Tests change it.
+// canRenameOpenFiles reports whether the OS can rename open files. Tests change it.
 var canRenameOpenFiles = runtime.GOOS != "windows"
 
 // closeAndReplace closes the database, renames the file at path over it and reopens

@@ -49,7 +49,7 @@ type encodedRun struct {
 // size estimates the run's stored size in bytes, excluding its shared options.
 func (r *encodedRun) size() int { return len(r.body) + 10 }
 
-// Bit fields of a brief's first byte.
+// Bit fields of the first byte of an encoded run summary ([store.Brief]).
 const (
 	briefStates     = 0x0f
 	briefWall       = 0x10
@@ -85,7 +85,7 @@ func cutBrief(b []byte) (r store.Brief, rest []byte, err error) {
 	return r, rest, err
 }
 
-// runIDField is the encoded prefix of the ID, which is a run's first field.
+// runIDField starts an encoded run: the MessagePack field name and length of the run ID.
 var runIDField = []byte{0xa1, 'i', 0xc4, byte(len(store.RunID{}))}
 
 // encodedRunID returns the ID in an encoded run, nil if it does not begin with one.
@@ -109,9 +109,9 @@ type blockWriter struct {
 	block []byte
 }
 
-// pack encodes runs as one block (a database value), valid until the next call.
-// When a block is rewritten, old is its previous Bloom filter. Unchanged runs are
-// copied without being decoded, so old is merged into the new filter to cover them.
+// pack encodes runs as one block (a database value), valid until the next call. If the
+// block is being rewritten, old is its previous Bloom filter. pack merges old into the
+// new filter to cover the unchanged runs, which it does not decode.
 func (w *blockWriter) pack(runs []encodedRun, old *blockSkipFilter) []byte {
 	w.specs, w.runs = w.specs[:0], w.runs[:0]
 	var filter blockSkipFilter
@@ -157,8 +157,8 @@ func (w *blockWriter) internSpec(spec []byte) (specIndex int, added bool) {
 	return len(w.specs) - 1, true
 }
 
-// decodeBlock verifies the database value row and appends the runs packed in it,
-// which alias row, to runs. Errors: [ErrCorrupt], [ErrNewer].
+// decodeBlock verifies row, a database value that holds several runs, and appends them
+// to runs. The appended runs alias row. Errors: [ErrCorrupt], [ErrNewer].
 func decodeBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
 	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
@@ -177,8 +177,8 @@ func decodeBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun,
 
 var errMalformedBlock = errors.New("malformed block of run records")
 
-// findInBlock returns the run with the given ID among those packed in the database
-// value row, which it aliases, or nil. Errors: [ErrCorrupt], [ErrNewer].
+// findInBlock returns the run with the given ID in row, a database value that holds
+// several runs, or nil. The result aliases row. Errors: [ErrCorrupt], [ErrNewer].
 func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
 	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
@@ -313,8 +313,8 @@ func (d *runReader) readInto(r *store.Run, path string, p *encodedRun) error {
 	return nil
 }
 
-// decodeSpecs decodes the options that a block of runs shares. Corrupt ones are left
-// nil, and read reports the error.
+// decodeSpecs sets decodedSpec for the runs of one block, decoding shared options once.
+// If a run's options are corrupt, the field stays nil and [runReader.read] fails later.
 func (d *runReader) decodeSpecs(runs []encodedRun) {
 	clear(d.block)
 	for i := range runs {

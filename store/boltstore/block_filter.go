@@ -28,8 +28,8 @@ type blockSkipFilter struct {
 	meta      []byte // nil if no run has metadata
 }
 
-// Schedules have a separate Bloom filter. Nearly every block contains all tasks and
-// queues, so a schedule that collided with them would match every block.
+// Sizes in bytes of the parts of a [blockSkipFilter]. Schedules get their own Bloom
+// filter, because one colliding with a common task or queue name would match every block.
 const (
 	filterSumSize = 4
 	namesSize     = 20
@@ -38,7 +38,7 @@ const (
 	metaSize      = 96
 )
 
-// Hash domains of the names in a filter.
+// Kinds of name, mixed into Bloom filter hashes to tell, say, a task from a queue.
 const (
 	taskName = iota
 	queueName
@@ -129,7 +129,6 @@ func (f *blockSkipFilter) merge(o *blockSkipFilter) {
 	}
 }
 
-// append encodes the filter for the block of runs stored under key.
 func (f *blockSkipFilter) append(b, key []byte) []byte {
 	at := len(b)
 	b = append(b, 0, 0, 0, 0)
@@ -207,9 +206,8 @@ func newCompiledRunQuery(q *store.Query) *compiledRunQuery {
 	return s
 }
 
-// mayMatchBlock reports whether the runs packed in row may match the query, judging by
-// their Bloom filter. It is true for a corrupt filter, so that reading the block
-// reports the error.
+// mayMatchBlock reports whether the Bloom filter in row allows any of its runs to match
+// the query. It is true for a corrupt filter, so that reading the row reports the error.
 func (q *compiledRunQuery) mayMatchBlock(key, row []byte) bool {
 	m := encodedFilter(row)
 	return m == nil || q.mayMatchFilter(m[filterSumSize:]) || binary.LittleEndian.Uint32(m) != filterChecksum(key, m)

@@ -15,10 +15,9 @@ import (
 
 func filterIndexKey(bucket []byte) []byte { return append(bytes.Clone(bucket), 'm') }
 
-// buildFilterIndex collects the key and Bloom filter of every block of runs in b
-// into one value, so that scans can skip blocks without loading them. The bucket's
-// current checksum is stored to detect a stale index. It returns nil if a
-// filter is corrupt.
+// buildFilterIndex returns one value that holds the key and Bloom filter of every block
+// of runs in b, so that scans can skip blocks without loading them. The value includes
+// b's checksum, to detect a stale index. The result is nil if a filter is corrupt.
 func buildFilterIndex(b *bbolt.Bucket, checksum bucketChecksum) []byte {
 	body := checksum.append(nil)
 	c := b.Cursor()

@@ -10,11 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// groupBytes is the approximate amount of data packed at a time.
+// groupBytes is roughly how much new run data is buffered before it is split into blocks.
 const groupBytes = 256 << 10
 
-// seekAtOrBefore moves the cursor to the last key/value pair at or before key and returns
-// it, or nil.
 func seekAtOrBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	if k, row = c.Seek(key); k == nil {
 		return c.Last()
@@ -36,9 +34,8 @@ func seekAtOrBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	return k, row
 }
 
-// findRun returns the run with the given ID, valid for the transaction, or nil.
-// Before returning nil, it checks the adjacent database values for corruption; see
-// checkNeighbors.
+// findRun returns the run with the given ID, valid for the transaction, or nil. Before
+// returning nil, it verifies the adjacent rows, in case a corrupt key hides the run.
 func findRun(b *bbolt.Bucket, path string, id []byte) (*encodedRun, error) {
 	c := b.Cursor()
 	k, row := seekAtOrBefore(c, id)
@@ -59,7 +56,6 @@ func searchRun(runs []encodedRun, id []byte) (int, bool) {
 	return slices.BinarySearchFunc(runs, id, func(r encodedRun, id []byte) int { return bytes.Compare(r.id, id) })
 }
 
-// A runChange writes or deletes a run in one bucket.
 type runChange struct {
 	id  *store.RunID
 	run *store.Run // nil to delete
@@ -89,9 +85,8 @@ func (u *runBlockUpdater) apply(bucket *checksummedBucket, path string, changes 
 	return nil
 }
 
-// updateBlock rewrites or creates the block of runs that changes[0] belongs in. It also
-// applies the following changes that belong in the same block, up to about
-// groupBytes. It returns the number of changes consumed.
+// updateBlock rewrites or creates the block of runs that changes[0] belongs in. It
+// applies that block's changes, up to about groupBytes, and returns how many it consumed.
 func (u *runBlockUpdater) updateBlock(bucket *checksummedBucket, path string, changes []runChange) (n int, err error) {
 	first := changes[0].id[:]
 	c := bucket.b.Cursor()

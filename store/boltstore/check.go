@@ -25,9 +25,9 @@ func lockFile(f *os.File) error {
 	return err
 }
 
-// checkFile validates every used page of a bbolt file and summarizes it.
-// A file that is one transaction behind is accepted, since the log
-// covers the difference. Errors: [CorruptError], I/O errors.
+// checkFile validates every used page of a bbolt file and summarizes the file. It accepts
+// a file that has lost its last transaction, because the Raft log still holds those
+// changes. Errors: [CorruptError], I/O errors.
 func checkFile(f *os.File) (disk.BoltFileSummary, error) {
 	summary, err := disk.CheckBolt(f)
 	if corruption, ok := errors.AsType[*disk.CorruptError](err); ok {

@@ -89,12 +89,12 @@ func (s *Store) update(next databaseHeader, change func(*flushTransaction) error
 	return nil
 }
 
-// releasePagesEvery is the number of commits between calls to releasePages. It
-// bounds resident memory while keeping page faults negligible.
+// releasePagesEvery is the number of commits between calls to releasePages, which trades
+// a few page faults for a bound on the resident memory of the mapped database file.
 const releasePagesEvery = 16
 
-// write commits change in one transaction. stuck reports that a memory fault
-// prevented the rollback, which leaves bbolt's locks held.
+// write calls change in one transaction and commits it. stuck is true if a fault in the
+// memory-mapped file prevented the rollback, so that bbolt's locks are still held.
 func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error) (w *flushTransaction, stuck bool, err error) {
 	w = &flushTransaction{
 		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next,
@@ -218,7 +218,6 @@ func (w *flushTransaction) dropBucket(path string) error {
 	return cmp.Or(tallies.Delete([]byte(child)), tallies.Delete(filterIndexKey([]byte(child))))
 }
 
-// writeChecksums writes the checksums of the buckets that this transaction used.
 func (w *flushTransaction) writeChecksums() error {
 	bucket := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.buckets)) {

@@ -8,11 +8,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Count counts the committed runs that match q. It skips the runs in exclude, which
-// must be sorted by descending ID. Errors: [ErrCorrupt], [ErrClosed], ctx.Err().
-//
-// It scans run summaries and decodes a record only if the query requires it. Counts
-// of whole hours are cached.
+// Count counts the committed runs that match q, grouped by the fields in by. It skips
+// the runs in exclude, which must be sorted by descending ID. It decodes a run in full
+// only if the query requires it, and caches the counts of whole hours.
+// Errors: [ErrCorrupt], [ErrClosed], ctx.Err().
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	scanner := newRunScanner(q)
 	scanner.tallies = &s.tallies

@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Events yields the retained events from a log index on, one item per log entry, in
-// order. A corrupt item yields an error with its index, and the listing continues.
-// If retention overtakes a slow consumer, it ends with [store.ErrNotFound].
+// Events yields the stored events from fromIndex on, one item per log entry, in order.
+// A corrupt item yields an error with its index, and the listing continues. If unread
+// events are pruned during the listing, it ends with [store.ErrNotFound].
 func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		for next, more := fromIndex, true; more; {
@@ -56,9 +56,8 @@ type eventScanResult struct {
 	err error
 }
 
-// readEvents reads a batch of stored events, starting at log index from. Set first
-// for the first batch of a listing, to detect an event that a corrupt key has moved
-// to just before the range; see checkNeighbors.
+// readEvents reads a batch of stored events, starting at log index from. Set first for
+// a listing's first batch, to check that no event sorts before from due to a corrupt key.
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()

@@ -73,7 +73,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: summary.Rows}, nil
 }
 
-// openBolt opens f as a bbolt database, which takes ownership of the file.
+// openBolt opens f as a bbolt database. The database takes ownership of f.
 func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	var db *bbolt.DB
 	err := recoverFaults(func() (err error) {

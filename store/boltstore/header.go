@@ -171,7 +171,6 @@ func (h *databaseHeader) readChecksums(tx *bbolt.Tx) error {
 	return nil
 }
 
-// checkRowCounts checks the number of keys found in each bucket against the recorded number.
 func (h *databaseHeader) checkRowCounts(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {

@@ -13,9 +13,9 @@ const msPerHour = 3_600_000
 
 const msPerMinute = 60_000
 
-// FinalRun returns a finished run and the history segment that holds it, or nil. A
-// retried run stays in the history until the next flush, so check the state first.
-// Errors: [ErrCorrupt] if a block that may hold the run is corrupt, [ErrClosed].
+// FinalRun returns a finished run and the history segment that holds it, or nil. Check
+// the [store.State] first: a retried run still appears finished here until the next
+// flush. Errors: [ErrCorrupt] if a block that may hold the run is corrupt, [ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (run *store.Run, at store.SegmentKey, err error) {
 	err = s.view(func(tx *bbolt.Tx) error {
 		run, at, err = findFinishedRun(tx, id)

@@ -9,15 +9,15 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// chunkRows and chunkBytes limit one transaction of a listing.
+// chunkRows and chunkBytes limit how much a listing reads in one transaction.
 const (
 	chunkRows  = 1024
 	chunkBytes = 1 << 20
 )
 
-// Image returns the last committed state without its history; Meta is zero if there
-// is none. The image's iterators read lazily, verify every row and bucket, and fail
-// after a later commit. They and Image can return [ErrCorrupt] and [ErrClosed].
+// Image returns the last committed state without its history. Its Meta is zero if nothing
+// was committed. Its iterators read lazily, verify every row and bucket, and fail after
+// a later commit. Image and the iterators can return [ErrCorrupt] and [ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -78,7 +78,8 @@ func iterateRuns(s *Store, index uint64) func(func(*store.Run) error) error {
 	}
 }
 
-// iterateRows returns an iterator over a bucket's decoded rows as of the given log index.
+// iterateRows returns an iterator over a bucket's decoded rows. The iterator fails if
+// the database is no longer at the given log index.
 func iterateRows[T any](s *Store, index uint64, bucket string, decode func(key, row []byte) (T, error)) func(func(T) error) error {
 	return func(yield func(T) error) error {
 		r := rowReader[T]{decode: decode}

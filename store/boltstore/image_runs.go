@@ -8,7 +8,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runDecodeBuffer is reusable memory for decoding a batch of runs.
 type runDecodeBuffer struct {
 	runs   []store.Run
 	inputs []byte // backs the runs' inputs

@@ -38,7 +38,7 @@ const (
 	talliesBucket = "tallies"
 )
 
-// liveBuckets have one checksum each.
+// liveBuckets are the top-level buckets that hold state directly. Each has one checksum.
 var liveBuckets = []string{
 	runsBucket, schedulesBucket, queuesBucket, sessionsBucket, uniquesBucket, tasksBucket, segmentsBucket,
 	calendarsBucket, recordsBucket, versionsBucket, arrivalsBucket, pacesBucket,
@@ -122,7 +122,8 @@ func segmentKey(k store.SegmentKey) []byte {
 	return binary.BigEndian.AppendUint32(b, k.Part)
 }
 
-// tickKey orders tick outcomes by schedule, then scheduled time, with backfills last.
+// tickKey returns the database key of a tick outcome. Keys sort by schedule, then by
+// scheduled time (to). A backfill sorts after a regular tick with the same time.
 func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	binary.BigEndian.PutUint64(key[:], schedule)
 	binary.BigEndian.PutUint64(key[8:], uint64(to)^1<<63)

@@ -25,8 +25,8 @@ func isLegacy(tx *bbolt.Tx) bool {
 	return true
 }
 
-// decodeLegacyMeta decodes the first release's Meta row. Two of its field tags now
-// mean something else, so their values go into Meta.Legacy.
+// decodeLegacyMeta decodes the first release's Meta row. Two of its MessagePack field
+// names have since been reused for other fields, so their values go into Meta.Legacy.
 func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	m := store.Meta{Legacy: new(store.Legacy)}
 	if _, err := m.Legacy.UnmarshalMsg(body); err != nil {
@@ -60,8 +60,7 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
-// unpackLegacyBlock returns the runs packed in a value in the first release's
-// layout. They alias body.
+// unpackLegacyBlock splits a first-release database value into runs, which alias body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	r := fieldReader{rest: body}
 	var specs [][]byte
@@ -130,7 +129,6 @@ func convertLegacyEvents(body []byte, taskOf func(store.RunID) (string, error)) 
 	return append(out, body...), nil
 }
 
-// skipLegacyRunEvent consumes a run event and returns its run ID.
 func skipLegacyRunEvent(r *fieldReader) (id store.RunID) {
 	r.take(1) // state
 	copy(id[:], r.take(uint64(len(id))))

@@ -12,10 +12,9 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	return nil, checkNeighbors(b, path, key, key)
 }
 
-// checkNeighbors detects an entry that is missing from the key range [low, high)
-// because its key is corrupt. Open has verified that keys are in order, so such an
-// entry can only be directly before or after the range. Both of those entries have
-// their checksums verified. A nil high is unbounded.
+// checkNeighbors verifies the checksums of the rows just before and after the key range
+// [low, high). A nil high is unbounded. This detects a row that a corrupt key has moved
+// out of the range. Such a row must be adjacent, because Open verified the key order.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	k, row := seekBefore(c, low)
@@ -34,7 +33,6 @@ func checkRow(path string, key, row []byte) (err error) {
 	return err
 }
 
-// seekBefore moves c to the last row with a key below key and returns it, or nil.
 func seekBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	if k, _ = c.Seek(key); k == nil {
 		return c.Last()
@@ -42,7 +40,6 @@ func seekBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	return c.Prev()
 }
 
-// bucketAt returns the top-level or nested bucket at path, or nil.
 func bucketAt(tx *bbolt.Tx, path string) *bbolt.Bucket {
 	parent, child := splitPath(path)
 	b := tx.Bucket([]byte(parent))

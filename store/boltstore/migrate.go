@@ -28,7 +28,6 @@ const (
 	prunedTask = "(unknown)"
 )
 
-// errLegacy reports that a file has the first release's layout.
 var errLegacy = errors.New("database has the legacy layout")
 
 // A migration converts a database from the first release's layout (commit a39920b).
@@ -49,8 +48,8 @@ type migration struct {
 	tasks     map[store.RunID]string // cache of lookupTask
 }
 
-// readOrMigrate reads the header of the database f at path, migrating a legacy file
-// first. It returns the file to use from now on, and closes f on error or migration.
+// readOrMigrate reads the header of the database f at path, first migrating it if it has
+// the legacy layout. Use the returned file: f is closed after a migration or an error.
 func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader, error) {
 	h, err := readHeader(f)
 	if errors.Is(err, errLegacy) {

@@ -7,11 +7,10 @@ import (
 	"strings"
 )
 
-// ownerName is the file with the PID and host of the directory's user. It is only
-// informational; the lock is on the database.
+// ownerName names the file that holds the PID and host of the process using the data
+// directory. It is only informational; the actual lock is on the database file.
 const ownerName = "in-use-by"
 
-// writeOwner records this process as the user of a locked directory.
 func writeOwner(dir string) {
 	host, _ := os.Hostname()
 	_ = os.WriteFile(filepath.Join(dir, ownerName), fmt.Appendf(nil, "%d %s\n", os.Getpid(), host), 0o600) // best effort

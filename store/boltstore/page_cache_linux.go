@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropPageCache evicts a file from the page cache. After a failed fsync the kernel marks
-// unwritten pages clean, so reads must come from the disk.
+// dropPageCache evicts a file from the page cache, so that reads show what is on disk.
+// After a failed fsync, the cache can hold pages that the kernel will never write.
 func dropPageCache(path string) {
 	f, err := os.Open(path)
 	if err != nil {

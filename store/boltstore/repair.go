@@ -13,13 +13,13 @@ import (
 // maxRepairBytes limits the corrupt data that one repair holds in memory.
 const maxRepairBytes = 32 << 20
 
-// RepairRuns replaces corrupt blocks of unfinished runs, in one transaction. cause
-// is the error that prompted the repair. If it concerns other data, RepairRuns does
-// nothing; otherwise it reads the whole file. index must be the log index of the
-// last commit.
+// RepairRuns replaces corrupt blocks of unfinished runs, in one transaction. cause is
+// the error that prompted the repair. If cause concerns data other than unfinished runs,
+// RepairRuns does nothing; otherwise it reads the whole file. index must be the log
+// index of the last commit.
 //
-// rebuild is called with the raw bytes of each range of corrupt blocks. It must
-// return the complete runs with after < ID < before, as they were at index.
+// rebuild is called with the raw bytes of each range of corrupt blocks. It must return
+// all unfinished runs with after < ID < before, with payloads, as they were at index.
 //
 // Errors: [ErrCorrupt] if the corruption cannot be repaired this way, [ErrClosed],
 // I/O errors and those of rebuild.
@@ -71,7 +71,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	return s.update(next, repair.write)
 }
 
-// A corruptBlockRepairPlan is a planned rewrite of the corrupt values in the unfinished runs' bucket.
+// A corruptBlockRepairPlan lists corrupt blocks of unfinished runs and the rebuilt runs.
 type corruptBlockRepairPlan struct {
 	intact bucketChecksum // of the other blocks
 	keys   [][]byte       // of the corrupt blocks
@@ -86,7 +86,6 @@ type corruptRange struct {
 	data          []byte
 }
 
-// scan finds the corrupt blocks of runs in bucket b.
 func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 	var block []encodedRun
 	size, next := 0, &corruptRange{before: lastRunKey}
@@ -117,7 +116,6 @@ func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 	})
 }
 
-// write replaces the corrupt database values with the rebuilt runs.
 func (r *corruptBlockRepairPlan) write(w *flushTransaction) error {
 	t, err := w.openBucket(runsBucket, appendFill)
 	if err != nil {

@@ -5,9 +5,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// releasePages drops the database mapping from the process's resident set, where
-// pages read once would otherwise stay. They remain in the page cache. The
-// transaction keeps the mapping from moving.
+// releasePages removes the memory-mapped database pages from the process's resident set,
+// but not from the page cache. The open transaction tx keeps the mapping from moving.
 func releasePages(tx *bbolt.Tx) {
 	_, _, _ = unix.Syscall(unix.SYS_MADVISE, tx.DB().Info().Data, uintptr(tx.Size()), unix.MADV_DONTNEED) // best effort
 }

@@ -7,10 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retainSteps saves workflow steps that are still needed from a history segment
-// that is about to be deleted. It adds the steps selected by keep to w.moved, to be
-// written to another segment. A step's ID has the same timestamp as its parent's,
-// so only blocks with those timestamps are read.
+// retainSteps adds the workflow steps that keep selects to w.moved, so that they survive
+// the deletion of their history segment. A step's ID has the same timestamp as its
+// parent's, so only the blocks of runs with the parents' timestamps are read.
 func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var movedAgain []store.ChangedRun
@@ -70,9 +69,8 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 // timeBytes is the length of the timestamp in a run ID.
 const timeBytes = 6
 
-// withMoved returns runs plus the workflow steps that were saved from deleted
-// history segments. The saved steps come first, so that a newer record in runs
-// overrides them.
+// withMoved returns the workflow steps saved from deleted history segments, followed by
+// runs. The order lets a newer record in runs override a saved step.
 func (w *flushTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs

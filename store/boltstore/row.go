@@ -21,7 +21,6 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// writeRowHeader writes the format version and checksum into the header of a database value.
 func writeRowHeader(key, row []byte) {
 	row[4] = rowVersion
 	binary.LittleEndian.PutUint32(row, rowChecksum(key, row))

@@ -38,8 +38,8 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 
 // A runScanner visits the runs that may match a query by descending ID, merging
 // cursors over the buckets of unfinished and finished runs. It uses several short
-// transactions, because an open one prevents page reuse. Each transaction sees a
-// run in one bucket only.
+// transactions, because an open one keeps bbolt from reusing pages. Within one
+// transaction, no run appears in two buckets.
 type runScanner struct {
 	q      *store.Query
 	filter *compiledRunQuery
@@ -71,7 +71,7 @@ type runScanResult struct {
 	err error
 }
 
-// Limits on the results of one transaction.
+// Limits on the number of runs that a scan collects in one transaction.
 const (
 	initialChunkRuns = 64  // a typical page of results
 	maxChunkRuns     = 256 // keeps cancellation and throttling responsive
@@ -167,10 +167,8 @@ func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
 	}
 }
 
-// latestHour returns the next hour for the scan to visit, going back in time: the
-// latest hour at or before upTo that has finished runs. When the scan only counts
-// runs, an hour with unfinished runs also qualifies. hasHour is false if there is no
-// such hour.
+// latestHour returns the latest hour at or before upTo that has finished runs, if there
+// is one. When the scan counts runs, an hour with unfinished runs also qualifies.
 func (s *runScanner) latestHour(tx *bbolt.Tx, upTo uint32) (hour uint32, hasHour bool) {
 	if s.q.Wants(store.Final) {
 		hour, hasHour = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
@@ -205,9 +203,8 @@ func (s *runScanner) finishedBefore(tx *bbolt.Tx, hour uint32, p *historyBucketC
 	return seg != nil && s.q.Elapsed-seg.Last > s.q.Wall-s.q.FinishedSince+tolerance
 }
 
-// chunkFull reports whether the scan has read enough for one transaction and should
-// continue in a new one. To guarantee progress, it is false until cursor p has
-// moved past the point where this transaction started.
+// chunkFull reports whether the scan should continue in a new transaction. To guarantee
+// progress, it is false until cursor p has moved past this transaction's starting point.
 func (s *runScanner) chunkFull(p *blockCursor) bool {
 	enough := len(s.found) >= s.limit || s.bytes >= chunkBytes || s.blocks >= maxScanBlocks
 	return enough && bytes.Compare(p.position(), s.from) < 0
@@ -222,8 +219,7 @@ func (s *runScanner) hourBound(hour uint32) []byte {
 	return end[:]
 }
 
-// endsBefore reports whether the cursor's next run was created before the end of
-// the given hour.
+// endsBefore reports whether the cursor's next run was created in or before that hour.
 func (c *blockCursor) endsBefore(hour uint32) bool {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	id, _ := c.peek()
@@ -236,8 +232,7 @@ func (s *runScanner) pause(p *blockCursor) {
 	s.before, s.started, s.limit = p.position(), true, min(2*s.limit, maxChunkRuns)
 }
 
-// position returns the key at which to resume the scan, an exclusive upper bound on
-// run IDs.
+// position returns the exclusive upper bound on run IDs at which to resume the scan.
 func (c *blockCursor) position() []byte {
 	id, open := c.peek()
 	if id = bytes.Clone(id); open {
@@ -265,9 +260,9 @@ func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 	return p
 }
 
-// addHistoryCursor adds a bucket of finished runs to the scan. It skips runs using
-// the bucket's index of Bloom filters, unless matches are so frequent that
-// rereading the index in each transaction would cost more than it saves.
+// addHistoryCursor adds a bucket of finished runs to the scan. The cursor uses the
+// bucket's index of Bloom filters to skip runs. If matches are frequent it does not,
+// because rereading the index in each transaction would cost more than it saves.
 func (s *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
 	if s.filter.selective() && !s.dense {
 		if index := readFilterIndex(tx, part); index != nil {

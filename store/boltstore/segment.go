@@ -13,9 +13,9 @@ import (
 // An hour of finished runs or a day of tick outcomes may span several buckets,
 // called parts. If a tick appears in more than one, the newest part wins.
 
-// nextPeriod returns the first period >= from that has history in the parent
-// bucket, group. If reverse is set, it returns the last period <= from. A period is
-// an hour number for runs and a day number for schedule ticks.
+// nextPeriod returns the first period >= from for which the bucket group holds history,
+// and whether there is one. If reverse is set, it returns the last period <= from. A
+// period is an hour number for runs and a day number for schedule ticks.
 func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	c := group.Cursor()
 	seek := segmentName(from, 0)
@@ -64,7 +64,6 @@ func periodCursors(group *bbolt.Bucket, parent string, period uint32) []*history
 	return parts
 }
 
-// seek moves the cursor to the first key in [low, high) or, with reverse, to the last.
 func (c *historyBucketCursor) seek(low, high []byte, reverse bool) {
 	switch {
 	case !reverse:

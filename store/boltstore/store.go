@@ -36,7 +36,7 @@ type Store struct {
 // Open opens and locks the database in dir, creating both if necessary. It reads
 // the whole file once, including the history.
 //
-// A database written by commit a39920b is first rewritten in the current layout,
+// A database from the first release (commit a39920b) is rewritten in the current layout,
 // which needs free space for a second copy. If that fails, the file is unchanged.
 //
 // Errors: [ErrInUse], [ErrCorrupt] as a *[CorruptError], [ErrNewer], I/O errors.

@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// StoredRuns implements [store.RunSource]. It is fastest for consecutive IDs.
-// Errors: [ErrCorrupt], [ErrClosed].
+// StoredRuns returns the committed run for each ID, or nil; see [store.RunSource]. It is
+// fastest for consecutive IDs. Errors: [ErrCorrupt], [ErrClosed].
 func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	runs := make([]*store.Run, 0, len(ids))
 	for chunk := range slices.Chunk(ids, chunkRows) {
@@ -41,7 +41,7 @@ type runFinder struct {
 	prefetcher filePrefetcher
 }
 
-// find returns a run's stored record, preferring an unfinished one, or nil.
+// find looks for a run among the unfinished runs, then in the history. It may return nil.
 func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	at, found := searchRun(f.block, id[:])
 	if !found {

@@ -6,9 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runCountsBuilder counts finished runs for each of baseGroupings. It caches
-// counter lookups, since consecutive runs usually have the same options and
-// creation minute.
+// A runCountsBuilder counts finished runs, grouped in each of the ways in baseGroupings.
+// It caches counter lookups, as consecutive runs tend to share options and creation time.
 type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
 	specs   map[*store.Spec]*runCountersByState
@@ -105,7 +104,7 @@ func (b *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) e
 	return nil
 }
 
-// countBucket counts the finished runs in a bucket and returns how many values it read.
+// countBucket counts a bucket's finished runs. blocks is the number of values it read.
 func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
 	all = newRunCountsBuilder()
 	var block []encodedRun

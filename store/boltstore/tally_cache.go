@@ -27,16 +27,15 @@ type runCountsCache struct {
 	lastUsed time.Time
 }
 
-// baseGroupings are the groupings that are cached. A query rolls up one of them.
-// Grouping by all fields at once would give nearly one group per run.
+// baseGroupings are the field combinations by which cached run counts are grouped. A
+// query sums one of them. Grouping by all fields would give nearly one group per run.
 var baseGroupings = [...]store.Field{
 	store.ByTask | store.ByState | store.ByQueue | store.ByTenant | store.ByCause,
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseGroupingIndex selects the cached run counts that can answer a query grouped by the given
-// fields. It returns the index of the first element of baseGroupings that includes
-// all those fields, or -1.
+// baseGroupingIndex returns the index of the first cached grouping of run counts
+// (baseGroupings) that includes all the fields in by, or -1.
 func baseGroupingIndex(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
@@ -62,10 +61,9 @@ const (
 // maxCachedGroups limits the whole cache to roughly 50 MB.
 var maxCachedGroups = 100_000 // lowered by tests
 
-// get returns the cached run counts of the bucket at path, grouped by the given
-// fields. checksum is the bucket's current one. known is false if the entry is
-// missing or stale. A nil tally with known set means that there were too many
-// groups to cache.
+// get returns the cached run counts of the bucket at path, grouped by the given fields.
+// known is false if they are missing or do not match checksum, the bucket's current one.
+// If known is true but tally is nil, there were too many groups to cache.
 func (rc *runCountsCache) get(path string, checksum bucketChecksum, by store.Field) (tally store.Tally, known bool) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
@@ -122,9 +120,8 @@ func (rc *runCountsCache) putStored(path string, checksum bucketChecksum, by sto
 	rc.putRollupLocked(path, p, by, tally)
 }
 
-// trimLocked evicts cached run counts, oldest bucket first, until the cache is
-// within its size limit. The argument is the path of the bucket just added, which
-// is never evicted.
+// trimLocked evicts cached run counts, oldest bucket first, until the cache is within its
+// size limit. It never evicts newest, the path of the bucket just added.
 func (rc *runCountsCache) trimLocked(newest string) {
 	for rc.groups > maxCachedGroups && len(rc.buckets) > 1 {
 		oldest := ""
@@ -173,9 +170,8 @@ func (rc *runCountsCache) applyCommit(w *flushTransaction) {
 	}
 }
 
-// countHour counts an hour's runs from cached totals, and reports whether that was
-// possible. It reads live and finished runs in one transaction, since runs move
-// between the two.
+// countHour adds an hour's cached run counts to s.counter, and reports whether it could.
+// It reads unfinished and finished runs in one transaction, so each is counted once.
 func (s *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor) (counted bool) {
 	c := s.counter
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {

@@ -88,7 +88,6 @@ func (rc *runCountsCache) putLive(hour uint32, tally *unfinishedRunCounts) {
 	rc.live[hour] = tally
 }
 
-// liveTally returns the counts of an hour's unfinished runs, computing them if not cached.
 func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts, error) {
 	if t := s.tallies.getLive(tx.ID(), hour, s.q); t != nil {
 		return t, nil

@@ -22,8 +22,8 @@ const maxTallyChecks = 16
 // persistTallies saves the run counts and Bloom filters of history buckets with no
 // recent writes, so that the first query after a restart need not scan them.
 //
-// To limit its cost, a commit counts about as many runs as it wrote, or one whole
-// bucket. Buckets are visited round-robin, so changed ones are eventually recounted.
+// It visits buckets round-robin across commits. To limit its cost, it starts no further
+// bucket once it has counted more runs than this commit wrote (written).
 //
 // The saved values are only a cache. Each records its bucket's checksum, and
 // readers fall back to scanning if one is stale, missing or corrupt.
@@ -73,7 +73,6 @@ func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	return nil
 }
 
-// isIdle reports whether a history bucket has had no writes for bucketIdleTime.
 func (w *flushTransaction) isIdle(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	seg := readRunSegment(w.tx, hour, part)
@@ -114,8 +113,8 @@ func (c *bucketRunCounts) append(b []byte) []byte {
 	return b
 }
 
-// storedGroupings lists the persisted groupings: small rollups for common queries
-// first, then the base groupings.
+// storedGroupings lists the field combinations by which run counts on disk are grouped.
+// Coarse ones for common queries come first, then the detailed baseGroupings.
 var storedGroupings = [...]store.Field{
 	store.ByState | store.ByTask | store.ByQueue,
 	store.ByState | store.ByTenant,
@@ -181,10 +180,9 @@ func cachedChecksum(row []byte) (s bucketChecksum) {
 	return parseChecksum(row[rowHeader:])
 }
 
-// readStoredTally reads the run counts saved on disk for the bucket at path, grouped by
-// the given fields. checksum is the bucket's current one. known is false if the
-// counts are missing, stale or corrupt. A nil t with known set means that they were
-// too large to save.
+// readStoredTally is like [runCountsCache.get], but reads run counts saved on disk. known
+// is false if they are missing, corrupt or do not match checksum, the bucket's current
+// one. If known is true but t is nil, the counts were too large to save.
 func readStoredTally(tx *bbolt.Tx, path string, checksum bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := splitPath(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
@@ -210,7 +208,6 @@ func readStoredTally(tx *bbolt.Tx, path string, checksum bucketChecksum, by stor
 	return nil, false
 }
 
-// decodeTally decodes run counts and aggregates them by the given fields.
 func decodeTally(b []byte, by store.Field) (t store.Tally, ok bool) {
 	r := fieldReader{rest: b}
 	names := make([]string, min(r.uvarint(), uint64(len(b))))

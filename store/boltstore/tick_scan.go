@@ -16,9 +16,10 @@ const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
-// Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
-// in ns, ordered by their last tick. It may also yield later backfilled ticks. A
-// corrupt outcome yields an error, and the listing continues. Cost: O(outcomes yielded).
+// Ticks yields a schedule's tick records that overlap [from, to), in ns. Each record
+// holds the outcome of a range of ticks, and records are ordered by the end of that
+// range. Backfill records past the interval may also appear. A corrupt record yields
+// an error, and the listing continues. Cost: O(records yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		if from >= to {
@@ -120,7 +121,7 @@ func (s *tickScanner) scanChunk(tx *bbolt.Tx) error {
 	return nil
 }
 
-// readPeriod reads one day's tick outcomes and reports whether the current batch is full.
+// readPeriod appends one day's tick outcomes to s.found, stopping early if it is full.
 func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	low, high := s.remainingRange()
 	bytesRead := 0
@@ -140,7 +141,7 @@ func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	return full
 }
 
-// beginPeriod starts a day's tick scan by checking the values around its key range for
+// beginPeriod starts a day's scan. It checks the rows just outside the key range for
 // corruption.
 func (s *tickScanner) beginPeriod(parts []*historyBucketCursor) {
 	s.begun = true
@@ -161,7 +162,6 @@ func (s *tickScanner) checkUnread(parts []*historyBucketCursor) {
 	}
 }
 
-// remainingRange returns the key range of the tick outcomes still unread in the day being scanned.
 func (s *tickScanner) remainingRange() (low, high []byte) {
 	switch {
 	case s.lastKey == nil:

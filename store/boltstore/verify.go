@@ -59,10 +59,10 @@ func (s *Store) verifyStaged(path string) (err error) {
 	return nil
 }
 
-// verifyResidentBytes limits how much of the mapping a verification keeps in memory.
+// verifyResidentBytes is how much a verification reads before it releases the
+// memory-mapped database pages from RAM.
 const verifyResidentBytes = 16 << 20
 
-// verifyBucket checks a bucket's checksums, stopping early if interrupted returns an error.
 func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted func() error) error {
 	b := bucketAt(tx, path)
 	if b == nil { // Open has checked that no rows are expected

@@ -154,7 +154,6 @@ func (w *flushTransaction) writeRecords(f *store.Flush) error {
 	return nil
 }
 
-// putAll stores records in the order of their keys and deletes those that are nil.
 func putAll[K comparable, R any, P interface {
 	*R
 	sizedMarshaler
@@ -178,7 +177,6 @@ func putAll[K comparable, R any, P interface {
 	return w.putSorted(t, rows)
 }
 
-// A rowChange writes a database value, or deletes it if rec is nil.
 type rowChange struct {
 	key []byte
 	rec sizedMarshaler
@@ -249,8 +247,8 @@ func (w *flushTransaction) writeTicks(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks is the number of buckets in a full journal, which is trimmed by
-// whole buckets.
+// journalChunks is the number of buckets in a full event log, which is trimmed one
+// whole bucket at a time.
 const journalChunks = 16
 
 // writeEvents stores f's events and drops the oldest to stay within the journal's size limit.

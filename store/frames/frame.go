@@ -78,11 +78,10 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 // ErrTorn reports a frame that is truncated or fails its checksum.
 var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether a file continues with valid data after an unreadable
-// record, which indicates corruption rather than an interrupted final write. rest
-// is the file's content from that record on, and kind is the record type to search
-// for. A valid record at the very start gives false: it was merely still being
-// written when first read.
+// GoesOn reports whether a valid record of the given kind follows an unreadable one,
+// which indicates corruption rather than an interrupted final write. rest is the
+// file's content from the unreadable record on. If that record is now valid, it was
+// still being written when first read, and GoesOn returns false.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])

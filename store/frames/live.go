@@ -59,7 +59,6 @@ func Bytes(data []byte) func([]byte) ([]byte, error) {
 	return func(b []byte) ([]byte, error) { return append(b, data...), nil }
 }
 
-// msgpCodec is a pointer to a record with a generated codec.
 type msgpCodec[T any] interface {
 	*T
 	msgp.Marshaler
@@ -91,8 +90,8 @@ func ReadEvicting(f *Reader, e *store.Eviction) (*store.State, error) {
 	return state, nil
 }
 
-// require returns the next record, or reports corruption with the given reason if
-// that is not a valid record of the given kind. Read errors are returned unchanged.
+// require returns the next record's body. If the record is invalid or of another kind,
+// it returns a corruption error with the given reason. Read errors pass through.
 func (f *Reader) require(kind byte, reason string) ([]byte, error) {
 	body, ok, err := f.Take(kind)
 	if !ok && !isReadError(err) {
@@ -142,8 +141,8 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	return &meta, nil
 }
 
-// readBodies returns an iterator over the bodies of the stream's next records of the
-// given kind. Each is valid only until yield returns.
+// readBodies iterates over record bodies until it reaches a record of another kind.
+// Each body is valid only until yield returns.
 func readBodies(f *Reader, kind byte) func(func([]byte) error) error {
 	return func(yield func([]byte) error) error {
 		for n := 1; ; n++ {

@@ -229,7 +229,6 @@ func (db *database) decodeRow(kind byte, body []byte) error {
 	return err
 }
 
-// msgpCodec is a pointer to a record with a generated codec.
 type msgpCodec[T any] interface {
 	*T
 	msgp.Marshaler

@@ -18,8 +18,8 @@ const (
 func hourOf(ms int64) uint32 { return uint32(min(max(ms, 0)/msPerHour, math.MaxUint32)) }
 
 // FinalRun returns a finished run and the history segment that holds it, or nil. A
-// retried run stays in the history until the next flush, so check the state first.
-// Errors: [store.ErrClosed].
+// retried run still appears finished here until the next commit, so look for it in
+// the [store.State] first. Errors: [store.ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -83,8 +83,8 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 	}
 }
 
-// Count counts the committed runs that match q and are not in exclude. Errors:
-// [store.ErrClosed], ctx.Err().
+// Count counts the committed runs that match q and are not in exclude, grouped by the
+// fields set in by. Errors: [store.ErrClosed], ctx.Err().
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
 	excluded := make(map[store.RunID]bool, len(exclude))
 	for _, c := range exclude {
@@ -103,8 +103,9 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 	return tally, nil
 }
 
-// Ticks yields a schedule's tick outcomes whose scheduled times overlap [from, to),
-// in ns, ordered by their last tick. It may also yield later backfilled ticks.
+// Ticks yields a schedule's tick records that overlap [from, to), in ns. Each record
+// holds the outcome of a range of ticks, and records are ordered by the end of that
+// range. Backfill records past the interval may also appear.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		rows, closed := s.ticks(schedule, from, to)
@@ -171,7 +172,6 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 	}
 }
 
-// yieldRows yields each row, or only [store.ErrClosed] if closed is true.
 func yieldRows[T any](rows []T, closed bool, yield func(T, error) bool) {
 	if closed {
 		var zero T

@@ -43,7 +43,8 @@ type Store struct {
 	closed bool
 }
 
-// database holds a Store's contents, as immutable records that a State may share.
+// database holds a Store's contents. Its records are immutable, because the
+// scheduler's [store.State] may point to them too.
 type database struct {
 	meta   store.Meta
 	config []byte
@@ -101,10 +102,10 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Commit stores a flush (a set of state changes) and the cluster configuration at
-// its log index. A nil configuration means unchanged. Commit is idempotent, and
-// retains the flush's records but not its maps. Errors: [store.ErrBehind],
-// [store.ErrClosed], [store.ErrEvicted].
+// Commit stores f, a set of state changes, and the cluster configuration as of f's log
+// index. A nil configuration means unchanged. Commit is idempotent. It keeps pointers
+// to f's records, but not to f's maps. Errors: [store.ErrBehind], [store.ErrClosed],
+// [store.ErrEvicted].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,9 +178,8 @@ func (db *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps saves workflow steps that are still needed from a history segment
-// that is about to be deleted. It copies each step for which keep.Has is true to
-// the segment keep.To.
+// retainSteps copies the workflow steps that keep selects to the history segment
+// keep.To, so that they survive the deletion of the segment with the given key.
 func (db *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := db.history.segments[key]
 	if seg == nil || keep == nil {

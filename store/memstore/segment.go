@@ -28,8 +28,8 @@ func (k tickKey) compare(other tickKey) int {
 	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 
-// A historySegmentSet holds finished runs by hour or ticks by day. Such a period
-// may have several segments; if they share a key, the newest segment wins.
+// A historySegmentSet holds finished runs in segments by hour, or ticks by day. One hour
+// or day may have several segments. If a row is in more than one, the newest wins.
 type historySegmentSet[K comparable, V any] struct {
 	compare  func(a, b K) int
 	segments map[store.SegmentKey]*historySegment[K, V]
@@ -126,9 +126,8 @@ func (s *historySegmentSet[K, V]) periods() []uint32 {
 	return slices.Compact(all)
 }
 
-// newest looks up key in the history of one period, which is an hour number for
-// runs and a day number for ticks. Several segments may hold the key. It returns
-// the row from the newest segment, and that segment's key.
+// newest returns the row for key from the newest segment that has it, and that
+// segment's key. period is an hour number for runs and a day number for ticks.
 func (s *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, key K) (row V, at store.SegmentKey, ok bool) {
 	for k, seg := range s.segments { // order does not matter: the highest part wins
 		if k.Kind != kind || k.Time != period || ok && k.Part < at.Part {
@@ -141,9 +140,8 @@ func (s *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, 
 	return row, at, ok
 }
 
-// between returns the rows of one period with keys in [low, high), in key order. A
-// period is an hour number for runs and a day number for ticks. The caller holds
-// the write lock.
+// between returns the rows with keys in [low, high), in key order. period is an hour
+// number for runs and a day number for ticks. The caller holds the write lock.
 func (s *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K
@@ -174,7 +172,6 @@ func (s *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	return rows
 }
 
-// all yields every finished run or tick with its location, in no order.
 func (s *historySegmentSet[K, V]) all() iter.Seq2[store.SegmentKey, V] {
 	return func(yield func(store.SegmentKey, V) bool) {
 		for at, seg := range s.segments {

@@ -150,7 +150,7 @@ func (g *Generator) fillTick(t *store.TickCommand, sc *store.Schedule) {
 	}
 }
 
-// start generates a command that starts a schedule's queued run or ticks.
+// start generates a command that starts the first run or tick waiting on a schedule.
 func (g *Generator) start(s *store.State) store.Command {
 	c := &store.StartCommand{Schedule: g.scheduleID()}
 	for range 10 {
@@ -210,7 +210,6 @@ func (g *Generator) putCalendar() store.Command {
 	return store.Command{Kind: store.KindPutCalendar, Calendar: p}
 }
 
-// putRecord generates a [store.PutRecord] command, usually at the current version.
 func (g *Generator) putRecord(s *store.State) store.Command {
 	p := &store.PutRecord{Delete: g.oneIn(4)}
 	p.Record.Space, p.Record.Key = "notes", pickOf(g.rng, "a", "b", "")

@@ -25,7 +25,6 @@ func (g *Generator) newID(ns int64) store.RunID {
 	return id
 }
 
-// pickRun picks a live or finished run, or occasionally an unknown ID.
 func (g *Generator) pickRun() store.RunID {
 	if id, ok := pick(g, g.ids); ok && !g.oneIn(40) {
 		return id
@@ -33,7 +32,6 @@ func (g *Generator) pickRun() store.RunID {
 	return store.NewRunID(time.Unix(0, g.wall), [10]byte{1})
 }
 
-// pickRunInState tries to pick a live run in the given state, and falls back to any run.
 func (g *Generator) pickRunInState(s *store.State, in store.RunState) (store.RunID, *store.Run) {
 	for range 30 {
 		id := g.pickRun()

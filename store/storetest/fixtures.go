@@ -34,7 +34,6 @@ func hourSegment(id store.RunID, part uint32) store.SegmentKey {
 	return store.SegmentKey{Kind: store.RunSegment, Time: uint32(id.Time().UnixMilli() / msPerHour), Part: part}
 }
 
-// flushGenerator creates [store.Flush] values with increasing log indexes.
 type flushGenerator struct{ index uint64 }
 
 func (f *flushGenerator) next() *store.Flush {
@@ -70,7 +69,6 @@ func addTick(f *store.Flush, schedule uint64, from, to time.Time, part uint32) {
 	})
 }
 
-// addAllRecordKinds adds a run, a schedule and every other kind of stored record to f, and returns f.
 func addAllRecordKinds(f *store.Flush) *store.Flush {
 	live, final := runID(start, 1), runID(start, 2)
 	addLive(f, liveRun(live, "live"))

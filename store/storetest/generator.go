@@ -51,7 +51,7 @@ type clientSession struct {
 	last           *store.Command
 }
 
-// maxRecentIDs limits the recent runs that commands target.
+// maxRecentIDs limits how many recent run IDs generated commands choose from.
 const maxRecentIDs = 400
 
 // NewGenerator returns a generator with the given seed.
@@ -91,7 +91,8 @@ func (g *Generator) Next(s *store.State) *store.Batch {
 	return b
 }
 
-// dropSessions removes ended worker sessions, sometimes keeping one to cause rejections.
+// dropSessions forgets ended worker sessions. It sometimes keeps one, so that commands
+// that use it are rejected.
 func (g *Generator) dropSessions(s *store.State) {
 	keep := g.oneIn(4)
 	g.sessions = slices.DeleteFunc(g.sessions, func(c *clientSession) bool {
@@ -122,7 +123,8 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// simulateOutage occasionally simulates a long cluster outage, and verifies its length later.
+// simulateOutage occasionally advances the clocks by up to 20 days and marks the jump
+// as unverified in b. A later call marks it as settled in a later batch.
 func (g *Generator) simulateOutage(b *store.Batch) {
 	switch {
 	case g.unverifiedDowntime == 0 && g.oneIn(60):
@@ -136,7 +138,7 @@ func (g *Generator) simulateOutage(b *store.Batch) {
 	}
 }
 
-// advanceClocks moves the clocks by seconds or occasionally hours, and may step the wall clock.
+// advanceClocks advances both clocks, and may also jump the wall clock forward or back.
 func (g *Generator) advanceClocks() {
 	step := g.rng.Int64N(int64(2 * time.Second))
 	if g.oneIn(60) {

@@ -100,7 +100,6 @@ func (ref *runReferenceModel) query() *store.Query {
 	return q
 }
 
-// input returns a small random run input, or occasionally one of up to 40 KB.
 func (ref *runReferenceModel) input() []byte {
 	size := 1 + ref.rng.IntN(120)
 	switch ref.rng.IntN(40) {
@@ -218,7 +217,6 @@ func (ref *runReferenceModel) check(t *testing.T, b Backend) {
 	ref.checkCount(t, b, &store.Query{Wall: 1_000, Elapsed: 2_000})
 }
 
-// checkCount compares Count with a brute-force count.
 func (ref *runReferenceModel) checkCount(t *testing.T, b Backend, q *store.Query) {
 	by := store.Field(ref.rng.IntN(1 << 7))
 	if ref.rng.IntN(2) == 0 {
@@ -243,7 +241,6 @@ func (ref *runReferenceModel) checkCount(t *testing.T, b Backend, q *store.Query
 	}
 }
 
-// checkList compares Runs with a brute-force listing.
 func (ref *runReferenceModel) checkList(t *testing.T, b Backend, q *store.Query) {
 	var want []string
 	for _, id := range slices.Backward(ref.ids) {

@@ -120,7 +120,6 @@ func tagOf(pid string) attemptProcessTag {
 	return ""
 }
 
-// taggedPIDs returns the processes whose environment has a matching [attemptProcessTag].
 func taggedPIDs(match func(attemptProcessTag) bool) (pids []string) {
 	entries, _ := os.ReadDir("/proc")
 	for _, e := range entries {
@@ -152,8 +151,7 @@ func killTagged(ctx context.Context, match func(attemptProcessTag) bool) {
 	}
 }
 
-// killOnce kills the processes whose environment has a matching [attemptProcessTag], and
-// reports whether it found any.
+// killOnce makes one pass of killTagged and reports whether any process matched.
 func killOnce(match func(attemptProcessTag) bool) bool {
 	pids := taggedPIDs(match)
 	for _, pid := range pids {

@@ -93,9 +93,9 @@ func findCgroup() string {
 
 // limitingCgroup returns a cgroup directory whose children can enforce l.
 //
-// A non-root cgroup that contains processes cannot enable controllers for its
-// children. If systemd placed this process in a subgroup of a delegated cgroup, the
-// parent is used instead.
+// It tries this process's cgroup, then the parent if systemd delegated it. The fallback
+// is needed because a non-root cgroup that contains processes cannot enable controllers
+// for its children.
 func limitingCgroup(l Limits) (string, error) {
 	if own := ownCgroup(); own != "" {
 		if enableControllers(own, l) {
@@ -109,8 +109,7 @@ func limitingCgroup(l Limits) (string, error) {
 		scheduler.ErrInvalid)
 }
 
-// enableControllers enables the cgroup controllers that the limits need for path's
-// children.
+// enableControllers reports whether it could enable l's controllers for path's children.
 func enableControllers(path string, l Limits) bool {
 	var needed []string
 	if l.Memory > 0 {
@@ -180,7 +179,6 @@ func (g *cgroup) processes() (pids []string) {
 	return pids
 }
 
-// populated reports whether the cgroup contains a live process.
 func (g *cgroup) populated() bool { return g.count("cgroup.events", "populated") > 0 }
 
 func (g *cgroup) outOfMemory() bool { return g != nil && g.count("memory.events", "oom_kill") > 0 }
@@ -207,7 +205,6 @@ func (g *cgroup) remove() {
 	_ = os.Remove(g.path) // on failure, the next scheduler removes it
 }
 
-// clearOrphanedCgroups kills and removes the cgroups of crashed schedulers.
 func clearOrphanedCgroups(ctx context.Context) {
 	own := ownCgroup()
 	if own == "" {

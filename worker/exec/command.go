@@ -24,11 +24,10 @@ type commandRunner struct {
 	sandbox sandbox
 }
 
-// ownPrefix prefixes the names of an attempt's directory and cgroup. An attemptProcessTag
-// follows, which identifies orphans after a crash.
+// ownPrefix starts the names of an attempt's directory and cgroup. An attemptProcessTag
+// follows it, so that leftovers of a crashed scheduler can be identified.
 const ownPrefix = "escapement-"
 
-// run is the task handler. It runs the program as a local process.
 func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
@@ -146,7 +145,6 @@ func readResult(path string) (json.RawMessage, error) {
 	return data, nil
 }
 
-// traceparent returns the W3C traceparent of ctx, or "" if it has no span.
 func traceparent(ctx context.Context) string {
 	span := trace.SpanContextFromContext(ctx)
 	if !span.IsValid() {

@@ -64,13 +64,11 @@ type containerRunner struct {
 	orphans   orphanSweeper
 }
 
-// Container labels.
 const (
 	labelRun = "escapement.run"
 	labelTag = "escapement.mark" // see attemptProcessTag
 )
 
-// run is the task handler. It runs the program in a new container.
 func (c *containerRunner) run(ctx context.Context, in Args) (Exit, error) {
 	args, secrets, err := c.prepare(ctx, in)
 	if err != nil {
@@ -197,7 +195,6 @@ func remove(ctx context.Context, e *dockerClient, name string) error {
 	}
 }
 
-// create creates the container, pulling the image if necessary.
 func (c *containerRunner) create(ctx context.Context, e *dockerClient, name string, spec map[string]any) error {
 	path := "/containers/create?name=" + name
 	err := e.call(ctx, http.MethodPost, path, spec, nil)

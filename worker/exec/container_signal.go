@@ -27,9 +27,9 @@ func signalNumber(signal string) int {
 	return stopSignals[strings.TrimPrefix(strings.ToUpper(signal), "SIG")]
 }
 
-// discardsSignal reports whether a container's main process has no handler for a
-// terminating signal. Linux discards such a signal for PID 1, so the program would
-// keep working through its grace period. It returns false if in doubt or after timeout.
+// discardsSignal reports whether a container's main process lacks a handler for signal.
+// Linux drops unhandled terminating signals sent to PID 1, so such a program would never
+// stop during its grace period. The result is false if in doubt or after timeout.
 func discardsSignal(ctx context.Context, e *dockerClient, name, signal string, timeout time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -71,7 +71,6 @@ type processSignalState struct {
 	waitingIn string
 }
 
-// readSignalState reads how a container's main process handles signals.
 func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p processSignalState, ok bool) {
 	var fields []string
 	if e.podman { // its top endpoint would need ps in the image

@@ -71,8 +71,9 @@ func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retr
 	return false
 }
 
-// stopped reports whether the container, which has exited, was stopped. It is false
-// if the engine does not respond, so that finished work is not repeated.
+// stopped reports whether the engine stopped the container, as opposed to the program
+// exiting on its own. It returns false if the engine does not respond, so that
+// finished work is not repeated.
 func (w *containerStopWatcher) stopped(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopReportTimeout)
 	defer cancel()

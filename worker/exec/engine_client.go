@@ -111,14 +111,12 @@ func (e *dockerClient) send(ctx context.Context, method, path string, body any) 
 	return nil, newDockerAPIError(resp)
 }
 
-// call is like [dockerClient.do], but times out after callTimeout.
 func (e *dockerClient) call(ctx context.Context, method, path string, body, into any) error {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	return e.do(ctx, method, path, body, into)
 }
 
-// do sends an API request and decodes the JSON response if into is non-nil.
 func (e *dockerClient) do(ctx context.Context, method, path string, body, into any) error {
 	resp, err := e.send(ctx, method, e.version+path, body)
 	if err != nil {

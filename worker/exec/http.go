@@ -159,7 +159,6 @@ func checkURL(text string) error {
 // maxBody is the number of response bytes retained.
 const maxBody = 64 << 10
 
-// run is the task handler. It sends one request and classifies the response.
 func (c *httpRunner) run(ctx context.Context, in Request) (Response, error) {
 	if err := c.Params.check(in.Params); err != nil {
 		return Response{}, scheduler.Permanent(err)
@@ -272,8 +271,8 @@ func fillForm(text string, value func(name string) string) (string, error) {
 	return fill(text, func(name string) string { return url.QueryEscape(value(name)) }), nil
 }
 
-// fillJSON expands placeholders in a JSON template. Values inside strings are
-// escaped; any other must be a single JSON value.
+// fillJSON expands placeholders in a JSON template. A value inside a JSON string is
+// escaped. A value anywhere else must itself be valid JSON.
 func fillJSON(text string, value func(name string) string) (string, error) {
 	var filled strings.Builder
 	for quoted := false; ; {
@@ -318,7 +317,6 @@ func asJSON(body []byte) json.RawMessage {
 	return slices.Concat([]byte{'"'}, text, []byte{'"'})
 }
 
-// quote JSON-escapes text, without the surrounding quotes.
 func quote(text string) []byte {
 	quoted, _ := json.Marshal(text) // a string can always be encoded
 	return quoted[1 : len(quoted)-1]

@@ -21,8 +21,8 @@ type orphanSweeper struct {
 // process blocked on a failed disk cannot be killed.
 const firstSweepTimeout = 10 * time.Second
 
-// clear calls sweep, which cleans up after crashed schedulers, on this process's
-// first attempt and on every retry. Other attempts only wait for the first sweep.
+// clear calls sweep, to clean up after crashed schedulers, if the current attempt is a
+// retry or the first in this process. Other attempts only wait for the first sweep.
 func (l *orphanSweeper) clear(ctx context.Context, sweep func(ctx context.Context) error) error {
 	l.mu.Lock()
 	first, isFirst := l.first, l.first == nil

@@ -84,7 +84,6 @@ func (s *outputWriter) emit(text []byte) {
 	}
 }
 
-// last returns up to maxTail trailing bytes of the program's output.
 func (s *outputWriter) last() string {
 	tail := s.tail[max(len(s.tail)-maxTail, 0):]
 	for len(tail) > 0 && !utf8.RuneStart(tail[0]) {
@@ -95,7 +94,6 @@ func (s *outputWriter) last() string {
 
 func logger(ctx context.Context) *slog.Logger { return scheduler.Current(ctx).Logger() }
 
-// newOutputWriters returns writers that send redacted output to the run log.
 func newOutputWriters(ctx context.Context, secrets map[string]string) (out, errs *outputWriter) {
 	r := newRedactor(secrets)
 	to := func(source string) func(line string) {

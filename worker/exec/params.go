@@ -25,7 +25,6 @@ var (
 	placeholder = regexp.MustCompile(`\{[a-z][a-z0-9_]*\}`)
 )
 
-// placeholders returns the name of each {name} in text.
 func placeholders(text string) []string {
 	found := placeholder.FindAllString(text, -1)
 	for i, p := range found {
@@ -34,7 +33,6 @@ func placeholders(text string) []string {
 	return found
 }
 
-// fill replaces each {name} in text.
 func fill(text string, value func(name string) string) string {
 	return placeholder.ReplaceAllStringFunc(text, func(p string) string { return value(p[1 : len(p)-1]) })
 }
@@ -50,7 +48,6 @@ func anchor(pattern *regexp.Regexp) (*regexp.Regexp, error) {
 	return all, nil
 }
 
-// unanchored returns the source of the pattern passed to anchor.
 func unanchored(anchored *regexp.Regexp) string {
 	return strings.TrimSuffix(strings.TrimPrefix(anchored.String(), anchorStart), anchorEnd)
 }

@@ -27,7 +27,8 @@ type processTree struct {
 	group  *cgroup // nil if unavailable
 }
 
-// execute starts the program and waits for it and its descendants to exit.
+// execute starts the program and waits for it. It then kills any descendants that are
+// still running, after a grace period for those that are not daemons.
 func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end terminationCause, err error) {
 	if err := processSweeper.clear(ctx, clearProcesses); err != nil {
 		return terminationCause{}, err
@@ -133,9 +134,9 @@ func (t *processTree) terminate(grace time.Duration, lost <-chan struct{}) {
 	}
 }
 
-// signal sends sig once to each process, including those that left the program's
-// process group, as timeout(1) and setsid(1) do. It lists the processes beforehand,
-// so that cleanup commands started in response to sig do not receive it.
+// signal sends sig once to each process in the tree, even one that left the program's
+// process group (timeout(1) and setsid(1) do this). It lists the processes first, so
+// that cleanup commands started in response to sig do not receive it.
 func (t *processTree) signal(sig syscall.Signal) {
 	var detached []*os.Process
 	for _, pid := range t.pids() {

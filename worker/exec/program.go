@@ -181,10 +181,9 @@ var (
 	shellWrapper = regexp.MustCompile(`^(?:ssh|watch)$`)       // all arguments are passed to a shell
 )
 
-// codeWithParams detects a risk of code injection. It returns the first argument
-// that contains a {name} placeholder and would be executed as code, such as the
-// script after "sh -c". It returns "" if there is none. Arguments passed to a
-// script count as data.
+// codeWithParams detects a risk of code injection. It returns the first argument that
+// has a {name} placeholder and would run as code, such as the script after "sh -c",
+// or "" if there is none. Arguments passed to a script count as data.
 func codeWithParams(path string, args []string) string {
 	program := filepath.Base(path)
 	code := false // code comes next, possibly after more flags, as in "sh -c -x"
@@ -214,7 +213,6 @@ func codeWithParams(path string, args []string) string {
 	return ""
 }
 
-// prepare validates the input and returns the attempt's arguments and secrets.
 func (p *Program) prepare(ctx context.Context, in Args) (args []string, secrets map[string]string, err error) {
 	if err := p.check(in); err != nil {
 		return nil, nil, err
@@ -244,7 +242,6 @@ func (p *Program) check(in Args) error {
 	return nil
 }
 
-// arguments expands the placeholders and appends the extra arguments.
 func (p *Program) arguments(in Args) ([]string, error) {
 	if p.LiteralArgs {
 		return slices.Concat(p.Args, in.Extra), nil
@@ -305,7 +302,7 @@ func envName(name string) string {
 	}, strings.ToUpper(name))
 }
 
-// path returns the inherited PATH entry, or nil if Env sets one.
+// path returns this process's PATH as an environment entry, or nil if p.Env sets PATH.
 func (p *Program) path() []string {
 	if _, custom := p.Env["PATH"]; custom {
 		return nil

@@ -41,10 +41,8 @@ func (e *defaultRetryDelayError) Unwrap() []error {
 	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
 }
 
-// parseRetryAfter returns the delay in the Retry-After header, capped at
-// maxRetryAfter, or 0 if there is none. If the header holds a date, the delay is
-// measured from the response's Date header when present, so that clock skew does
-// not matter.
+// parseRetryAfter returns the Retry-After delay, capped at maxRetryAfter, or 0 if there
+// is none. To avoid clock skew, a date is measured from the Date header, if present.
 func parseRetryAfter(header http.Header, now time.Time) time.Duration {
 	text := header.Get("Retry-After")
 	if seconds, err := strconv.ParseUint(text, 10, 31); err == nil || errors.Is(err, strconv.ErrRange) {

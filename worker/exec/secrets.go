@@ -80,7 +80,6 @@ func escapedForms(secret string) []string {
 	return []string{secret, url.QueryEscape(secret), url.PathEscape(secret), quoted, bare, strings.ReplaceAll(bare, "/", `\/`)}
 }
 
-// base64Forms returns the standard and URL-safe base64 forms of a secret.
 func base64Forms(secret string) (all []string) {
 	// Inside a longer string, such as "user:password", a secret has three base64
 	// alignments. Omit the edge characters, which depend on adjacent bytes.

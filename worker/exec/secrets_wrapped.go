@@ -10,8 +10,8 @@ import (
 // replaced with spaces by a shell.
 type multilineBase64SecretMatcher []string
 
-// minWrapWidth is the shortest run of base64 characters that counts as a wrapped
-// line in streamed output. It keeps ordinary lines from being buffered.
+// minWrapWidth is the fewest consecutive base64 characters that streamed output treats
+// as one line of a wrapped secret. It keeps ordinary lines from being buffered.
 const minWrapWidth = 16
 
 // redact replaces each fragment of a line-wrapped secret with *** and preserves the

@@ -48,8 +48,8 @@ func judge(e Exit) error {
 	return err
 }
 
-// A programError adds the tail of standard error to an error. The last line comes
-// first, so that one-line summaries show it.
+// A programError adds the end of a program's stderr to an error. Its message shows the
+// last stderr line before the others, so that one-line summaries include that line.
 type programError struct {
 	err    error
 	stderr string
@@ -73,7 +73,6 @@ func permanentf(format string, args ...any) error {
 	return scheduler.Permanent(fmt.Errorf(format, args...))
 }
 
-// invalid joins a task's configuration errors. It returns nil if there are none.
 func invalid(task string, errs ...error) error {
 	if err := errors.Join(errs...); err != nil {
 		return fmt.Errorf("task %q: %w", task, err)

@@ -24,8 +24,9 @@ import (
 //
 // Calls fail over between nodes until one responds or the context is done, so set a
 // deadline. These retries never duplicate a run or overwrite newer debounced input.
-// If the response to a merged, debounced call is lost, the retry returns the key's
-// newest unfinished run or, if there is none, the run that the call was merged into.
+// A debounced enqueue may be merged into an existing run. If its response is lost, the
+// retry returns the newest unfinished run with that debounce key, or else the run that
+// the enqueue was merged into.
 type Client struct {
 	nodes       *failoverConn
 	ids         node.IDGenerator
@@ -120,7 +121,7 @@ func runOf(data []byte) (run scheduler.Run, err error) {
 
 // Runs yields matching runs, newest ID first; see [scheduler.Scheduler.Runs]. It
 // fails with [scheduler.ErrInvalid] if a node scans for 30 seconds without a match.
-// In a long history, combine Text with a filter such as Tasks or From.
+// To avoid that in a long history, narrow an f.Text search with f.Tasks or f.From.
 func (c *Client) Runs(ctx context.Context, f scheduler.RunFilter) iter.Seq2[scheduler.Run, error] {
 	return func(yield func(scheduler.Run, error) bool) {
 		if err := workflow.Sync(ctx); err != nil {

@@ -16,7 +16,7 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// maxPayload is a client-side ceiling. The node enforces its configured limit.
+// maxPayload is the client's limit on a payload, in bytes. Nodes enforce their own.
 const maxPayload = 1 << 20
 
 // Enqueue enqueues one run; see [scheduler.Scheduler.Enqueue].
@@ -101,10 +101,9 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	return results, err
 }
 
-// commit sends an enqueue command, retrying as needed. If a retry fails because a
-// run ID already exists, commit checks whether an earlier try succeeded. The
-// generated argument must be true only if the client, not the user, chose all of
-// e's run IDs.
+// commit sends an enqueue command with retries. If a retry finds that a run ID already
+// exists, commit checks whether an earlier try succeeded. Pass true for generated only
+// if the client, not the user, chose all of e's run IDs.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)
 	switch {

@@ -82,7 +82,6 @@ func statusOf(err error) error {
 	return status.Error(codes.Unknown, err.Error())
 }
 
-// A serverError is a scheduler error decoded from a node's response.
 type serverError struct {
 	text  string
 	cause error

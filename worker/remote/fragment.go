@@ -11,7 +11,8 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// fragmentSize is about a second of data at minBandwidth.
+// fragmentSize is the size in bytes of the pieces of a large message. One takes about a
+// second on the slowest supported link.
 const fragmentSize = 8 << 10
 
 // A fragmentingStream splits large messages to a worker. gRPC delivers only whole
@@ -35,9 +36,9 @@ func (s *fragmentingStream) Send(m *pb.FromLeader) error {
 	return err
 }
 
-// sendGrace returns the extra time to allow for Send on a slow link: enough to
-// transfer a flow-control window, an input and a checkpoint. A dead worker is still
-// detected by its missing pings.
+// sendGrace returns how much to extend Send's timeout for a slow link: enough to
+// transfer one gRPC flow-control window plus a run's input and checkpoint. A dead
+// worker is still detected by its missing pings.
 func (s *fragmentingStream) sendGrace() time.Duration {
 	if !s.enabled.Load() {
 		return 0
@@ -45,7 +46,6 @@ func (s *fragmentingStream) sendGrace() time.Duration {
 	return transferTime(flowWindow + 2*maxPayload)
 }
 
-// A messageReassembler rebuilds large messages that a node sent in fragments.
 type messageReassembler struct{ data []byte }
 
 // add returns the message that f completes, or nil if more fragments follow.

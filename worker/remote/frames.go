@@ -104,8 +104,8 @@ func endedOf(list []session.RevokedLease) []*pb.Ended {
 	return all
 }
 
-// assign encodes runs in the format the worker requested. Go workers receive full
-// records, so handlers see the same data as on a node.
+// assign encodes leased runs for a worker. If records is true, as for Go workers, it
+// includes the full stored runs, so that handlers see the same data as on a node.
 func assign(f *session.AssignmentFrame, records bool) *pb.Assign {
 	if records {
 		all, err := f.Encode()
@@ -182,7 +182,6 @@ func toEnded(list []*pb.Ended) []session.RevokedLease {
 	return all
 }
 
-// runID converts b to a run ID, truncating or zero-padding it.
 func runID(b []byte) (id store.RunID) {
 	copy(id[:], b)
 	return id

@@ -16,12 +16,12 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// maxLogBatch is the target size of a Logs response, in bytes. At minBandwidth it
-// arrives within a reader's keepalive timeout.
+// maxLogBatch is the target size of a Logs response, in bytes. It is small enough to
+// cross the slowest supported link before the client's keepalive timeout.
 const maxLogBatch = 128 << 10
 
-// sendLogs uploads run logs. On error, the Sender retries the same chunks, and the
-// upload resumes after those already sent.
+// sendLogs uploads run logs. After an error, the caller must pass the same chunks
+// again, and sendLogs skips those that it already sent.
 func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	for limit := maxUpload; w.chunksSent < len(chunks); {
 		req := &pb.SayRequest{Session: w.session.Load(), Speeches: logBatch(chunks[w.chunksSent:], limit)}
@@ -46,8 +46,7 @@ func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	return nil
 }
 
-// logBatch converts as many run log chunks as fit in limit bytes, and at least one,
-// to protobuf.
+// logBatch converts the leading chunks that fit in limit bytes, but at least one.
 func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
 	for _, c := range chunks {
 		chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}

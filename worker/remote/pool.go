@@ -190,9 +190,9 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 	return err
 }
 
-// yield implements [worker.Config].Yield over RPC. It releases the concurrency
-// permit of a run whose handler is waiting. Once the channel is closed, it blocks
-// until the run has reacquired the permit.
+// yield implements [worker.Config].Yield over RPC. It stops counting r against its
+// concurrency limits while r's handler waits. Once back is closed, yield blocks until
+// the limits admit r again.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup

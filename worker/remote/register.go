@@ -73,8 +73,8 @@ type service struct {
 	tails     chan struct{} // semaphore for followed logs
 }
 
-// serverTimeout limits a request on the node. It is shorter than callTimeout, so
-// that without a leader the caller gets a definite failure.
+// serverTimeout limits a request on the node. It is shorter than the client's timeout,
+// so that a client of a leaderless cluster gets a definite error instead of timing out.
 const serverTimeout = 5 * time.Second
 
 // checkConn verifies that the node is running, the transport is allowed and the

@@ -23,7 +23,6 @@ type runsServer struct {
 	*service
 }
 
-// traceparent is the W3C trace context key.
 const traceparent = "traceparent"
 
 func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {

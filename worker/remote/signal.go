@@ -14,9 +14,9 @@ import (
 
 var _ scheduler.SignalSender = (*Client)(nil)
 
-// SendSignal sends a signal, see [scheduler.Scheduler.SendSignal]. After an
-// unknown outcome it retries only if the request has a Key and a Run. Otherwise
-// the error is [scheduler.ErrOutcomeUnknown].
+// SendSignal sends a signal; see [scheduler.Scheduler.SendSignal]. If a failed try may
+// have taken effect, SendSignal retries only if req.Key is set and req.Start is nil.
+// Otherwise it returns [scheduler.ErrOutcomeUnknown].
 func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
 	q, err := c.signalRequest(ctx, &req)
 	if err != nil {

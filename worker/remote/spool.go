@@ -96,8 +96,8 @@ func (s *runResultSpool) write(data []byte) (name string, err error) {
 	return name, err
 }
 
-// clear deletes the saved attempt results once a node has acknowledged them. Newer
-// results are saved again if their delivery is delayed.
+// clear deletes all saved attempt results. Call it after a node acknowledges a batch.
+// Results outside that batch are saved again if their delivery is delayed.
 func (s *runResultSpool) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)

@@ -118,7 +118,6 @@ func (l workflowStepClient) Add(ctx context.Context, steps *store.AddSteps) (out
 	return res.Missed, err
 }
 
-// errAwaitTimeout is the cancellation cause when Await exceeds its limit.
 var errAwaitTimeout = errors.New("remote: timed out waiting for step")
 
 func (l workflowStepClient) Await(ctx context.Context, id store.RunID, limit time.Duration) (*store.Run, error) {
@@ -303,10 +302,9 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	return add, w.checkWaits(add.Waits)
 }
 
-// withoutShardPins returns add.Specs, the encoded step options, prepared for
-// validation. A broadcast run pins each of its steps to a worker with a reserved
-// label, which validation would reject. The label is therefore removed if the
-// parent run is a broadcast.
+// withoutShardPins returns the encoded step options in add.Specs, ready for validation.
+// If the parent run is a broadcast, it removes the reserved label that pins each step
+// to a worker, because validation would reject that label.
 func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	var specs store.Specs
 	encoded := slices.Clone(add.Specs)

@@ -30,7 +30,6 @@ type streamConn[In, Out any] struct {
 	grace                session.IdleTimeoutExtension
 }
 
-// armTimer schedules the stream's cancellation after d, reusing the timer.
 func (l *streamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
 	if *timer == nil {
 		*timer = time.AfterFunc(d, l.cancel)

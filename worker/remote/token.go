@@ -54,7 +54,6 @@ func (v *tokenVerifier) verify(ctx context.Context) error {
 	return status.Error(codes.Unauthenticated, "token is missing or not accepted by this node")
 }
 
-// bearerToken implements gRPC's per-call credentials.
 type bearerToken string
 
 // validate rejects characters that cannot be sent as gRPC metadata, such as the

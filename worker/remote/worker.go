@@ -129,17 +129,16 @@ func (w *Worker) Name() string { return w.name }
 // enqueue runs. It is closed when Run returns.
 func (w *Worker) Client() *Client { return w.client }
 
-// Run executes runs until ctx is done. It then releases unstarted runs, gives
-// handlers [scheduler.WithDrainTimeout] to finish, and returns nil if every result
-// was recorded. It can be called only once.
+// Run executes runs until ctx is done. It then returns unstarted runs to the scheduler
+// and waits up to [scheduler.WithDrainTimeout] for handlers. It can be called only once.
 //
 // Run waits for a reachable node and fails over as needed, while handlers continue
-// and results are buffered. After [Config].Patience without a connection the runs
-// are reassigned, and their handlers are canceled with [scheduler.ErrLeaseLost] on
+// and results are buffered. If the worker is disconnected for [Config].Patience, its
+// runs are reassigned, and their handlers are canceled with [scheduler.ErrLeaseLost] on
 // reconnect.
 //
-// It returns [ErrReplaced], a node's rejection of the worker, or an error listing
-// stuck handlers and unreported results.
+// Run returns nil if every result was recorded. Errors: [ErrReplaced], a node's
+// rejection of the worker, or a list of stuck handlers and unreported results.
 func (w *Worker) Run(ctx context.Context) (err error) {
 	if w.started.Swap(true) {
 		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)
@@ -187,7 +186,6 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	return errors.Join(cause, err)
 }
 
-// start opens the worker's first session with the cluster and creates its pool.
 func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	// Deliver spooled results first: opening a session ends the previous one's leases.
 	if err := w.deliver(ctx); err != nil {
@@ -256,7 +254,8 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 	}
 }
 
-// maintainSession replaces expired sessions until ctx is done or Open is rejected.
+// maintainSession opens a new worker session whenever the current one expires, until
+// ctx is done or the cluster rejects the worker.
 func (w *Worker) maintainSession(ctx context.Context) error {
 	for {
 		select {
@@ -305,9 +304,9 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 	return nil
 }
 
-// Health returns nil while the worker can receive runs and deliver their results.
-// It returns [scheduler.ErrNoLeader] while disconnected, and the latest error of an
-// operation that has kept failing for ten seconds. Use it for readiness, not
+// Health returns nil while the worker can receive runs and deliver their results. It
+// returns [scheduler.ErrNoLeader] while disconnected. If an operation has kept failing
+// for ten seconds, it returns that operation's latest error. Use it for readiness, not
 // liveness: the worker reconnects and retries automatically.
 func (w *Worker) Health() error {
 	client := w.sessionClient.Load()

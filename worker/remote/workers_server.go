@@ -63,7 +63,6 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload())}, nil
 }
 
-// capabilitiesOf validates and sorts a worker's labels and resources.
 func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
 	for _, key := range slices.Sorted(maps.Keys(q.Labels)) {
 		err = errors.Join(err, runspec.CheckUnreservedName("label", key), runspec.CheckName("value of label "+key, q.Labels[key]))
@@ -170,7 +169,6 @@ func (w workersServer) alreadyApplied(ctx context.Context, session uint64, r *st
 	})
 }
 
-// reports decodes and validates the attempt results in a worker's request.
 func (w workersServer) reports(q *pb.ReportRequest) ([]store.Report, error) {
 	var reports []store.Report
 	if len(q.Records) > 0 {

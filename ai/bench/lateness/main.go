@@ -229,7 +229,6 @@ func until(ctx context.Context, is func() bool) error {
 	return nil
 }
 
-// cpu returns the CPU time that this process has used.
 func cpu() time.Duration {
 	var use syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &use); err != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/escapement-go/scheduler/ai/openai"
 )
 
-// Charge fails for half of the customers.
+// Charge is an example job that fails for half of the customers.
 var Charge = scheduler.NewJob[int]("charge", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
 func charge(_ context.Context, customer int) error {

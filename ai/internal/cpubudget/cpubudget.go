@@ -70,8 +70,8 @@ func (c *throttledContext) Err() error {
 	return c.Context.Err()
 }
 
-// charge deducts the current time slice from the CPU budget and returns how long to
-// pause. It returns zero if the slice is not used up.
+// charge deducts the time worked since the last pause from the CPU budget and
+// returns how long to pause. It returns zero until the work has lasted c.slice.
 func (c *throttledContext) charge() time.Duration {
 	b, now := c.budget, time.Now()
 	b.mu.Lock()
@@ -86,9 +86,8 @@ func (c *throttledContext) charge() time.Duration {
 	return max(debt, minPause)
 }
 
-// pause sleeps for d and then starts a new time slice, the period for which work
-// may run before pausing again. If the sleep took longer than d, as on a busy
-// machine, the slice is lengthened to compensate.
+// pause sleeps for d. If it oversleeps, as on a busy machine, it compensates by
+// allowing more work before the next pause.
 func (c *throttledContext) pause(d time.Duration) {
 	end := time.Now().Add(d)
 	sleep, cancel := context.WithDeadline(c.Context, end)

@@ -13,10 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// fsyncs is how many durable writes are measured.
 const fsyncs = 200
 
-// Print writes the machine's hardware, load and fsync latency in dir to w.
+// Print writes to w the machine's hardware and load, and the fsync latency of dir.
 func Print(w io.Writer, dir string) error {
 	fmt.Fprintf(w, "conditions: %s %s/%s, %d cores (GOMAXPROCS %d), %s, kernel %s\n",
 		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), model(), kernel())
@@ -87,7 +86,6 @@ func model() string {
 	return "cpu unknown"
 }
 
-// filesystem returns dir's file system type, with a warning if it is in memory.
 func filesystem(dir string) string {
 	dir, err := filepath.Abs(dir)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/spread"
 )
 
-// Histogram names.
+// Names of the scheduler's histogram metrics that benchmarks read.
 const (
 	EntryBytes   = "escapement.commit.entry_size"
 	Commands     = "escapement.commit.batch_size"
@@ -24,7 +24,8 @@ const (
 	StartLatency = "escapement.run.start_lateness"
 )
 
-// A RecordingProvider is a provider for scheduler.WithMeterProvider.
+// A RecordingProvider keeps the scheduler's histogram values in memory for a
+// benchmark to read. Pass it to scheduler.WithMeterProvider.
 type RecordingProvider struct {
 	noop.MeterProvider
 	keep map[string]bool

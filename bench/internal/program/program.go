@@ -29,7 +29,7 @@ type BenchmarkConfig struct {
 	Dir  string // temporary working directory
 }
 
-// Set by Main from the flags.
+// Main sets these variables from the command-line flags.
 var (
 	baseOptions []scheduler.Option // applied to every node
 	nodes       = 1                // cluster size
@@ -108,7 +108,8 @@ func (p *BenchmarkConfig) Node(ctx context.Context, do func(s *scheduler.Schedul
 	return NodeIn(ctx, dir, do, opts...)
 }
 
-// NodeIn is like Node but uses and keeps dir. In a cluster, do receives the leader.
+// NodeIn calls do with a scheduler that stores its data in dir, and does not delete
+// dir afterward. In a cluster, do receives the leader.
 func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) error, opts ...scheduler.Option) error {
 	if nodes == 1 {
 		return runSingle(ctx, dir, do, opts...)
@@ -148,7 +149,6 @@ func NodeIn(ctx context.Context, dir string, do func(s *scheduler.Scheduler) err
 	return err
 }
 
-// freePeers returns n peers on free loopback ports.
 func freePeers(n int) (peers []cluster.Peer, err error) {
 	held := make([]net.Listener, 0, n) // held until return so that the ports differ
 	defer func() {

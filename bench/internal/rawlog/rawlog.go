@@ -28,8 +28,8 @@ type noopFSM struct{ raft.FSM }
 
 func (noopFSM) Apply(*raft.Log) any { return nil }
 
-// Open starts a cluster in an empty directory and waits for a leader. Like package
-// cluster, it uses segment logs and TCP without pipelining.
+// Open starts a Raft cluster in an empty directory and waits for a leader. It uses
+// the same log store and unpipelined TCP transport as the scheduler.
 func Open(dir string, nodes int) (l *RaftCluster, err error) {
 	l = new(RaftCluster)
 	defer func() {

@@ -13,9 +13,9 @@ import (
 // Orders numbered below firstLiveOrder are sample history.
 const firstLiveOrder = 80000
 
-// seedHistory places the last hour's orders, newest first, so that the charts do
-// not start empty. Charts use the time in a run's ID, which is backdated; the runs
-// themselves execute now.
+// seedHistory creates sample orders for the past hour, newest first, so that the
+// console's charts do not start empty. The runs execute now, but the charts use the
+// timestamps in their IDs, which are backdated.
 func seedHistory(ctx context.Context, s *scheduler.Scheduler) error {
 	now, order := time.Now(), firstLiveOrder
 	for minute := range 60 {
@@ -41,7 +41,6 @@ func idAt(at time.Time) scheduler.RunOption {
 	return scheduler.WithID(scheduler.RunID(store.NewRunID(at, store.Entropy(0, rand.Uint64()))))
 }
 
-// workOnOrder sleeps for a random time, except for the demo's backdated orders.
 func workOnOrder(ctx context.Context, order int, mean time.Duration) error {
 	if order < firstLiveOrder {
 		return nil

@@ -155,7 +155,8 @@ func (dc *demoCluster) stop(id string) error {
 	return n.s.Shutdown(ctx)
 }
 
-// close stops all nodes concurrently, since the last would otherwise wait for a quorum.
+// close stops all nodes concurrently. If they stopped one by one, the last node
+// would wait for a quorum that no longer exists.
 func (dc *demoCluster) close() error {
 	dc.mu.Lock()
 	var names []string

@@ -113,7 +113,6 @@ func (dc *demoCluster) capture(ctx context.Context, p paymentInput) (string, err
 	return fmt.Sprintf("paylane-%d", p.Order), nil
 }
 
-// deliver simulates a webhook that occasionally fails.
 func deliver(ctx context.Context, e emailInput) error {
 	if err := workOnOrder(ctx, e.Order, 400*time.Millisecond); err != nil {
 		return err

@@ -31,7 +31,8 @@ func newFrameReader(r io.Reader, bytes int) (*frames.Reader, error) {
 	return frames.NewReader(r, magic, bytes)
 }
 
-// errCorruptFrame marks a bad frame followed by valid ones, unlike a torn write.
+// errCorruptFrame reports an unreadable record in the middle of an archive file. One
+// at the very end may just be an incomplete write.
 var errCorruptFrame = errors.New("corrupt frame")
 
 // hasEntryAfter reports whether f has a valid log entry past the unreadable data at
@@ -108,7 +109,6 @@ func Open(dir string) (*Archive, error) {
 	return a, nil
 }
 
-// markBad records that an archive file is unreadable, unless it was just pruned.
 func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
@@ -116,9 +116,8 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore sets the index and time of the segment's last log entry. If next
-// directly follows it, they are copied from h, the header of next. Otherwise the
-// segment is scanned.
+// endBefore sets the index and time of the last log entry in s. It copies them from
+// next's header h if next directly follows s, and otherwise scans s.
 func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == s.Index {
 		s.Last, s.To = h.After, time.Unix(0, h.Until).UTC()
@@ -144,7 +143,6 @@ func (s *Segment) scanEnd() error {
 	return err
 }
 
-// openSegment reads the header and metadata of an archived log file.
 func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 	f, err := os.Open(file.Path)
 	if err != nil {
@@ -304,8 +302,6 @@ func (a *Archive) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// gapError returns the error for a log entry missing from the archive, naming the
-// unreadable file if there is one.
 func (a *Archive) gapError(after uint64) error {
 	for _, f := range a.BadSegments {
 		if f.Index <= after && f.next > after {
@@ -326,8 +322,8 @@ func (a *Archive) segmentAt(t time.Time, index uint64) (*Segment, error) {
 	return nil, a.notArchivedError(t, nil)
 }
 
-// Until is like [Archive.Entries], but stops at the first entry stamped after t,
-// even if the clock was later set back.
+// Until is like [Archive.Entries], but stops before the first entry with a timestamp
+// after t, even if later entries have earlier timestamps because the clock was set back.
 func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		end, last := t.UnixNano(), int64(0)
@@ -350,9 +346,9 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 // and replaying the log that follows. It also returns the snapshot's log index. The
 // state has no history from before that index.
 //
-// common is the highest log index that the snapshot may have; see
+// Snapshots with a log index above common are not used; get that value from
 // [Archive.Covering]. If eviction is not nil, it must have a Spill function. check
-// is called after each entry and can abort the replay.
+// is called after each entry and can abort the replay by returning an error.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {
@@ -378,10 +374,11 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, evictio
 	return state, segment.Index, nil
 }
 
-// throttleFunc returns a function that sleeps if ctx has used up its CPU budget.
+// throttleFunc returns a function that limits CPU use by calling ctx.Err. On a
+// context from package throttle, Err sleeps once the CPU time slice is used up.
 func throttleFunc(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
-// checkContext returns ctx's cause if it is done. It may sleep to limit CPU use.
+// checkContext returns ctx's cause if it is done. A throttled ctx may sleep here.
 func checkContext(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil
@@ -390,9 +387,9 @@ func checkContext(ctx context.Context) error {
 }
 
 // Highest returns upper bounds on the fencing tokens and session IDs that the
-// cluster issued, so that a restored cluster does not reuse any. It avoids reading
-// the log: issuing a token or ID takes at least one byte, so each file's size is
-// added to the counters at its start.
+// cluster issued, so that a restored cluster does not reuse any. Instead of reading
+// the log, it adds each file's size to the counters in that file's snapshot. This is
+// safe because issuing a token or ID writes at least one byte to the log.
 func (a *Archive) Highest() (fence, session uint64) {
 	for _, segment := range a.Segments {
 		size := uint64(0)
@@ -417,10 +414,10 @@ func (a *Archive) Predecessor() *Archive {
 	return predecessor
 }
 
-// Covering returns the archive that contains time t. That is the receiver, unless t
-// predates a restore and lies in an earlier cluster's archive. common is the last
-// log index that the result shares with the receiver, or math.MaxUint64 if they are
-// the same archive.
+// Covering returns the archive that contains time t. That is normally the receiver,
+// and common is math.MaxUint64. If the cluster was restored from a backup after t,
+// it may be the original cluster's archive. common is then the last log index that
+// the two archives share.
 func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
 	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {

@@ -46,7 +46,6 @@ func describeExtent(from, to time.Time) string {
 	return describeTime(from) + " to " + describeTime(to)
 }
 
-// noArchiveError reports that dir has no readable log, and suggests the newest backup.
 func noArchiveError(dir string, found []*Archive) error {
 	var backups []File
 	cause := store.ErrNotFound
@@ -99,8 +98,8 @@ func (a *Archive) SupersededBy(others []*Archive) bool {
 	})
 }
 
-// Extent returns the first and last restorable times, which are zero without a
-// backup. There may be gaps between them.
+// Extent returns the first and last restorable times, or zero times if the archive
+// has no backup. Not every time between the two need be restorable.
 func (a *Archive) Extent() (from, to time.Time) {
 	if len(a.Backups) == 0 {
 		return from, to

@@ -30,7 +30,6 @@ func (n FileName) File(suffix string) string {
 	return fmt.Sprintf("%s-%d-%s%s", n.Started.UTC().Format(timeLayout), n.Index, Escape(n.Node), suffix)
 }
 
-// parseFileName parses a file name, and reports false for unrelated files.
 func parseFileName(file, suffix string) (n FileName, ok bool) {
 	base, hasSuffix := strings.CutSuffix(filepath.Base(file), suffix)
 	parts := strings.SplitN(base, "-", 3)

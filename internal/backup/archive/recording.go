@@ -29,9 +29,10 @@ type ReplayRecording struct {
 }
 
 // Record writes an anonymized extract of the log for [ReadRecording]. check is
-// called after each log entry and can abort it.
+// called after each log entry, and aborts the recording by returning an error.
 //
-// Errors: those of [Archive.State] and w; [store.ErrInvalid] if the range spans a restore.
+// Errors: those of [Archive.State] and w; [store.ErrInvalid] if the cluster was
+// restored from a backup between from and to.
 func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, check func(*store.State) error) error {
 	at, common := a.Covering(from)
 	segment, err := at.segmentAt(from, common)
@@ -79,9 +80,8 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 	return errors.Join(frame(frames.Digest, digest), out.Flush(), compressed.Close())
 }
 
-// writePreamble starts a recording by writing the header h and a redacted copy of
-// segment's state snapshot to w. It returns the redacted state, decoded from the
-// bytes that it wrote.
+// writePreamble starts a recording by writing h and a redacted copy of segment's
+// snapshot to w. It returns the redacted state, decoded from the written bytes.
 func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Segment, h segmentHeader) (*store.State, error) {
 	f, file, err := segment.open()
 	if err != nil {
@@ -210,7 +210,6 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 	}
 }
 
-// open returns a reader positioned at the recording's initial snapshot.
 func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err == nil {
@@ -274,8 +273,7 @@ func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 // Matches reports whether state equals the recorded final state.
 func (r *ReplayRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
-// readEntries yields the Raft log entries left in f. Each is valid only until the
-// next iteration.
+// readEntries yields the log entries left in f, each valid until the next iteration.
 func readEntries(f *frames.Reader) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		for {

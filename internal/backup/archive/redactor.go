@@ -145,8 +145,8 @@ func (rd *redactor) redactString(s string, rule redactionRule) string {
 	return first + "\x00" + strings.Join(parts, "\x00")
 }
 
-// pseudonymAlphabet is the alphabet of pseudonyms. It omits hex digits, which are ignored
-// when error messages are grouped.
+// pseudonymAlphabet omits hex digits because the grouping of error messages ignores
+// them, which would make different pseudonyms look the same.
 const pseudonymAlphabet = "ghijklmnopqrstuv"
 
 func (rd *redactor) pseudonym(s string) string {
@@ -167,8 +167,8 @@ var timeProperties = map[string]bool{
 	"STATUS": true, "TRANSP": true, "TZID": true, "TZOFFSETFROM": true, "TZOFFSETTO": true,
 }
 
-// importedHeader starts a calendar that package icalendar wrote. Without it, the
-// calendar's VTIMEZONE components would be ignored.
+// importedHeader is the prefix of iCalendar files written by package icalendar. It
+// must survive redaction, or the file's VTIMEZONE components would be ignored.
 const importedHeader = "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:escapement\n"
 
 // stripCalendar strips an iCalendar file down to the properties that affect timing.

@@ -75,7 +75,6 @@ func (a *Archive) Restorable() (list []TimeRange) {
 	return list
 }
 
-// contains reports whether the range includes the Raft log entry at index.
 func (s *TimeRange) contains(index uint64) bool { return s.first <= index && index <= s.last }
 
 // lineageSpans calls spans for this archive and for every archive linked to it by
@@ -121,7 +120,6 @@ func describeSpans(list []TimeRange, verb string) string {
 	return "the archive can be " + verb + " " + strings.Join(parts, " and ")
 }
 
-// notArchivedError reports that the archive lacks time t, and lists the times it has.
 func (a *Archive) notArchivedError(t time.Time, cause error) error {
 	available := describeSpans(a.lineageSpans((*Archive).Spans), "opened")
 	if cause != nil && !errors.Is(cause, store.ErrNotFound) {
@@ -159,7 +157,6 @@ func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
 	return from, index, nil
 }
 
-// scanEnds finds the last log entry of each archive file whose end is unknown.
 func (a *Archive) scanEnds() {
 	for i := range a.Segments {
 		if segment := &a.Segments[i]; segment.Last == math.MaxUint64 {
@@ -174,7 +171,6 @@ func restorable(a *Archive) []TimeRange {
 	return a.Restorable()
 }
 
-// backupBefore returns the newest backup with an unbroken log up to index, or a zero File.
 func (a *Archive) backupBefore(index uint64) File {
 	if usable := a.BackupsBefore(index); len(usable) > 0 {
 		return usable[0]
@@ -199,7 +195,7 @@ func (a *Archive) BackupsBefore(index uint64) (usable []File) {
 	return usable
 }
 
-// indexAt returns the log index at t, with the errors of [Archive.BackupFor].
+// indexAt returns the last log index as of time t. Errors: see [Archive.BackupFor].
 func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	segment, err := a.segmentAt(t, math.MaxUint64)
 	if err != nil {
@@ -233,10 +229,10 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog returns the log index to restore to when t is later than the
-// final archived entry, whose index and time are given. It prefers the index of a
-// newer backup started by t. It fails if an unreadable archive file may hold
-// further changes made before t.
+// indexBeyondLog returns the log index to restore to when t is after the final
+// archived entry, whose index and time are given. If a newer backup started at or
+// before t, it returns that backup's index. It fails if an unreadable archive file
+// may hold further changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, backup := range a.Backups {
 		if backup.Index > index && !backup.Started.After(t) {
@@ -251,8 +247,6 @@ func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error
 	return index, nil
 }
 
-// dataLossError wraps cause in an error that warns of lost changes after the given
-// time, and suggests restoring to that time.
 func dataLossError(last time.Time, cause error) error {
 	return fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", last.UTC().Format(time.RFC3339Nano), cause)
 }

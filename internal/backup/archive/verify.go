@@ -91,7 +91,6 @@ func (noopRunReader) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return make([]*store.Run, len(ids)), nil
 }
 
-// loadSnapshot loads the state snapshot that begins the archive file.
 func (s *Segment) loadSnapshot(ctx context.Context, eviction *store.Eviction) (*store.State, error) {
 	r, file, err := s.open()
 	if err != nil {

@@ -147,7 +147,6 @@ func (w *Writer) advance(e store.Entry) {
 	}
 }
 
-// truncateTorn removes the remains of a failed write.
 func (w *Writer) truncateTorn() error {
 	if !w.torn {
 		return nil
@@ -165,10 +164,9 @@ func (w *Writer) Last() uint64 { return w.last }
 // Until returns the timestamp of the newest archived log entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
-// Full reports whether it is time to start a new segment file. The file's log
-// entries must have reached SegmentBytes, and also the size of the snapshot that
-// begins it. This keeps replays short without letting snapshots take more space
-// than the log.
+// Full reports whether it is time to start a new segment file: the current file's
+// entries take up at least SegmentBytes, and at least as much as its snapshot. This
+// keeps replays short without letting snapshots take more space than the log.
 func (w *Writer) Full() bool { return w.end-w.entriesOffset >= max(SegmentBytes, w.entriesOffset) }
 
 // Begin starts a new archive file with a state snapshot, as encoded by

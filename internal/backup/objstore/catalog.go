@@ -38,7 +38,6 @@ type leaderTermBackup struct {
 
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
 
-// load reads a backup stream's manifest and finds its snapshots and log end.
 func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -83,8 +82,7 @@ func (s *leaderTermBackup) loadManifest(ctx context.Context, b Bucket) error {
 	return nil
 }
 
-// chunks yields the uploaded Raft log chunks that end at or before index last,
-// newest first.
+// chunks yields the uploaded log chunks that end at or before index last, newest first.
 func (s *leaderTermBackup) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
 	return func(yield func(logChunk, error) bool) {
 		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
@@ -127,12 +125,12 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeoverTime returns a cutoff in Unix ns: any other backup in the bucket that
-// was last written before it is considered abandoned and replaced by s.
+// takeoverTime returns a cutoff in Unix ns. Any other backup in the bucket that was
+// last written before the cutoff is considered abandoned and replaced by s.
 //
-// Even an idle scheduler takes snapshots, so one that wrote nothing for a whole
-// snapshot interval must have stopped. The cutoff is therefore normally the time
-// of the second-newest snapshot in s, or the start of s if there is none.
+// The cutoff is normally the time of the second-newest snapshot in s, or the start
+// of s if it has fewer than two. Even an idle scheduler takes snapshots, so a
+// scheduler that wrote nothing for a whole snapshot interval must have stopped.
 func (s *leaderTermBackup) takeoverTime() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
@@ -211,7 +209,6 @@ func (c backupCatalog) current() backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.superseded || !s.restorable })
 }
 
-// checkVersion returns [store.ErrNewer] if a newer build wrote any of the backups.
 func (c backupCatalog) checkVersion() error {
 	for _, s := range c {
 		if errors.Is(s.manifestErr, store.ErrNewer) {

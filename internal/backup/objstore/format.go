@@ -18,7 +18,7 @@ import (
 // formatVersion is the version of the bucket's manifests, object keys and log chunks.
 const formatVersion = 1
 
-// Names within a stream's directory.
+// Object names within the directory of one leader term's backups.
 const (
 	manifestName = "/stream.json"
 	snapshotsDir = "/snapshots/"
@@ -67,7 +67,6 @@ func parseSnapshot(stream string, o Object) (snapshotObject, bool) {
 	return s, err == nil && s.key() == o.Key
 }
 
-// open returns a reader of the decompressed backup.
 func (s snapshotObject) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
 	body, err := b.Get(ctx, s.key())
 	if err != nil {
@@ -158,7 +157,6 @@ func newSnapshotEncoder(w io.Writer) *zstd.Encoder {
 	return e
 }
 
-// A chunkEncoder compresses Raft log entries for upload, reusing its buffers.
 type chunkEncoder struct {
 	out        bytes.Buffer
 	compressor *s2.Writer

@@ -10,17 +10,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// holdText is the contents of the marker object that protects a stream from pruning.
+// holdText is the contents of the marker object that protects a backup from pruning.
 const holdText = "Delete this object to let the backup history of the same name expire.\n"
 
-// holdKey returns the key of the marker object that protects s from pruning. The
-// marker is stored next to the stream's directory, so that one listing finds both
-// streams and markers.
+// holdKey returns the key of the marker object that protects s from pruning. It is
+// outside the directory of s, so that one listing finds both backups and markers.
 func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
 // holdDivergedStreams protects backups from pruning if they contain changes that
-// this node lacks, as when it starts from an outdated data directory. lineage
-// lists this scheduler's backups; superseded ones are ignored.
+// this node lacks, as when the node starts from an outdated data directory. It checks
+// the backups in lineage, which are this scheduler's, except superseded ones.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })

@@ -79,8 +79,8 @@ func (w *streamWriter) snapshotDue() bool {
 	return w.base.Index == 0 || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
 }
 
-// uploadSnapshot compresses a snapshot into the data directory and then uploads
-// it, since its key depends on its contents.
+// uploadSnapshot compresses a snapshot into a temporary file and uploads it. It
+// cannot be streamed, because its object key depends on its contents.
 func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	spool, err := os.CreateTemp(w.node.DataDir, cluster.TemporaryFiles)
 	if err != nil {

@@ -59,7 +59,6 @@ func (s *leaderTermBackup) history() backup.RestoreTimeline {
 	return h
 }
 
-// describe lists the restorable time ranges for an error message.
 func (c backupCatalog) describe() string {
 	var ranges []string
 	for _, h := range c.histories() {
@@ -130,9 +129,9 @@ func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	return current[0], nil
 }
 
-// unrestorableChanges returns a warning for each backup stream whose log cannot be
-// restored because it has no snapshot. If such a stream has an unreadable manifest,
-// it returns that error instead. It ignores streams that are superseded or started
+// unrestorableChanges returns a warning for each leader term whose uploaded log
+// cannot be restored for lack of a snapshot. If such a term's manifest is unreadable,
+// it returns that error instead. It ignores superseded backups and those that started
 // after the given time (Unix ns).
 func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
 	for _, s := range c {

@@ -34,8 +34,8 @@ type streamWriter struct {
 	stopMaintenance func()
 }
 
-// An encodedChunk is a range of the log, ready for upload. It is retried unchanged:
-// a failed request may have succeeded, and ranges must not overlap.
+// An encodedChunk is a range of Raft log entries, ready for upload. A retry must send
+// the same range: the failed request may have been stored, and chunks must not overlap.
 type encodedChunk struct {
 	logChunk
 	data []byte
@@ -83,8 +83,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	return w, nil
 }
 
-// newStream prepares this leader term's backup, as a continuation of an earlier
-// term's if possible.
+// newStream prepares this leader term's backup, continuing an earlier one if possible.
 func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBackup {
 	s := &leaderTermBackup{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),

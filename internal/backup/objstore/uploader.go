@@ -21,9 +21,9 @@ type UploadPolicy struct{ SyncInterval, SnapshotInterval, Retention time.Duratio
 // An Uploader implements [backup.OffsiteUploader]. It uploads snapshots and the
 // Raft log whenever its node is the leader.
 //
-// It only reads committed entries and holds no lock of the node during a request,
-// so the store cannot delay runs. If the log is compacted before it is uploaded,
-// the backup starts over with a snapshot.
+// A slow object store cannot delay runs, because the Uploader only reads committed
+// entries and holds none of the node's locks during a request. If log entries are
+// compacted before they are uploaded, the backup starts over with a snapshot.
 type Uploader struct {
 	RestoreSource
 	policy UploadPolicy
@@ -141,7 +141,6 @@ func (u *Uploader) updateStatus(change func(*uploadStatus)) {
 	change(&u.status)
 }
 
-// recordResult records a backup activity's result, and logs its failure and recovery.
 func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, err error) {
 	if ctx.Err() != nil {
 		return

@@ -46,8 +46,7 @@ func (t *Trace) Differences(replayed *OutcomeCollector) (all []DecisionMismatch)
 	return all
 }
 
-// nearEnd reports whether a time is so near the end of the recording that replayed
-// and recorded outcomes cannot be compared.
+// nearEnd reports whether a time is too near the recording's end to compare outcomes.
 func (t *Trace) nearEnd(elapsed int64) bool { return elapsed > t.end-tolerance }
 
 func (t *Trace) diffTick(all []DecisionMismatch, tick tickKey, replayed *OutcomeCollector) []DecisionMismatch {
@@ -77,8 +76,9 @@ func describeTick(t store.Tick, exists bool) string {
 	return t.Outcome.String()
 }
 
-// diffRun appends any difference between a run's recorded and replayed outcomes. A
-// scheduled run that exists in only one of them is reported through its tick.
+// diffRun appends any difference between a run's recorded and replayed outcomes. It
+// skips a scheduled run that exists on only one side, since comparing the schedule's
+// ticks already reports that.
 func (t *Trace) diffRun(all []DecisionMismatch, id store.RunID, replayed *OutcomeCollector) []DecisionMismatch {
 	a, b := t.Recorded.runs[id], replayed.runs[id]
 	r := cmp.Or(a, b)

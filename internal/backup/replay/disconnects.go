@@ -31,9 +31,8 @@ func (d *workerDisconnectDetector) beforeApply(st *store.State, b *store.Batch, 
 	}
 }
 
-// disconnect adds a worker's disconnection to the trace. It uses the given time or
-// the time the worker was last seen, whichever is later. It ignores workers that
-// stopped or restarted.
+// disconnect adds a worker's disconnection to the trace, at the later of "at" and
+// the time the worker was last seen. It ignores workers that stopped or restarted.
 func (d *workerDisconnectDetector) disconnect(ses *store.Session, at int64) {
 	if ses.ID == 0 || ses.Ended || ses.Stops || d.lost[ses.ID] {
 		return

@@ -13,13 +13,13 @@ type OutcomeCollector struct {
 	order []store.RunID // by first appearance
 }
 
-// A tickKey identifies one firing of a schedule, or the first of several recorded together.
+// A tickKey identifies a schedule's firing by its scheduled time. Firings that were
+// recorded as one group share the key of the first.
 type tickKey struct {
 	schedule string
 	nominal  int64
 }
 
-// A runOutcome is a run's latest record and its timing.
 type runOutcome struct {
 	run    *store.Run
 	starts []int64 // of its attempts, ns elapsed
@@ -53,7 +53,6 @@ func (c *OutcomeCollector) Observe(st *store.State, events []store.Event) {
 	}
 }
 
-// track stores r as the run's latest record and returns its outcome.
 func (c *OutcomeCollector) track(r *store.Run) *runOutcome {
 	outcome := c.runs[r.ID]
 	if outcome == nil {
@@ -65,8 +64,8 @@ func (c *OutcomeCollector) track(r *store.Run) *runOutcome {
 	return outcome
 }
 
-// attemptStart returns when a newly leased run starts, in elapsed ns. Runs may be leased
-// before they are due.
+// attemptStart returns when a newly leased run starts, in ns on the monotonic clock.
+// That may be later than now, because runs can be leased before they are due.
 func attemptStart(now *store.Meta, r *store.Run) int64 {
 	due := r.Due
 	if r.Clock == store.Wall {
@@ -75,8 +74,8 @@ func attemptStart(now *store.Meta, r *store.Run) int64 {
 	return max(due, now.Elapsed)
 }
 
-// An elapsedToWallConverter converts elapsed time to wall time, using the offset at
-// the start of a trace.
+// An elapsedToWallConverter converts the cluster's monotonic time to wall time, using
+// the readings of both clocks at the start of a trace.
 type elapsedToWallConverter struct{ wall, elapsed int64 }
 
 func (t elapsedToWallConverter) wallTime(elapsed int64) time.Time {

@@ -45,7 +45,8 @@ type simulatedAttempt struct {
 	yielded bool  // the handler has released its slot
 }
 
-// NewTracePlayer creates a player from the initial state and the current program's tasks.
+// NewTracePlayer creates a player for a trace that starts in the given state. Each
+// simulated worker handles the given tasks in addition to its recorded ones.
 func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer {
 	p := &TracePlayer{
 		trace: s, tasks: tasks, now: s.start.elapsed, Outcomes: newOutcomeCollector(), overridden: make(map[string]bool),
@@ -60,7 +61,8 @@ func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer
 	return p
 }
 
-// Mint returns the run ID recorded for a tick; see [dispatch.Config.Mint].
+// Mint returns the ID that a schedule's run for the given tick time had in the
+// recording, or zero if there is none or it is in use. See [dispatch.Config.Mint].
 func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	id := p.trace.tickRuns[tickKey{schedule, nominal}]
 	if p.Outcomes.runs[id] != nil { // already in use
@@ -91,10 +93,12 @@ func declaredName(c *store.Command) string {
 	return ""
 }
 
-// minEntryGap is the minimum time between entries in ns, below any disk's latency.
+// minEntryGap is the minimum simulated time between replayed log entries, in ns. It
+// is shorter than any real disk write.
 const minEntryGap = 20_000
 
-// Play replays the whole recording. check is called after each log entry and can abort it.
+// Play replays the whole recording. check is called after each log entry, and aborts
+// the replay by returning an error.
 func (p *TracePlayer) Play(target SimulatedScheduler, check func(*store.State) error) error {
 	p.target = target
 	for _, ses := range p.initialSessions {
@@ -149,9 +153,8 @@ func (p *TracePlayer) setTime(elapsed int64) {
 	p.target.Set(p.trace.start.wallTime(p.now).UnixNano())
 }
 
-// applyEntry applies one log entry to the target scheduler. The entry contains the given
-// recorded calls and the worker actions that are now due. It reports whether any
-// command was applied.
+// applyEntry applies the given recorded calls, and the worker actions that are now
+// due, as one log entry. It reports whether any command was applied.
 func (p *TracePlayer) applyEntry(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*recordedInputEvent)
@@ -228,7 +231,6 @@ func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	return c, true
 }
 
-// attach creates a simulated worker for a session that executes runs.
 func (p *TracePlayer) attach(session uint64, tasks []string, slots uint32) {
 	if len(tasks) == 0 || slots == 0 {
 		return

@@ -43,10 +43,9 @@ type recordedWorkerCommand struct {
 	command store.Command
 }
 
-// NewTrace builds a trace by applying the log entries to state. The "to" argument
-// is the trace's end time. lostAfter is how long a disconnected worker kept its
-// leases by default. check is called after each entry, and aborts the trace by
-// returning an error.
+// NewTrace builds a trace that ends at time "to" by applying the log entries to
+// state. lostAfter is the default time for which a disconnected worker kept its
+// leases. check is called after each entry, and aborts by returning an error.
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
@@ -124,7 +123,6 @@ func (t *Trace) addAttempt(r *store.Run, at int64) *recordedAttempt {
 	return attempt
 }
 
-// observe records the attempts, durations and scheduled run IDs in a log entry's events.
 func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string][]int64, events []store.Event, now *store.Meta) {
 	for i := range events {
 		e := &events[i]
@@ -154,8 +152,8 @@ func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string
 	}
 }
 
-// isExternal reports whether c came from a caller, rather than from the leader or
-// an attempt.
+// isExternal reports whether c is an API call, rather than a leader's decision or a
+// command sent by a running attempt.
 func isExternal(c *store.Command) bool {
 	switch c.Kind {
 	case store.KindEnqueue, store.KindCancel, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun, store.KindReschedule, store.KindSignal,

@@ -30,7 +30,7 @@ type Bucket struct {
 }
 
 // New returns the bucket at a URL without contacting it. If creds is nil, they come
-// from the AWS environment variables; transport may be nil too. Errors:
+// from the AWS environment variables. A nil transport selects the default. Errors:
 // [store.ErrInvalid].
 func New(rawURL string, creds *credentials.Credentials, transport http.RoundTripper) (*Bucket, error) {
 	loc, err := parseLocation(rawURL)

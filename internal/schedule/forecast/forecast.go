@@ -35,7 +35,6 @@ func Ticks(ctx context.Context, schedules []Schedule, from, to time.Time) ([]Per
 	return countByMinute(ctx, schedules, (*Schedule).ticks, from, to)
 }
 
-// countByMinute counts the unpaused schedules' ticks or run starts per minute.
 func countByMinute(ctx context.Context, schedules []Schedule, timesOf func(sc *Schedule, from, to int64) iter.Seq[int64], from, to time.Time) ([]PerMinuteLoad, error) {
 	minutes := make([]PerMinuteLoad, (to.Sub(from)+time.Minute-1)/time.Minute)
 	for i := range minutes {
@@ -98,9 +97,8 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	}
 }
 
-// searchStart returns the tick from which to iterate for a forecast starting at the
-// given time. It skips ahead to about that time, unless the earlier ticks must be
-// counted toward MaxRuns.
+// searchStart returns a tick shortly before from, so that a forecast can skip earlier
+// ones. It returns sc.Next if that is later, or if ticks must be counted for MaxRuns.
 func (sc *Schedule) searchStart(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Lint rules that need more than a cron expression.
+// Lint rules that check more of a schedule than its cron expression.
 const (
 	RuleHotMinute cron.Rule = "hot-minute"
 	RuleOverlaps  cron.Rule = "predicted-overlap"
@@ -128,8 +128,8 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindin
 	sc.lintNextDay(now.UnixNano(), longestRun, out)
 }
 
-// LintTrigger checks a trigger's expression over the next year, and its iCalendar
-// files. It returns the most severe findings first.
+// LintTrigger checks a trigger's iCalendar files, and the next year's firings of its
+// cron expression. It returns the most severe findings first.
 func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (findings []cron.Finding) {
 	if e := rule.Cron(); e != nil {
 		findings = e.Lint(now, now.AddDate(1, 0, 0))

@@ -31,8 +31,8 @@ var (
 	unappliedLine = regexp.MustCompile(`\n(RECURRENCE-ID|EXRULE|STATUS:CANCELL?ED)`)
 )
 
-// Load parses a stored calendar. Dates and floating times are in zone. The error is
-// an [*Error].
+// Load parses a calendar in the form that [Import] produces. Dates and times that have
+// no zone are interpreted in zone. The error is an [*Error].
 func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
 	if c != nil {
 		c.mu.Lock()
@@ -76,7 +76,7 @@ type Calendar struct {
 	years map[int][]timeRange // sorted, merged ranges that overlap each UTC year
 }
 
-// Until returns the end of the events that contain t, or the zero Time.
+// Until returns when the events in progress at t end, or the zero Time if there are none.
 func (c *Calendar) Until(t time.Time) time.Time {
 	list := c.rangesInYear(t.UTC().Year())
 	i := sort.Search(len(list), func(i int) bool { return list[i].from.After(t) })
@@ -143,9 +143,8 @@ func DayBounds(t time.Time) (from, to time.Time) {
 	return dayStart(midnight, 0), dayStart(midnight, 1)
 }
 
-// dayStart returns the start of the day that is the given number of days after
-// midnight. It handles days on which DST skips 00:00, for which [time.Date] may
-// return a time on the previous day.
+// dayStart is like midnight.AddDate(0, 0, days), but always returns the start of a
+// day. If DST skips 00:00, [time.Date] may return a time on the previous day.
 func dayStart(midnight time.Time, days int) time.Time {
 	y, m, d := midnight.Add(2 * time.Hour).Date()
 	start := time.Date(y, m, d+days, 0, 0, 0, 0, midnight.Location())

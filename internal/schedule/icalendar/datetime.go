@@ -11,8 +11,8 @@ const (
 	oneDay     = 24 * time.Hour
 )
 
-// A dateTime is a DATE or DATE-TIME value. Dates and floating times have no zone
-// until a trigger supplies one, and are held as if they were in UTC.
+// A dateTime is an iCalendar DATE or DATE-TIME value. A value without a time zone is
+// held as UTC until a schedule's trigger supplies the zone.
 type dateTime struct {
 	time.Time
 	zone   *timeZone // nil for a date or floating time
@@ -53,13 +53,11 @@ func (zr *timeZoneResolver) parse(p property) (dateTime, *Error) {
 	return parseDateTime(p, zone)
 }
 
-// withTime returns a copy of t set to the given time, keeping its type and zone.
 func (t dateTime) withTime(at time.Time) dateTime {
 	t.Time = at.In(t.Location())
 	return t
 }
 
-// withDateAndClock returns a copy of t with its date taken from day and its time from clock.
 func (t dateTime) withDateAndClock(day, clock time.Time) dateTime {
 	return t.withTime(time.Date(day.Year(), day.Month(), day.Day(), clock.Hour(), clock.Minute(), clock.Second(), 0, t.Location()))
 }

@@ -43,8 +43,8 @@ func (c *component) all(name string) iter.Seq[property] {
 	}
 }
 
-// get returns the first property with the given name. If there is none, the value
-// is empty and the line is that of the component.
+// get returns the first nonempty property with the given name. If there is none, it
+// returns a property with an empty value and the line number of c.
 func (c *component) get(name string) property {
 	for p := range c.all(name) {
 		return p

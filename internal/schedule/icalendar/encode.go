@@ -16,8 +16,9 @@ const (
 	emptyEvent = "DTSTART;VALUE=DATE:19700101\nEXDATE;VALUE=DATE:19700101\n"
 )
 
-// An encoder writes the stored form of a calendar. Every schedule stores its own
-// copy, so occurrences of the same length share one VEVENT: a holiday takes 9 bytes.
+// An encoder writes a calendar in the form in which it is stored. The form is compact
+// because every schedule stores its own copy: occurrences of the same length share
+// one VEVENT, so each holiday adds only 9 bytes.
 type encoder struct {
 	starts map[encodedOccurrenceFields][]string
 	events []string // properties of the events that cannot be merged
@@ -114,8 +115,8 @@ func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true
 }
 
-// encodeWorkday returns the SUMMARY line that marks an event as a likely make-up
-// working day, or "" if workday is false; see [Calendar.HasWorkdays].
+// encodeWorkday returns "" or, if workday is true, a SUMMARY line that marks a likely
+// weekend day worked in exchange for a holiday; see [Calendar.HasWorkdays].
 func encodeWorkday(workday bool) string {
 	if workday {
 		return "SUMMARY:" + appleWorkday + "\n"

@@ -24,7 +24,8 @@ func (e *Error) Error() string {
 	return text
 }
 
-// invalid returns an error for the value of p, which must be a standard property.
+// invalid returns an error for p's value. p must be a standard iCalendar property,
+// because its name is not removed by [Error.Redacted].
 func (p property) invalid(reason string) *Error {
 	return &Error{Line: p.line, Msg: "invalid " + p.name + ": " + reason, Cause: fmt.Errorf("got %.64q", p.value)}
 }

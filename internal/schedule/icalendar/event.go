@@ -69,8 +69,8 @@ func (im *importer) readEvent(c *component) (e *event, err *Error) {
 	return e, err
 }
 
-// parseCost estimates the work of parsing e's times, in the units of [maxWork]. An
-// override incurs this cost once for every event with the same UID.
+// parseCost estimates the work of parsing e's times, in the units of [maxWork]. If e
+// overrides an occurrence, the cost applies once per event with the same UID.
 func (e *event) parseCost() int {
 	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
 }
@@ -86,7 +86,7 @@ func (im *importer) firstOccurrence(e *event) (eventOccurrence, *Error) {
 	return im.parsePeriod(start, end)
 }
 
-// parsePeriod parses a start and an end, which is a time, a duration or empty.
+// parsePeriod parses an event's time range. end may be a time, a duration or empty.
 func (im *importer) parsePeriod(start, end property) (p eventOccurrence, err *Error) {
 	if p.start, err = im.zones.parse(start); err != nil {
 		return p, err
@@ -126,7 +126,7 @@ func (im *importer) parseOccurrenceStart(p property, start dateTime) (dateTime, 
 	return t.asTypeOf(start), err
 }
 
-// parseRDate parses an RDATE item, which may have its own end.
+// parseRDate parses an RDATE item. If it specifies no end, it lasts as long as first.
 func (im *importer) parseRDate(p property, first eventOccurrence) (eventOccurrence, *Error) {
 	start, end := p, p
 	if start.value, end.value, _ = strings.Cut(p.value, "/"); end.value != "" {

@@ -27,7 +27,7 @@ var (
 	workdayText = regexp.MustCompile(`[补補]班|(^|[^不止])上班|[（(【]班[）)】]|` + appleWorkday)
 )
 
-// appleWorkday is the value of X-APPLE-SPECIAL-DAY for a make-up working day.
+// appleWorkday is the X-APPLE-SPECIAL-DAY value for a day worked to offset a holiday.
 const appleWorkday = "ALTERNATE-WORKDAY"
 
 // A propertySubstringFilter maps property names to the lowercase strings to find in them.
@@ -68,9 +68,9 @@ func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) 
 	return found, nil
 }
 
-// matches reports whether an event matches the filter. own is the result of s.search
-// for the event. series is the result for the recurring event it belongs to, from which
-// it inherits any properties that it lacks.
+// matches reports whether an event matches the filter. own is s.search's result for
+// the event. series is the result for its parent recurring event, which is used for
+// properties that the event lacks.
 func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {

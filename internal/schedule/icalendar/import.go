@@ -102,7 +102,6 @@ func (im *importer) read(file []byte, filter EventFilter) *Error {
 	return nil
 }
 
-// addWork records n units of work, and fails once they exceed maxWork.
 func (im *importer) addWork(n int) *Error {
 	if im.work += n; im.work+im.out.size > maxWork {
 		return &Error{Msg: "too many occurrences, rules and overrides: select fewer events, or end recurrences with UNTIL"}

@@ -7,9 +7,9 @@ import (
 	"github.com/teambition/rrule-go"
 )
 
-// A recurrenceEvaluator evaluates an RRULE by day. It seeks to a period arithmetically, so
-// cost is independent of the event's age. rrule-go instead iterates from the start,
-// up to the year 9999 if nothing matches.
+// A recurrenceEvaluator finds the days on which an RRULE occurs. It jumps directly to
+// the requested dates, so its cost does not depend on the event's age. The rrule-go
+// library instead iterates from the first occurrence, up to year 9999 if none match.
 type recurrenceEvaluator struct {
 	rrule.ROption
 	first, last epochDay // inclusive bounds
@@ -61,8 +61,8 @@ func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluato
 	return r
 }
 
-// period returns the half-open range of the rule's nth year, month, week or day,
-// counting in steps of INTERVAL.
+// period returns the days [from, to) of the year, month, week or day (per FREQ) that
+// is n*INTERVAL such units after the one in which the rule starts.
 func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()

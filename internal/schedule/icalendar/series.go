@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// An eventSeries is an event together with its exceptions.
+// An eventSeries is an event together with its canceled and moved occurrences.
 type eventSeries struct {
 	*event
 	included        bool
@@ -17,8 +17,8 @@ type eventSeries struct {
 	futureOverrides []futureOccurrencesOverride // sorted by from
 }
 
-// A futureOccurrencesOverride is an override with RANGE=THISANDFUTURE. It moves or cancels the
-// occurrence at from and all later ones.
+// A futureOccurrencesOverride moves or cancels one occurrence of a recurring event and
+// all later ones (RANGE=THISANDFUTURE).
 type futureOccurrencesOverride struct {
 	from     dateTime
 	to       eventOccurrence

@@ -11,9 +11,9 @@ import (
 
 const sourceProperty = "X-ESCAPEMENT-SOURCE:"
 
-// AttachSource returns imported data with a compressed copy of the file that it came
-// from, in a property that every release ignores. It returns data unchanged if the
-// file is empty, is not UTF-8 or does not fit in [MaxStored] bytes.
+// AttachSource embeds a compressed copy of the original file in data, the output of
+// [Import]. The copy does not affect the events that any release reads. It returns
+// data unchanged if file is empty, is not UTF-8 or does not fit in [MaxStored] bytes.
 func AttachSource(data, file []byte) []byte {
 	if len(file) == 0 || len(file) > MaxStored || !utf8.Valid(file) {
 		return data

@@ -203,7 +203,6 @@ func parseExDatesAndRDates(e ical.Event, zone *time.Location) (excluded []int64,
 	return excluded, added, nil
 }
 
-// isSubDaily reports whether an RRULE uses hours, minutes or seconds.
 func isSubDaily(rule string) bool {
 	for part := range strings.SplitSeq(strings.ToUpper(rule), ";") {
 		switch freq, isFreq := strings.CutPrefix(part, "FREQ="); {

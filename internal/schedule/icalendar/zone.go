@@ -18,7 +18,7 @@ const maxTransitions = 50_000
 
 const maxTZID = 256 // bytes
 
-// A timeZone is a resolved TZID.
+// A timeZone is the time zone that an iCalendar TZID parameter refers to.
 type timeZone struct {
 	loc        *time.Location
 	definition *component // the VTIMEZONE, or nil for an IANA zone
@@ -45,7 +45,6 @@ func newTimeZoneResolver(calendars []*component) *timeZoneResolver {
 	return s
 }
 
-// storedZones returns the zones that a stored calendar defines.
 func storedZones(data []byte) *timeZoneResolver {
 	var calendars []*component
 	if bytes.HasPrefix(data, []byte(header+"BEGIN:VTIMEZONE")) {
@@ -133,7 +132,7 @@ func (zr *timeZoneResolver) buildLocation(name string, c *component) (*time.Loca
 	return loc, nil
 }
 
-// expand returns the transitions of a STANDARD or DAYLIGHT component.
+// expand lists the UTC offset changes in a VTIMEZONE's STANDARD or DAYLIGHT block.
 func (zr *timeZoneResolver) expand(c *component) (list []zoneTransition, err *Error) {
 	from, fromErr := parseOffset(c.get("TZOFFSETFROM"))
 	to, toErr := parseOffset(c.get("TZOFFSETTO"))

@@ -220,7 +220,7 @@ func (c cronJobConverter) convertMount(mount volumeMount, volumes []volume) {
 	}
 }
 
-// reportDropped lists the fields that the conversion did not read.
+// reportDropped adds a note that lists the CronJob fields that the conversion ignored.
 func (c cronJobConverter) reportDropped(manifest *cronJob) {
 	run := &manifest.Spec.JobTemplate.Spec
 	pod := &run.Template.Spec

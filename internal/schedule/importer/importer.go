@@ -138,7 +138,8 @@ func (im *Importer) addJob(job *Job, name string) error {
 
 var secretName = regexp.MustCompile(`(?i)PASS|_PWD|SECRET|TOKEN|_KEY$`)
 
-// checkSecret reports a variable that should not be committed with the source code.
+// checkSecret warns if an environment variable's name suggests a secret, because its
+// value is written to the generated Go file.
 func (im *Importer) checkSecret(source, variable string) {
 	if secretName.MatchString(variable) {
 		im.reportf(source, Note, "the value of %s is in the Go file; if it is a secret, move it to Program.Secrets", variable)

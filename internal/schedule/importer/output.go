@@ -73,7 +73,6 @@ func programLiteral(job *Job) string {
 	return "exec.Program{\n" + fields + "}"
 }
 
-// literalField returns one line of a struct literal, or "" for a zero value.
 func literalField(name string, value any) string {
 	if reflect.ValueOf(value).IsZero() {
 		return ""
@@ -81,7 +80,6 @@ func literalField(name string, value any) string {
 	return fmt.Sprintf("%s: %#v,\n", name, value)
 }
 
-// mapField is like literalField for a map, with one entry per line.
 func mapField(nameAndType, valueFormat string, m map[string]string) string {
 	if len(m) == 0 {
 		return ""

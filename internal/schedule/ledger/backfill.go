@@ -13,14 +13,14 @@ const (
 )
 
 // Missing finds the ticks in [from, to) that have neither run nor been queued. It
-// returns a backfill command for them, and their count.
+// returns a backfill command for them, and their count. It ignores ticks from sc.Next
+// onward. sc must have been read before r was created.
 //
-// sc must have been read before r was created. Ticks from sc.Next onward are excluded.
-// pruned returns the wall time before which tick history may have been deleted. Missing
-// calls it after reading the history, so that a concurrent deletion does not make ticks
-// look as if they never ran.
+// pruned must return the wall time before which tick history may have been deleted.
+// It is called after the history is read, so that ticks deleted meanwhile do not
+// count as missing.
 //
-// It returns [store.ErrInvalid] for an interval trigger or too many ticks.
+// Missing returns [store.ErrInvalid] for an interval trigger or too many ticks.
 func (r *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {
 	switch {
 	case r.Rule == nil:
@@ -68,7 +68,6 @@ func (r *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() i
 	return missing, n, rule.Err()
 }
 
-// outcomes maps the scheduled tick times in [from, to) to their recorded outcomes.
 func (r *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, error) {
 	outcomes := make(map[int64]store.TickOutcome)
 	current, _ := r.Schedule.Ledgers()
@@ -86,7 +85,6 @@ func (r *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, erro
 // IsQueued reports whether a tick is queued to start.
 func IsQueued(sc *store.Schedule, at int64) bool { return queuedSpan(sc, at) != nil }
 
-// queuedSpan returns the range of sc's queued ticks that contains at, or nil.
 func queuedSpan(sc *store.Schedule, at int64) *store.Wait {
 	i := slices.IndexFunc(sc.Waiting, func(w store.Wait) bool { return !w.Kind.OfRun() && w.From <= at && at <= w.To })
 	if i < 0 {

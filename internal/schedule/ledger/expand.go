@@ -70,8 +70,8 @@ func (e *tickRangeExpander) yieldBackfills(to int64) bool {
 	return true
 }
 
-// yieldTick yields the result of [tickRangeExpander.tickAt]. If that tick was later
-// backfilled, it yields the backfill's outcome instead.
+// yieldTick yields the outcome that row records for the tick at the given time, or the
+// outcome of that tick's backfill if there is one.
 func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	t := e.tickAt(row, at)
 	if len(e.backfill) == 0 || e.backfill[0].From != at || t.To != at {
@@ -88,8 +88,8 @@ func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	return e.yield(t, nil)
 }
 
-// tickAt extracts the tick at the given time from a history entry that covers a range
-// of ticks. If the trigger has since changed, the result extends to row.To.
+// tickAt narrows row, which covers a range of ticks, to the tick at the given time. If
+// the trigger has changed since row was recorded, the result still extends to row.To.
 func (e *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; e.canExpand(row) {
@@ -104,7 +104,6 @@ func (e *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	return t
 }
 
-// shortTime formats t, omitting the date if it equals that of other.
 func shortTime(t, other time.Time) string {
 	layout := "15:04"
 	if t.Second() != 0 {

@@ -46,8 +46,7 @@ func describeOutcome(t *store.Tick) string {
 	return fmt.Sprintf(message.TickNotRun, t.Outcome) + reason
 }
 
-// explainAbsence explains why the history has no tick at the given time. It checks
-// whether the schedule fires at that time before looking for a cause of delay.
+// explainAbsence explains why the history has no tick at the given time.
 func (r *TickReader) explainAbsence(at int64) string {
 	sc, now := r.Schedule, r.Now()
 	interval := sc.Trigger.TickClock() == store.Elapsed
@@ -127,8 +126,8 @@ func (r *TickReader) timeUntil(at int64) time.Duration {
 	return time.Duration(at - r.Now()).Round(time.Second)
 }
 
-// nextIntervalTick returns an interval schedule's first tick at or after a future time, or
-// 0 if there is none or it depends on when a run finishes.
+// nextIntervalTick returns an interval schedule's first tick at or after the future time
+// at. It returns 0 if there is none, or if the tick depends on when a run finishes.
 func (r *TickReader) nextIntervalTick(at int64) int64 {
 	next := r.Schedule.Next
 	switch {

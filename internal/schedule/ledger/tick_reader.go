@@ -28,7 +28,8 @@ type TickReader struct {
 	TriggerFailure func() string
 }
 
-// Now returns the current wall or elapsed time, whichever the schedule uses.
+// Now returns the time at which r was created, on the clock that the schedule's
+// trigger uses: wall or monotonic.
 func (r *TickReader) Now() int64 {
 	if r.Schedule.Trigger.TickClock() == store.Wall {
 		return r.Wall
@@ -99,8 +100,8 @@ func (r *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// readHistory yields the ticks in [from, to) that are stored under the given history
-// number. Cron and interval ticks have different numbers; see [store.Schedule.Ledgers].
+// readHistory yields the ticks in [from, to) from the tick history with the given ID. A
+// schedule has separate cron and interval histories; see [store.Schedule.Ledgers].
 func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		expander := tickRangeExpander{reader: r, from: from, to: to, yield: yield}

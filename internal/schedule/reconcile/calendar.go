@@ -41,15 +41,16 @@ func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 	return x, nil
 }
 
-// Window excludes a period of the given length after each firing of expr.
+// Window excludes from a schedule the period of the given length that starts each
+// time the cron expression expr fires.
 func Window(expr string, length time.Duration) (store.Exclusion, error) {
 	x := store.Exclusion{Expr: expr, Length: int64(length)}
 	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.CompileEnv{})
 	return x, err
 }
 
-// AsWorkingDays returns a copy of list that adds working days to a schedule instead
-// of excluding those days.
+// AsWorkingDays returns a copy of list in which each entry marks its days as working
+// days instead of excluding them.
 func AsWorkingDays(list []store.Exclusion) []store.Exclusion {
 	list = slices.Clone(list)
 	for i := range list {

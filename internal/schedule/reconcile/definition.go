@@ -73,7 +73,6 @@ func OverlapText(o store.Overlap, queue uint32) string {
 	return fmt.Sprintf("overlap-policy-%d", uint32(o)|queue<<8)
 }
 
-// setOverlap parses the format of [OverlapText] into sc.
 func setOverlap(sc *store.Schedule, text string) error {
 	kind, queue := store.OverlapQueue, uint32(0)
 	if at := slices.Index(overlapNames[:], text); at >= 0 {
@@ -137,7 +136,8 @@ type TaskDefaults struct {
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
 }
 
-// Author returns the default author of schedule changes, "app/generation".
+// Author returns the default author of schedule changes: c.App and c.Generation, as in
+// "billing/3". It returns "" if c.App is empty.
 func (c *Config) Author() string {
 	if c.App == "" {
 		return ""

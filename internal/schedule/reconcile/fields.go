@@ -60,7 +60,7 @@ type customTriggerFields struct {
 	Params json.RawMessage `json:"params,omitempty"`
 }
 
-// TriggerFieldsOf converts a trigger, without its exclusions.
+// TriggerFieldsOf converts t to the schedule file format, omitting its exclusions.
 func TriggerFieldsOf(t *store.Trigger) TriggerFields {
 	f := TriggerFields{
 		Cron: t.Expr, AfterAll: t.After, Zone: t.Zone, HashKey: t.HashKey,

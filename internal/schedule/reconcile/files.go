@@ -80,7 +80,8 @@ type declaredSchedulesBuilder struct {
 	icsFingerprint strings.Builder
 }
 
-// add merges a schedule file or records its error. ics loads its iCalendar files.
+// add adds the schedules in f to the result, or records err if it is not nil. ics
+// loads the iCalendar files that they refer to.
 func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
 	if err != nil {
 		b.errs = append(b.errs, err)
@@ -127,7 +128,7 @@ type icsImportResult struct {
 	err  error
 }
 
-// resolveICS imports each referenced file once per filter; schedules share the result.
+// resolveICS imports the iCalendar file that x refers to, caching by file and filter.
 func (b *declaredSchedulesBuilder) resolveICS(x *schedfile.Exclusion) (ICSFile, error) {
 	if x.Inline() {
 		return inlineICS(x)

@@ -70,9 +70,9 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 }
 
 // inlineICSWithSource is like [inlineICS], but also stores the original iCalendar text,
-// so that API callers read back what they sent. It does not add the text to a calendar
-// that old (the existing schedule, or nil) stores without it, since that would count as
-// a trigger change.
+// so that API callers read back what they sent. old is the existing schedule, or nil.
+// If old has the same calendar without the text, the text is omitted, because adding
+// it would count as a trigger change.
 func inlineICSWithSource(old *store.Schedule) icsResolver {
 	var stored []store.Exclusion
 	if old != nil {
@@ -88,12 +88,12 @@ func inlineICSWithSource(old *store.Schedule) icsResolver {
 	}
 }
 
-// scheduleToStore returns the schedule to write in place of stored, which may be nil.
+// scheduleToStore returns d.Schedule, adjusted to replace stored, which may be nil.
 //
-// That is normally d.Schedule. However, earlier releases stored iCalendar files
-// unconverted, and converting them would look like a change and undo manual edits.
-// Unchanged files therefore stay unconverted. Files that those releases misread are
-// still converted, unless d is a canary, which must not change the trigger.
+// Earlier releases stored iCalendar files as raw text. An unchanged file stays raw,
+// because converting it would count as a new definition and overwrite manual edits.
+// The exception is a file that those releases misread: it is converted unless d is a
+// canary, which must not change the trigger.
 func (d *ScheduleDefinition) scheduleToStore(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule

@@ -347,9 +347,10 @@ func (p *schedulePatch) applyPolicies(sc *store.Schedule) error {
 	return p.FieldError("catch_up", checkCatchUp(sc))
 }
 
-// NewCanary converts canary rollout settings to their stored form. It does not
-// validate share, the fraction of runs that use the new version;
-// [ScheduleDefinition.Check] rejects a value that is out of range.
+// NewCanary returns the settings for a canary rollout. share is the fraction of ticks
+// that use the new version; [ScheduleDefinition.Check] validates it later. failures is
+// how many runs may fail, counting those slower than maxLatency (0 means no limit).
+// runs is how many must finish before automatic promotion (0 means manual promotion).
 func NewCanary(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),

@@ -32,8 +32,8 @@ type Plan struct {
 }
 
 // Plan computes the schedules that would exist if proposed were applied, without
-// changing anything. If started is false, it ignores the stored schedules and takes now
-// as the current time. The error lists all problems with the schedule files.
+// changing anything. If the node has not started, Plan ignores stored schedules and
+// uses now as the current time. The error lists all problems with the schedule files.
 func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
 	var files *DeclaredSchedules // nil without files or sources
 	if proposed.File != "" || len(proposed.Sources) > 0 {
@@ -116,9 +116,9 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 }
 
 // accept reports whether the dry run should replace the stored schedule with next, and
-// adds any objections to p.Rejected. It returns false if a newer application version
-// owns the schedule, or if next would only undo a later edit. An invalid definition is
-// accepted, so that it is still linted.
+// adds any problems to p.Rejected. It returns false if a newer application version
+// owns the schedule, or if next repeats its last declaration and the schedule has
+// been edited since. An invalid definition is accepted, so that it is still linted.
 func (p *Plan) accept(next *proposedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.position()}
@@ -289,7 +289,8 @@ func (r *Reconciler) compileAll(ctx context.Context) ([]forecast.Schedule, error
 // maxRecentRuns limits the history that the linter scans.
 const maxRecentRuns = 10_000
 
-// RecentDurations returns each schedule's longest recent successful run.
+// RecentDurations returns the duration of each schedule's longest successful run, by
+// schedule ID. It scans at most maxRecentRuns finished runs.
 func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Duration, error) {
 	longest := make(map[string]time.Duration)
 	n := 0

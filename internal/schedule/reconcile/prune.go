@@ -53,8 +53,9 @@ func findUndeclared(all iter.Seq[*store.Schedule], sets ...*DeclaredSchedules) (
 
 const pruneRetryInterval = 10 * time.Second
 
-// prune deletes or logs schedules that are no longer declared. While nodes run an
-// older application version, deletion is deferred and retried in the background.
+// prune deletes undeclared schedules if their owner enabled pruning, and otherwise
+// logs them. While any node runs an older application version, deletion is deferred
+// and retried in the background.
 func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error {
 	if r.cancelPrune != nil {
 		r.cancelPrune() // superseded by the new files

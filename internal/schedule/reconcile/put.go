@@ -115,8 +115,8 @@ func (r *Reconciler) putCustom(ctx context.Context, put *store.PutSchedule, time
 }
 
 // Change updates or creates a schedule from a JSON object of schedule file fields.
-// A nonzero version must match that of an existing schedule. It returns
-// [store.ErrNotFound] or an error from [Reconciler.Put].
+// If version is nonzero, the schedule must exist ([store.ErrNotFound]) and have that
+// version. Change also returns errors from parsing and from [Reconciler.Put].
 func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fields []byte, author, note string) error {
 	for {
 		d, old, err := r.Draft(id, version, fields)
@@ -150,15 +150,14 @@ func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Schedul
 	return d, old, nil
 }
 
-// changedSince reports whether the stored schedule's version differs from old's.
 func (r *Reconciler) changedSince(id string, old *store.Schedule) bool {
 	current := r.stored(id)
 	return (current == nil) != (old == nil) || current != nil && current.Version != old.Version
 }
 
-// Rollback restores a schedule's earlier version as a new version. Rolling back to
-// the active definition reverts a running canary. It returns [store.ErrNotFound] or
-// an error from [Reconciler.Put].
+// Rollback restores a schedule's earlier version as a new version. If a canary is
+// running and the requested version equals the non-canary definition, Rollback only
+// reverts the canary. It returns [store.ErrNotFound] or an error from [Reconciler.Put].
 func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
 	rows, err := r.Versions(id)
 	if err != nil {

@@ -36,7 +36,6 @@ func (r *Reconciler) Schedules(ids ...string) iter.Seq[*store.Schedule] {
 	}
 }
 
-// stored returns a schedule from the local state, or nil.
 func (r *Reconciler) stored(id string) (sc *store.Schedule) {
 	r.node.Replica.View(func(st *store.State) { sc = st.Schedule(id) })
 	return sc
@@ -133,7 +132,6 @@ func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader,
 	return reader, nil
 }
 
-// withContext makes rows yield an error once ctx is done.
 func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		for row, err := range rows {
@@ -147,8 +145,9 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 	}
 }
 
-// Missing returns a command that backfills a schedule's past ticks in [from, to) that
-// did not run, and their count. This node must have applied all acknowledged writes.
+// Missing finds a schedule's past ticks in [from, to) that did not run, and returns a
+// backfill command and the tick count. This node must have applied all acknowledged
+// writes first.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	sc := r.stored(id)
 	if sc == nil {

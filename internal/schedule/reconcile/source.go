@@ -69,7 +69,6 @@ func refreshSources(ctx context.Context, sources []*cachedScheduleFile) error {
 	return errors.Join(errs...)
 }
 
-// await waits for the pending fetch of the schedule file, or until ctx is done.
 func (f *cachedScheduleFile) await(ctx context.Context) scheduleFileReadResult {
 	done := ctx.Done()
 	if len(f.inFlight) > 0 {

@@ -17,8 +17,8 @@ import (
 // defaultCronDialect accepts five cron fields, or six with leading seconds.
 const defaultCronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
 
-// Cron returns a cron trigger, or an interval for "@every". Other expressions are
-// validated by [CheckTrigger], once the dialect is set.
+// Cron returns a cron trigger, or an interval trigger for "@every". It validates only
+// "@every" expressions. For others, call [CheckTrigger] after any [SetDialect].
 func Cron(expr string) (store.Trigger, error) {
 	if strings.HasPrefix(strings.TrimSpace(expr), "@every") {
 		e, err := cron.Parse(expr)
@@ -143,7 +143,6 @@ func unwrapAWS(t *store.Trigger) {
 	}
 }
 
-// setDefaultZone sets the zone of a cron trigger that has none.
 func setDefaultZone(t *store.Trigger, id, zone string) {
 	if zone == "" || t.Zone != "" {
 		return

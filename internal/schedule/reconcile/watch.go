@@ -69,7 +69,6 @@ func (r *Reconciler) watchFiles(ctx context.Context, applied string) {
 	}
 }
 
-// pollSources calls each [ScheduleFileSource], logging only new errors.
 func (r *Reconciler) pollSources(ctx context.Context) {
 	err := refreshSources(ctx, r.sources)
 	r.polledAt = time.Now()
@@ -120,10 +119,9 @@ type scheduleDefinitionFingerprint struct {
 	gen    uint64
 }
 
-// declareChanged stores only the definitions that changed since this node last
-// stored them. Storing an unchanged definition could overwrite a newer version from
-// another node. It would also make every file edit cost one log entry per schedule
-// and node.
+// declareChanged stores only the definitions that changed since this node last stored
+// them. Storing the rest could overwrite another node's newer version, and would make
+// each node write one log entry per schedule on every file edit.
 func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinition) (err error) {
 	var changed []*ScheduleDefinition
 	fingerprints := make(map[string]scheduleDefinitionFingerprint, len(defs))
@@ -145,7 +143,7 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinit
 	return nil
 }
 
-// rejectFiles records why the schedule files were rejected, and logs a new reason.
+// rejectFiles records err as the reason for rejection, and logs it if it changed.
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
 	if swapError(&r.filesErr, err) {

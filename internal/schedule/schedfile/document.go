@@ -28,8 +28,7 @@ const MaxEntries = 400_000
 
 var errTooManyEntries = fmt.Errorf("more than %d list items and fields: split the schedules into several files", MaxEntries)
 
-// countEntries estimates the list items and mapping entries of a document without
-// building its tree.
+// countEntries estimates the number of list items and mapping entries without parsing.
 func countEntries(text []byte, isJSON bool) (n int) {
 	if !isJSON {
 		return countYAMLEntries(text)
@@ -157,8 +156,8 @@ func (p *parser) warnAboutTags(n *yaml.Node) {
 	}
 }
 
-// yamlSyntaxError extracts the line number from the YAML library's message, and
-// rewords the messages that hide a common cause. The library has no typed errors.
+// yamlSyntaxError converts a YAML library error to an [*Error] with hints for common
+// mistakes. It parses the message text, because the library has no typed errors.
 func (p *parser) yamlSyntaxError(text []byte, err error) error {
 	at, msg := Pos{p.name, 1, 1}, err.Error()
 	if n, _ := fmt.Sscanf(msg, "yaml: line %d:", &at.Line); n == 1 {

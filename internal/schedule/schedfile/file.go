@@ -243,7 +243,6 @@ func (p *parser) parseExclusion(n *yaml.Node) Exclusion {
 	return x
 }
 
-// items iterates over a list, stopping early after maxErrors errors.
 func (p *parser) items(n *yaml.Node) iter.Seq[*yaml.Node] {
 	return func(yield func(*yaml.Node) bool) {
 		if n = resolveAlias(n); n.Kind != yaml.SequenceNode {

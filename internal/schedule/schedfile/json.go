@@ -87,8 +87,8 @@ const rawTag = "!json"
 // their key order, since reordering would make the schedule look changed.
 var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[].input": true}
 
-// maxPath truncates JSON paths such as ".custom.params", to avoid copying huge keys.
-// Paths are only looked up in rawFields, whose entries are all shorter.
+// maxPath is the length at which JSON paths such as ".custom.params" are truncated, to
+// avoid copying huge keys. Paths are only compared with the shorter ones in rawFields.
 const maxPath = 32
 
 // nextNode converts the next JSON value. path identifies its field.

@@ -113,9 +113,8 @@ func isBlank(n *yaml.Node) bool { return n.Tag == "!!null" && n.Value == "" && n
 
 const bareKeyHint = "put a space after each colon, and quote values that contain a comma"
 
-// isBareKey reports whether e is a key without a value inside {braces}. That is
-// usually a typo: YAML reads "to:ann" in {to:ann} and "world" in {subject: Hello,
-// world} as keys.
+// isBareKey reports whether e is a key without a value in a {flow mapping}. That is
+// usually a typo, as in {to:ann} (missing space) or {subject: Hi, all} (unquoted comma).
 func isBareKey(mapping *yaml.Node, e yamlMappingEntry) bool {
 	return resolveAlias(mapping).Style&yaml.FlowStyle != 0 && isBlank(e.value)
 }

@@ -144,8 +144,8 @@ func Location(t *store.Trigger, id string) (*time.Location, error) {
 	return expr.Location(), nil
 }
 
-// Err returns the custom trigger's failure, if any. Check it after a search: once
-// the trigger has failed, Next returns 0 and Last finds no later ticks.
+// Err returns the custom trigger's failure, if any. Check it after calling Next or
+// Last: once the trigger has failed, Next returns 0 and Last finds no later ticks.
 func (ct *CompiledTrigger) Err() error {
 	if ct.customErr == nil {
 		return nil
@@ -159,9 +159,8 @@ func (ct *CompiledTrigger) Cron() *cron.Expr { return ct.cron }
 // Location returns the trigger's time zone.
 func (ct *CompiledTrigger) Location() *time.Location { return ct.loc }
 
-// Excluded checks whether a tick at the given time falls in an excluded period,
-// such as a holiday, and returns the end of that period. It returns 0 if the time
-// is not a tick or is not excluded.
+// Excluded returns the end of the excluded period, such as a holiday, that contains
+// the tick at the given time. It returns 0 if that time is not a tick or not excluded.
 func (ct *CompiledTrigger) Excluded(at int64) int64 {
 	if ct.nextInBounds(at-1) != at {
 		return 0

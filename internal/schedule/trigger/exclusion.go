@@ -11,8 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A timeSet holds the times that a calendar rule excludes, or adds as working
-// days.
+// A timeSet holds a calendar rule's times: either exclusions or extra working days.
 type timeSet interface {
 	// Until returns the end of the range that contains t, or the zero Time.
 	Until(t time.Time) time.Time

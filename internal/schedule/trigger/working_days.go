@@ -39,7 +39,8 @@ func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (
 	return ct.appendTimeSets(&ct.workingDays, x, env)
 }
 
-// nextCron returns the next firing of the expression, including working days.
+// nextCron returns the cron expression's next match. On extra working days, the
+// day-of-week field is ignored.
 func (ct *CompiledTrigger) nextCron(after time.Time) time.Time {
 	regular := ct.cron.Next(after)
 	for len(ct.workingDays) > 0 {

@@ -97,7 +97,6 @@ func (c *inFlightCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerQuery
 	return call, true
 }
 
-// wait reports whether the call to a custom trigger finished in time.
 func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	timer := time.NewTimer(min(timeout, Timeout-time.Since(c.started)))
 	defer timer.Stop()
@@ -124,7 +123,6 @@ func (c *inFlightCalls) run(key triggerCallKey, call *triggerCall, f func() (dis
 	call.result, call.err = f()
 }
 
-// remove forgets the finished trigger call, unless a newer one has replaced it.
 func (c *inFlightCalls) remove(key triggerCallKey, call *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -133,7 +131,7 @@ func (c *inFlightCalls) remove(key triggerCallKey, call *triggerCall) {
 	}
 }
 
-// busy reports whether a schedule's trigger is still evaluating another query.
+// busy reports whether key has a running call whose result cannot be reused for q.
 func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -141,8 +139,8 @@ func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool 
 	return call != nil && !call.finished() && !canReuseResult(call.query, q)
 }
 
-// canReuseResult reports whether the result of trigger query a also answers the later
-// query b. That requires that the schedule has not changed in between.
+// canReuseResult reports whether the result of trigger query a is also valid for the
+// later query b. It is not if the schedule changed in between.
 func canReuseResult(a, b *dispatch.TriggerQuery) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&

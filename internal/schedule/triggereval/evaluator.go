@@ -36,7 +36,8 @@ var (
 	errUnreachable = errors.New("cannot reach node")
 )
 
-// peerTimeout limits a peer's request, leaving part of [Timeout] for the round trip.
+// peerTimeout limits an evaluation done for another node. It is shorter than [Timeout]
+// to leave time for the round trip.
 const peerTimeout = 4 * time.Second
 
 // An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
@@ -53,7 +54,7 @@ type Evaluator struct {
 	hosts  map[string]string // node that last evaluated each trigger
 }
 
-// New returns an Evaluator. Only previews work before [Evaluator.Start].
+// New returns an Evaluator. Until it is started, only [Evaluator.Preview] may be used.
 func New(cfg Config) *Evaluator {
 	return &Evaluator{cfg: cfg, calls: inFlightCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
 }
@@ -73,7 +74,6 @@ func (e *Evaluator) Close() {
 	e.work.Wait()
 }
 
-// An evaluationQueue is a FIFO of pending custom trigger evaluations.
 type evaluationQueue struct {
 	queries []*dispatch.TriggerQuery
 	workers int // goroutines serving the queue

@@ -50,7 +50,7 @@ var Echo = scheduler.NewTask[string, string]("echo")
 
 func Echoes(_ context.Context, in string) (string, error) { return in, nil }
 
-// TinyRunCache makes a node with storage evict every pending run that it flushes.
+// TinyRunCache makes a node evict each pending run from memory once it is on disk.
 var TinyRunCache = scheduler.WithRunCache(255)
 
 // Quiet discards the scheduler's log output.
@@ -213,7 +213,7 @@ func ExactBackoff(initial time.Duration, attempts uint32) scheduler.RunOption {
 // Block is a task for use with [Blocker].
 var Block = scheduler.NewTask[int, int]("block")
 
-// Blocker returns a handler that blocks until released or canceled.
+// Blocker returns a handler that blocks until release is closed or its ctx is done.
 func Blocker() (handle func(context.Context, int) (int, error), release chan struct{}) {
 	release = make(chan struct{})
 	return func(ctx context.Context, n int) (int, error) {

@@ -116,5 +116,4 @@ func CheckLinks(t ImportPolicy, pkgs []Package) []Violation {
 	return faults
 }
 
-// within reports whether path is module or one of its subpaths.
 func within(path, module string) bool { return path == module || strings.HasPrefix(path, module+"/") }

@@ -18,8 +18,8 @@ var impureImports = []string{
 	"crypto/rand", "log", "math/rand", "net", "os", "sync", "syscall",
 }
 
-// impureTime lists the functions of package time that read or wait for a clock.
-// LoadLocation is allowed, because State never evaluates time zones.
+// impureTime lists the functions of package time that read or wait for a clock. It
+// omits LoadLocation, because the replicated state machine never evaluates time zones.
 var impureTime = []string{
 	"After", "AfterFunc", "NewTicker", "NewTimer", "Now", "Since", "Sleep", "Tick", "Until",
 }

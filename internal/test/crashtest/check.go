@@ -205,7 +205,7 @@ func (c *historyChecker) checkTickRun(l *TickHistory, t *scheduler.Tick, tickRun
 	tickRuns[t.Run] = true
 }
 
-// checkUniqueKeys verifies that runs with the same unique key are never live together.
+// checkUniqueKeys verifies that no two unfinished runs of a task share a unique key.
 func (c *historyChecker) checkUniqueKeys() {
 	holders := make(map[string][]scheduler.Run)
 	for _, r := range c.h.Runs {
@@ -279,7 +279,6 @@ func (c *historyChecker) checkCheckpoints() {
 // monotonic clock, which wall clock corrections do not affect.
 const earlyTolerance = 100 * time.Millisecond
 
-// checkDueTimes verifies that no run starts before it is due.
 func (c *historyChecker) checkDueTimes() {
 	due := make(map[scheduler.RunID]int64)
 	for _, a := range c.h.Acks {

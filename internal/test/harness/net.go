@@ -21,7 +21,7 @@ type ProxyNetwork struct {
 
 type nodePair struct{ from, to string }
 
-// NewProxyNetwork starts the proxies. The caller must close it.
+// NewProxyNetwork starts proxies between the nodes. The caller must close the network.
 func NewProxyNetwork(ids ...string) (*ProxyNetwork, error) {
 	n := &ProxyNetwork{ids: ids, links: make(map[nodePair]*tcpProxy), blockers: make(map[nodePair]*trafficBlocker)}
 	for p := range n.pairs() {
@@ -201,8 +201,7 @@ type proxiedConn struct {
 	closed bool
 }
 
-// add registers c to be closed with the proxy. If that is already closed, add
-// closes c and returns false.
+// add makes c close when r does. If r is already closed, add closes c and returns false.
 func (r *proxiedConn) add(c net.Conn) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -256,7 +255,7 @@ func (p *tcpProxy) serve(conn net.Conn) {
 	back.Wait()
 }
 
-// wait blocks until g lets traffic pass, or returns false if the proxy closes.
+// wait blocks until g lets traffic pass. It returns false if r closes first.
 func (r *proxiedConn) wait(g *trafficBlocker) bool {
 	select {
 	case <-g.ready():
@@ -266,7 +265,6 @@ func (r *proxiedConn) wait(g *trafficBlocker) bool {
 	}
 }
 
-// copy forwards data until either side closes, pausing while g blocks traffic.
 func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
 	buf := make([]byte, 64<<10)
 	for {
@@ -287,8 +285,8 @@ func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
 	}
 }
 
-// FreeAddress returns an unused loopback address outside the ephemeral range,
-// reserved against other test processes until this one exits.
+// FreeAddress returns an unused loopback address outside the ephemeral port range.
+// No other test process gets the same address until the calling process exits.
 func FreeAddress() string {
 	for {
 		address := fmt.Sprintf("127.0.0.1:%d", 10_000+rand.IntN(20_000))
@@ -310,5 +308,6 @@ func FreeAddress() string {
 	}
 }
 
-// reservations keeps the UDP sockets from being garbage collected and closed.
+// reservations holds the UDP sockets with which [FreeAddress] reserves ports, so that
+// the garbage collector does not close them.
 var reservations sync.Map

@@ -42,8 +42,9 @@ type ProcessCluster struct {
 	processes map[string]*Process
 }
 
-// NewProcessCluster creates a cluster without starting it. onReport is called on one
-// goroutine per node.
+// NewProcessCluster creates a cluster without starting it. Each node runs the [Main]
+// function named role, with extra in its [NodeArgs]. onReport receives the nodes'
+// reports, on one goroutine per node; generation is unique to each process started.
 func NewProcessCluster(dir, role string, extra any, onReport func(id string, generation int, line []byte), ids ...string) (*ProcessCluster, error) {
 	raw, err := json.Marshal(extra)
 	if err != nil {
@@ -70,7 +71,7 @@ func (c *ProcessCluster) InsertProxies() error {
 	return err
 }
 
-// Use sets the binary for nodes started later; "" selects the current one.
+// Use sets the binary for nodes started later; "" selects this process's own binary.
 func (c *ProcessCluster) Use(program string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -14,7 +14,7 @@ import (
 	"syscall"
 )
 
-// roleVar holds a child process's role.
+// roleVar is the environment variable that selects a child's function in [Main].
 const roleVar = "ESCAPEMENT_HARNESS_ROLE"
 
 // A SubprocessMainFunc is the main function of a child process.
@@ -75,8 +75,8 @@ type Process struct {
 	err   error         // set before done is closed
 }
 
-// Spawn starts program, or the current binary if it is "", and calls onReport
-// sequentially for each reported line.
+// Spawn starts program, or the current binary if it is "". role selects the child's
+// function in [Main]. onReport is called sequentially for each line the child reports.
 func Spawn(program, role string, args any, onReport func(line []byte)) (*Process, error) {
 	line, err := json.Marshal(args)
 	if err != nil {

@@ -43,8 +43,8 @@ func Installed() bool {
 	return err == nil
 }
 
-// Start runs a server until the test ends and returns the URL of an empty prefix.
-// It skips the test in the short test loop or if SeaweedFS is not installed.
+// Start runs an S3 server until the test ends and returns the URL of an empty prefix.
+// It skips the test unless ESCAPEMENT_THOROUGH is set and SeaweedFS is installed.
 func Start(t *testing.T) (url string) {
 	t.Helper()
 	thorough.Only(t)
@@ -96,7 +96,6 @@ func Serve(ctx context.Context, dir string) (url string, stop func(), err error)
 	return fmt.Sprintf("s3://%s/test?endpoint=http://%s&region=%s", bucket, endpoint, region), stop, nil
 }
 
-// awaitWritable creates the bucket and waits until it accepts an object.
 func awaitWritable(ctx context.Context, endpoint string) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()

@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// admissionQueues are the queues of the [Options].Admission workload.
+// admissionQueues are the queues that [Options].Admission uses to test ordering, limits
+// on active runs, rate limits and circuit breakers.
 var admissionQueues = []struct {
 	name     string
 	settings scheduler.Queue

@@ -193,9 +193,9 @@ func checkResults(s *Trace) (b Violations) {
 	return b
 }
 
-// checkHandlers verifies that each attempt started only once, and under a committed
-// lease. It also verifies that a run succeeded only if its handler did. That rule
-// excludes locks, steps without a handler, and workflows completed by their steps.
+// checkHandlers verifies that each attempt started only once, under a committed lease,
+// and that a run succeeded only if its handler did. Runs that succeed without a handler
+// are exempt: distributed locks, non-task steps, and workflows completed by their steps.
 func checkHandlers(s *Trace) (b Violations) {
 	type attemptKey struct {
 		run   store.RunID

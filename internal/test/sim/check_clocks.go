@@ -9,9 +9,9 @@ import (
 // clockTolerance is the largest difference between clocks that count as agreeing.
 const clockTolerance = time.Second
 
-// checkTrueTime verifies that a wrong clock never starts a delayed run early or
-// prunes history early. A single-node cluster may start runs early if its wall
-// clock was wrong, because it has no other way to measure downtime.
+// checkTrueTime verifies that a wrong clock never starts a delayed run early or prunes
+// history early. Early starts are allowed on a single node with a wrong wall clock,
+// because such a node has no other way to measure its downtime.
 func checkTrueTime(s *Trace) (b Violations) {
 	asked := make(map[store.RunID]time.Time)
 	retried := make(map[store.RunID]bool)

@@ -2,11 +2,10 @@ package sim
 
 import "github.com/escapement-go/scheduler/store"
 
-// checkCrashes verifies that a run's crash count equals the number of leases it has
-// lost since its last checkpoint or new step.
-//
-// A lease lost while the worker is shutting down is not a crash. A lease lost while
-// the handler is waiting is a crash only for a single-attempt run without steps.
+// checkCrashes verifies that a run's crash count equals the number of leases it has lost
+// since it last saved a checkpoint or added a workflow step. A loss does not count if the
+// worker was shutting down. Nor does it count if the handler had released its concurrency
+// permit to wait, unless the run allows only one attempt and has no steps.
 func checkCrashes(s *Trace) (b Violations) {
 	stops := make(map[uint64]bool) // by session
 	waits := make(map[uint64]bool) // fences of waiting handlers

@@ -10,8 +10,8 @@ import (
 )
 
 // checkSteps verifies that a workflow step starts, or receives a signal, only after
-// its dependencies succeed. It also verifies that step names are unique, and that a
-// retry repeats a successful step only if a cleanup step invalidated its work.
+// its dependencies succeed, and that step names are unique. A retried workflow may
+// repeat a successful step only if a Finally step cleaned up the work it relied on.
 func checkSteps(s *Trace) (b Violations) {
 	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {
@@ -49,7 +49,7 @@ func checkSteps(s *Trace) (b Violations) {
 	return b
 }
 
-// rerunOnRetry reports whether retrying a workflow repeats a successful step.
+// rerunOnRetry reports whether retrying a workflow repeats the successful step r.
 func (m *workflowStepModel) rerunOnRetry(r *store.Run, cleanedUp map[store.RunID]bool) bool {
 	return cleanedUp[r.ID] || slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return cleanedUp[need] })
 }
@@ -112,8 +112,9 @@ func checkWorkflowOutcomes(s *Trace) (b Violations) {
 	return b
 }
 
-// checkCompensation verifies that Undo steps run only after a failure and Finally
-// steps always. Both run after all other steps, one at a time in reverse order.
+// checkCompensation verifies that Undo steps run only if their workflow does not
+// succeed, and that Finally steps run whatever its outcome. Both kinds must run after
+// all other steps, one at a time, last added first.
 func checkCompensation(s *Trace) (b Violations) {
 	ran := make(map[store.RunID]bool)
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {

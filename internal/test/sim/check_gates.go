@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A BlockedRunReport records which limit, according to Explain, blocked a due run after
-// faults ended.
+// A BlockedRunReport records the limit that Explain gave as the reason why a due run
+// had not started. Reports are collected only after fault injection ends.
 type BlockedRunReport struct {
 	Run   store.RunID
 	Gate  string
@@ -15,8 +15,8 @@ type BlockedRunReport struct {
 	At    time.Time
 }
 
-// checkGates verifies that when Explain reported a run as blocked by a limit, that
-// limit really was reached. The log may show this up to maxStartDelay later,
+// checkGates verifies that each limit that Explain reported as blocking a run really
+// was reached. The Raft log may confirm this up to maxStartDelay after the report,
 // because Explain also sees the leader's uncommitted decisions.
 func checkGates(s *Trace) (b Violations) {
 	w := &concurrencyUsageModel{set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
@@ -51,7 +51,6 @@ func checkGates(s *Trace) (b Violations) {
 	return b
 }
 
-// concurrencyUsageModel tracks the usage of queue, tenant and concurrency key limits.
 type concurrencyUsageModel struct {
 	set   queueAndTenantSettings
 	busy  map[string]int // running or resuming runs

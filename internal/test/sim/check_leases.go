@@ -8,8 +8,8 @@ type heldLease struct {
 	session, fence uint64
 }
 
-// checkLeases verifies that a run has at most one lease, that fencing tokens
-// increase, that only a matching command ends a lease, and that a run finishes once.
+// checkLeases verifies that a run has at most one lease at a time and finishes once,
+// that fencing tokens increase, and that no lease ends without a command that ends it.
 func checkLeases(s *Trace) (b Violations) {
 	m := leaseModel{leases: make(map[store.RunID]heldLease), states: make(map[store.RunID]store.RunState), out: &b}
 	for i := range s.Applied {
@@ -153,18 +153,17 @@ func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	return false
 }
 
-// replaces reports whether e cancels a run of the schedule.
 func replaces(e *store.Event, schedule string) bool {
 	return e.Run.State == store.Canceled && e.Run.More != nil && e.Run.More.Schedule == schedule
 }
 
-// retriedByTick reports whether a tick brought a run's next attempt forward.
+// retriedByTick reports whether e shows tick t making a pending retry due sooner.
 func retriedByTick(e *store.Event, t *store.TickCommand) bool {
 	return e.Kind == store.EventRescheduled && e.Fence == 0 && t.Nominal != 0 && e.Run.More != nil && e.Run.More.Schedule == t.Schedule
 }
 
-// checkUniques verifies that a unique key has one holder while its run is live or
-// its UniqueFor period lasts.
+// checkUniques verifies that no run takes a unique key while the key's previous run
+// is unfinished or still within its UniqueFor period.
 func checkUniques(s *Trace) (b Violations) {
 	type uniqueKeyHolder struct {
 		by    store.RunID

@@ -44,7 +44,7 @@ type linearizabilityInput struct {
 	end runStatus // opEnd
 }
 
-// opEnd is a completion by a worker or the leader.
+// opEnd is the modeled operation in which a worker or the leader finishes a run.
 const opEnd ClientCallKind = "end"
 
 type linearizabilityOutput struct {
@@ -93,8 +93,8 @@ func enqueuedByClient(ops []porcupine.Operation) bool {
 	return false
 }
 
-// addEnds adds the log's run completions to the linearizability history. Each takes
-// effect at some time after it was written.
+// addEnds adds an opEnd operation to histories for each run completion in the Raft log.
+// The operation may take effect at any time after its log entry was written.
 func (s *Trace) addEnds(histories map[store.RunID][]porcupine.Operation) {
 	for i := range s.Applied {
 		a := &s.Applied[i]

@@ -35,7 +35,6 @@ func (s *Trace) overlaps(b *Violations) *overlapPolicyModel {
 	return m
 }
 
-// scheduleModel tracks a schedule's runs, to check its overlap policy.
 type scheduleModel struct {
 	gone     bool // deleted; its live runs carry over if it is recreated
 	policy   store.Overlap
@@ -199,8 +198,8 @@ func checkPauses(s *Trace) (b Violations) {
 	return b
 }
 
-// checkCalendars verifies that excluded ticks do not run, unless they were decided
-// before the calendar was set.
+// checkCalendars verifies that ticks excluded by a calendar do not run. Ticks due just
+// after the calendar was set are exempt, because the leader decides ticks in advance.
 func checkCalendars(s *Trace) (b Violations) {
 	type calendarExclusionVersion struct {
 		spans []store.Exclusion

@@ -9,8 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkQueues verifies the concurrency limits and pauses of queues, tenants and
-// keys, and that resuming runs go before new ones.
+// checkQueues verifies that queue, tenant and key concurrency limits hold, and that
+// paused queues and tenants start no runs. It also verifies that a run waiting to regain
+// its concurrency permit resumes before its queue starts a new run.
 func checkQueues(s *Trace) (b Violations) {
 	queues := make(queueAndTenantSettings)
 	counts := make(map[store.RunID]bool)
@@ -82,7 +83,7 @@ func couldResume(wants map[store.RunID]*store.Run, queues queueAndTenantSettings
 }
 
 // checkRates verifies rate limits over a sliding window, across leader changes.
-// Interrupted and unstarted attempts are refunded.
+// Interrupted and unstarted attempts do not count toward the limit.
 func checkRates(s *Trace) (b Violations) {
 	queues := make(queueAndTenantSettings)
 	starts, returned := make(map[string][]int64), make(map[string][]int64) // ns elapsed, by queue and by key

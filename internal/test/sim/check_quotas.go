@@ -90,8 +90,8 @@ func checkCalls(s *Trace) (b Violations) {
 	return b
 }
 
-// checkBreakers verifies that a tripped circuit breaker starts at most one run per
-// cooldown period.
+// checkBreakers verifies that a queue whose circuit breaker has tripped starts at most
+// one run per cooldown period.
 func checkBreakers(s *Trace) (b Violations) {
 	shut := make(map[string]store.Shut)
 	for i := range s.Applied {

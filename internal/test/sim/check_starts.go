@@ -67,7 +67,7 @@ func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *st
 	}
 }
 
-// rateLimitKey identifies a schedule's run starts that share a rate limit.
+// A rateLimitKey groups the starts of a schedule's runs that share one rate limit.
 type rateLimitKey struct {
 	schedule string
 	kind     store.WaitKind
@@ -224,9 +224,9 @@ func definition(sc *store.Schedule) []byte {
 	return text
 }
 
-// checkTimeouts verifies default run timeouts. A run created by a schedule must
-// have a one-hour timeout, and other runs must have none. A manually triggered run
-// may have 24 hours instead, which happens if the same log entry created its schedule.
+// checkTimeouts verifies default run timeouts: one hour for a schedule's runs, and none
+// for other runs. A manually triggered run may have 24 hours instead, which happens if
+// one log entry creates both the schedule and the run.
 func checkTimeouts(s *Trace) (b Violations) {
 	for i := range s.Applied {
 		a := &s.Applied[i]
@@ -251,10 +251,10 @@ func checkTimeouts(s *Trace) (b Violations) {
 	return b
 }
 
-// cancelTimeout is how soon a canceled handler must return in the stable phase.
+// cancelTimeout is how soon a canceled handler must return once faults have ended.
 const cancelTimeout = time.Second
 
-// checkCancels verifies that cancellation and replacement reach the handler.
+// checkCancels verifies that the handler of a canceled or replaced run returns in time.
 func checkCancels(s *Trace) (b Violations) {
 	type attemptKey struct {
 		run   store.RunID

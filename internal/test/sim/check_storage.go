@@ -73,10 +73,10 @@ func checkStorage(s *Trace) (b Violations) {
 	return b
 }
 
-// withLateSteps returns a copy of finals, the expected records of finished runs,
-// adjusted for cleanup steps that canceled handlers added afterward. Adding such
-// steps emits no event. The workflow state is therefore taken from the stored
-// record in st, provided that its step count matches lateSteps.
+// withLateSteps returns a copy of finals, the expected records of finished runs, with
+// the cleanup steps that a canceled handler added after its run finished. No event
+// records such steps, so they are copied from the run stored in st, but only if that
+// run has the step count given in lateSteps.
 func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st StoredHistory) map[store.RunID]*store.Run {
 	finals = maps.Clone(finals)
 	for id, final := range finals {

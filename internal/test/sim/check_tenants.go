@@ -55,8 +55,7 @@ type tenantUsage struct {
 	consumed float64               // slot seconds divided by weight
 }
 
-// A tenantContentionPeriod is a period within one leader term in which
-// two tenants are both backlogged.
+// A tenantContentionPeriod is a span of one leader term when two tenants have backlogs.
 type tenantContentionPeriod struct {
 	since   int64   // ns elapsed
 	began   float64 // difference in consumption at the start
@@ -65,8 +64,8 @@ type tenantContentionPeriod struct {
 	longest int64 // longest attempt, ns
 }
 
-// checkShares verifies that backlogged tenants get slot time in proportion to their
-// weights.
+// checkShares verifies that tenants with backlogs occupy worker slots for times
+// proportional to their weights.
 func checkShares(s *Trace) (b Violations) {
 	set, tenants, contending := make(queueAndTenantSettings), make(map[string]*tenantUsage), make(map[[2]string]*tenantContentionPeriod)
 	var now int64
@@ -141,7 +140,7 @@ func (b queueAndTenantSettings) concerns(tenant, other string) bool {
 	return tenant == other || tenant == store.AnyTenant || tenant == b[store.TenantQueue(other)].Like
 }
 
-// mayRun reports whether a tenant's runs are limited only by worker capacity.
+// mayRun reports whether a tenant has due runs that only worker capacity can delay.
 func (b queueAndTenantSettings) mayRun(tenant string, u *tenantUsage) bool {
 	q := b.of(store.TenantQueue(tenant))
 	return len(u.ready) > 0 && q.Limit == 0 && q.Rate.N == 0 && !q.Paused
@@ -163,8 +162,9 @@ func (u *tenantUsage) follow(r *store.Run, now int64, set queueAndTenantSettings
 	}
 }
 
-// checkPreempted verifies that only preemptible runs are preempted, after at least
-// ten seconds, at most three times per checkpoint, and without using up an attempt.
+// checkPreempted verifies that only preemptible runs are preempted, and only after
+// running for ten seconds. A run may be preempted at most three times between
+// checkpoints, and preemption must not count as a failed attempt.
 func checkPreempted(s *Trace) (b Violations) {
 	asked := make(map[uint64]bool) // fences
 	for i := range s.HandlerEvents {

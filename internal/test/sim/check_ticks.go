@@ -258,8 +258,8 @@ func (l *tickHistory) rows() []tickRecord {
 
 func mod(a, b int64) int64 { return ((a % b) + b) % b }
 
-// An ExpectedStartWindow is the interval in which a tick's run must start. The method comes
-// from the tests of the Chronos scheduler.
+// An ExpectedStartWindow is the interval in which a tick's run must start. Checking
+// starts against such windows is a technique from tests of the Chronos scheduler.
 type ExpectedStartWindow struct {
 	Nominal      int64
 	From, Before time.Time
@@ -271,8 +271,9 @@ type RunStart struct {
 	At  time.Time
 }
 
-// Match assigns each window a distinct start, earliest deadline first, which finds
-// a complete matching if one exists. It returns the unmatched windows and starts.
+// Match pairs each window in targets with a distinct start inside it, and returns the
+// unpaired windows and starts. It goes by earliest deadline, which pairs every window
+// whenever that is possible.
 func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedStartWindow, extra []RunStart) {
 	targets = slices.Clone(targets)
 	slices.SortFunc(targets, func(a, b ExpectedStartWindow) int { return a.Before.Compare(b.Before) })
@@ -290,8 +291,8 @@ func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedS
 }
 
 // checkWindows verifies that each tick starts a run on time, for schedules that are
-// never paused. A tick that is due during fault injection must start after the
-// faults end, unless the tick history records why it did not run.
+// never paused. A tick due during fault injection may start its run as late as shortly
+// after the faults end, or not at all if the tick history records why.
 func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
 	for i := range s.HandlerEvents {
@@ -336,8 +337,7 @@ func (s *Trace) dueBeforeStable(id store.RunID) bool {
 	return s.last[id].More.Nominal < s.Stable.UnixNano()
 }
 
-// tickWindows returns the intervals, in unskewed time, in which a schedule's runs
-// must start.
+// tickWindows returns the intervals of true time in which a schedule's runs must start.
 func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (targets []ExpectedStartWindow) {
 	base, ahead := s.tickPhase(l, p)
 	early := make(map[int64]bool) // ticks decided before the stable phase

@@ -71,7 +71,8 @@ func (c *Clock) Settings() []ClockOffsetAndDrift {
 	return append([]ClockOffsetAndDrift(nil), c.set...)
 }
 
-// Ahead returns a clock's maximum offset between from and to.
+// Ahead returns the furthest that a clock was ahead of true time between from and to,
+// given its [Clock.Settings]. The result is negative if the clock was always behind.
 func Ahead(set []ClockOffsetAndDrift, from, to time.Time) time.Duration {
 	var maximum time.Duration
 	first := true

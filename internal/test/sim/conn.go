@@ -29,7 +29,7 @@ type packet struct {
 // window is the number of unread bytes at which writes block.
 const window = 1 << 20
 
-// retransmit is the maximum extra delay after a partition heals.
+// retransmit is the maximum extra delay of a held packet after a partition heals.
 const retransmit = 200 * time.Millisecond
 
 func newOneWayPipe(n *Network, l networkLink) *oneWayPipe {
@@ -60,7 +60,7 @@ func (f *oneWayPipe) pushLocked(c packet) {
 	f.fireLocked()
 }
 
-// timeLocked assigns a packet's arrival time, preserving order.
+// timeLocked sets c's arrival time to the link's delay plus more, keeping packet order.
 func (f *oneWayPipe) timeLocked(c *packet, more time.Duration) {
 	at := time.Now().Add(f.net.delayLocked(f.link) + more)
 	if at.Before(f.last) {
@@ -69,7 +69,7 @@ func (f *oneWayPipe) timeLocked(c *packet, more time.Duration) {
 	c.at, f.last = at, at
 }
 
-// rerouteLocked holds in-flight packets if cut is set, and releases them otherwise.
+// rerouteLocked holds in-flight packets if the link is cut, and otherwise releases them.
 func (f *oneWayPipe) rerouteLocked(cut bool) {
 	now := time.Now()
 	more := time.Duration(f.net.rng.Int64N(int64(retransmit)))
@@ -137,9 +137,8 @@ func (c *conn) Read(b []byte) (int, error) {
 	}
 }
 
-// readLocked reads into b without blocking. If no data has arrived, it returns done
-// = false. The caller should then retry when the connection's state changes or at
-// the returned time, if that is nonzero.
+// readLocked reads into b without blocking. If done is false, no data has arrived:
+// retry when the connection's state changes, or at until if that is nonzero.
 func (c *conn) readLocked(b []byte) (got int, until time.Time, done bool, err error) {
 	if c.err != nil {
 		return 0, until, true, c.err
@@ -245,7 +244,7 @@ func (c *conn) severLocked(p LinkConfig) {
 	})
 }
 
-// await blocks until changed is closed or the deadline until, if nonzero, passes.
+// await blocks until changed is closed or the deadline passes. Zero means no deadline.
 func await(changed <-chan struct{}, until time.Time) {
 	if until.IsZero() {
 		<-changed

@@ -120,7 +120,6 @@ func (c *workloadClient) setBlackout(ctx context.Context) {
 	}
 }
 
-// trigger runs a schedule manually.
 func (c *workloadClient) trigger(ctx context.Context) {
 	id := c.oneOf(skipping, queued, replaced, pausable, backfilled, editedInterval, editedOverlap)
 	var run scheduler.RunID

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// OpDebounce is an enqueue with a debounce key. Runs holds the run that it returned.
+// OpDebounce is an enqueue with a debounce key. [ClientCall].Runs holds the result.
 const OpDebounce ClientCallKind = "debounce"
 
 // debounceLoad enqueues bursts of debounced runs until ctx is done. All processes
@@ -45,7 +45,6 @@ func (c *workloadClient) debounce(ctx context.Context, key string) {
 	}
 }
 
-// A debouncedRun holds the inputs and timing expected of a debounced run.
 type debouncedRun struct {
 	inputs     []string // in log order
 	since, due int64    // ns elapsed: the first call, and the earliest start

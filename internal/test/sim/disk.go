@@ -107,7 +107,7 @@ func (d *Disk) Hang(hang bool) {
 	}
 }
 
-// stuck returns how long a log write has been in progress.
+// stuck returns how long the current Raft log write has taken, or 0 if there is none.
 func (d *Disk) stuck() time.Duration {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -117,8 +117,8 @@ func (d *Disk) stuck() time.Duration {
 	return time.Since(d.writing)
 }
 
-// OnAppend calls f after each append is durable and before it returns. Crashing the
-// disk in f leaves an unacknowledged entry.
+// OnAppend sets f to be called once an append is durable, before the append returns.
+// Crashing the disk in f leaves an entry that is stored but not acknowledged.
 func (d *Disk) OnAppend(f func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -162,7 +162,7 @@ func (d *Disk) TornWrites() int {
 	return d.tornWrites
 }
 
-// settleLocked persists a random prefix of the pending writes.
+// settleLocked simulates a crash: only a random prefix of the pending writes persists.
 func (d *Disk) settleLocked() {
 	for _, op := range d.pending {
 		if d.rng.IntN(2) == 0 {
@@ -299,7 +299,8 @@ func (l *diskLog) write(op writeOp) error {
 	return nil
 }
 
-// wait simulates sync latency and hangs.
+// wait sleeps for the sync latency, and for as long as the disk hangs. It fails if
+// the disk has crashed since the caller's handle was mounted (at generation).
 func (d *Disk) wait(generation int) error {
 	d.mu.Lock()
 	took := d.sync
@@ -469,7 +470,7 @@ func (m *durableLogState) remove(lo, hi uint64) {
 	m.first = hi + 1
 }
 
-// The types of entries that change the state.
+// The types of Raft log entries that change the replicated state.
 const (
 	logCommand       = raft.LogCommand
 	logConfiguration = raft.LogConfiguration

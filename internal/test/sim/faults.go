@@ -184,8 +184,8 @@ func (w *simulation) canFail(n *node) bool {
 	return !w.impaired(n) && (len(w.nodes) == 1 || (impaired+1)*2 < len(w.nodes))
 }
 
-// inject starts a fault on n. undo ends the fault, and impaired reports whether n
-// is unavailable for a quorum until then.
+// inject starts a fault on n and returns a function that ends it. impaired reports
+// whether the fault keeps n from counting toward a quorum.
 func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	revive := func() { w.start(ctx, n) }
 	switch b.fault {
@@ -227,7 +227,8 @@ func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo fu
 	}
 }
 
-// injectSkew temporarily skews the clock of the likely next leader.
+// injectSkew temporarily skews a clock: for SkewAtElection, that of the likely next
+// leader; for SkewAtBoot, that of n, which it crashes and undo restarts.
 func (w *simulation) injectSkew(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	if b.fault == SkewAtElection {
 		next := w.nodes[len(w.nodes)-1] // usually wins the election
@@ -280,7 +281,7 @@ func (w *simulation) injectOutage(ctx context.Context, n *node, b faultEvent) (u
 	}, impaired
 }
 
-// retryStart restarts a node whose Start failed.
+// retryStart restarts n if its scheduler failed to start.
 func (w *simulation) retryStart(ctx context.Context, n *node) {
 	if l := n.live; l != nil {
 		select {

@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Limits for finishing the remaining runs and for shutting down an idle node.
+// Timeouts for finishing the remaining runs and for shutting down an idle node.
 const (
 	drainTimeout    = 10 * time.Minute // a queue may serialize 30-second runs
 	shutdownTimeout = 5 * time.Second
@@ -124,7 +124,8 @@ func (w *simulation) resumeAll(ctx context.Context, l *nodeProcess) {
 
 var liveStates = []scheduler.RunState{scheduler.Scheduled, scheduler.Ready, scheduler.Assigned, scheduler.Running, scheduler.Blocked}
 
-// cancelFarFuture cancels wall clock runs that were enqueued while a clock was far ahead.
+// cancelFarFuture cancels runs that are due too late for the simulation to wait for
+// them. They were enqueued while a node's clock was far ahead.
 func (w *simulation) cancelFarFuture(ctx context.Context, l *nodeProcess) {
 	c := &workloadClient{proc: l}
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Assigned}}) {
@@ -153,7 +154,6 @@ func (w *simulation) awaitConvergence(ctx context.Context) (index uint64) {
 	return index
 }
 
-// collect builds the simulation's History from recorded events and the disks.
 func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 	h := &History{
 		Calls: w.rec.calls, HandlerEvents: w.rec.handlerEvents, Samples: w.rec.samples, Health: w.rec.health, GateReports: w.rec.gateReports, Plans: plans(), Stable: stable, End: end,
@@ -215,7 +215,7 @@ func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log
 	return e, found
 }
 
-// stores reads the disk's finished runs and ticks.
+// stores reads the finished runs and the schedule ticks stored on the disk.
 func (d *Disk) stores() (StoredHistory, error) {
 	st := StoredHistory{Runs: make(map[store.RunID]*store.Run)}
 	img, err := d.state.Image()

@@ -14,7 +14,8 @@ import (
 
 const viewsPerNode = 5
 
-// openHistoricalViews samples random past states on each node and restores some of them.
+// openHistoricalViews reads each node's state as of random past times and records
+// the digests. It also tests a point-in-time restore to some of those times.
 func (w *simulation) openHistoricalViews(ctx context.Context) {
 	if w.o.Backups == "" {
 		return
@@ -132,8 +133,8 @@ func runsOf(ctx context.Context, s *scheduler.Scheduler) map[scheduler.RunID]sch
 	return all
 }
 
-// checkHistoricalViews verifies that each point-in-time read ends at the last log
-// entry before the requested time. checkDigests verifies its contents.
+// checkHistoricalViews verifies that each point-in-time read reflects exactly the
+// log entries up to the requested time. checkDigests verifies the state that was read.
 func checkHistoricalViews(s *Trace) (b Violations) {
 	for _, v := range s.Samples {
 		if v.AsOf.IsZero() {

@@ -173,7 +173,8 @@ type StoredHistory struct {
 	Ticks   []store.Tick
 }
 
-// An ExpectedTicks describes when the checkers expect a schedule with a fixed trigger to fire.
+// ExpectedTicks describes when a schedule should fire. It is used for schedules whose
+// trigger never changes during the simulation.
 type ExpectedTicks struct {
 	Every  time.Duration // period
 	Wall   bool          // aligned to the wall clock rather than elapsed time

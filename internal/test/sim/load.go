@@ -29,8 +29,8 @@ func (l *nodeProcess) handle(ctx context.Context, w RunInput) (RunOutput, error)
 	return RunOutput{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
-// attempt records a handler's start and exit. A workflow handler may exit without
-// returning.
+// attempt calls do, a handler's body, and records its start and exit. If do exits
+// without returning, as a workflow handler may, the exit is recorded as a suspension.
 func (l *nodeProcess) attempt(ctx context.Context, do func() error) (err error) {
 	x := scheduler.Current(ctx)
 	f := HandlerEvent{Kind: Began, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()}
@@ -87,7 +87,7 @@ func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w RunInp
 	return nil
 }
 
-// wait enqueues a child run with x's queue and concurrency key, and awaits it.
+// wait enqueues and awaits a child run that has the same concurrency key as x.
 func (l *nodeProcess) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
@@ -106,7 +106,6 @@ func pause(ctx context.Context, d time.Duration) error {
 	return nil
 }
 
-// clients is the number of general-purpose clients per process.
 const clients = 4
 
 // load starts the process's clients, which run until ctx is done.
@@ -170,7 +169,8 @@ func (c *workloadClient) lock(ctx context.Context) {
 	c.proc.record(f)
 }
 
-// flood enqueues more short runs than a node has slots, some of them Critical.
+// flood enqueues more short runs than a node can execute at once, some of them with
+// Critical priority.
 func (c *workloadClient) flood(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
@@ -238,7 +238,6 @@ func (c *workloadClient) call(ctx context.Context) {
 // contextGrace is how long a call may outlive its context.
 const contextGrace = time.Second
 
-// checkDeadline records a violation if a call returned well after its deadline.
 func (c *workloadClient) checkDeadline(deadline time.Time) {
 	if late := time.Since(deadline); late > contextGrace && !c.proc.dead.Load() {
 		c.proc.sim.rec.failf(c.proc.node.id, "call returned %v after its deadline", late)
@@ -287,7 +286,6 @@ func (c *workloadClient) parent(ctx context.Context) {
 	c.submit(ctx, call, []scheduler.Call{job.With(call.Work, inNarrow(c.key())...)})
 }
 
-// key returns a random concurrency key, which is empty one time in four.
 func (c *workloadClient) key() string { return c.oneOf("", "a", "b", "c") }
 
 func inNarrow(key string) []scheduler.RunOption {
@@ -367,7 +365,6 @@ func (c *workloadClient) repeat(ctx context.Context) {
 	})
 }
 
-// newRunID generates an ID from the client's seeded source.
 func (c *workloadClient) newRunID() scheduler.RunID {
 	var entropy [10]byte
 	binary.BigEndian.PutUint64(entropy[:], c.rng.Uint64())
@@ -474,10 +471,9 @@ func classify(op ClientCallKind, err error) (a CallOutcome, expected bool) {
 	}
 }
 
-// recentRuns is how many runs clients choose from.
+// recentRuns is how many recent run IDs are remembered as targets for random API calls.
 const recentRuns = 100
 
-// remember appends ids to list, retaining only the newest recentRuns.
 func (w *simulation) remember(list *[]scheduler.RunID, ids ...scheduler.RunID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -40,8 +40,8 @@ func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b fault
 	return func() { w.start(ctx, n) }, true
 }
 
-// remove removes n from the cluster by calling RemoveNode on another node. Errors
-// are only logged.
+// remove removes n from the cluster by calling RemoveNode on the node by, which may
+// be n itself. Errors are only logged.
 func (w *simulation) remove(ctx context.Context, by, n *node) {
 	var l *nodeProcess
 	if by != nil {
@@ -83,7 +83,8 @@ func (w *simulation) votes(n *node) bool {
 	})
 }
 
-// checkSessions verifies that no lease goes to a session ended by a restart or removal.
+// checkSessions verifies that no run is leased to a worker session after that
+// session's node has restarted or was removed from the cluster.
 func checkSessions(s *Trace) (b Violations) {
 	open := make(map[uint64]string) // node by session
 	end := func(node string) {

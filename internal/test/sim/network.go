@@ -44,7 +44,7 @@ type LinkConfig struct {
 	Late   time.Duration
 }
 
-// NewNetwork returns a network whose links default to the fallback configuration.
+// NewNetwork returns a network whose links use fallback until configured otherwise.
 func NewNetwork(seed uint64, fallback LinkConfig) *Network {
 	return &Network{
 		rng: rand.New(rand.NewPCG(seed, 0x6e6574)), defaultPath: fallback,
@@ -117,7 +117,7 @@ func (n *Network) SetName(name, addr string) {
 	n.names[name] = addr
 }
 
-// Severed returns the number of connections reset because of LinkConfig.Severs.
+// Severed returns how many connections were randomly reset; see [LinkConfig].Severs.
 func (n *Network) Severed() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -238,8 +238,8 @@ func (h *Host) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	}
 }
 
-// connect starts a connection attempt. It returns the handshake delay or, if the
-// target is unreachable, a channel to wait on.
+// connect starts a connection attempt and returns the handshake delay. If the target
+// is unreachable, it instead returns a channel that signals when to retry.
 func (h *Host) connect(addr string) (wait <-chan struct{}, delay time.Duration, err error) {
 	n := h.net
 	n.mu.Lock()
@@ -332,7 +332,6 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// closeLocked closes the listener and resets connections that were not accepted yet.
 func (l *listener) closeLocked() {
 	if l.over {
 		return

@@ -8,15 +8,15 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Tenants of the [Options].Overload workload. gold inherits a weight of 4 from tier
-// and its other limits from AnyTenant.
+// Tenants of the [Options].Overload workload. Tenant "gold" inherits its weight of 4
+// from tenant "tier", and its other settings from scheduler.AnyTenant.
 const (
 	gold   = "gold"
 	silver = "silver"
 	tier   = "tier"
 )
 
-// overloadSlots is each node's concurrency under this workload.
+// overloadSlots is how many runs a node executes at once in the overload workload.
 const overloadSlots = 8
 
 // Tenant bronze has changing limits, and tenant iron has long preemptible runs.
@@ -97,7 +97,8 @@ func (c *workloadClient) changeTenantSchedule(ctx context.Context) {
 	})
 }
 
-// runLong sleeps for w.For in 5 s steps, saving a checkpoint before each if w.N is odd.
+// runLong sleeps for w.For, 5 s at a time. If w.N is odd, it saves a checkpoint
+// before each sleep.
 func runLong(ctx context.Context, x *scheduler.Execution, w RunInput) error {
 	const part = 5 * time.Second
 	var done time.Duration

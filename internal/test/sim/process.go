@@ -47,7 +47,8 @@ func (n *node) setLive(l *nodeProcess) {
 	n.live = l
 }
 
-// start launches a process without waiting for Start, which blocks without a quorum.
+// start launches a process for n. It does not wait for the scheduler to start, since
+// that blocks until there is a quorum.
 func (w *simulation) start(ctx context.Context, n *node) {
 	l := &nodeProcess{sim: w, node: n, ended: make(chan struct{})}
 	l.ctx, l.kill = context.WithCancel(ctx)
@@ -96,7 +97,8 @@ func (w *simulation) start(ctx context.Context, n *node) {
 	w.zombies.Go(l.begin)
 }
 
-// begin starts the scheduler and its clients. Disk errors are expected; see retryStart.
+// begin starts the scheduler and its clients. A disk error during startup is not a
+// violation: retryStart restarts the node once the disk works again.
 func (l *nodeProcess) begin() {
 	defer close(l.ended)
 	err := l.s.Start(l.ctx)
@@ -148,7 +150,6 @@ func (l *nodeProcess) sample() {
 	}
 }
 
-// sampleHealth records the node's health if its disk is stalled.
 func (l *nodeProcess) sampleHealth() {
 	stuck := l.node.disk.stuck()
 	if stuck < time.Second {
@@ -207,8 +208,8 @@ func (w *simulation) stopClients(l *nodeProcess) {
 	<-gone
 }
 
-// shutdown stops a process gracefully and returns the duration and error. A process
-// stuck in Start is killed.
+// shutdown stops n's process gracefully and returns how long that took. A process
+// that is still starting after the timeout is killed instead.
 func (w *simulation) shutdown(n *node, within time.Duration) (time.Duration, error) {
 	l := n.live
 	if l == nil {

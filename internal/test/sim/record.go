@@ -91,7 +91,7 @@ func (r *historyRecorder) gateReport(c BlockedRunReport) {
 	r.gateReports = append(r.gateReports, c)
 }
 
-// timelineLines is how many lines a failure prints.
+// timelineLines limits the event timeline that a failed simulation prints.
 const timelineLines = 400
 
 func (r *historyRecorder) timeline() string {

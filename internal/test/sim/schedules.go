@@ -6,8 +6,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Queues of the workload. Each restart declares a different limit for narrow, up to
-// narrowLimit.
+// Queues of the workload. The concurrency limit of queue "narrow" changes with each
+// node restart, and is at most narrowLimit.
 const (
 	narrow       = "narrow"
 	narrowLimit  = 4
@@ -16,7 +16,7 @@ const (
 	wide         = "wide" // its limit often exceeds the cluster's slots
 )
 
-// slots is each node's concurrency.
+// slots is how many runs a node executes at once.
 const slots = 64
 
 // gpu is a scarce worker resource that one run in eight uses.
@@ -28,8 +28,8 @@ const (
 // acme is the default workload's only named tenant.
 const acme = "acme"
 
-// Schedules of the workload. Clients update, delete and recreate the edited ones;
-// each of the others exercises one policy.
+// Schedule IDs of the workload. Clients update, delete and recreate the schedules
+// named "edited ...". Each of the others exercises one scheduling policy.
 const (
 	pausable       = "pausable"
 	skipping       = "skip"
@@ -46,7 +46,7 @@ const (
 
 const holidays = "holidays"
 
-// Overlap and catch-up limits.
+// Settings of the schedules that queue overlapping ticks or catch up on missed ones.
 const (
 	queueMax    = 3
 	catchUpMax  = 4

@@ -116,7 +116,7 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-// watchdog is the base of a simulation's real-time limit, which grows with its length.
+// watchdog is the minimum real-time timeout of a simulation. Longer ones get more.
 const watchdog = 9 * time.Minute
 
 // A Report summarizes a simulation.

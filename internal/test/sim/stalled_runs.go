@@ -10,11 +10,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxStartDelay is how long an unblocked run may wait in the stable phase.
+// maxStartDelay is how long a due, unblocked run may take to start once the cluster
+// has recovered from all faults.
 const maxStartDelay = 50 * time.Millisecond
 
 // watchStalledRuns reports due runs that do not start although nothing blocks them.
-// For blocked runs, it records the reason for checkGates.
+// For a blocked run, it records the reason that Explain gives, for later verification.
 func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration) {
 	end := time.Now().Add(stable)
 	for time.Now().Before(end) && clock.Sleep(ctx, min(time.Second, time.Until(end))) {

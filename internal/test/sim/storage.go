@@ -16,8 +16,8 @@ type Storage struct {
 	seen func(index, digest uint64, installed bool) // see OpenStorage
 }
 
-// OpenStorage opens the state store. If seen is not nil, it receives the stored
-// index and digest after each commit or restore.
+// OpenStorage opens the state store. If seen is not nil, it receives the stored index
+// and digest after each commit (installed is false) or snapshot restore (true).
 func (m DiskHandle) OpenStorage(seen func(index, digest uint64, installed bool)) *Storage {
 	return &Storage{Store: m.disk.state, DiskHandle: m, seen: seen}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Flow workflow waits for its steps, while a Graph workflow declares them and returns.
+// Tasks and the signal that the generated workflows use.
 var (
 	graph      = scheduler.NewTask[RunInput, RunOutput]("graph")
 	relay      = scheduler.NewTask[RunOutput, RunOutput]("relay", scheduler.Retry(scheduler.Backoff{Initial: 100 * time.Millisecond}))
@@ -30,8 +30,8 @@ type WorkflowStepSpec struct {
 	Work     RunInput
 }
 
-// StepPlans derives a workflow's steps from w.N, so replays declare the same steps
-// and checkers need not trust the log.
+// StepPlans generates a workflow's steps with w.N as the seed. Replays thus declare
+// the same steps, and checkers can compute them without relying on the Raft log.
 func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 	rng := rand.New(rand.NewPCG(uint64(w.N), 0x666c6f77))
 	kinds := []HandlerBehavior{Plain, Plain, Plain, Slow, Slow, Flaky, Snooze, Checkpointed, IgnoresCancel, AlwaysFails}
@@ -139,7 +139,8 @@ func (l *nodeProcess) relay(ctx context.Context, in RunOutput) (RunOutput, error
 	return in, l.attempt(ctx, func() error { return nil })
 }
 
-// flow is the handler of Flow workflows. Half of them also wait for signals and sleep.
+// flow is the handler of the workflows that wait for their steps. Half of them also
+// wait for signals and sleep.
 func (l *nodeProcess) flow(ctx context.Context, w RunInput) error {
 	now, stages := declareSteps(ctx, w)
 	if w.N%2 == 0 {

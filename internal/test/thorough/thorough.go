@@ -30,7 +30,7 @@ func Rounds(t TestingT, few, many int) int {
 // All reports whether randomized tests should run their full number of rounds.
 func All() bool { return os.Getenv(where) == "1" || Whole() }
 
-// Whole reports whether tests should be exhaustive.
+// Whole reports whether tests should be exhaustive (ESCAPEMENT_THOROUGH=whole).
 func Whole() bool { return os.Getenv(where) == "whole" }
 
 // Short reports whether slow tests should be skipped.

@@ -67,7 +67,6 @@ func reserveStock(ctx context.Context, db *sql.DB, o Order) (string, error) {
 	})
 }
 
-// ship returns the handler of Ship, which sends its result to shipped.
 func ship(db *sql.DB, shipped chan<- string) func(context.Context, Order) (string, error) {
 	return func(ctx context.Context, o Order) (string, error) {
 		text, err := reserveStock(ctx, db, o)
@@ -117,7 +116,7 @@ func run(ctx context.Context, dir string, once bool) error {
 	return s.Shutdown(shutdownCtx)
 }
 
-// placeOrders places orders. Every second payment fails and is rolled back.
+// placeOrders places orders in a loop. Every other payment fails and is rolled back.
 func placeOrders(ctx context.Context, db *sql.DB, shipped <-chan string, once bool) {
 	for pays := true; ctx.Err() == nil; pays = !pays {
 		if _, err := buy(ctx, db, "lamp", pays); err != nil {

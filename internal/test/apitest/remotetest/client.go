@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// NewClient returns a remote client of s that is closed when the test ends.
-// loseResponse makes its next request fail after taking effect.
+// NewClient returns a remote client of s, and closes it when the test ends. Calling
+// loseResponse makes the client's next request take effect but return an error.
 func NewClient(t *testing.T, s *scheduler.Scheduler) (c *remote.Client, loseResponse func()) {
 	t.Helper()
 	network := sim.NewNetwork(1, sim.LinkConfig{})

@@ -38,7 +38,7 @@ func TestWorkflow_ChangedStepTaskWaitsForCompatibleCode(t *testing.T) {
 
 		s = release(second, apitest.Echo)
 		time.Sleep(5 * time.Hour)
-		const want = `step "pay" was a run of task "charge", but this release declares task "echo"`
+		const want = `step "pay" was a run of task "charge", but the current code declares task "echo"`
 		wantExplanation(t, s, run.ID(), want)
 		if h := s.Health(t.Context()); !slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, want) }) {
 			t.Errorf("Health reasons = %q, want %q", h.Reasons, want)
@@ -75,7 +75,7 @@ func TestWorkflow_UndecodableResultWaitsForCompatibleCode(t *testing.T) {
 
 		s = release(scheduler.WithHandler(changed, apitest.Echoes), scheduler.WithHandler(report, reportHandler(changed, time.Hour)))
 		time.Sleep(5 * time.Hour)
-		wantExplanation(t, s, run.ID(), `step "count" has a result that this release cannot read`)
+		wantExplanation(t, s, run.ID(), `step "count" has a result that the current code cannot read`)
 		apitest.Shutdown(t, s)
 
 		s = release(scheduler.WithHandler(count, counts), scheduler.WithHandler(report, reportHandler(count, time.Hour)))

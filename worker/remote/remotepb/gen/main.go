@@ -55,7 +55,6 @@ func run() error {
 	return nil
 }
 
-// generate runs a protoc plugin and writes its output.
 func generate(plugin string, request []byte) error {
 	tool := exec.Command("go", "tool", plugin)
 	tool.Stdin, tool.Stderr = bytes.NewReader(request), os.Stderr
