@@ -268,7 +268,7 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (historical
 }
 
 // Expose internals to sibling packages without adding them to the public API.
-var _ = bridge.Register(bridge.TypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
+var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, RunFilter, Run]{
 	Node:      func(s *Scheduler) *node.Node { return componentsOf(s).node },
 	Calls:     newEnqueue,
 	Call:      callFromStored,

@@ -59,20 +59,20 @@ type Tick struct {
 }
 
 type tickJSON struct {
-	*tickWithoutMethods
+	*tickWithoutMarshalers
 	Late string `json:"late,omitempty"`
 }
 
-type tickWithoutMethods Tick
+type tickWithoutMarshalers Tick
 
 // MarshalJSON implements [json.Marshaler].
 func (t Tick) MarshalJSON() ([]byte, error) {
-	return json.Marshal(tickJSON{(*tickWithoutMethods)(&t), formatDuration(t.Late)})
+	return json.Marshal(tickJSON{(*tickWithoutMarshalers)(&t), formatDuration(t.Late)})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].
 func (t *Tick) UnmarshalJSON(data []byte) error {
-	v := tickJSON{tickWithoutMethods: (*tickWithoutMethods)(t)}
+	v := tickJSON{tickWithoutMarshalers: (*tickWithoutMarshalers)(t)}
 	if err := json.Unmarshal(data, &v); err != nil || v.Late == "" {
 		return err
 	}

@@ -203,7 +203,7 @@ func (t Trigger) Next(after time.Time, n int) (ticks []time.Time, err error) {
 	if t.err != nil {
 		return nil, t.err
 	}
-	rule, err := triggereval.Compile(&t.data, trigger.CompileEnv{ID: t.id})
+	rule, err := triggereval.Compile(&t.data, trigger.CompileDependencies{ID: t.id})
 	if err != nil {
 		return nil, err
 	}
@@ -225,7 +225,7 @@ func (t Trigger) Lint(from time.Time) []Finding {
 		return nil
 	}
 	emptyCalendar := func(string) *store.Calendar { return new(store.Calendar) }
-	rule, err := trigger.Compile(&t.data, trigger.CompileEnv{ID: t.id, Calendar: emptyCalendar})
+	rule, err := trigger.Compile(&t.data, trigger.CompileDependencies{ID: t.id, Calendar: emptyCalendar})
 	if err != nil || rule.Cron() == nil {
 		return nil
 	}

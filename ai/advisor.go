@@ -83,9 +83,9 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	a.proposals = &proposalStore{sched: s, log: c.Logger, records: records.Open[Proposal](s, "advisor.proposals")}
 	a.analyzer = &ruleBasedAnalyzer{
 		sched: s, log: c.Logger, budget: a.budget, redact: redact, history: a.history, proposals: a.proposals,
-		last: make(chan ruleEvaluation, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
+		last: make(chan analysisPassState, 1), disabledUntil: make(map[string]time.Time), skipping: make(map[string]bool),
 	}
-	a.analyzer.last <- ruleEvaluation{}
+	a.analyzer.last <- analysisPassState{}
 	a.reports = &reportBuilder{sched: s, budget: a.budget, redact: redact, history: a.history, analyzer: a.analyzer}
 
 	a.planner = &proposalPlanner{sched: s, budget: a.budget, redact: redact, proposals: a.proposals}

@@ -68,7 +68,7 @@ type ruleBasedAnalyzer struct {
 	history   *statsHistory
 	proposals *proposalStore
 
-	last chan ruleEvaluation // holds the latest evaluation; receiving from it acts as a lock
+	last chan analysisPassState // holds the latest evaluation; receiving from it acts as a lock
 
 	mu            sync.Mutex           // guards the fields below
 	disabledUntil map[string]time.Time // rules that panicked
@@ -106,9 +106,9 @@ func (a *ruleBasedAnalyzer) partialFindings(ctx context.Context) (found []Findin
 	return found, "", err
 }
 
-// A ruleEvaluation holds the progress and results of one pass over the analysis
+// An analysisPassState holds the progress and results of one pass over the analysis
 // rules, so that a canceled pass can be resumed.
-type ruleEvaluation struct {
+type analysisPassState struct {
 	input *scheduleAnalysisInput
 	next  int // index of the next rule
 	found []Finding
@@ -117,12 +117,12 @@ type ruleEvaluation struct {
 	ended time.Time
 }
 
-func (l *ruleEvaluation) done() bool { return l.input != nil && l.next == len(rules) }
+func (l *analysisPassState) done() bool { return l.input != nil && l.next == len(rules) }
 
 // evaluate returns cached findings or runs the analysis rules, one caller at a time.
 func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	const cacheFactor, maxResumeAge = 9, time.Hour
-	var l ruleEvaluation
+	var l analysisPassState
 	select {
 	case l = <-a.last:
 		defer func() { a.last <- l }()
@@ -135,7 +135,7 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 		return slices.Clone(l.found), l.err
 	}
 	if l.done() || l.input != nil && now.Sub(l.input.now) > maxResumeAge {
-		l = ruleEvaluation{}
+		l = analysisPassState{}
 	}
 	err := a.resume(throttle(ctx, a.budget), &l)
 	l.ended = time.Now()
@@ -148,7 +148,7 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 
 // resume runs the remaining analysis rules and stores their findings and first error
 // in l. It fails only if the rules' input cannot be loaded or ctx is done.
-func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *ruleEvaluation) (err error) {
+func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *analysisPassState) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {
 			return err

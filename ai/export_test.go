@@ -29,9 +29,9 @@ func FullRollups(tasks int) (hours []hourlyStatsRollup, days []dailyStatsRollup)
 	for range hourRetention / time.Hour {
 		h := make(hourlyStatsRollup)
 		for i := range tasks {
-			h[name(i)] = windowedDurationStats{1000, 1000, int64(i), 1000}
+			h[name(i)] = recentRunDurationStats{1000, 1000, int64(i), 1000}
 		}
-		hours = append(hours, busiest(h, func(w windowedDurationStats) int64 { return w[2] }))
+		hours = append(hours, busiest(h, func(w recentRunDurationStats) int64 { return w[2] }))
 	}
 	for range dayRetention / (24 * time.Hour) {
 		d := dailyStatsRollup{Tasks: make(map[string]taskStats)}

@@ -27,11 +27,11 @@ const (
 
 // hourlyStatsRollup is an hourly snapshot of run duration statistics, keyed by
 // task. Each entry covers the preceding 6 and 24 hours.
-type hourlyStatsRollup map[string]windowedDurationStats
+type hourlyStatsRollup map[string]recentRunDurationStats
 
-// windowedDurationStats holds the run count and median duration (µs) of the last 6
+// recentRunDurationStats holds the run count and median duration (µs) of the last 6
 // hours, followed by those of the last 24. An array keeps the stored record compact.
-type windowedDurationStats [4]int64
+type recentRunDurationStats [4]int64
 
 func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourlyStatsRollup, error) {
 	h := make(hourlyStatsRollup)
@@ -46,7 +46,7 @@ func (sh *statsHistory) computeHour(ctx context.Context, end time.Time) (hourlyS
 			h[c.Task] = w
 		}
 	}
-	return busiest(h, func(w windowedDurationStats) int64 { return w[2] }), nil
+	return busiest(h, func(w recentRunDurationStats) int64 { return w[2] }), nil
 }
 
 var succeeded = []scheduler.RunState{scheduler.Succeeded}

@@ -22,16 +22,16 @@ type rollupStore[T any] struct {
 	compute    func(ctx context.Context, at time.Time) (T, error) // aggregates the run history
 
 	mu    sync.Mutex
-	cache map[string]rollupEntry[T] // guarded by mu
+	cache map[string]cachedStatsRollup[T] // guarded by mu
 }
 
-type rollupEntry[T any] struct {
+type cachedStatsRollup[T any] struct {
 	value     T
 	persisted bool // stored as a record
 }
 
 func newRollupStore[T any](s *scheduler.Scheduler, space string, keeps, settles time.Duration, read func(context.Context, time.Time) (T, error)) *rollupStore[T] {
-	return &rollupStore[T]{space: records.Open[T](s, space), retention: keeps, finalAfter: settles, compute: read, cache: make(map[string]rollupEntry[T])}
+	return &rollupStore[T]{space: records.Open[T](s, space), retention: keeps, finalAfter: settles, compute: read, cache: make(map[string]cachedStatsRollup[T])}
 }
 
 func periodKey(at time.Time) string { return at.UTC().Format("2006-01-02T15") }
@@ -41,7 +41,7 @@ func (m *rollupStore[T]) get(ctx context.Context, at time.Time) (T, error) {
 	return k.value, err
 }
 
-func (m *rollupStore[T]) find(ctx context.Context, at time.Time) (k rollupEntry[T], err error) {
+func (m *rollupStore[T]) find(ctx context.Context, at time.Time) (k cachedStatsRollup[T], err error) {
 	key := periodKey(at)
 	m.mu.Lock()
 	k, found := m.cache[key]
@@ -53,7 +53,7 @@ func (m *rollupStore[T]) find(ctx context.Context, at time.Time) (k rollupEntry[
 	r, err := m.space.Get(ctx, key)
 	switch {
 	case err == nil:
-		k = rollupEntry[T]{r.Value, true}
+		k = cachedStatsRollup[T]{r.Value, true}
 	case !errors.Is(err, scheduler.ErrNotFound):
 		return k, err
 	default:
@@ -73,7 +73,7 @@ func (m *rollupStore[T]) find(ctx context.Context, at time.Time) (k rollupEntry[
 // called on reads, because followers never run the periodic cleanup.
 func (m *rollupStore[T]) evictLocked(now time.Time) {
 	oldest := periodKey(now.Add(-m.retention))
-	maps.DeleteFunc(m.cache, func(key string, _ rollupEntry[T]) bool { return key < oldest })
+	maps.DeleteFunc(m.cache, func(key string, _ cachedStatsRollup[T]) bool { return key < oldest })
 }
 
 // persist stores an hour's or day's run statistics once they are final.
@@ -89,7 +89,7 @@ func (m *rollupStore[T]) persist(ctx context.Context, at time.Time) error {
 
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.cache[periodKey(at)] = rollupEntry[T]{k.value, true}
+	m.cache[periodKey(at)] = cachedStatsRollup[T]{k.value, true}
 	return nil
 }
 

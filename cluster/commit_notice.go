@@ -9,14 +9,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// commitNotifier notifies followers as soon as an entry commits. Raft alone would
+// followerCommitNotifier notifies followers as soon as an entry commits. Raft alone would
 // wait for the next entry or up to 100 ms, which delays reads on followers.
 //
 // The notice is an empty AppendEntries request. It carries the term of the
 // committed entry, so it is valid however late it arrives. Using Raft's current
 // term would be unsafe: if another node leads that term, the notice would make it
 // step down.
-type commitNotifier struct {
+type followerCommitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
 	wakeup    wakeSignal                  // committed changed
@@ -26,7 +26,7 @@ type logPosition struct{ index, term uint64 }
 
 // notify schedules a message telling followers that the given log position is
 // committed. This node must have proposed the entry at that position.
-func (c *commitNotifier) notify(pos logPosition) {
+func (c *followerCommitNotifier) notify(pos logPosition) {
 	if c.node.conns == nil {
 		return
 	}
@@ -34,8 +34,8 @@ func (c *commitNotifier) notify(pos logPosition) {
 	c.wakeup.wake()
 }
 
-func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
-	sender := &commitIndexSender{commitNotifier: c, inst: inst, inflight: make(map[raft.ServerID]bool)}
+func (c *followerCommitNotifier) run(ctx context.Context, inst *raftInstance) {
+	sender := &commitIndexSender{followerCommitNotifier: c, inst: inst, inflight: make(map[raft.ServerID]bool)}
 	for {
 		select {
 		case <-c.wakeup:
@@ -47,7 +47,7 @@ func (c *commitNotifier) run(ctx context.Context, inst *raftInstance) {
 }
 
 type commitIndexSender struct {
-	*commitNotifier
+	*followerCommitNotifier
 	inst *raftInstance
 
 	mu       sync.Mutex

@@ -128,7 +128,7 @@ func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {
 	r.applyConfiguration(index, entry.Term, c)
 }
 
-func (f *raftFSM) Snapshot() (raft.FSMSnapshot, error) { return storageSnapshot{f.node}, nil }
+func (f *raftFSM) Snapshot() (raft.FSMSnapshot, error) { return flushingFSMSnapshot{f.node}, nil }
 
 // Restore implements [raft.FSM] by installing a leader's snapshot.
 func (f *raftFSM) Restore(r io.ReadCloser) error {

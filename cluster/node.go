@@ -57,8 +57,8 @@ type Node struct {
 
 	health       diskHealth
 	haltState    *nodeHaltState
-	availability *availabilityTracker // why the node is unavailable
-	changes      broadcastSignal      // role, leader, fault or halt state changed
+	availability *unavailableReasonTracker // why the node is unavailable
+	changes      broadcastSignal           // role, leader, fault or halt state changed
 
 	supervisor  *raftSupervisor
 	term        atomic.Uint64 // current or last term as leader
@@ -71,7 +71,7 @@ type Node struct {
 	incarnation  string       // random ID of the data directory
 	bootstrapper *bootstrapper
 	connector    *leaderConnector
-	commits      *commitNotifier
+	commits      *followerCommitNotifier
 	peerStatuses *peerStatusTracker
 	membership   *membershipManager
 
@@ -95,14 +95,14 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	n.haltState, n.availability = newNodeHaltState(n.log), &availabilityTracker{log: n.log}
+	n.haltState, n.availability = newNodeHaltState(n.log), &unavailableReasonTracker{log: n.log}
 
 	n.batcher, n.flusher, n.snapshots = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.haltState, onChange: n.flusher.noteChange}
 	n.supervisor = newRaftSupervisor(n)
 
 	n.bootstrapper, n.connector = &bootstrapper{node: n}, &leaderConnector{node: n}
-	n.commits = &commitNotifier{node: n, wakeup: newWakeSignal()}
+	n.commits = &followerCommitNotifier{node: n, wakeup: newWakeSignal()}
 	n.peerStatuses, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: newChanLock()}
 	return n
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runRepairer is a [store.RunSource], such as boltstore, that can rewrite the
+// A corruptRunRepairer is a [store.RunSource], such as boltstore, that can rewrite the
 // corrupt records of unfinished runs.
-type runRepairer interface {
+type corruptRunRepairer interface {
 	RepairRuns(cause error, index uint64, rebuild func(after, before store.RunID, data []byte) ([]*store.Run, error)) error
 }
 
@@ -44,7 +44,7 @@ func (f *stateFlusher) repairLocked(cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.cfg.Eviction == nil || n.haltState.err() != nil || time.Now().Before(f.repairAfter) {
 		return false
 	}
-	storage, ok := n.cfg.Eviction.Source.(runRepairer)
+	storage, ok := n.cfg.Eviction.Source.(corruptRunRepairer)
 	if !ok {
 		return false
 	}

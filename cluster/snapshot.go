@@ -182,10 +182,10 @@ func newTempFile(dir string) (tempFile, error) {
 
 func (f tempFile) Close() error { return errors.Join(f.File.Close(), os.Remove(f.Name())) }
 
-// storageSnapshot implements [raft.FSMSnapshot] by flushing Storage.
-type storageSnapshot struct{ node *Node }
+// flushingFSMSnapshot implements [raft.FSMSnapshot] by flushing Storage.
+type flushingFSMSnapshot struct{ node *Node }
 
-func (s storageSnapshot) Persist(to raft.SnapshotSink) error {
+func (s flushingFSMSnapshot) Persist(to raft.SnapshotSink) error {
 	sink, ok := to.(*snapshotSink)
 	if !ok {
 		return errors.New("unexpected snapshot sink type")
@@ -194,4 +194,4 @@ func (s storageSnapshot) Persist(to raft.SnapshotSink) error {
 	return s.node.flusher.flushThrough(context.Background(), sink.meta.Index) //nolint:forbidigo // Raft passes no context
 }
 
-func (s storageSnapshot) Release() {}
+func (s flushingFSMSnapshot) Release() {}

@@ -13,9 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// An admissionController identifies the caller and enforces the limits common to
+// A httpRequestGuard identifies the caller and enforces the limits common to
 // all routes.
-type admissionController struct {
+type httpRequestGuard struct {
 	sched   *scheduler.Scheduler
 	config  *Config
 	redact  *redactor
@@ -28,7 +28,7 @@ type admissionController struct {
 const requestTimeout = 30 * time.Second
 
 // begin identifies a request's user and sets its timeout. The caller must call end.
-func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
+func (a *httpRequestGuard) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
 	timeout := requestTimeout
 	if route.streams() {
 		timeout = math.MaxInt64
@@ -61,7 +61,7 @@ func (a *admissionController) begin(route apiRoute, w http.ResponseWriter, r *ht
 
 // check enforces CSRF protection, content type, read-only mode and the write rate
 // limit. It then waits for this node to apply the changes that the client has seen.
-func (a *admissionController) check(q *apiRequest) error {
+func (a *httpRequestGuard) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
 			return fmt.Errorf("%w: %w", errCrossOrigin, err)
@@ -86,7 +86,7 @@ func (a *admissionController) check(q *apiRequest) error {
 
 // waitForClientIndex waits up to two seconds for this node to apply the Raft log index that
 // the client has seen. This provides monotonic reads behind a load balancer.
-func (a *admissionController) waitForClientIndex(r *http.Request) error {
+func (a *httpRequestGuard) waitForClientIndex(r *http.Request) error {
 	text := r.Header.Get("Escapement-Index")
 	if text == "" {
 		return nil
@@ -108,7 +108,7 @@ func (a *admissionController) waitForClientIndex(r *http.Request) error {
 }
 
 // acquireSearch waits for the user's search lock and holds it until the request ends.
-func (a *admissionController) acquireSearch(q *apiRequest) error {
+func (a *httpRequestGuard) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type auditHandler struct {
+type auditHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
@@ -48,7 +48,7 @@ type Changed struct {
 	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB and was not stored
 }
 
-func (h *auditHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
+func (h *auditHTTPHandler) list(q *apiRequest, in auditQuery) (Audit, error) {
 	out := Audit{Changes: []Changed{}}
 	if !q.scope.unrestricted() {
 		return out, errForbidden // entries may name out-of-scope resources
@@ -87,13 +87,13 @@ func auditRow(e scheduler.Event) Changed {
 	return row
 }
 
-type exportQuery struct {
+type auditExportQuery struct {
 	From time.Time `query:"from"`
 	To   time.Time `query:"to"` // default: now
 }
 
 // export streams a recording of scheduling decisions, which schedulertest.Replay reads.
-func (h *auditHandler) export(q *apiRequest, in exportQuery) (*streamResponse, error) {
+func (h *auditHTTPHandler) export(q *apiRequest, in auditExportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)
 	}

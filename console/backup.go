@@ -10,15 +10,15 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type backupHandler struct {
+type backupHTTPHandler struct {
 	sched    *scheduler.Scheduler
-	shutdown *shutdownWatcher
+	shutdown *serverShutdownWatcher
 	active   sync.Mutex // allows one download at a time, since each is staged on disk
 }
 
 var errBackupDisabled = fmt.Errorf("%w: backup downloads require AllowBackup in console.Config", errForbidden)
 
-func (h *backupHandler) download(q *apiRequest, _ noContent) (*streamResponse, error) {
+func (h *backupHTTPHandler) download(q *apiRequest, _ noContent) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, fmt.Errorf("%w: a backup requires an unrestricted scope", errForbidden)
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bulkHandler previews, authorizes and starts bulk retries and cancellations of runs.
-type bulkHandler struct {
+// bulkActionHTTPHandler previews, authorizes and starts bulk retries and cancellations of runs.
+type bulkActionHTTPHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
 	redact *redactor
@@ -100,7 +100,7 @@ func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *
 	return reason
 }
 
-func (h *bulkHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error) {
+func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Preview, error) {
 	out := Preview{Examples: []Run{}}
 	spec, ok := bulkActions[in.Action]
 	if !ok {
@@ -156,11 +156,11 @@ func (q *apiRequest) authorizeBulk(action Action, target Target) error {
 	return q.authorize(action, target)
 }
 
-func (h *bulkHandler) retry(q *apiRequest, in bulkActionInput) (Operation, error) {
+func (h *bulkActionHTTPHandler) retry(q *apiRequest, in bulkActionInput) (Operation, error) {
 	return h.start(q, "retry", in)
 }
 
-func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, error) {
+func (h *bulkActionHTTPHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, error) {
 	return h.start(q, "cancel", in)
 }
 
@@ -168,7 +168,7 @@ func (h *bulkHandler) cancel(q *apiRequest, in bulkActionInput) (Operation, erro
 // how many it expects to cancel.
 const confirmThreshold = 100
 
-func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
+func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
 	if in.isEmpty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
@@ -222,7 +222,7 @@ func (h *bulkHandler) start(q *apiRequest, action string, in bulkActionInput) (O
 
 // findExisting returns the bulk operation that an earlier request started with the same
 // idempotency key.
-func (h *bulkHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
+func (h *bulkActionHTTPHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
 	op, err := h.runner.status(q, bulkOperationPathParams{ID: id})
 	if err == nil && (op.Action != action || op.Filter != q.http.URL.RawQuery) {
 		return Operation{}, errKeyReused

@@ -13,16 +13,16 @@ import (
 
 // A cachedValue holds one expensive value that all requests share. Concurrent requests
 // wait for a single refresh.
-type cachedValue[T any] struct{ untypedCache }
+type cachedValue[T any] struct{ untypedCachedValue }
 
 func (c *cachedValue[T]) get(q *apiRequest, ttl time.Duration, load func(context.Context) (T, error)) (T, error) {
-	cached, err := c.untypedCache.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
+	cached, err := c.untypedCachedValue.get(q, ttl, func(ctx context.Context) (any, error) { return load(ctx) })
 	value, _ := cached.(T) // nil before the first refresh
 	return value, err
 }
 
-// An untypedCache implements [cachedValue] without generics, so it is compiled once.
-type untypedCache struct {
+// An untypedCachedValue implements [cachedValue] without generics, so it is compiled once.
+type untypedCachedValue struct {
 	mu         sync.Mutex    // guards the fields below
 	loadedAt   time.Time     // when the refresh that produced value started
 	cost       time.Duration // how long it took
@@ -40,7 +40,7 @@ const shortTTL = 2 * time.Second
 // A refresh runs in the background and can take a minute on a cold start. If the
 // request cannot wait that long, get returns the stale value, or errCacheLoading if there
 // is none. The refresh continues, and a later call receives its result or error.
-func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
+func (c *untypedCachedValue) get(q *apiRequest, ttl time.Duration, load func(context.Context) (any, error)) (value any, err error) {
 	requested := time.Now()
 	for {
 		c.mu.Lock()
@@ -78,7 +78,7 @@ func (c *untypedCache) get(q *apiRequest, ttl time.Duration, load func(context.C
 
 // stale returns the cached value and error regardless of age, or errCacheLoading if no
 // refresh has finished.
-func (c *untypedCache) stale() (any, error) {
+func (c *untypedCachedValue) stale() (any, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.err == nil && c.loadedAt.IsZero() {
@@ -89,13 +89,13 @@ func (c *untypedCache) stale() (any, error) {
 
 // ttlLocked returns how long to cache the value: ttl, or longer if refreshing that
 // often would exceed cpuBudget.
-func (c *untypedCache) ttlLocked(ttl time.Duration) time.Duration {
+func (c *untypedCachedValue) ttlLocked(ttl time.Duration) time.Duration {
 	return max(ttl, min(time.Duration(float64(c.cost)/cpuBudget), maxTTL))
 }
 
 // refresh reloads the cached value. It converts a panic to an error, since a panic
 // on a background goroutine would crash the application.
-func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
+func (c *untypedCachedValue) refresh(ctx context.Context, budget *cacheRefreshBudget, ttl time.Duration, load func(context.Context) (any, error)) (err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			budget.log.ErrorContext(ctx, "console cache refresh panicked", slog.Any(keyPanic, cause), slog.String(keyStack, string(debug.Stack())))
@@ -122,7 +122,7 @@ func (c *untypedCache) refresh(ctx context.Context, budget *cacheRefreshBudget, 
 }
 
 // finish records the outcome of a cache refresh and wakes its waiters.
-func (c *untypedCache) finish(refreshDone chan struct{}, err error) {
+func (c *untypedCachedValue) finish(refreshDone chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.refreshing, c.err = nil, err; errors.Is(err, context.Canceled) { // cancellation is not a failure

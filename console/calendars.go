@@ -7,16 +7,16 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type calendarHandler struct {
+type calendarHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
-func (h *calendarHandler) list(q *apiRequest, _ noContent) (Calendars, error) {
+func (h *calendarHTTPHandler) list(q *apiRequest, _ noContent) (Calendars, error) {
 	names, err := h.sched.Calendars(q.ctx())
 	return Calendars{Calendars: append([]string{}, names...)}, err
 }
 
-func (h *calendarHandler) get(q *apiRequest, in calendarPathParams) (out calendarDefinition, err error) {
+func (h *calendarHTTPHandler) get(q *apiRequest, in calendarPathParams) (out calendarDefinition, err error) {
 	c, err := h.sched.Calendar(q.ctx(), in.Name)
 	if err != nil {
 		return out, err
@@ -30,7 +30,7 @@ func (h *calendarHandler) get(q *apiRequest, in calendarPathParams) (out calenda
 
 var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
 
-func (h *calendarHandler) set(q *apiRequest, in calendarInput) (noContent, error) {
+func (h *calendarHTTPHandler) set(q *apiRequest, in calendarInput) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}
@@ -44,7 +44,7 @@ func (h *calendarHandler) set(q *apiRequest, in calendarInput) (noContent, error
 	return noContent{}, h.sched.SetCalendar(q.ctx(), in.Name, scheduler.Calendars(parts...))
 }
 
-func (h *calendarHandler) delete(q *apiRequest, in calendarPathParams) (noContent, error) {
+func (h *calendarHTTPHandler) delete(q *apiRequest, in calendarPathParams) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-func (h *statsHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, error) {
+func (h *statsHTTPHandler) causes(q *apiRequest, in failureCausesQuery) (Causes, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil || f.matchesNothing {
 		return Causes{Causes: []Cause{}}, err

@@ -8,13 +8,13 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type clusterHandler struct {
+type clusterHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
 var errClusterScope = fmt.Errorf("%w: cluster status requires an unrestricted scope", errForbidden)
 
-func (h *clusterHandler) health(q *apiRequest, _ noContent) (scheduler.Health, error) {
+func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Health, error) {
 	if !q.scope.unrestricted() {
 		return scheduler.Health{}, errClusterScope
 	}
@@ -25,7 +25,7 @@ func (h *clusterHandler) health(q *apiRequest, _ noContent) (scheduler.Health, e
 	return health, nil
 }
 
-func (h *clusterHandler) get(q *apiRequest, _ noContent) (out Cluster, err error) {
+func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err error) {
 	if !q.scope.unrestricted() {
 		return out, errClusterScope
 	}
@@ -68,7 +68,7 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler
 	return rows, err
 }
 
-func (h *clusterHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {
+func (h *clusterHTTPHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, fmt.Errorf("%w: removing a node requires an unrestricted scope", errForbidden)
 	}

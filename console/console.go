@@ -22,8 +22,8 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		log.Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
 	}
 
-	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[userActionKey]map[string]int)}}
-	rt.admission = &admissionController{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
+	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[accessDenialKey]map[string]int)}}
+	rt.admission = &httpRequestGuard{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
 
 	for i, r := range rt.live.routes {
 		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
@@ -47,7 +47,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 type router struct {
 	config    *Config
 	mux       *http.ServeMux // matches paths relative to the mount point
-	admission *admissionController
+	admission *httpRequestGuard
 	denials   *accessDenialLog
 	live      *apiHandlers
 }

@@ -19,11 +19,11 @@ import (
 type accessDenialLog struct {
 	sched *scheduler.Scheduler
 
-	mu      sync.Mutex                       // guards repeats
-	repeats map[userActionKey]map[string]int // by target
+	mu      sync.Mutex                         // guards repeats
+	repeats map[accessDenialKey]map[string]int // by target
 }
 
-type userActionKey struct {
+type accessDenialKey struct {
 	user   string
 	action Action
 }
@@ -47,7 +47,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errCrossOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := userActionKey{q.callerKey(), q.route.action}
+	key := accessDenialKey{q.callerKey(), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -63,7 +63,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 // count records a denied request and reports whether to log it now, as the first for
 // target. It also returns the counter's name: target, or the shared name "" once too
 // many targets are tracked. If too many keys are tracked, the denial is dropped.
-func (d *accessDenialLog) count(key userActionKey, target string) (_ string, first bool) {
+func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	targets := d.repeats[key]
@@ -88,7 +88,7 @@ func (d *accessDenialLog) count(key userActionKey, target string) (_ string, fir
 
 // flushRepeats periodically logs the number of repeated access denials for a
 // resource, until they stop. It flushes immediately on shutdown.
-func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key userActionKey, target string) {
+func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key accessDenialKey, target string) {
 	for {
 		clock.Sleep(ctx, denialFlushInterval)
 		n := d.takeRepeats(key, target)
@@ -101,7 +101,7 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 
 // takeRepeats returns and resets the number of denials of target not yet logged. If
 // that number is 0, it deletes the counter.
-func (d *accessDenialLog) takeRepeats(key userActionKey, target string) int {
+func (d *accessDenialLog) takeRepeats(key accessDenialKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.repeats[key][target]
@@ -111,7 +111,7 @@ func (d *accessDenialLog) takeRepeats(key userActionKey, target string) int {
 	return n
 }
 
-func (d *accessDenialLog) forgetLocked(key userActionKey, target string) {
+func (d *accessDenialLog) forgetLocked(key accessDenialKey, target string) {
 	if delete(d.repeats[key], target); len(d.repeats[key]) == 0 {
 		delete(d.repeats, key)
 	}

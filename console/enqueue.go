@@ -13,8 +13,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// enqueueHandler serves the routes that create runs, all of them idempotently.
-type enqueueHandler struct {
+// enqueueHTTPHandler serves the routes that create runs, all of them idempotently.
+type enqueueHTTPHandler struct {
 	sched *scheduler.Scheduler
 	keys  *idempotencyTable
 }
@@ -39,7 +39,7 @@ func (req *enqueueRequest) asTarget() Target {
 
 // enqueue creates a run. Its ID comes from the idempotency key, so a retried
 // request returns the original run.
-func (h *enqueueHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
+func (h *enqueueHTTPHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error) {
 	if in.Body.ID.IsZero() {
 		id, err := h.keys.resolve(q)
 		if err != nil {
@@ -79,7 +79,7 @@ func (req *enqueueRequest) matches(r *scheduler.Run) bool {
 // buildResponse turns the id and err returned by an enqueue into an API response. key
 // is the run ID derived from the idempotency key. If a run with that ID already exists
 // and matchesRequest accepts it, the request is a retry and that run is returned.
-func (h *enqueueHandler) buildResponse(q *apiRequest, key, id scheduler.RunID, matchesRequest func(*scheduler.Run) bool, err error) (Run, error) {
+func (h *enqueueHTTPHandler) buildResponse(q *apiRequest, key, id scheduler.RunID, matchesRequest func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
 		p := toProblem(err)
@@ -97,7 +97,7 @@ func (h *enqueueHandler) buildResponse(q *apiRequest, key, id scheduler.RunID, m
 }
 
 // findOriginalRun returns the run that an earlier request with the same idempotency key enqueued.
-func (h *enqueueHandler) findOriginalRun(q *apiRequest, key scheduler.RunID, matchesRequest func(*scheduler.Run) bool) (Run, error) {
+func (h *enqueueHTTPHandler) findOriginalRun(q *apiRequest, key scheduler.RunID, matchesRequest func(*scheduler.Run) bool) (Run, error) {
 	r, err := h.sched.Get(q.ctx(), key)
 	if err != nil {
 		return Run{}, err
@@ -126,7 +126,7 @@ func isIDConflict(err error) bool {
 }
 
 // runAgain enqueues a copy of a run.
-func (h *enqueueHandler) runAgain(q *apiRequest, in runPathParams) (Run, error) {
+func (h *enqueueHTTPHandler) runAgain(q *apiRequest, in runPathParams) (Run, error) {
 	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err
@@ -213,7 +213,7 @@ func (req *enqueueRequest) options() (opts []scheduler.RunOption, err error) {
 	return opts, err
 }
 
-func (h *enqueueHandler) runSchedule(q *apiRequest, in schedulePathParams) (Run, error) {
+func (h *enqueueHTTPHandler) runSchedule(q *apiRequest, in schedulePathParams) (Run, error) {
 	id, err := h.keys.resolve(q)
 	if err != nil {
 		return Run{}, err

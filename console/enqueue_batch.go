@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
+func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
 	hasKey := q.idempotencyKey() != ""
 	key, err := h.batchKey(q)
 	if err != nil {
@@ -70,7 +70,7 @@ func (h *enqueueHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, 
 // For compatibility, it accepts a UUIDv7 key that is older than keyLifetime. If
 // that key has already created runs, it is used as is. Otherwise it is mapped to a
 // new ID, like a key that is not a UUID.
-func (h *enqueueHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
+func (h *enqueueHTTPHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {
 		return h.keys.resolve(q)
@@ -91,7 +91,7 @@ func batchRunID(key scheduler.RunID, i int) scheduler.RunID {
 }
 
 // findOriginalBatch returns the runs that an earlier, identical request enqueued.
-func (h *enqueueHandler) findOriginalBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
+func (h *enqueueHTTPHandler) findOriginalBatch(q *apiRequest, key scheduler.RunID, batch []enqueueRequest) (out Runs, err error) {
 	if _, err := h.sched.Get(q.ctx(), batchRunID(key, len(batch))); err == nil {
 		return Runs{}, errKeyReused // the original batch was longer
 	}
@@ -111,7 +111,7 @@ func (h *enqueueHandler) findOriginalBatch(q *apiRequest, key scheduler.RunID, b
 // enqueueEach enqueues a batch of runs and reports an outcome for each. A run whose
 // ID or unique key is in use is skipped without failing the rest. key is the ID
 // from which the run IDs were derived, and is used to recognize a retried request.
-func (h *enqueueHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
+func (h *enqueueHTTPHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {
 		return Runs{}, err

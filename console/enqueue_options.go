@@ -14,7 +14,7 @@ import (
 // tableOptions lists the run options from [runspec.AllFields] that have no struct field
 // in [enqueueRequest] but are still accepted in its JSON. Options that do have a field
 // are parsed separately, to stay compatible with earlier releases.
-var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(option runspec.OptionField) bool {
+var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(option runspec.RunOptionField) bool {
 	return slices.ContainsFunc(reflect.VisibleFields(reflect.TypeFor[enqueueRequest]()), func(f reflect.StructField) bool {
 		return strings.HasPrefix(f.Tag.Get("json")+",", option.Name+",")
 	})
@@ -22,7 +22,7 @@ var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(optio
 
 // AcceptsField implements httpbind.ExtraFieldsUnmarshaler.
 func (*enqueueRequest) AcceptsField(name string) bool {
-	return slices.ContainsFunc(tableOptions, func(f runspec.OptionField) bool { return f.Name == name })
+	return slices.ContainsFunc(tableOptions, func(f runspec.RunOptionField) bool { return f.Name == name })
 }
 
 // UnmarshalJSON implements [json.Unmarshaler].

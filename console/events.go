@@ -14,13 +14,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-type eventHandler struct {
+type eventHTTPHandler struct {
 	sched    *scheduler.Scheduler
-	shutdown *shutdownWatcher
+	shutdown *serverShutdownWatcher
 	feed     changeFeed
 }
 
-func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse, error) {
+func (h *eventHTTPHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse, error) {
 	if len(in.Topics) == 0 {
 		in.Topics = []string{"runs", "schedules", "queues", "health"}
 	}
@@ -66,7 +66,7 @@ func (h *eventHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResponse
 
 // inScope reports whether a user with restricted access may subscribe to topic t.
 // The topic must be a single run or schedule that the user can see.
-func (h *eventHandler) inScope(q *apiRequest, t *topicSubscription) bool {
+func (h *eventHTTPHandler) inScope(q *apiRequest, t *topicSubscription) bool {
 	if t.run.IsZero() && t.schedule != "" {
 		_, err := (&schedulePathParams{ID: t.schedule}).load(q, h.sched)
 		return err == nil
@@ -89,7 +89,7 @@ func writeMessage(w io.Writer, event string, m *Message) error {
 }
 
 // streamChanges sends change events until ctx is done, the scheduler shuts down or send fails.
-func (h *eventHandler) streamChanges(ctx context.Context, sub *feedSubscriber, send func(event string, m *Message) error) error {
+func (h *eventHTTPHandler) streamChanges(ctx context.Context, sub *feedSubscriber, send func(event string, m *Message) error) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	lastSent := time.Now()
@@ -125,7 +125,7 @@ func (h *eventHandler) streamChanges(ctx context.Context, sub *feedSubscriber, s
 }
 
 // journal long-polls for events and returns them as JSON Lines.
-func (h *eventHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResponse, error) {
+func (h *eventHTTPHandler) journal(q *apiRequest, in eventJournalQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
 		return nil, errForbidden
 	}

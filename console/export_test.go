@@ -72,7 +72,7 @@ func (m *Caches) Get(i int, ttl time.Duration, load func()) error {
 // OpenViews requests all times before loading any, and returns how many views were loaded.
 func OpenViews(ctx context.Context, s *scheduler.Scheduler, times ...time.Time) (opened int) {
 	views := newLiveView(s, new(Config)).history
-	var all []*pointInTimeView
+	var all []*historicalViewCacheEntry
 	for _, t := range times {
 		x, _ := views.entry(t)
 		all = append(all, x)

@@ -27,7 +27,7 @@ const (
 // It has no goroutine: when a poll is due, the first subscriber to notice performs it.
 type changeFeed struct {
 	sched   *scheduler.Scheduler
-	limiter streamLimiter
+	limiter concurrentStreamLimiter
 
 	mu          sync.Mutex // guards the fields below
 	subscribers map[*feedSubscriber]bool

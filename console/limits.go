@@ -70,8 +70,8 @@ const (
 	maxUserStreams = 16
 )
 
-// A streamLimiter limits concurrent streaming responses, in total and per user.
-type streamLimiter struct {
+// A concurrentStreamLimiter limits concurrent streaming responses, in total and per user.
+type concurrentStreamLimiter struct {
 	mu      sync.Mutex // guards the fields below
 	total   int
 	perUser map[string]int // unnamed users are not counted
@@ -79,7 +79,7 @@ type streamLimiter struct {
 
 // acquire counts a user's new streaming response, or returns errTooManyRequests. Call release
 // exactly once.
-func (s *streamLimiter) acquire(user string) (release func(), err error) {
+func (s *concurrentStreamLimiter) acquire(user string) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.total >= maxStreams || s.perUser[user] >= maxUserStreams {
@@ -94,7 +94,7 @@ func (s *streamLimiter) acquire(user string) (release func(), err error) {
 	}, nil
 }
 
-func (s *streamLimiter) addLocked(user string, n int) {
+func (s *concurrentStreamLimiter) addLocked(user string, n int) {
 	s.total += n
 	if user == "" {
 		return

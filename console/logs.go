@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type logHandler struct {
+type runLogHTTPHandler struct {
 	sched    *scheduler.Scheduler
-	shutdown *shutdownWatcher
-	limiter  streamLimiter
+	shutdown *serverShutdownWatcher
+	limiter  concurrentStreamLimiter
 }
 
 type logQuery struct {
@@ -34,7 +34,7 @@ var logFormats = map[string]struct {
 	"text":   {"text/plain; charset=utf-8", writeTextLine},
 }
 
-func (h *logHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
+func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, error) {
 	format, known := logFormats[in.As]
 	if !known {
 		return nil, invalid("parameter \"as\" must be text or events, got %q", in.As)

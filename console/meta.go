@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 )
 
-type metadataHandler struct {
+type metadataHTTPHandler struct {
 	sched    *scheduler.Scheduler
 	now      func() time.Time
 	config   *Config
@@ -21,7 +21,7 @@ type metadataHandler struct {
 // globalFeatures are hidden from users restricted to certain tenants or queues.
 var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings"}
 
-func (h *metadataHandler) get(q *apiRequest, _ noContent) (Meta, error) {
+func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
 	m := Meta{
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
@@ -67,7 +67,7 @@ func OpenAPI() []byte {
 }
 
 // openapi serves the document that openapi_test.go generates from the route table.
-func (h *metadataHandler) openapi(*apiRequest, noContent) (json.RawMessage, error) {
+func (h *metadataHTTPHandler) openapi(*apiRequest, noContent) (json.RawMessage, error) {
 	return assets()["openapi.json"].plain, nil
 }
 
@@ -87,7 +87,7 @@ func listFeatures(s *scheduler.Scheduler, routes []apiRoute, advisor bool) (feat
 	return slices.Compact(features)
 }
 
-func (h *metadataHandler) settings(q *apiRequest, _ noContent) (Settings, error) {
+func (h *metadataHTTPHandler) settings(q *apiRequest, _ noContent) (Settings, error) {
 	if !q.scope.unrestricted() {
 		return Settings{}, errForbidden
 	}

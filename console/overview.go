@@ -12,12 +12,12 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type overviewHandler struct {
+type overviewHTTPHandler struct {
 	sched     *scheduler.Scheduler
 	now       func() time.Time
 	stats     *statsCache
-	queues    *queueHandler
-	schedules *scheduleHandler
+	queues    *queueHTTPHandler
+	schedules *scheduleReadHTTPHandler
 	advisor   http.Handler // may be nil
 
 	causes      cachedValue[[]Cause]
@@ -29,7 +29,7 @@ type overviewHandler struct {
 // overviewWindow is the period that the overview's metrics cover.
 const overviewWindow = 15 * time.Minute
 
-func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
+func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
 	s := &alertRuleInput{now: h.now(), health: h.sched.Health(ctx)}
@@ -63,7 +63,7 @@ func (h *overviewHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	return out, err
 }
 
-func (h *overviewHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
+func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
 
@@ -131,7 +131,7 @@ func nextTicks(schedules []Schedule) []NextTick {
 	return next[:min(len(next), 10)]
 }
 
-func (h *overviewHandler) longestRunning(q *apiRequest) ([]Run, error) {
+func (h *overviewHTTPHandler) longestRunning(q *apiRequest) ([]Run, error) {
 	rows := []Run{}
 	f := q.scopeMatcher()
 	f.States = []scheduler.RunState{scheduler.Running}
@@ -151,14 +151,14 @@ func (h *overviewHandler) longestRunning(q *apiRequest) ([]Run, error) {
 	return rows, q.allowPartial(err)
 }
 
-func (h *overviewHandler) addMetrics(q *apiRequest, out *Overview) error {
+func (h *overviewHTTPHandler) addMetrics(q *apiRequest, out *Overview) error {
 	f := q.scopeMatcher()
 	counts, err := h.stats.lastHour(q, f)
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}
 
-	var recent finishedCounts
+	var recent finishedRunCounts
 	for _, c := range counts {
 		out.States[c.State] += c.N
 		if h.now().Sub(c.Time) <= overviewWindow {
@@ -182,7 +182,7 @@ type unreviewedAIProposal struct {
 
 // openProposals returns the proposals awaiting review, or nil if the advisor fails
 // or is slow. A late response is cached for the next request.
-func (h *overviewHandler) openProposals(q *apiRequest) []unreviewedAIProposal {
+func (h *overviewHTTPHandler) openProposals(q *apiRequest) []unreviewedAIProposal {
 	if h.advisor == nil || !q.scope.unrestricted() {
 		return nil
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type queueHandler struct {
+type queueHTTPHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 	stats *statsCache
@@ -38,7 +38,7 @@ func (p *queuePathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) 
 	return target, nil
 }
 
-func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
+func (h *queueHTTPHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 	all, _, err := h.backlog(q)
 	if err == nil {
 		err = h.addThroughput(q, all)
@@ -57,7 +57,7 @@ func (h *queueHandler) list(q *apiRequest, _ noContent) (Queues, error) {
 
 // addStateCounts sets each queue's numbers of ready, retrying and scheduled runs,
 // counting only runs that the user may see.
-func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
+func (h *queueHTTPHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 	f, err := runsFilter{State: []string{"ready", "scheduled", "retrying", "assigned", "running"}}.matcher(q)
 	if err != nil || f.matchesNothing {
 		return err
@@ -84,7 +84,7 @@ func (h *queueHandler) addStateCounts(q *apiRequest, queues []Queue) error {
 }
 
 // addThroughput adds each queue's finished runs per minute for the last hour.
-func (h *queueHandler) addThroughput(q *apiRequest, queues []Queue) error {
+func (h *queueHTTPHandler) addThroughput(q *apiRequest, queues []Queue) error {
 	const minutes = 60
 	windowStart := h.now().UTC().Truncate(time.Minute).Add((1 - minutes) * time.Minute)
 	counts, err := h.stats.lastHour(q, q.scopeMatcher())
@@ -106,7 +106,7 @@ func (h *queueHandler) addThroughput(q *apiRequest, queues []Queue) error {
 
 var finalStates = []string{"succeeded", "failed", "canceled", "expired", "skipped"}
 
-func (h *queueHandler) get(q *apiRequest, in queuePathParams) (Queue, error) {
+func (h *queueHTTPHandler) get(q *apiRequest, in queuePathParams) (Queue, error) {
 	all, _, err := h.backlog(q)
 	if err != nil {
 		return Queue{}, err
@@ -128,7 +128,7 @@ type oldestReadyRuns struct {
 
 // loadOldestReady fetches the oldest ready runs from the leader, without their inputs.
 // The result is empty if there is no leader.
-func (h *queueHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns, error) {
+func (h *queueHTTPHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns, error) {
 	runs := oldestReadyRuns{oldest: make(map[string]scheduler.Run), gates: make(map[string]map[string]int)}
 	loadIfReady := func(id scheduler.RunID) (scheduler.Run, bool) {
 		r, err := h.sched.Get(ctx, id)
@@ -156,7 +156,7 @@ func (h *queueHandler) loadOldestReady(ctx context.Context) (oldestReadyRuns, er
 
 // backlog returns the queues that the caller may see, and the oldest run of each
 // task that no worker can run.
-func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []Run, err error) {
+func (h *queueHTTPHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []Run, err error) {
 	stats, err := h.sched.Stats(q.ctx())
 	if err != nil {
 		return nil, nil, err
@@ -193,7 +193,7 @@ func (h *queueHandler) backlog(q *apiRequest) (queues []Queue, unschedulable []R
 
 var errDemandScope = fmt.Errorf("%w: worker demand requires access to all tenants", errForbidden)
 
-func (h *queueHandler) demand(q *apiRequest, in workerDemandQuery) (Demands, error) {
+func (h *queueHTTPHandler) demand(q *apiRequest, in workerDemandQuery) (Demands, error) {
 	if len(q.scope.Tenants) > 0 {
 		return Demands{}, errDemandScope
 	}
@@ -233,7 +233,7 @@ func (p *queuePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 }
 
 // queueForUpdate returns a queue's latest settings, provided they match If-Match.
-func (h *queueHandler) queueForUpdate(q *apiRequest, in queuePathParams) (scheduler.Queue, error) {
+func (h *queueHTTPHandler) queueForUpdate(q *apiRequest, in queuePathParams) (scheduler.Queue, error) {
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just changed them
 	current, err := h.get(q, in)
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
@@ -245,7 +245,7 @@ func (h *queueHandler) queueForUpdate(q *apiRequest, in queuePathParams) (schedu
 	return current.Queue(), nil
 }
 
-func (h *queueHandler) update(q *apiRequest, in queueInput) (Queue, error) {
+func (h *queueHTTPHandler) update(q *apiRequest, in queueInput) (Queue, error) {
 	next, err := h.queueForUpdate(q, in.queuePathParams)
 	if err != nil {
 		return Queue{}, err
@@ -276,14 +276,14 @@ func setIfPresent[T any](field, patch *T) {
 	}
 }
 
-func (h *queueHandler) pause(q *apiRequest, in queuePathParams) (Queue, error) {
+func (h *queueHTTPHandler) pause(q *apiRequest, in queuePathParams) (Queue, error) {
 	if err := h.sched.PauseQueue(q.ctx(), in.Name); err != nil {
 		return Queue{}, err
 	}
 	return h.get(q, in)
 }
 
-func (h *queueHandler) resume(q *apiRequest, in queuePathParams) (Queue, error) {
+func (h *queueHTTPHandler) resume(q *apiRequest, in queuePathParams) (Queue, error) {
 	if err := h.sched.ResumeQueue(q.ctx(), in.Name); err != nil {
 		return Queue{}, err
 	}

@@ -27,7 +27,7 @@ func (in *rescheduleInput) validate() error {
 	return in.Body.asEnqueue().validate("")
 }
 
-func (h *runHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, error) {
+func (h *runHTTPHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, error) {
 	if in.Body == (rescheduleRequest{}) {
 		return Run{}, invalid("set at least one of the fields \"at\", \"in\", \"priority\" and \"queue\"")
 	}

@@ -12,7 +12,7 @@ type retryStepsRequest struct {
 	Steps []scheduler.RunID `json:"steps"` // IDs of unsuccessful steps of the run or its child workflows
 }
 
-func (h *runHandler) retrySteps(q *apiRequest, in retryStepsInput) (Run, error) {
+func (h *runHTTPHandler) retrySteps(q *apiRequest, in retryStepsInput) (Run, error) {
 	for _, id := range in.Body.Steps { // steps may be in out-of-scope queues
 		if _, err := (&runPathParams{ID: id}).load(q, h.sched); err != nil {
 			return Run{}, err

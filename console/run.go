@@ -13,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-type runHandler struct {
+type runHTTPHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 	stats *statsCache
@@ -36,11 +36,11 @@ func (p *runPathParams) load(q *apiRequest, sched *scheduler.Scheduler) (Target,
 	return runTarget(&r), nil
 }
 
-func (h *runHandler) get(q *apiRequest, in runPathParams) (Run, error) {
+func (h *runHTTPHandler) get(q *apiRequest, in runPathParams) (Run, error) {
 	return q.runDetail(in.run), nil
 }
 
-func (h *runHandler) explain(q *apiRequest, in runPathParams) (Explanation, error) {
+func (h *runHTTPHandler) explain(q *apiRequest, in runPathParams) (Explanation, error) {
 	e, err := explainRun(q, h.sched, in.ID)
 	if err != nil {
 		return Explanation{}, err
@@ -86,11 +86,11 @@ func reloadRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID, er
 	return q.runDetail(r), nil
 }
 
-func (h *runHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
+func (h *runHTTPHandler) retry(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.RetryNow(q.ctx(), in.ID))
 }
 
-func (h *runHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
+func (h *runHTTPHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
 	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
 		// Canceling is idempotent.
@@ -101,15 +101,15 @@ func (h *runHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, err)
 }
 
-func (h *runHandler) pause(q *apiRequest, in runPathParams) (Run, error) {
+func (h *runHTTPHandler) pause(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.PauseRun(q.ctx(), in.ID))
 }
 
-func (h *runHandler) resume(q *apiRequest, in runPathParams) (Run, error) {
+func (h *runHTTPHandler) resume(q *apiRequest, in runPathParams) (Run, error) {
 	return reloadRun(q, h.sched, in.ID, h.sched.ResumeRun(q.ctx(), in.ID))
 }
 
-func (h *runHandler) signal(q *apiRequest, in signalInput) (Run, error) {
+func (h *runHTTPHandler) signal(q *apiRequest, in signalInput) (Run, error) {
 	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.signalKey()}
 	_, err := h.sched.SendSignal(q.ctx(), req)
 	if errors.Is(err, scheduler.ErrFormatLevel) {

@@ -19,7 +19,7 @@ const (
 	maxSearchTime = 250 * time.Millisecond
 )
 
-func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
+func (h *runHTTPHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 	if len(in.ID) > 0 {
 		page, err := h.listByID(q, in.ID)
 		page.Runs = page.Runs[:min(len(page.Runs), clampOrDefault(in.Limit, maxPageSize, maxPageSize))]
@@ -54,7 +54,7 @@ func (h *runHandler) list(q *apiRequest, in runsQuery) (RunPage, error) {
 }
 
 // fillPage scans for matching runs until the page is full or maxSearchTime has passed.
-func (h *runHandler) fillPage(q *apiRequest, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
+func (h *runHTTPHandler) fillPage(q *apiRequest, page *RunPage, f *runMatcher, filter runsFilter, limit int) error {
 	started, scanned := time.Now(), 0
 	for part := range timeSlices(f.RunFilter, h.now()) {
 		for r, err := range h.sched.Runs(q.ctx(), part) {
@@ -121,7 +121,7 @@ func lowestID(t time.Time) (id scheduler.RunID) {
 }
 
 // listByID returns the runs with the given IDs or ID suffixes, skipping unknown ones.
-func (h *runHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
+func (h *runHTTPHandler) listByID(q *apiRequest, ids []string) (RunPage, error) {
 	if len(ids) > defaultPageSize {
 		return RunPage{}, invalid("got %d run IDs; the maximum is %d", len(ids), defaultPageSize)
 	}
@@ -156,7 +156,7 @@ const minIDSuffix = 6
 // findBySuffix returns the ten newest runs whose IDs end with the given text,
 // searching for at most maxSearchTime. Short IDs are suffixes because an ID starts
 // with a timestamp, which many runs share.
-func (h *runHandler) findBySuffix(q *apiRequest, suffix string) (found []Run, err error) {
+func (h *runHTTPHandler) findBySuffix(q *apiRequest, suffix string) (found []Run, err error) {
 	suffix = strings.ToLower(suffix)
 	if len(suffix) < minIDSuffix || strings.Trim(suffix, "0123456789abcdef-") != "" {
 		return nil, invalid("%q is not a run ID or a suffix of at least %d hex digits", suffix, minIDSuffix)

@@ -12,9 +12,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type scheduleEditor struct {
+type scheduleWriteHTTPHandler struct {
 	sched     *scheduler.Scheduler
-	schedules *scheduleHandler // renders the result
+	schedules *scheduleReadHTTPHandler // renders the result
 }
 
 func (in *upsertScheduleInput) target(*apiHandlers, *apiRequest) (Target, error) {
@@ -25,7 +25,7 @@ func (in *upsertScheduleInput) target(*apiHandlers, *apiRequest) (Target, error)
 	return in.Body.targetAfter(&scheduler.Schedule{ID: in.id}), nil
 }
 
-func (h *scheduleEditor) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just created it
 	prev, err := findSchedule(q.ctx(), h.sched, in.id)
 	switch {
@@ -45,13 +45,13 @@ func (h *scheduleEditor) upsert(q *apiRequest, in upsertScheduleInput) (Schedule
 	return h.setFields(q, &prev, in.Body)
 }
 
-func (h *scheduleEditor) update(q *apiRequest, in updateScheduleInput) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) update(q *apiRequest, in updateScheduleInput) (Schedule, error) {
 	return h.setFields(q, &in.schedule, in.Fields)
 }
 
 // setFields authorizes and saves a change to the given fields of schedule prev. If
 // prev.Version is 0, the schedule does not exist yet and is created.
-func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Schedule, fields Fields) (Schedule, error) {
 	if fields == nil {
 		fields = make(Fields) // the body was empty
 	}
@@ -103,30 +103,30 @@ func (h *scheduleEditor) setFields(q *apiRequest, prev *scheduler.Schedule, fiel
 	return h.reload(q, prev.ID, locateFieldError(err, body))
 }
 
-func (h *scheduleEditor) pause(q *apiRequest, in schedulePathParams) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) pause(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.PauseSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) resume(q *apiRequest, in schedulePathParams) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) resume(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.ResumeSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) promote(q *apiRequest, in schedulePathParams) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) promote(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	if err := h.authorizeVersion(q, &in.schedule, in.schedule.Trial); err != nil {
 		return Schedule{}, err
 	}
 	return h.reload(q, in.ID, h.sched.PromoteSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) revert(q *apiRequest, in schedulePathParams) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) revert(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	return h.reload(q, in.ID, h.sched.RevertSchedule(q.ctx(), in.ID))
 }
 
-func (h *scheduleEditor) delete(q *apiRequest, in schedulePathParams) (noContent, error) {
+func (h *scheduleWriteHTTPHandler) delete(q *apiRequest, in schedulePathParams) (noContent, error) {
 	return noContent{}, h.sched.DeleteSchedule(q.ctx(), in.ID)
 }
 
-func (h *scheduleEditor) backfill(q *apiRequest, in backfillInput) (Backfilled, error) {
+func (h *scheduleWriteHTTPHandler) backfill(q *apiRequest, in backfillInput) (Backfilled, error) {
 	pace, err := parseDuration("pace", cmp.Or(in.Body.Pace, "0s"))
 	if err != nil {
 		return Backfilled{}, err
@@ -135,14 +135,14 @@ func (h *scheduleEditor) backfill(q *apiRequest, in backfillInput) (Backfilled, 
 	return Backfilled{Ticks: n}, err
 }
 
-func (h *scheduleEditor) rollback(q *apiRequest, in rollbackInput) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) rollback(q *apiRequest, in rollbackInput) (Schedule, error) {
 	if err := h.authorizeVersion(q, &in.schedule, in.Body.Version); err != nil {
 		return Schedule{}, err
 	}
 	return h.reload(q, in.ID, h.sched.RollbackSchedule(q.ctx(), in.ID, in.Body.Version))
 }
 
-func (h *scheduleEditor) authorizeVersion(q *apiRequest, s *scheduler.Schedule, version int) error {
+func (h *scheduleWriteHTTPHandler) authorizeVersion(q *apiRequest, s *scheduler.Schedule, version int) error {
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), s.ID) {
 		if err != nil {
 			return err
@@ -165,7 +165,7 @@ func (p *schedulePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 
 // checkVersion returns an error if the If-Match header does not match s's version. The
 // error is a [Problem] that lists the changes made after the client's version.
-func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) error {
+func (h *scheduleWriteHTTPHandler) checkVersion(q *apiRequest, s *scheduler.Schedule) error {
 	if q.matchesVersion(strconv.Itoa(s.Version)) {
 		return nil
 	}
@@ -186,7 +186,7 @@ func (h *scheduleEditor) checkVersion(q *apiRequest, s *scheduler.Schedule) erro
 }
 
 // reload returns a schedule after a change, or err if the change failed.
-func (h *scheduleEditor) reload(q *apiRequest, id string, err error) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) reload(q *apiRequest, id string, err error) (Schedule, error) {
 	if err != nil {
 		return Schedule{}, err
 	}

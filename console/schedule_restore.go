@@ -47,7 +47,7 @@ func (in *restoreScheduleInput) target(v *apiHandlers, q *apiRequest) (Target, e
 
 // restore resets a schedule to the definition it had at an earlier time, recreating
 // the schedule if it was deleted.
-func (h *scheduleEditor) restore(q *apiRequest, in restoreScheduleInput) (Schedule, error) {
+func (h *scheduleWriteHTTPHandler) restore(q *apiRequest, in restoreScheduleInput) (Schedule, error) {
 	var fields Fields
 	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid
 	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just recreated it

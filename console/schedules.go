@@ -15,12 +15,12 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// scheduleHandler serves schedule reads; [scheduleEditor] serves writes.
-type scheduleHandler struct {
+// scheduleReadHTTPHandler serves schedule reads; [scheduleWriteHTTPHandler] serves writes.
+type scheduleReadHTTPHandler struct {
 	sched  *scheduler.Scheduler
 	live   *scheduler.Scheduler // set only in a historical view
 	redact *redactor
-	ticks  *tickHandler
+	ticks  *tickHTTPHandler
 
 	lintCache cachedValue[[]Finding]
 	stats     cacheMap[scheduleStatsKey, scheduleStats]
@@ -69,7 +69,7 @@ const (
 	defaultUpcomingTicks = 6
 )
 
-func (h *scheduleHandler) list(q *apiRequest, in schedulesQuery) (Schedules, error) {
+func (h *scheduleReadHTTPHandler) list(q *apiRequest, in schedulesQuery) (Schedules, error) {
 	recent, upcoming := clampOrDefault(in.Last, defaultRecentTicks, 200), clampOrDefault(in.Soon, defaultUpcomingTicks, 50)
 	out := Schedules{Schedules: []Schedule{}}
 	findings, err := h.findings(q)
@@ -95,7 +95,7 @@ func filterFindings(all []Finding, id string) []Finding {
 	return slices.DeleteFunc(slices.Clone(all), func(f Finding) bool { return f.Schedule != id })
 }
 
-func (h *scheduleHandler) get(q *apiRequest, in schedulePathParams) (Schedule, error) {
+func (h *scheduleReadHTTPHandler) get(q *apiRequest, in schedulePathParams) (Schedule, error) {
 	row, err := h.summarize(q, in.schedule, defaultRecentTicks, defaultUpcomingTicks)
 	if err != nil {
 		return row, err
@@ -111,7 +111,7 @@ func (h *scheduleHandler) get(q *apiRequest, in schedulePathParams) (Schedule, e
 }
 
 // summarize returns the API form of s, with its recent and upcoming ticks.
-func (h *scheduleHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
+func (h *scheduleReadHTTPHandler) summarize(q *apiRequest, s scheduler.Schedule, recent, upcoming int) (Schedule, error) {
 	row := Schedule{Schedule: s, Says: describeTrigger(s.Trigger), Soon: upcomingTicks(&s, upcoming)}
 	if len(row.Soon) > 0 {
 		row.Zone = row.Soon[0].Location().String()
@@ -145,7 +145,7 @@ func describeTrigger(t scheduler.Trigger) Words {
 }
 
 // versions returns the schedule versions that the caller may see, newest first.
-func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versions, error) {
+func (h *scheduleReadHTTPHandler) versions(q *apiRequest, in schedulePathParams) (Versions, error) {
 	out := Versions{Versions: []Version{}}
 	before := Target{Schedule: in.ID} // target of the previous version
 	for v, err := range h.sched.ScheduleVersions(q.ctx(), in.ID) {
@@ -180,7 +180,7 @@ func (h *scheduleHandler) versions(q *apiRequest, in schedulePathParams) (Versio
 
 // findings returns the schedule linter's results. They are cached for a minute,
 // because linting reads up to 10,000 runs.
-func (h *scheduleHandler) findings(q *apiRequest) ([]Finding, error) {
+func (h *scheduleReadHTTPHandler) findings(q *apiRequest) ([]Finding, error) {
 	return h.lintCache.get(q, time.Minute, func(ctx context.Context) ([]Finding, error) {
 		all, err := h.sched.Lint(ctx)
 		found := []Finding{}
@@ -191,7 +191,7 @@ func (h *scheduleHandler) findings(q *apiRequest) ([]Finding, error) {
 	})
 }
 
-func (h *scheduleHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
+func (h *scheduleReadHTTPHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
 	all, err := h.findings(q)
 	if err != nil || q.scope.unrestricted() {
 		return Findings{Findings: all}, err
@@ -208,7 +208,7 @@ func (h *scheduleHandler) lint(q *apiRequest, _ noContent) (Findings, error) {
 
 // markChangedSince compares rows, the schedules as of a past time, with the current
 // ones. It marks each row whose schedule was later changed or deleted.
-func (h *scheduleHandler) markChangedSince(q *apiRequest, rows []Schedule) error {
+func (h *scheduleReadHTTPHandler) markChangedSince(q *apiRequest, rows []Schedule) error {
 	if h.live == nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type statsHandler struct {
+type statsHTTPHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 	stats *statsCache
@@ -20,7 +20,7 @@ type statsHandler struct {
 	forecast   cachedValue[[]scheduler.Count]
 }
 
-func (h *statsHandler) countRuns(q *apiRequest, in runCountsQuery) (Tally, error) {
+func (h *statsHTTPHandler) countRuns(q *apiRequest, in runCountsQuery) (Tally, error) {
 	f, err := in.runsFilter.matcher(q)
 	if err != nil {
 		return Tally{}, err
@@ -34,7 +34,7 @@ func (h *statsHandler) countRuns(q *apiRequest, in runCountsQuery) (Tally, error
 	return out, err
 }
 
-func (h *statsHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, error) {
+func (h *statsHTTPHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, error) {
 	minutes := clampOrDefault(in.Minutes, 60, 24*60)
 	now := h.now().UTC()
 	out := Pulse{From: now.Truncate(time.Minute).Add(time.Duration(1-minutes) * time.Minute), Minutes: make([]Minute, minutes), Soon: []Coming{}}
@@ -89,7 +89,7 @@ func (h *statsHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, erro
 
 // tasks lists every task that had a run in the last day, has a schedule, or is
 // registered on a worker.
-func (h *statsHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
+func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f := q.scopeMatcher()
 	f.From, f.withDurations = h.now().AddDate(0, 0, -1), true

@@ -115,7 +115,7 @@ func computeBaseline(counts []Count, hour time.Time) *UsualFigures {
 		return nil
 	}
 
-	var sameHour finishedCounts
+	var sameHour finishedRunCounts
 	for _, c := range counts[1:] {
 		if !c.Time.Equal(counts[0].Time) && hour.Sub(c.Time)%(24*time.Hour) == 0 {
 			sameHour.add(c)
@@ -125,9 +125,9 @@ func computeBaseline(counts []Count, hour time.Time) *UsualFigures {
 	return &UsualFigures{PerSecond: perSecond, FailedShare: failedShare}
 }
 
-type finishedCounts struct{ succeeded, failed int }
+type finishedRunCounts struct{ succeeded, failed int }
 
-func (f *finishedCounts) add(c Count) {
+func (f *finishedRunCounts) add(c Count) {
 	switch c.State {
 	case "succeeded":
 		f.succeeded += c.N
@@ -136,7 +136,7 @@ func (f *finishedCounts) add(c Count) {
 	}
 }
 
-func (f *finishedCounts) rates(period time.Duration) (perSecond, failedShare float64) {
+func (f *finishedRunCounts) rates(period time.Duration) (perSecond, failedShare float64) {
 	total := float64(f.succeeded + f.failed)
 	return total / period.Seconds(), float64(f.failed) / max(total, 1)
 }

@@ -57,9 +57,9 @@ func (d deadlineWriter) flush() error {
 
 func (d deadlineWriter) setDeadline(deadline time.Time) { _ = d.controller.SetWriteDeadline(deadline) } // not every server supports deadlines
 
-// A shutdownWatcher cancels streams when their [http.Server] shuts down. Otherwise
+// A serverShutdownWatcher cancels streams when their [http.Server] shuts down. Otherwise
 // Shutdown would wait for them indefinitely.
-type shutdownWatcher struct {
+type serverShutdownWatcher struct {
 	mu      sync.Mutex // guards servers
 	servers map[*http.Server]context.Context
 }
@@ -67,7 +67,7 @@ type shutdownWatcher struct {
 var errServerShutdown = errors.New("server is shutting down")
 
 // watch returns a request context that is also canceled on server shutdown.
-func (s *shutdownWatcher) watch(r *http.Request) (context.Context, context.CancelFunc) {
+func (s *serverShutdownWatcher) watch(r *http.Request) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancelCause(r.Context())
 	server, _ := r.Context().Value(http.ServerContextKey).(*http.Server)
 	if server == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type tenantHandler struct {
+type tenantHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
@@ -20,7 +20,7 @@ func (p *tenantPathParams) target(_ *apiHandlers, q *apiRequest) (Target, error)
 	return Target{Tenant: p.Name}, nil
 }
 
-func (h *tenantHandler) get(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
+func (h *tenantHTTPHandler) get(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	stats, err := h.sched.Stats(q.ctx())
 	for _, t := range stats.Tenants {
 		if t.Name == in.Name {
@@ -33,7 +33,7 @@ func (h *tenantHandler) get(q *apiRequest, in tenantPathParams) (scheduler.Tenan
 // errTenantScope keeps tenants from raising their own quotas.
 var errTenantScope = fmt.Errorf("%w: changing tenant limits requires an unrestricted scope", errForbidden)
 
-func (h *tenantHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {
+func (h *tenantHTTPHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {
 	if !q.scope.unrestricted() {
 		return scheduler.TenantStats{}, errTenantScope
 	}
@@ -48,14 +48,14 @@ func (h *tenantHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStat
 	return h.get(q, in.tenantPathParams)
 }
 
-func (h *tenantHandler) pause(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
+func (h *tenantHTTPHandler) pause(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	if err := h.sched.PauseTenant(q.ctx(), in.Name); err != nil {
 		return scheduler.TenantStats{}, err
 	}
 	return h.get(q, in)
 }
 
-func (h *tenantHandler) resume(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
+func (h *tenantHTTPHandler) resume(q *apiRequest, in tenantPathParams) (scheduler.TenantStats, error) {
 	if err := h.sched.ResumeTenant(q.ctx(), in.Name); err != nil {
 		return scheduler.TenantStats{}, err
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type tickHandler struct {
+type tickHTTPHandler struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 }
@@ -21,7 +21,7 @@ const maxTicks = 2000
 
 // history is like [scheduler.Scheduler.Ticks], but ends without an error when the
 // schedule's trigger cannot be evaluated.
-func (h *tickHandler) history(ctx context.Context, id string, from, to time.Time) iter.Seq2[scheduler.Tick, error] {
+func (h *tickHTTPHandler) history(ctx context.Context, id string, from, to time.Time) iter.Seq2[scheduler.Tick, error] {
 	return func(yield func(scheduler.Tick, error) bool) {
 		for t, err := range h.sched.Ticks(ctx, id, from, to) {
 			if errors.Is(err, scheduler.ErrTriggerUnavailable) || !yield(t, err) {
@@ -44,7 +44,7 @@ func (in *ticksQuery) timeRange(now time.Time, defaultDays int) (from, to time.T
 // lastTicks returns a schedule's last n recorded ticks, oldest first. The history
 // cannot be read backward. lastTicks therefore guesses a start time from how often
 // the schedule fires, and retries from an earlier time until it has n ticks.
-func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
+func (h *tickHTTPHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n int) ([]scheduler.Tick, error) {
 	interval := 24 * time.Hour
 	if upcoming := upcomingTicks(s, 3); len(upcoming) == 3 {
 		interval = upcoming[2].Sub(upcoming[0]) / 2
@@ -75,7 +75,7 @@ func (h *tickHandler) lastTicks(ctx context.Context, s *scheduler.Schedule, n in
 
 // describeTick returns the API form of a tick, including its run's state, and the run's
 // duration if it has finished.
-func (h *tickHandler) describeTick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
+func (h *tickHTTPHandler) describeTick(ctx context.Context, s *scheduler.Schedule, t scheduler.Tick) (Tick, time.Duration, error) {
 	out := Tick{
 		Mark:  Mark{At: t.Nominal, Outcome: t.Outcome, Run: t.Run, Trial: t.Version != 0 && t.Version == s.Trial},
 		Until: t.Until, Reason: maskText(t.Reason), Version: t.Version, Decided: t.Decided, Backfilled: t.Backfilled,
@@ -106,7 +106,7 @@ func (h *tickHandler) describeTick(ctx context.Context, s *scheduler.Schedule, t
 	return out, d, nil
 }
 
-func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
+func (h *tickHTTPHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 	now := h.now()
 	from, to := in.timeRange(now, 14)
 	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
@@ -144,7 +144,7 @@ func (h *tickHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 	return out, nil
 }
 
-func (h *tickHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
+func (h *tickHTTPHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
 	from, to := in.timeRange(h.now(), 30)
 
@@ -196,7 +196,7 @@ func (d *Day) add(t *Tick, late time.Duration) {
 // resolveTickTime returns the exact time of the schedule's tick that a user meant by
 // at, which may be truncated. It searches one second ahead if at has no fractional
 // seconds, and one millisecond otherwise. If it finds no tick, it returns at.
-func (h *tickHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (time.Time, error) {
+func (h *tickHTTPHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (time.Time, error) {
 	precision := time.Millisecond
 	if at.Nanosecond() == 0 {
 		precision = time.Second
@@ -207,7 +207,7 @@ func (h *tickHandler) resolveTickTime(q *apiRequest, id string, at time.Time) (t
 	return at, nil
 }
 
-func (h *tickHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, error) {
+func (h *tickHTTPHandler) explain(q *apiRequest, in explainTickQuery) (TickAnswer, error) {
 	if in.At.IsZero() {
 		return TickAnswer{}, invalid("parameter \"at\" is required")
 	}
@@ -246,7 +246,7 @@ type scheduleStats struct {
 	duration string
 }
 
-func (h *tickHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (stats scheduleStats, err error) {
+func (h *tickHTTPHandler) recentStats(ctx context.Context, s *scheduler.Schedule, n int) (stats scheduleStats, err error) {
 	ticks, err := h.lastTicks(ctx, s, n)
 	if err != nil {
 		return stats, err

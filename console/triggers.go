@@ -11,7 +11,7 @@ import (
 
 // preview returns a trigger's description and next ticks. Validation errors are
 // part of a successful response, since editors call it as the user types.
-func (h *tickHandler) preview(_ *apiRequest, in triggerInput) (TriggerPreview, error) {
+func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerInput) (TriggerPreview, error) {
 	from := in.Body.From
 	if from.IsZero() {
 		from = time.Now()
@@ -129,7 +129,7 @@ func newFinding(f scheduler.Finding) Finding {
 	return Finding{Schedule: f.Schedule, Rule: string(f.Rule), Severity: f.Severity.String(), Text: f.Text}
 }
 
-func (h *tickHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
+func (h *tickHTTPHandler) forecast(q *apiRequest, in forecastQuery) (Forecast, error) {
 	if in.From.IsZero() {
 		in.From = h.now()
 	}

@@ -17,27 +17,27 @@ import (
 type apiHandlers struct {
 	sched   *scheduler.Scheduler
 	routes  []apiRoute
-	history *pointInTimeCache // nil in a historical view
+	history *historicalViewCache // nil in a historical view
 
-	meta      *metadataHandler
-	events    *eventHandler
-	logs      *logHandler
-	overview  *overviewHandler
-	reports   *statsHandler
-	runs      *runHandler
-	enqueues  *enqueueHandler
-	bulk      *bulkHandler
+	meta      *metadataHTTPHandler
+	events    *eventHTTPHandler
+	logs      *runLogHTTPHandler
+	overview  *overviewHTTPHandler
+	reports   *statsHTTPHandler
+	runs      *runHTTPHandler
+	enqueues  *enqueueHTTPHandler
+	bulk      *bulkActionHTTPHandler
 	runner    *bulkOperationRunner
-	schedules *scheduleHandler
-	editor    *scheduleEditor
-	ticks     *tickHandler
-	workflows *workflowHandler
-	queues    *queueHandler
-	tenants   *tenantHandler
-	calendars *calendarHandler
-	audit     *auditHandler
-	backups   *backupHandler
-	cluster   *clusterHandler
+	schedules *scheduleReadHTTPHandler
+	editor    *scheduleWriteHTTPHandler
+	ticks     *tickHTTPHandler
+	workflows *workflowHTTPHandler
+	queues    *queueHTTPHandler
+	tenants   *tenantHTTPHandler
+	calendars *calendarHTTPHandler
+	audit     *auditHTTPHandler
+	backups   *backupHTTPHandler
+	cluster   *clusterHTTPHandler
 }
 
 func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
@@ -46,7 +46,7 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 
 	readOnly := *c
 	readOnly.ReadOnly = true
-	v.history = &pointInTimeCache{load: func(ctx context.Context, t time.Time) (*apiHandlers, error) {
+	v.history = &historicalViewCache{load: func(ctx context.Context, t time.Time) (*apiHandlers, error) {
 		snapshot, err := s.At(ctx, t)
 		if err != nil {
 			return nil, err
@@ -60,29 +60,29 @@ func newLiveView(s *scheduler.Scheduler, c *Config) *apiHandlers {
 }
 
 func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandlers {
-	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, &shutdownWatcher{servers: make(map[*http.Server]context.Context)}
+	stats, redact, shutdown := &statsCache{sched: s, now: now}, &redactor{c}, &serverShutdownWatcher{servers: make(map[*http.Server]context.Context)}
 	v := &apiHandlers{
 		sched:     s,
-		meta:      &metadataHandler{sched: s, now: now, config: c},
-		events:    &eventHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s, subscribers: make(map[*feedSubscriber]bool)}},
-		logs:      &logHandler{sched: s, shutdown: shutdown},
-		reports:   &statsHandler{sched: s, now: now, stats: stats},
-		runs:      &runHandler{sched: s, now: now, stats: stats},
-		enqueues:  &enqueueHandler{sched: s, keys: newIdempotencyTable(s)},
+		meta:      &metadataHTTPHandler{sched: s, now: now, config: c},
+		events:    &eventHTTPHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s, subscribers: make(map[*feedSubscriber]bool)}},
+		logs:      &runLogHTTPHandler{sched: s, shutdown: shutdown},
+		reports:   &statsHTTPHandler{sched: s, now: now, stats: stats},
+		runs:      &runHTTPHandler{sched: s, now: now, stats: stats},
+		enqueues:  &enqueueHTTPHandler{sched: s, keys: newIdempotencyTable(s)},
 		runner:    &bulkOperationRunner{sched: s, records: records.Open[Operation](s, "console.operations"), operations: make(map[scheduler.RunID]*bulkOperation)},
-		ticks:     &tickHandler{sched: s, now: now},
-		workflows: &workflowHandler{sched: s, index: workflowIndex{sched: s, now: now, isWorkflow: make(map[string]bool)}},
-		queues:    &queueHandler{sched: s, now: now, stats: stats},
-		tenants:   &tenantHandler{sched: s},
-		calendars: &calendarHandler{sched: s},
-		audit:     &auditHandler{sched: s},
-		backups:   &backupHandler{sched: s, shutdown: shutdown},
-		cluster:   &clusterHandler{sched: s},
+		ticks:     &tickHTTPHandler{sched: s, now: now},
+		workflows: &workflowHTTPHandler{sched: s, index: workflowTaskCache{sched: s, now: now, isWorkflow: make(map[string]bool)}},
+		queues:    &queueHTTPHandler{sched: s, now: now, stats: stats},
+		tenants:   &tenantHTTPHandler{sched: s},
+		calendars: &calendarHTTPHandler{sched: s},
+		audit:     &auditHTTPHandler{sched: s},
+		backups:   &backupHTTPHandler{sched: s, shutdown: shutdown},
+		cluster:   &clusterHTTPHandler{sched: s},
 	}
-	v.bulk = &bulkHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
-	v.schedules = &scheduleHandler{sched: s, redact: redact, ticks: v.ticks}
-	v.editor = &scheduleEditor{sched: s, schedules: v.schedules}
-	v.overview = &overviewHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor}
+	v.bulk = &bulkActionHTTPHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
+	v.schedules = &scheduleReadHTTPHandler{sched: s, redact: redact, ticks: v.ticks}
+	v.editor = &scheduleWriteHTTPHandler{sched: s, schedules: v.schedules}
+	v.overview = &overviewHTTPHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor}
 	v.routes = routeTable(v)
 	return v
 }

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// A pointInTimeCache is an LRU cache of the historical views requested with as_of.
-type pointInTimeCache struct {
+// A historicalViewCache is an LRU cache of the historical views requested with as_of.
+type historicalViewCache struct {
 	load    func(context.Context, time.Time) (*apiHandlers, error)
 	loading sync.Mutex // serializes loads, which use a lot of memory
 
-	mu      sync.Mutex         // guards entries and their expiry timers
-	entries []*pointInTimeView // most recently used last
+	mu      sync.Mutex                  // guards entries and their expiry timers
+	entries []*historicalViewCacheEntry // most recently used last
 }
 
-type pointInTimeView struct {
+type historicalViewCacheEntry struct {
 	at     time.Time
 	ready  chan struct{} // closed once view and err are set
 	view   *apiHandlers
@@ -32,7 +32,7 @@ const (
 
 // open returns a read-only view of the scheduler at time t. Concurrent requests
 // share one load, which does not block views that are already cached.
-func (c *pointInTimeCache) open(ctx context.Context, t time.Time) (*apiHandlers, error) {
+func (c *historicalViewCache) open(ctx context.Context, t time.Time) (*apiHandlers, error) {
 	e, created := c.entry(t)
 	if created {
 		c.fill(ctx, e)
@@ -47,7 +47,7 @@ func (c *pointInTimeCache) open(ctx context.Context, t time.Time) (*apiHandlers,
 
 // entry finds or creates the cache entry for time t. If it is new, created is true
 // and the caller must load it with fill.
-func (c *pointInTimeCache) entry(t time.Time) (e *pointInTimeView, created bool) {
+func (c *historicalViewCache) entry(t time.Time) (e *historicalViewCacheEntry, created bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, e := range c.entries {
@@ -66,14 +66,14 @@ func (c *pointInTimeCache) entry(t time.Time) (e *pointInTimeView, created bool)
 		}
 		c.entries = slices.Delete(c.entries, 0, 1)
 	}
-	e = &pointInTimeView{at: t, ready: make(chan struct{})}
+	e = &historicalViewCacheEntry{at: t, ready: make(chan struct{})}
 	c.entries = append(c.entries, e)
 	return e, true
 }
 
 // fill loads a historical view of the scheduler, even if the request that triggered
 // it is canceled.
-func (c *pointInTimeCache) fill(ctx context.Context, e *pointInTimeView) {
+func (c *historicalViewCache) fill(ctx context.Context, e *historicalViewCacheEntry) {
 	defer close(e.ready)
 	c.loading.Lock()
 	defer c.loading.Unlock()
@@ -95,14 +95,14 @@ func (c *pointInTimeCache) fill(ctx context.Context, e *pointInTimeView) {
 	}
 }
 
-func (c *pointInTimeCache) contains(e *pointInTimeView) bool {
+func (c *historicalViewCache) contains(e *historicalViewCacheEntry) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return slices.Contains(c.entries, e)
 }
 
-func (c *pointInTimeCache) remove(e *pointInTimeView) {
+func (c *historicalViewCache) remove(e *historicalViewCacheEntry) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries = slices.DeleteFunc(c.entries, func(other *pointInTimeView) bool { return other == e })
+	c.entries = slices.DeleteFunc(c.entries, func(other *historicalViewCacheEntry) bool { return other == e })
 }

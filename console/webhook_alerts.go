@@ -18,8 +18,8 @@ import (
 // An alertEvaluator evaluates the console's alert rules outside of a request.
 type alertEvaluator struct {
 	sched     *scheduler.Scheduler
-	overview  *overviewHandler
-	admission *admissionController
+	overview  *overviewHTTPHandler
+	admission *httpRequestGuard
 }
 
 func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
@@ -34,7 +34,7 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
 	return &alertEvaluator{
 		sched: s, overview: newView(s, config, time.Now).overview,
-		admission: &admissionController{sched: s, config: config, redact: &redactor{config}, budget: budget},
+		admission: &httpRequestGuard{sched: s, config: config, redact: &redactor{config}, budget: budget},
 	}
 }
 

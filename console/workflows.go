@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-type workflowHandler struct {
+type workflowHTTPHandler struct {
 	sched *scheduler.Scheduler
-	index workflowIndex
+	index workflowTaskCache
 }
 
 func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, error) {
@@ -25,7 +25,7 @@ func (p *workflowPathParams) target(v *apiHandlers, q *apiRequest) (Target, erro
 	return target, err
 }
 
-func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
+func (h *workflowHTTPHandler) get(q *apiRequest, in workflowPathParams) (Workflow, error) {
 	f := q.scopeMatcher() // steps may be in out-of-scope queues
 	f.Parent = in.ID
 	steps := make(map[string]scheduler.Run) // the latest execution of each step
@@ -45,9 +45,9 @@ func (h *workflowHandler) get(q *apiRequest, in workflowPathParams) (Workflow, e
 	return w, err
 }
 
-// A workflowIndex tracks which tasks are workflows, meaning that one of their runs
+// A workflowTaskCache tracks which tasks are workflows, meaning that one of their runs
 // had steps. The run history cannot be queried for that directly.
-type workflowIndex struct {
+type workflowTaskCache struct {
 	sched *scheduler.Scheduler
 	now   func() time.Time
 
@@ -57,7 +57,7 @@ type workflowIndex struct {
 }
 
 // list returns one entry per workflow task and one per schedule that lists its own steps.
-func (idx *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err error) {
+func (idx *workflowTaskCache) list(ctx context.Context) (list []WorkflowTask, err error) {
 	names, err := idx.names(ctx)
 	for _, name := range names {
 		if name != scheduler.StepsTask {
@@ -78,7 +78,7 @@ func (idx *workflowIndex) list(ctx context.Context) (list []WorkflowTask, err er
 
 // names returns the sorted names of the tasks known to be workflows. To discover
 // new ones, it checks whether each task's latest run has steps, at most every ten seconds.
-func (idx *workflowIndex) names(ctx context.Context) ([]string, error) {
+func (idx *workflowTaskCache) names(ctx context.Context) ([]string, error) {
 	idx.mu.Lock()
 	defer idx.mu.Unlock()
 	if now := time.Now(); idx.refreshed.IsZero() || now.Sub(idx.refreshed) > 10*time.Second {
@@ -102,7 +102,7 @@ func (idx *workflowIndex) names(ctx context.Context) ([]string, error) {
 	return slices.Sorted(maps.Keys(idx.isWorkflow)), nil
 }
 
-func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
+func (h *workflowHTTPHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
 	out := Workflows{Workflows: []WorkflowTask{}}
 	list, err := h.index.list(q.ctx())
 	if err != nil {
@@ -120,7 +120,7 @@ func (h *workflowHandler) list(q *apiRequest, _ noContent) (Workflows, error) {
 	return out, nil
 }
 
-func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (WorkflowTask, error) {
+func (h *workflowHTTPHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (WorkflowTask, error) {
 	w.Runs = []Run{}
 	f := q.scopeMatcher()
 	f.Tasks, f.Schedule, f.Limit = []string{w.Task}, w.Schedule, 20
@@ -156,7 +156,7 @@ func (h *workflowHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Workflow
 }
 
 // taskNames returns the tasks of schedules and of the last week's runs.
-func (idx *workflowIndex) taskNames(ctx context.Context) ([]string, error) {
+func (idx *workflowTaskCache) taskNames(ctx context.Context) ([]string, error) {
 	names := make(map[string]bool)
 	for s, err := range idx.sched.Schedules(ctx) {
 		if err != nil {

@@ -75,8 +75,8 @@ func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplic
 	return seen.claimKey(uniqueKey(spec.Task, key), n.ID)
 }
 
-// debounceBatchState tracks the earlier items of an [Enqueue] that share a debounce key.
-type debounceBatchState struct {
+// batchDebounceTargetRun tracks the earlier items of an [Enqueue] that share a debounce key.
+type batchDebounceTargetRun struct {
 	run     RunID // the run that they create or update
 	relayed RunID // the highest [relayRank] among those from an outbox
 }
@@ -119,9 +119,9 @@ func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 
 	if len(seen.runs) > 1 {
 		if seen.debounced == nil {
-			seen.debounced = make(map[debounceKeyHash]debounceBatchState, len(seen.runs))
+			seen.debounced = make(map[debounceKeyHash]batchDebounceTargetRun, len(seen.runs))
 		}
-		seen.debounced[hash] = debounceBatchState{cmp.Or(target, n.ID), earlier.relayed}
+		seen.debounced[hash] = batchDebounceTargetRun{cmp.Or(target, n.ID), earlier.relayed}
 	}
 	return target, OK
 }

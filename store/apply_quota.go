@@ -8,14 +8,14 @@ import (
 
 // Quotas reject only new work. Retries, steps and reports of admitted runs are exempt.
 
-// quotaRequest is the number of runs that a command adds to a queue or tenant.
-type quotaRequest struct {
+// quotaIncrement is the number of runs that a command adds to a queue or tenant.
+type quotaIncrement struct {
 	q              *queueState
 	runs           int
 	hasLowPriority bool // some have Low priority
 }
 
-func (t *queueTable) quotaRequests(specs []*Spec, runs []NewRun) []*quotaRequest {
+func (t *queueTable) quotaRequests(specs []*Spec, runs []NewRun) []*quotaIncrement {
 	runsPerSpec := make([]int, len(specs))
 	for i := range runs {
 		if int(runs[i].Spec) < len(runsPerSpec) {
@@ -23,13 +23,13 @@ func (t *queueTable) quotaRequests(specs []*Spec, runs []NewRun) []*quotaRequest
 		}
 	}
 
-	var all []*quotaRequest
-	byName := make(map[string]*quotaRequest)
+	var all []*quotaIncrement
+	byName := make(map[string]*quotaIncrement)
 	for i, spec := range specs {
 		for _, name := range [...]string{spec.Queue, TenantQueue(spec.Tenant)} {
 			req := byName[name]
 			if req == nil {
-				req = &quotaRequest{q: t.peek(name)}
+				req = &quotaIncrement{q: t.peek(name)}
 				byName[name] = req
 				all = append(all, req)
 			}
@@ -86,14 +86,14 @@ func (t *queueTable) fullReason(q *queueState, added int) string {
 
 // lowPriorityLimit returns how many pending runs the queue may have before it rejects
 // low-priority ones. It is 0 (no limit) for a tenant, or if r has no low-priority runs.
-func (r *quotaRequest) lowPriorityLimit() int {
+func (r *quotaIncrement) lowPriorityLimit() int {
 	if _, isTenant := r.q.OfTenant(); isTenant || !r.hasLowPriority {
 		return 0
 	}
 	return int(r.q.MaxWaiting) * 7 / 10
 }
 
-func (r *quotaRequest) lowFullReason() string {
+func (r *quotaIncrement) lowFullReason() string {
 	limit := r.lowPriorityLimit()
 	if limit == 0 || r.q.waiting+r.runs <= limit {
 		return ""

@@ -24,7 +24,7 @@ func (h *enqueueCommandHandler) reschedule(c *Reschedule) Result {
 	}
 	n.Spec = h.specs.internSpec(spec)
 	if spec.Queue != r.Spec.Queue {
-		to := quotaRequest{q: h.runs.queues.peek(spec.Queue), runs: 1, hasLowPriority: spec.Priority == Low}
+		to := quotaIncrement{q: h.runs.queues.peek(spec.Queue), runs: 1, hasLowPriority: spec.Priority == Low}
 		if reason := cmp.Or(h.runs.queues.fullReason(to.q, 1), to.lowFullReason()); reason != "" {
 			return Result{Code: CodeQuota, Of: spec.Queue, Text: reason, N: uint64(time.Second)}
 		}

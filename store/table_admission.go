@@ -32,8 +32,8 @@ type AdmissionCounts struct {
 	Behind int // not the first of their key in an ordered queue
 }
 
-// A runAdmissionState describes how a run counts toward its queue's order and active limits.
-type runAdmissionState struct {
+// A runActiveLimitState describes how a run counts toward its queue's order and active limits.
+type runActiveLimitState struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
 	order  runSortKey
@@ -73,18 +73,18 @@ func (r *Run) active() bool {
 // earlier, r could end up ahead of a run that it waits for, and deadlock.
 func (r *Run) hasQueuePosition() bool { return r.unblocked() || r.Asked }
 
-func (l *activeRunLimiter) stateOf(r *Run) runAdmissionState {
+func (l *activeRunLimiter) stateOf(r *Run) runActiveLimitState {
 	if r == nil || r.admissionExempt() || !r.hasQueuePosition() {
-		return runAdmissionState{}
+		return runActiveLimitState{}
 	}
 	q := l.queues.queuesFor(r.Spec)[0]
 	if !q.ControlsAdmission() {
-		return runAdmissionState{}
+		return runActiveLimitState{}
 	}
-	return runAdmissionState{q, KeyID{q.Name, r.Spec.Tenant, r.Key}, sortKeyOf(r), r.active()}
+	return runActiveLimitState{q, KeyID{q.Name, r.Spec.Tenant, r.Key}, sortKeyOf(r), r.active()}
 }
 
-func (e *runAdmissionState) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
+func (e *runActiveLimitState) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
 
 // updateAdmission updates queue order and active run counts when run r is replaced
 // by n, and sets n's admission fields. r is nil for a new run, and n for a finished one.
@@ -124,7 +124,7 @@ func (t *runTable) updateAdmission(r, n *Run) {
 }
 
 // add counts a run and, in an ordered queue, appends it to its concurrency key's runs.
-func (l *activeRunLimiter) add(e *runAdmissionState) {
+func (l *activeRunLimiter) add(e *runActiveLimitState) {
 	if e.active {
 		e.queue.admission.Active++
 	}
@@ -145,7 +145,7 @@ func (l *activeRunLimiter) add(e *runAdmissionState) {
 }
 
 // setActive increments the active run counts if e.active, and otherwise decrements them.
-func (l *activeRunLimiter) setActive(e *runAdmissionState) {
+func (l *activeRunLimiter) setActive(e *runActiveLimitState) {
 	delta := -1
 	if e.active {
 		delta = +1
@@ -163,7 +163,7 @@ func (l *activeRunLimiter) setActive(e *runAdmissionState) {
 	l.changes = append(l.changes, change)
 }
 
-func (l *activeRunLimiter) remove(e *runAdmissionState) {
+func (l *activeRunLimiter) remove(e *runActiveLimitState) {
 	if e.active {
 		e.queue.admission.Active--
 	}
@@ -200,7 +200,7 @@ func (l *activeRunLimiter) rebuildIfStale(runs iter.Seq[*Run]) {
 		q.admission = AdmissionCounts{}
 	}
 
-	var ordered []runAdmissionState
+	var ordered []runActiveLimitState
 	for r := range runs {
 		if e := l.stateOf(r); e.ordered() {
 			ordered = append(ordered, e)
@@ -208,7 +208,7 @@ func (l *activeRunLimiter) rebuildIfStale(runs iter.Seq[*Run]) {
 			l.add(&e)
 		}
 	}
-	slices.SortFunc(ordered, func(a, b runAdmissionState) int { return a.order.compare(b.order) })
+	slices.SortFunc(ordered, func(a, b runActiveLimitState) int { return a.order.compare(b.order) })
 	for i := range ordered {
 		l.add(&ordered[i])
 	}

@@ -30,12 +30,12 @@ type queueTable struct {
 	last          struct {        // cache for [queueTable.queuesFor]
 		spec     *Spec
 		revision int
-		of       queueAndTenant
+		of       queueAndTenantStates
 	}
 }
 
-// A queueAndTenant holds the states of a run's queue and tenant, in that order.
-type queueAndTenant [2]*queueState
+// A queueAndTenantStates holds the states of a run's queue and tenant, in that order.
+type queueAndTenantStates [2]*queueState
 
 type queueState struct {
 	Queue
@@ -68,11 +68,11 @@ func newQueueTable(shared *stateMachineContext) *queueTable {
 	return t
 }
 
-func (t *queueTable) queuesFor(spec *Spec) queueAndTenant {
+func (t *queueTable) queuesFor(spec *Spec) queueAndTenantStates {
 	if t.last.spec != spec || t.last.revision != t.revision {
 		queue, tenant := t.ensure(spec.Queue), t.ensure(TenantQueue(spec.Tenant))
 		tenant.effective, tenant.revision = t.limits(tenant), t.revision // cached here because readers call limits concurrently
-		t.last.spec, t.last.revision, t.last.of = spec, t.revision, queueAndTenant{queue, tenant}
+		t.last.spec, t.last.revision, t.last.of = spec, t.revision, queueAndTenantStates{queue, tenant}
 	}
 	return t.last.of
 }
@@ -110,7 +110,7 @@ func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
 // for Critical runs.
 func (t *queueTable) Slots() uint64 { return t.slots }
 
-func (t *queueTable) withinConcurrency(queues queueAndTenant, r *Run) bool {
+func (t *queueTable) withinConcurrency(queues queueAndTenantStates, r *Run) bool {
 	queue, priority := queues[0], r.Spec.Priority
 	return t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority) && (queue.KeyLimit == 0 || r.Key == "" || t.usage.keyUsage(r).permits < queue.KeyLimit)
 }

@@ -15,7 +15,7 @@ type runTable struct {
 	// Look runs up with LiveRun. When a packed run changes, its new version goes
 	// into decoded and shadows the packed one.
 	decoded     map[RunID]*Run
-	packed      packedRuns
+	packed      compactPendingRunIndex
 	onlyPacked  int       // live runs that are not in decoded
 	eviction    *Eviction // nil if runs are never evicted
 	cachedBytes int       // sum of [Eviction.savings] over decoded

@@ -8,10 +8,10 @@ import (
 	"github.com/tinylib/msgp/msgp"
 )
 
-// packedRuns holds pending runs compactly, without a pointer per run, so the
+// compactPendingRunIndex holds pending runs compactly, without a pointer per run, so the
 // garbage collector does not scan them. It is a two-level B-tree ordered by ID. IDs
 // ascend with time, so loading and enqueueing append, and draining frees whole pages.
-type packedRuns struct {
+type compactPendingRunIndex struct {
 	pages []*packedRunPage // sorted and disjoint; none is empty
 	buf   []byte           // scratch space of put
 }
@@ -51,7 +51,7 @@ var zeroRunBytes = len(mustEncode(new(Run).MarshalMsg(nil)))
 func (r *Run) packable() bool { return r.Step == nil && r.Steps() == nil }
 
 // search returns the page and index of a run, or where to insert it.
-func (t *packedRuns) search(id RunID) (page, at int, found bool) {
+func (t *compactPendingRunIndex) search(id RunID) (page, at int, found bool) {
 	if len(t.pages) == 0 {
 		return 0, 0, false
 	}
@@ -68,7 +68,7 @@ func (t *packedRuns) search(id RunID) (page, at int, found bool) {
 }
 
 // get returns a new copy of a run, or nil.
-func (t *packedRuns) get(id RunID) *Run {
+func (t *compactPendingRunIndex) get(id RunID) *Run {
 	page, at, found := t.search(id)
 	if !found {
 		return nil
@@ -79,7 +79,7 @@ func (t *packedRuns) get(id RunID) *Run {
 }
 
 // put adds or overwrites a run. It does not retain r.
-func (t *packedRuns) put(r *Run) {
+func (t *compactPendingRunIndex) put(r *Run) {
 	page, at, found := t.search(r.ID)
 	switch {
 	case found:
@@ -108,7 +108,7 @@ func (t *packedRuns) put(r *Run) {
 
 // encodeExtra encodes the run fields that a packedRun lacks, or returns nil if they
 // are all zero. The result is valid until the next call.
-func (t *packedRuns) encodeExtra(r *Run) []byte {
+func (t *compactPendingRunIndex) encodeExtra(r *Run) []byte {
 	input := r.Input
 	if isPlaceholder(input) {
 		input = nil
@@ -135,7 +135,7 @@ func (t *packedRuns) encodeExtra(r *Run) []byte {
 	return nil
 }
 
-func (t *packedRuns) remove(id RunID) {
+func (t *compactPendingRunIndex) remove(id RunID) {
 	if page, at, found := t.search(id); found {
 		p := t.pages[page]
 		p.runs = slices.Delete(p.runs, at, at+1)
@@ -145,7 +145,7 @@ func (t *packedRuns) remove(id RunID) {
 
 // addGarbage notes that a run in the page was removed or overwritten, and compacts the
 // page once such runs outnumber the remaining ones.
-func (t *packedRuns) addGarbage(page int) {
+func (t *compactPendingRunIndex) addGarbage(page int) {
 	p := t.pages[page]
 	switch p.garbage++; {
 	case len(p.runs) == 0:
@@ -156,7 +156,7 @@ func (t *packedRuns) addGarbage(page int) {
 }
 
 // appendAfter appends up to one page of the run IDs above id, in ascending order.
-func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
+func (t *compactPendingRunIndex) appendAfter(ids []RunID, id RunID) []RunID {
 	page, at, found := t.search(id)
 	if found {
 		at++
@@ -171,7 +171,7 @@ func (t *packedRuns) appendAfter(ids []RunID, id RunID) []RunID {
 }
 
 // appendBefore appends up to one page of the run IDs below id, in descending order.
-func (t *packedRuns) appendBefore(ids []RunID, id RunID) []RunID {
+func (t *compactPendingRunIndex) appendBefore(ids []RunID, id RunID) []RunID {
 	page, at, _ := t.search(id)
 	if at == 0 && page > 0 {
 		page, at = page-1, len(t.pages[page-1].runs)

@@ -98,7 +98,7 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 // canceled or its lease is lost.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
-	return mergedContext{write, ctx}, cancel
+	return valueOverlayContext{write, ctx}, cancel
 }
 
 // Unquoted strips payload data from a decoding error if a codec is set, since run
@@ -116,10 +116,10 @@ func (x *Execution) Unquoted(err error) error {
 	return &bare
 }
 
-// mergedContext combines one context's cancellation with another's values.
-type mergedContext struct {
+// valueOverlayContext combines one context's cancellation with another's values.
+type valueOverlayContext struct {
 	context.Context                 //nolint:containedctx // implements a context
 	values          context.Context //nolint:containedctx // likewise
 }
 
-func (c mergedContext) Value(key any) any { return c.values.Value(key) }
+func (c valueOverlayContext) Value(key any) any { return c.values.Value(key) }

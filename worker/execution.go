@@ -221,27 +221,27 @@ func (x *Execution) named(to *slog.Logger) *slog.Logger {
 		slog.Int(keyAttempt, x.Attempt()), slog.Uint64(keyFence, x.fence))
 }
 
-// executionList is a doubly linked list of running attempts in start order.
-type executionList struct {
+// runningAttemptList is a doubly linked list of running attempts in start order.
+type runningAttemptList struct {
 	root Execution // sentinel
 	n    int
 }
 
-func (l *executionList) init() { l.root.next, l.root.prev = &l.root, &l.root }
+func (l *runningAttemptList) init() { l.root.next, l.root.prev = &l.root, &l.root }
 
-func (l *executionList) push(x *Execution) {
+func (l *runningAttemptList) push(x *Execution) {
 	x.prev, x.next = l.root.prev, &l.root
 	x.prev.next, x.next.prev = x, x
 	l.n++
 }
 
-func (l *executionList) remove(x *Execution) {
+func (l *runningAttemptList) remove(x *Execution) {
 	x.prev.next, x.next.prev = x.next, x.prev
 	x.prev, x.next = nil, nil
 	l.n--
 }
 
-func (l *executionList) all(f func(*Execution)) {
+func (l *runningAttemptList) all(f func(*Execution)) {
 	for x := l.root.next; x != &l.root; x = x.next {
 		f(x)
 	}

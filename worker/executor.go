@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-type executorSet struct {
+type handlerGoroutinePool struct {
 	idle       []*executor // LIFO
 	goroutines int         // total
 	waking     bool        // an executor is waking up, and will wake the next

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// A healthSampler measures goroutine scheduling latency between samples.
-type healthSampler struct {
+// A goroutineLatencySampler measures goroutine scheduling latency between samples.
+type goroutineLatencySampler struct {
 	mu     sync.Mutex // guards before
 	before []uint64   // histogram at the previous sample
 }
@@ -46,7 +46,7 @@ func score(x, good, bad float64) int {
 }
 
 // wait returns the p99 goroutine scheduling latency since the previous call, in seconds.
-func (v *healthSampler) wait(h *metrics.Float64Histogram) float64 {
+func (v *goroutineLatencySampler) wait(h *metrics.Float64Histogram) float64 {
 	all, since := uint64(0), slices.Clone(h.Counts)
 	for i := range since {
 		if i < len(v.before) {

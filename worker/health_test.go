@@ -7,7 +7,7 @@ import (
 
 func TestHealthSampler_UsesDeltaSinceLastSample(t *testing.T) {
 	h := &metrics.Float64Histogram{Counts: []uint64{1000, 0, 0}, Buckets: []float64{0, 1e-3, 50e-3, 1}}
-	var v healthSampler
+	var v goroutineLatencySampler
 	if got := v.wait(h); got != shortWait {
 		t.Errorf("no waits: got %v s", got)
 	}

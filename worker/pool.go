@@ -52,15 +52,15 @@ type Pool struct {
 	seen      recentFencingTokens
 	delayed   delayQueue
 	ready     readyQueue
-	joining   executionQueue // due attempts that start without a slot
-	running   executionList  // includes handlers that have yielded
+	joining   executionQueue     // due attempts that start without a slot
+	running   runningAttemptList // includes handlers that have yielded
 	slots     slotManager
 	prefetch  prefetchEstimator
 	resources resourceAllocator
-	health    healthSampler // has its own lock
+	health    goroutineLatencySampler // has its own lock
 	timers    poolTimerDeadlines
-	executors executorSet
-	deadline  startDeadline
+	executors handlerGoroutinePool
+	deadline  attemptStartCutoff
 	watchdog  stuckHandlerWatchdog
 	reporter  resultReporter
 	drainErr  error
@@ -93,7 +93,7 @@ func New(cfg Config) (*Pool, error) {
 	}
 
 	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), seats: make(map[string]int)}
-	p.deadline = startDeadline{sample: cfg.Asleep, at: never}
+	p.deadline = attemptStartCutoff{sample: cfg.Asleep, at: never}
 	p.watchdog = stuckHandlerWatchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
 	p.reporter = resultReporter{
 		cfg: &p.cfg, now: p.now, forgetLocked: p.forgetLocked, committedLocked: p.committedLocked,

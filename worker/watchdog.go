@@ -12,7 +12,7 @@ import (
 // A stuckHandlerWatchdog detects handlers that ignore cancellation. The pool's mu guards it.
 type stuckHandlerWatchdog struct {
 	cfg     *Config
-	running *executionList
+	running *runningAttemptList
 	wake    chan<- struct{} // signaled when checkAt moves earlier
 	checkAt int64
 }

@@ -79,7 +79,7 @@ func New(c Config) *Model {
 // intercept is HTTP middleware for the OpenAI SDK. It limits the size of the
 // response. It also parses error responses into t.rejection, because the SDK does
 // not support other vendors' error formats.
-func (t *chatAttempt) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
+func (t *chatCompletionAttempt) intercept(r *http.Request, next option.MiddlewareNext) (*http.Response, error) {
 	t.rejection = nil
 	res, err := next(r)
 	if err != nil || res.Body == nil {
@@ -129,7 +129,7 @@ func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) 
 
 	quirks, discarded, badCalls := known, 0, 0
 	for {
-		t := &chatAttempt{request: &r, quirks: quirks, text: text}
+		t := &chatCompletionAttempt{request: &r, quirks: quirks, text: text}
 		reply, err := t.send(ctx, m)
 		quirks = t.workaround()
 		switch {

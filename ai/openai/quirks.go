@@ -23,7 +23,7 @@ var (
 )
 
 // workaround returns the compatibility settings with which to retry a failed request.
-func (t *chatAttempt) workaround() serverQuirks {
+func (t *chatCompletionAttempt) workaround() serverQuirks {
 	q, e := t.quirks, t.rejection
 	switch {
 	case t.malformed:

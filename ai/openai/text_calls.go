@@ -27,7 +27,7 @@ const maxParseAttempts = 100
 
 // extractCalls finds tool calls that the model wrote as JSON objects anywhere in
 // the text of its reply. If there are any, rest is empty. Otherwise rest is the whole text.
-func (t *chatAttempt) extractCalls(text string) (calls []ai.Call, rest string) {
+func (t *chatCompletionAttempt) extractCalls(text string) (calls []ai.Call, rest string) {
 	at := 0
 	for range maxParseAttempts {
 		from := strings.IndexByte(text[at:], '{')

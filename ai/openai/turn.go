@@ -18,7 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/ai"
 )
 
-type chatAttempt struct {
+type chatCompletionAttempt struct {
 	request *ai.Request
 	quirks  serverQuirks
 	text    func(chunk string) bool
@@ -29,7 +29,7 @@ type chatAttempt struct {
 	malformed    bool         // the reply was empty or had a call with invalid JSON
 }
 
-func (t *chatAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
+func (t *chatCompletionAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
 	p := openai.ChatCompletionNewParams{Model: m.name, Messages: t.messages()}
 	if limit := int64(t.request.Most); limit > 0 && t.quirks.completionTokens {
 		p.MaxCompletionTokens = param.NewOpt(limit)
@@ -87,7 +87,7 @@ func (t *chatAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
 
 // cost returns the tokens that the request used, estimating them if the server
 // generated a reply without reporting usage.
-func (t *chatAttempt) cost(reply ai.Reply) int {
+func (t *chatCompletionAttempt) cost(reply ai.Reply) int {
 	if reply.In > 0 || t.rejection != nil && !t.rejection.isBadCall() {
 		return reply.In + reply.Out
 	}
@@ -104,7 +104,7 @@ func tokens(u openai.CompletionUsage) (in, out int) {
 	return int(u.PromptTokens), int(max(u.CompletionTokens, u.TotalTokens-u.PromptTokens))
 }
 
-func (t *chatAttempt) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
+func (t *chatCompletionAttempt) complete(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (ai.Reply, error) {
 	res, err := m.service.New(ctx, p, option.WithMiddleware(t.intercept))
 	if err != nil {
 		return ai.Reply{}, err
@@ -124,7 +124,7 @@ func (t *chatAttempt) complete(ctx context.Context, m *Model, p openai.ChatCompl
 	return reply, nil
 }
 
-func (t *chatAttempt) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
+func (t *chatCompletionAttempt) stream(ctx context.Context, m *Model, p openai.ChatCompletionNewParams) (reply ai.Reply, err error) {
 	p.StreamOptions.IncludeUsage = param.NewOpt(true)
 	s := m.service.NewStreaming(ctx, p, option.WithMiddleware(t.intercept))
 	defer func() { _ = s.Close() }()
@@ -191,7 +191,7 @@ func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaTool
 	return calls
 }
 
-func (t *chatAttempt) messages() (list []openai.ChatCompletionMessageParamUnion) {
+func (t *chatCompletionAttempt) messages() (list []openai.ChatCompletionMessageParamUnion) {
 	thinking := false
 	for i, m := range t.request.Messages {
 		switch m.Role {
@@ -224,7 +224,7 @@ func (t *chatAttempt) messages() (list []openai.ChatCompletionMessageParamUnion)
 	return list
 }
 
-func (t *chatAttempt) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
+func (t *chatCompletionAttempt) assistant(m ai.Message) openai.ChatCompletionMessageParamUnion {
 	if t.quirks.noTools || len(m.Calls) == 0 {
 		for _, c := range m.Calls {
 			m.Text += fmt.Sprintf("{\"tool\": %q, \"input\": %s}\n", c.Tool, c.Input)
@@ -245,7 +245,7 @@ func (t *chatAttempt) assistant(m ai.Message) openai.ChatCompletionMessageParamU
 
 // extraFields returns the vendor-specific fields of an earlier reply, to echo to
 // the server. It is never nil.
-func (t *chatAttempt) extraFields(extra json.RawMessage) map[string]any {
+func (t *chatCompletionAttempt) extraFields(extra json.RawMessage) map[string]any {
 	fields := make(map[string]any)
 	var decoded vendorFields
 	if t.quirks.noExtras || json.Unmarshal(extra, &decoded) != nil {

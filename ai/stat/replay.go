@@ -28,14 +28,14 @@ type Outcome struct {
 
 // Replay simulates a schedule's ticks, oldest first, under an overlap policy and timeout.
 func Replay(ticks []Start, p Policy) (o Outcome) {
-	var runs []activeRun // active at the current tick, in start order
+	var runs []simulatedActiveRun // active at the current tick, in start order
 	end := func(good bool) {
 		if good {
 			o.Ended++
 		}
 	}
 	for _, t := range ticks {
-		runs = slices.DeleteFunc(runs, func(r activeRun) bool { return !r.to.After(t.At) })
+		runs = slices.DeleteFunc(runs, func(r simulatedActiveRun) bool { return !r.to.After(t.At) })
 		start := t.At
 
 		if len(runs) > 0 {
@@ -61,13 +61,13 @@ func Replay(ticks []Start, p Policy) (o Outcome) {
 			took = p.Timeout
 			end(t.Good)
 		}
-		runs = append(runs, activeRun{start.Add(took), t.Good})
+		runs = append(runs, simulatedActiveRun{start.Add(took), t.Good})
 		o.Ran++
 	}
 	return o
 }
 
-type activeRun struct {
+type simulatedActiveRun struct {
 	to   time.Time
 	good bool
 }

@@ -7,12 +7,12 @@ import (
 	"hash/crc32"
 )
 
-// doubleWriteFile stores two copies (slots) of one value, written and synced in
+// twoCopyAtomicFile stores two copies (slots) of one value, written and synced in
 // turn. A torn write leaves the other copy intact, and an acknowledged value
 // survives corruption of either. Each slot has this layout, with sizes in bytes:
 //
 //	magic 8 | version 4 | length 4 | sequence 8 | CRC32C of the other fields 4 | value
-type doubleWriteFile struct {
+type twoCopyAtomicFile struct {
 	name string
 	f    fileHandle
 	seq  uint64 // sequence of the latest value, or 0
@@ -26,15 +26,15 @@ const (
 	maxSlotValue = slotSize - slotHeader // maximum value size
 )
 
-// createDoubleWriteFile atomically creates a [doubleWriteFile] with an initial value.
-func createDoubleWriteFile(dir logDirectory, name string, value []byte) (*doubleWriteFile, error) {
+// createDoubleWriteFile atomically creates a [twoCopyAtomicFile] with an initial value.
+func createDoubleWriteFile(dir logDirectory, name string, value []byte) (*twoCopyAtomicFile, error) {
 	tmp := name + ".tmp"
 	f, err := dir.Create(tmp)
 	if err != nil {
 		return nil, err
 	}
 
-	s := &doubleWriteFile{name: name, f: f}
+	s := &twoCopyAtomicFile{name: name, f: f}
 	if _, err = f.WriteAt(make([]byte, 2*slotSize), 0); err == nil {
 		err = s.write(value)
 	}
@@ -56,12 +56,12 @@ func createDoubleWriteFile(dir logDirectory, name string, value []byte) (*double
 
 // openDoubleWriteFile opens a file that holds two copies of a value, repairs them and
 // returns the latest. It returns a CorruptError only if both are corrupt.
-func openDoubleWriteFile(dir logDirectory, name string) (*doubleWriteFile, []byte, error) {
+func openDoubleWriteFile(dir logDirectory, name string) (*twoCopyAtomicFile, []byte, error) {
 	f, err := dir.Open(name)
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &doubleWriteFile{name: name, f: f}
+	s := &twoCopyAtomicFile{name: name, f: f}
 	value, err := s.load()
 	if err != nil {
 		return nil, nil, errors.Join(err, f.Close())
@@ -69,7 +69,7 @@ func openDoubleWriteFile(dir logDirectory, name string) (*doubleWriteFile, []byt
 	return s, value, nil
 }
 
-func (d *doubleWriteFile) load() ([]byte, error) {
+func (d *twoCopyAtomicFile) load() ([]byte, error) {
 	all := make([]byte, 2*slotSize)
 	if n, err := d.f.ReadAt(all, 0); n < slotSize {
 		if size, sizeErr := d.f.Size(); sizeErr == nil && size < slotSize {
@@ -101,7 +101,7 @@ func (d *doubleWriteFile) load() ([]byte, error) {
 	return value, d.writeSlot(value, good)
 }
 
-// parseSlot decodes one of the two copies in a [doubleWriteFile] into its value,
+// parseSlot decodes one of the two copies in a [twoCopyAtomicFile] into its value,
 // which aliases b, and its sequence number.
 func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 	n := int64(binary.LittleEndian.Uint32(b[12:]))
@@ -122,7 +122,7 @@ func parseSlot(name string, b []byte) ([]byte, uint64, error) {
 
 // write atomically replaces the value, which must fit in maxSlotValue bytes. After an
 // error, either value may be stored.
-func (d *doubleWriteFile) write(value []byte) error {
+func (d *twoCopyAtomicFile) write(value []byte) error {
 	d.seq++
 	if err := d.writeSlot(value, 0); err != nil {
 		return err
@@ -130,7 +130,7 @@ func (d *doubleWriteFile) write(value []byte) error {
 	return d.writeSlot(value, slotSize)
 }
 
-func (d *doubleWriteFile) writeSlot(value []byte, offset int64) error {
+func (d *twoCopyAtomicFile) writeSlot(value []byte, offset int64) error {
 	b := append(d.buf[:0], slotMagic...)
 	b = binary.LittleEndian.AppendUint32(b, formatVersion)
 	b = binary.LittleEndian.AppendUint32(b, uint32(len(value)))

@@ -6,7 +6,7 @@ import (
 	"hash/crc32"
 )
 
-// A batchFrame holds one StoreLogs call: a 32-byte header, the entries, and zero
+// A logBatchHeader holds one StoreLogs call: a 32-byte header, the entries, and zero
 // padding to a multiple of 32. A header thus never spans disk sectors, so a torn
 // write leaves it complete or all zero. Its fields, with sizes in bytes, are:
 //
@@ -15,7 +15,7 @@ import (
 //
 // The header CRC is seeded with the frame's file offset and a random per-segment
 // salt, so that user data and misplaced writes cannot pass as a header.
-type batchFrame struct {
+type logBatchHeader struct {
 	sum         uint32 // checksum of the entries
 	n           uint32 // length of the entries
 	count       uint32
@@ -36,14 +36,14 @@ const (
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // size returns the batch's length on disk, including header and padding.
-func (f *batchFrame) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
+func (f *logBatchHeader) size() int64 { return roundUp(frameHeader+int64(f.n), frameHeader) }
 
 func headerChecksum(b []byte, salt uint64, off int64) uint32 {
 	return crc32.Update(uint32(salt)^uint32(off/frameHeader), castagnoli, b[4:frameHeader])
 }
 
 // putHeader encodes the batch's header into b. off is its offset in the segment file.
-func (f *batchFrame) putHeader(b []byte, salt uint64, off int64) {
+func (f *logBatchHeader) putHeader(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b[4:], f.sum)
 	binary.LittleEndian.PutUint32(b[8:], f.n)
 	binary.LittleEndian.PutUint32(b[12:], f.count)
@@ -55,12 +55,12 @@ func (f *batchFrame) putHeader(b []byte, salt uint64, off int64) {
 
 // parseFrame parses and validates the header of a batch of log entries. b holds the
 // segment file from the header's offset, off, to its end.
-func parseFrame(b []byte, salt uint64, off int64) (f batchFrame, ok bool) {
+func parseFrame(b []byte, salt uint64, off int64) (f logBatchHeader, ok bool) {
 	if len(b) < frameHeader || binary.LittleEndian.Uint32(b[28:]) != uint32(salt>>32) ||
 		binary.LittleEndian.Uint32(b) != headerChecksum(b, salt, off) {
-		return batchFrame{}, false
+		return logBatchHeader{}, false
 	}
-	f = batchFrame{
+	f = logBatchHeader{
 		sum:         binary.LittleEndian.Uint32(b[4:]),
 		n:           binary.LittleEndian.Uint32(b[8:]),
 		count:       binary.LittleEndian.Uint32(b[12:]),

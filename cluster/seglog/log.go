@@ -220,13 +220,13 @@ func (l *Log) checkContiguous(logs []*raft.Log) error {
 
 // encode serializes logs into l.buf, leaving space for the batch header, and
 // records each entry's position in l.locations.
-func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
+func (l *Log) encode(logs []*raft.Log) (logBatchHeader, error) {
 	need := int64(frameHeader)
 	for _, e := range logs {
 		need += int64(len(e.Data)) + int64(len(e.Extensions)) + maxEntryOverhead
 	}
 	if pageSize+need+frameHeader > maxSegment {
-		return batchFrame{}, fmt.Errorf("%w: batch of log entries is %d bytes, limit %d", ErrTooLarge, need, maxFrame)
+		return logBatchHeader{}, fmt.Errorf("%w: batch of log entries is %d bytes, limit %d", ErrTooLarge, need, maxFrame)
 	}
 
 	l.locations = l.locations[:0]
@@ -238,7 +238,7 @@ func (l *Log) encode(logs []*raft.Log) (batchFrame, error) {
 	}
 
 	body := b[frameHeader:]
-	f := batchFrame{sum: l.locations[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
+	f := logBatchHeader{sum: l.locations[0].sum, n: uint32(len(body)), count: uint32(len(logs)), first: logs[0].Index}
 	if f.count > 1 {
 		f.sum = crc32.Checksum(body, castagnoli)
 	}
@@ -260,7 +260,7 @@ func (l *Log) segmentFor(size int64) (s *segment, skipped []*segment, err error)
 const maxRetainedBuffer = 8 << 20
 
 // publish makes durable entries visible to readers.
-func (l *Log) publish(s *segment, skipped []*segment, f batchFrame) {
+func (l *Log) publish(s *segment, skipped []*segment, f logBatchHeader) {
 	last := f.first + uint64(f.count) - 1
 	l.acked.Store(last)
 

@@ -131,7 +131,7 @@ func (sc *segmentScanner) scan() error {
 
 // scanFrame indexes the batch of log entries at file offset off. It returns false if
 // the batch was only partly written.
-func (sc *segmentScanner) scanFrame(f *batchFrame, off int64) (complete bool, err error) {
+func (sc *segmentScanner) scanFrame(f *logBatchHeader, off int64) (complete bool, err error) {
 	end := off + frameHeader + int64(f.n)
 	body := sc.b[off+frameHeader : end]
 	if crc32.Checksum(body, castagnoli) != f.sum {
@@ -169,7 +169,7 @@ func (sc *segmentScanner) scanFrame(f *batchFrame, off int64) (complete bool, er
 // checkTorn decides why a batch of log entries has a bad checksum. It returns nil
 // for a write interrupted by a crash, and a CorruptError otherwise. An interrupted
 // batch is the last in its file and has sectors that are unexpectedly still zero.
-func (sc *segmentScanner) checkTorn(f *batchFrame, off int64) error {
+func (sc *segmentScanner) checkTorn(f *logBatchHeader, off int64) error {
 	if later, ok := sc.frameAfter(off + frameHeader); ok {
 		return sc.corrupt(off, "corrupt frame in the middle of the log: another frame follows at byte %d", later)
 	}

@@ -12,7 +12,7 @@ type manifestStore struct {
 	current atomic.Pointer[manifest]
 
 	mu   sync.Mutex // held while writing file
-	file *doubleWriteFile
+	file *twoCopyAtomicFile
 }
 
 const manifestName = "meta"

@@ -15,7 +15,7 @@ import (
 
 const catalogDir = "../../internal/message"
 
-type catalogMessage struct {
+type translatableMessage struct {
 	id     string
 	format string
 	stored bool // display text for a persisted string, which may appear inside a run's error
@@ -38,12 +38,12 @@ var verbPatterns = map[string]string{
 // loadCatalog returns the format strings of all translatable messages. The UI uses
 // the first format that matches a message, so the most specific ones, with the most
 // literal text, come first.
-func loadCatalog() ([]catalogMessage, error) {
+func loadCatalog() ([]translatableMessage, error) {
 	paths, err := filepath.Glob(filepath.Join(catalogDir, "*.go"))
 	if err != nil {
 		return nil, err
 	}
-	var all []catalogMessage
+	var all []translatableMessage
 	for _, path := range paths {
 		if strings.HasSuffix(path, "_test.go") {
 			continue
@@ -55,20 +55,20 @@ func loadCatalog() ([]catalogMessage, error) {
 		all = append(all, messages...)
 	}
 
-	literalLen := func(m catalogMessage) int { return len(formatVerb.ReplaceAllString(m.format, "")) }
-	slices.SortFunc(all, func(a, b catalogMessage) int {
+	literalLen := func(m translatableMessage) int { return len(formatVerb.ReplaceAllString(m.format, "")) }
+	slices.SortFunc(all, func(a, b translatableMessage) int {
 		return cmp.Or(literalLen(b)-literalLen(a), cmp.Compare(a.id, b.id))
 	})
 	return all, nil
 }
 
 // parseMessages returns the exported constants of a Go file.
-func parseMessages(path string) ([]catalogMessage, error) {
+func parseMessages(path string) ([]translatableMessage, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
 		return nil, err
 	}
-	var messages []catalogMessage
+	var messages []translatableMessage
 	for node := range ast.Preorder(file) {
 		spec, ok := node.(*ast.ValueSpec)
 		if !ok || !spec.Names[0].IsExported() {
@@ -85,7 +85,7 @@ func parseMessages(path string) ([]catalogMessage, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %s: %w", path, spec.Names[0], err)
 		}
-		messages = append(messages, catalogMessage{spec.Names[0].Name, format, filepath.Base(path) == "stored.go"})
+		messages = append(messages, translatableMessage{spec.Names[0].Name, format, filepath.Base(path) == "stored.go"})
 	}
 	return messages, nil
 }
@@ -93,7 +93,7 @@ func parseMessages(path string) ([]catalogMessage, error) {
 // pattern returns a regular expression, valid in Go and JavaScript, that matches
 // the formatted message. Group a captures the first argument, b the second, and
 // so on.
-func (m catalogMessage) pattern() string {
+func (m translatableMessage) pattern() string {
 	literals := formatVerb.Split(m.format, -1)
 	var b strings.Builder
 	arg := 0

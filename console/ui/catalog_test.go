@@ -20,7 +20,7 @@ func readFile(t *testing.T, path string) string {
 	return string(b)
 }
 
-func mustLoadCatalog(t *testing.T) []catalogMessage {
+func mustLoadCatalog(t *testing.T) []translatableMessage {
 	t.Helper()
 	all, err := loadCatalog()
 	if err != nil || len(all) == 0 {

@@ -50,7 +50,7 @@ type Snapshot struct {
 // A RestorePlan is a snapshot and the log entries to apply to it.
 type RestorePlan struct {
 	Snapshot io.ReadCloser
-	Entries  EntryReader // may be nil
+	Entries  RaftEntryIteratorFunc // may be nil
 	Issued   IDHighWaterMarks
 	Warnings []string
 
@@ -58,9 +58,9 @@ type RestorePlan struct {
 	Fallbacks []func() (io.ReadCloser, error)
 }
 
-// An EntryReader yields the Raft log entries after the given position. Each is
+// A RaftEntryIteratorFunc yields the Raft log entries after the given position. Each is
 // valid only until the next iteration.
-type EntryReader func(after store.Meta) iter.Seq2[store.Entry, error]
+type RaftEntryIteratorFunc func(after store.Meta) iter.Seq2[store.Entry, error]
 
 // IDHighWaterMarks bounds the fencing tokens and session IDs issued so far. A
 // restored cluster must issue higher ones, even if its clock is behind.
@@ -141,7 +141,7 @@ const (
 )
 
 // Replay applies entries to the state in db, and returns how many it applied.
-func Replay(ctx context.Context, db cluster.Storage, entries EntryReader, progress ProgressFunc) (replayed uint64, err error) {
+func Replay(ctx context.Context, db cluster.Storage, entries RaftEntryIteratorFunc, progress ProgressFunc) (replayed uint64, err error) {
 	progress.Report("loading the state", 0, 0)
 	img, err := db.Image()
 	if err != nil {

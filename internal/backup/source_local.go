@@ -78,7 +78,7 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 }
 
 // archivedEntries reads an archive up to index last, ignoring later gaps and corruption.
-func archivedEntries(a *archive.Archive, last uint64) EntryReader {
+func archivedEntries(a *archive.Archive, last uint64) RaftEntryIteratorFunc {
 	return func(after store.Meta) iter.Seq2[store.Entry, error] {
 		return func(yield func(store.Entry, error) bool) {
 			if after.Index >= last {

@@ -15,9 +15,9 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// TypeConverters gives other packages access to the root package's internals. The
+// PublicTypeConverters gives other packages access to the root package's internals. The
 // type parameters stand for root package types, since importing them would be a cycle.
-type TypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
+type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Node     func(Scheduler) *node.Node
 	Settings func(Scheduler) []Setting
 
@@ -76,12 +76,12 @@ var registered any
 
 // Register stores the converters. The root package calls it once, during
 // initialization. The result exists only to allow "var _ = Register(...)".
-func Register[S, O, C, F, R any](c TypeConverters[S, O, C, F, R]) struct{} {
+func Register[S, O, C, F, R any](c PublicTypeConverters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}
 }
 
 // Of returns the registered converters. It panics on the wrong type arguments.
-func Of[S, O, C, F, R any]() TypeConverters[S, O, C, F, R] {
-	return registered.(TypeConverters[S, O, C, F, R])
+func Of[S, O, C, F, R any]() PublicTypeConverters[S, O, C, F, R] {
+	return registered.(PublicTypeConverters[S, O, C, F, R])
 }

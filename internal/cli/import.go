@@ -66,7 +66,7 @@ func (a *app) importFiles(paths []string, opts importOptions) error {
 	}
 
 	result := struct {
-		Schedules []*importer.Job            `json:"schedules,omitempty"`
+		Schedules []*importer.ImportedJob    `json:"schedules,omitempty"`
 		Issues    []importer.ConversionIssue `json:"issues,omitempty"`
 	}{im.Jobs, im.Issues}
 	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {

@@ -38,7 +38,7 @@ func TestRunOptions_AreAcceptedAndReported(t *testing.T) {
 				}
 			}
 
-			if slices.ContainsFunc(runspec.Fields, func(other runspec.OptionField) bool { return other.Name == f.Name }) {
+			if slices.ContainsFunc(runspec.Fields, func(other runspec.RunOptionField) bool { return other.Name == f.Name }) {
 				sh.run("schedules set "+f.Name+` --task echo --input "a" --every 24h`+flag, 0)
 				sh.run("runs show "+sh.run("schedules run "+f.Name, 0), 0, inText)
 			}

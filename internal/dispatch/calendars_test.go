@@ -162,7 +162,7 @@ func TestTick_SkipsAlreadyDecidedArmedTick(t *testing.T) {
 type calendarFixture struct {
 	*fixture
 	rule    func(except []store.Exclusion) excludingRule
-	queries []*dispatch.TriggerQuery
+	queries []*dispatch.TriggerEvalRequest
 }
 
 func withCalendars(t *testing.T, asks bool) *calendarFixture {
@@ -188,7 +188,7 @@ func withCalendars(t *testing.T, asks bool) *calendarFixture {
 			return r, nil
 		}
 		if asks {
-			kind, cfg.Query = store.TriggerCustom, func(q *dispatch.TriggerQuery) { w.queries = append(w.queries, q) }
+			kind, cfg.Query = store.TriggerCustom, func(q *dispatch.TriggerEvalRequest) { w.queries = append(w.queries, q) }
 		}
 	})
 	w.batch(calendar("holidays", store.Span{From: 1, To: 2}), calendar("other"))

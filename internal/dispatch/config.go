@@ -60,7 +60,7 @@ type Config struct {
 	// Query starts evaluating a custom trigger and must eventually cause a call to
 	// [Dispatcher.Deliver]. It is called under locks and must not block. If nil,
 	// custom triggers use Compile.
-	Query func(*TriggerQuery)
+	Query func(*TriggerEvalRequest)
 	// Random returns 64 uniform random bits; safe for concurrent use.
 	Random func() uint64
 	// Mint, if set, returns the original run ID of a tick that is being replayed.

@@ -32,7 +32,7 @@ func (f *fairShareScheduler) reset() {
 // run's cost is known up front.
 type tenantState struct {
 	queueState    // effective limits; see [store.TenantQueue]
-	shares        []*tenantReadyRuns
+	shares        []*perTenantReadyRuns
 	partitionList []*pendingRunPartition // in no order
 
 	own       store.Queue // configuration before inheritance
@@ -43,7 +43,7 @@ type tenantState struct {
 	order float64 // see [tenantState.orderAt]
 	asOf  int64   // when order was computed, elapsed ns
 
-	moving []*tenantReadyRuns // scratch buffer
+	moving []*perTenantReadyRuns // scratch buffer
 
 	holding bool // some shares are blocked
 }
@@ -154,7 +154,7 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
-		for _, groups := range [...]*fairShareHeap[*queueReadyRuns]{&tier.groups, &tier.held} {
+		for _, groups := range [...]*fairShareHeap[*perQueueReadyRuns]{&tier.groups, &tier.held} {
 			for len(*groups) > 0 && (*groups)[0].owner().asOf != f.elapsed {
 				f.reorder((*groups)[0].owner()) // it may no longer be first
 			}
@@ -171,7 +171,7 @@ func (f *fairShareScheduler) minUsage() float64 {
 // groups[at]. best is the best candidate so far, or nil, and is returned if no
 // tenant beats it. Tenants whose runs cannot start at all, as in a paused queue,
 // are skipped because their usage never advances.
-func (f *fairShareScheduler) firstServed(groups fairShareHeap[*queueReadyRuns], at int, best *tenantState) *tenantState {
+func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
 	}

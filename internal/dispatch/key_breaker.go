@@ -8,8 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A keyCircuitBreaker is the [circuitBreaker] of one concurrency key.
-type keyCircuitBreaker struct {
+// A concurrencyKeyCircuitBreaker is the [circuitBreaker] of one concurrency key.
+type concurrencyKeyCircuitBreaker struct {
 	circuitBreaker
 	state       store.Shut
 	countsUntil int64 // when the counts have left the window, elapsed ns
@@ -28,21 +28,21 @@ func (k *concurrencyKeyUsage) breakerState() store.Shut {
 }
 
 // idle reports whether the breaker, which may be nil, has no state worth keeping.
-func (b *keyCircuitBreaker) idle(elapsed int64) bool {
+func (b *concurrencyKeyCircuitBreaker) idle(elapsed int64) bool {
 	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
 }
 
 // syncBreaker reloads a concurrency key's circuit breaker from replicated state.
 func (k *concurrencyKeyUsage) syncBreaker(st *store.State) {
 	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
-		k.breaker = &keyCircuitBreaker{state: state}
+		k.breaker = &concurrencyKeyCircuitBreaker{state: state}
 		k.unblock()
 	}
 }
 
 func (lim *rateAndConcurrencyLimiter) recordKeyAttempt(l *leaseState, outcome store.Outcome) {
 	if l.key.breaker == nil {
-		l.key.breaker = new(keyCircuitBreaker)
+		l.key.breaker = new(concurrencyKeyCircuitBreaker)
 	}
 	b, cfg := l.key.breaker, l.queue.KeyBreaker
 	b.countsUntil = lim.elapsed + min(cfg.Within, store.Never-lim.elapsed)
@@ -54,7 +54,7 @@ func (lim *rateAndConcurrencyLimiter) recordKeyAttempt(l *leaseState, outcome st
 // setKeyBreaker trips or resets a concurrency key's circuit breaker;
 // proposeBreakers replicates the change.
 func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next store.Shut) {
-	k.breaker = &keyCircuitBreaker{state: next}
+	k.breaker = &concurrencyKeyCircuitBreaker{state: next}
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 

@@ -56,8 +56,8 @@ type runHeap struct {
 	entries   []queuedRun
 	partition *pendingRunPartition
 	class     store.Priority
-	share     *tenantReadyRuns // nil until first ranked
-	blockedBy runStartBlocker  // the blocking key, the heap itself if its head is not due, or nil
+	share     *perTenantReadyRuns // nil until first ranked
+	blockedBy runStartBlocker     // the blocking key, the heap itself if its head is not due, or nil
 }
 
 // A queuedRun refers to a run awaiting a worker. The run may have changed since.

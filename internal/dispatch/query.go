@@ -6,29 +6,29 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A TriggerQueryKind selects the result of a [TriggerQuery].
-type TriggerQueryKind uint8
+// A TriggerEvalKind selects the result of a [TriggerEvalRequest].
+type TriggerEvalKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
 const (
-	QueryTick   TriggerQueryKind = 1 + iota // outcomes of the ticks from Schedule.Next up to Now
-	QueryStarts                             // the earliest ticks of Schedule.Waiting[0]
-	QueryNext                               // the first tick after Now
+	QueryTick   TriggerEvalKind = 1 + iota // outcomes of the ticks from Schedule.Next up to Now
+	QueryStarts                            // the earliest ticks of Schedule.Waiting[0]
+	QueryNext                              // the first tick after Now
 
 	lastKind = QueryNext
 )
 
-// A TriggerQuery is an immutable request to evaluate a schedule's custom trigger.
-type TriggerQuery struct {
-	Kind TriggerQueryKind
+// A TriggerEvalRequest is an immutable request to evaluate a schedule's custom trigger.
+type TriggerEvalRequest struct {
+	Kind TriggerEvalKind
 	// Schedule holds only the relevant fields, with named calendars resolved.
 	Schedule *store.Schedule
 	Now      int64 // ns wall
 	Excluded bool  // for QueryTick: a calendar now excludes Schedule.Next
 }
 
-// A TriggerQueryResult is the result of a [TriggerQuery].
-type TriggerQueryResult struct {
+// A TriggerEvalResult is the result of a [TriggerEvalRequest].
+type TriggerEvalResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
 	// Next is the tick after Schedule.Next, or after Now; 0 if there is none.
@@ -44,30 +44,30 @@ const maxListed = 256
 // Evaluate computes the query's result using rule, the schedule's trigger. It
 // normally calls rule a few times, or about a hundred times after an outage. If the
 // schedule limits how many missed ticks it runs, each such tick adds one more call.
-func (q *TriggerQuery) Evaluate(rule CompiledTrigger) TriggerQueryResult {
+func (q *TriggerEvalRequest) Evaluate(rule CompiledTrigger) TriggerEvalResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
 	switch {
 	case q.Kind == QueryStarts:
 		return w.list(sc.Waiting[0])
 	case q.Kind != QueryTick:
-		return TriggerQueryResult{Next: nextUndecided(w, sc, q.Now)}
+		return TriggerEvalResult{Next: nextUndecided(w, sc, q.Now)}
 	case q.Now < sc.Next:
-		return TriggerQueryResult{Next: nextUndecided(w, sc, sc.Next)}
+		return TriggerEvalResult{Next: nextUndecided(w, sc, sc.Next)}
 	default:
 		t, next := decision(w, sc, q.Now, q.Excluded)
-		return TriggerQueryResult{Tick: t, Next: next}
+		return TriggerEvalResult{Tick: t, Next: next}
 	}
 }
 
 // Valid reports whether the query is well formed.
-func (q *TriggerQuery) Valid() bool {
+func (q *TriggerEvalRequest) Valid() bool {
 	return q.Kind >= QueryTick && q.Kind <= QueryNext && (q.Kind != QueryStarts || len(q.Schedule.Waiting) > 0)
 }
 
 // NewQuery returns a request to evaluate the schedule's custom trigger.
-func NewQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, now int64) *TriggerQuery {
-	q := &TriggerQuery{Kind: kind, Now: now, Schedule: &store.Schedule{
+func NewQuery(st *store.State, sc *store.Schedule, kind TriggerEvalKind, now int64) *TriggerEvalRequest {
+	q := &TriggerEvalRequest{Kind: kind, Now: now, Schedule: &store.Schedule{
 		ID: sc.ID, Number: sc.Number, Version: sc.Version, Trigger: sc.Trigger, Spec: sc.Spec, CatchUp: sc.CatchUp, MaxAge: sc.MaxAge,
 		MaxCount: sc.MaxCount, Next: sc.Next, Decided: sc.Decided, Pause: sc.Pause,
 	}}
@@ -151,8 +151,8 @@ func (w *memoizedTrigger) Last(armed, at int64) int64 {
 }
 
 // list returns up to maxListed of the trigger's ticks from wait.From to wait.To.
-func (w *memoizedTrigger) list(wait store.Wait) TriggerQueryResult {
-	var a TriggerQueryResult
+func (w *memoizedTrigger) list(wait store.Wait) TriggerEvalResult {
+	var a TriggerEvalResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
 		if len(a.Ticks) == maxListed {
 			a.Rest = true

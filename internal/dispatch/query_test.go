@@ -13,14 +13,14 @@ import (
 // until the test responds.
 type queryFixture struct {
 	*fixture
-	queries []*dispatch.TriggerQuery
+	queries []*dispatch.TriggerEvalRequest
 }
 
 func newQueryFixture(t *testing.T) *queryFixture {
 	t.Helper()
 	a := new(queryFixture)
 	a.fixture = newFixture(t, 100, func(c *dispatch.Config) {
-		c.Query = func(q *dispatch.TriggerQuery) { a.queries = append(a.queries, q) }
+		c.Query = func(q *dispatch.TriggerEvalRequest) { a.queries = append(a.queries, q) }
 	})
 	return a
 }
@@ -43,7 +43,7 @@ func (a *queryFixture) fail(text string) {
 	queried := a.queries
 	a.queries = nil
 	for _, q := range queried {
-		a.d.Deliver(q, dispatch.TriggerQueryResult{}, errors.New(text))
+		a.d.Deliver(q, dispatch.TriggerEvalResult{}, errors.New(text))
 	}
 }
 
@@ -162,7 +162,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 			a.pass(10 * time.Minute)
 			change(a)
 			for _, q := range old {
-				a.d.Deliver(q, dispatch.TriggerQueryResult{Next: noon + 1}, nil)
+				a.d.Deliver(q, dispatch.TriggerEvalResult{Next: noon + 1}, nil)
 			}
 			a.batch()
 			if sc := a.st.Schedule("s"); sc != nil {
@@ -180,7 +180,7 @@ func TestQuery_CustomTrigger(t *testing.T) {
 		a := newQueryFixture(t)
 		a.put("s", time.Minute, customTrigger)
 		for _, q := range a.queries {
-			a.d.Deliver(q, dispatch.TriggerQueryResult{}, nil)
+			a.d.Deliver(q, dispatch.TriggerEvalResult{}, nil)
 		}
 		a.queries = nil
 		a.pass(time.Hour)

@@ -9,30 +9,30 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A triggerQueryTracker tracks outstanding queries to custom triggers and their results.
+// A triggerEvalTracker tracks outstanding queries to custom triggers and their results.
 //
 // A custom trigger may be slow, hang, panic or exist only on another node, so the
-// dispatcher never calls one. It sends a [TriggerQuery] when it sets a tick's timer
+// dispatcher never calls one. It sends a [TriggerEvalRequest] when it sets a tick's timer
 // and receives the result through [Dispatcher.Deliver]. A missing result delays
 // only its own schedule, and a failed query is retried with backoff.
-type triggerQueryTracker struct {
+type triggerEvalTracker struct {
 	cfg     *Config
-	pending map[triggerQueryKey]*pendingTriggerQuery
+	pending map[triggerEvalKey]*pendingTriggerEval
 	retryAt int64 // earliest retry, elapsed ns
 }
 
-type triggerQueryKey struct {
+type triggerEvalKey struct {
 	number uint64 // schedule number
-	kind   TriggerQueryKind
+	kind   TriggerEvalKind
 }
 
-// A pendingTriggerQuery tracks one evaluation of a schedule's custom trigger.
-type pendingTriggerQuery struct {
-	query     *TriggerQuery
-	result    *TriggerQueryResult // nil until delivered
-	awaited   bool                // a decision is blocked on the result
-	outdated  bool                // any result must be discarded
-	recovered bool                // the result followed a failure
+// A pendingTriggerEval tracks one evaluation of a schedule's custom trigger.
+type pendingTriggerEval struct {
+	query     *TriggerEvalRequest
+	result    *TriggerEvalResult // nil until delivered
+	awaited   bool               // a decision is blocked on the result
+	outdated  bool               // any result must be discarded
+	recovered bool               // the result followed a failure
 
 	failures int
 	failed   int64 // first consecutive failure, elapsed ns
@@ -52,22 +52,22 @@ const (
 	maxSlowBackoff  = 4 * time.Second
 )
 
-func (q *triggerQueryTracker) get(number uint64, kind TriggerQueryKind) *pendingTriggerQuery {
-	return q.pending[triggerQueryKey{number, kind}]
+func (q *triggerEvalTracker) get(number uint64, kind TriggerEvalKind) *pendingTriggerEval {
+	return q.pending[triggerEvalKey{number, kind}]
 }
 
-func (q *triggerQueryTracker) drop(number uint64, kind TriggerQueryKind) {
-	delete(q.pending, triggerQueryKey{number, kind})
+func (q *triggerEvalTracker) drop(number uint64, kind TriggerEvalKind) {
+	delete(q.pending, triggerEvalKey{number, kind})
 }
 
-func (q *triggerQueryTracker) forget(number uint64) {
+func (q *triggerEvalTracker) forget(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)
 	}
 }
 
 // invalidate makes a schedule's custom trigger be reevaluated when next needed.
-func (q *triggerQueryTracker) invalidate(number uint64) {
+func (q *triggerEvalTracker) invalidate(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
 			a.outdated = true
@@ -77,7 +77,7 @@ func (q *triggerQueryTracker) invalidate(number uint64) {
 
 // retryNow cancels the backoff of failed custom trigger evaluations, because a node
 // that just joined may have the trigger.
-func (q *triggerQueryTracker) retryNow() {
+func (q *triggerEvalTracker) retryNow() {
 	for _, a := range q.pending {
 		if a.retryAt != 0 {
 			a.retryAt, q.retryAt = 1, 0
@@ -87,7 +87,7 @@ func (q *triggerQueryTracker) retryNow() {
 
 // deliver records the result or error of a custom trigger's evaluation, and reports
 // whether its schedule is waiting for it.
-func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryResult, err error, slow bool) (awaited bool) {
+func (q *triggerEvalTracker) deliver(query *TriggerEvalRequest, result *TriggerEvalResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
 	if a == nil || a.query != query {
@@ -106,7 +106,7 @@ func (q *triggerQueryTracker) deliver(query *TriggerQuery, result *TriggerQueryR
 	return awaited
 }
 
-func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow bool) {
+func (q *triggerEvalTracker) failed(a *pendingTriggerEval, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
 		a.failed = elapsed
@@ -124,7 +124,7 @@ func (q *triggerQueryTracker) failed(a *pendingTriggerQuery, err error, slow boo
 	q.retryAt = min(q.retryAt, a.retryAt)
 }
 
-func (a *pendingTriggerQuery) matches(sc *store.Schedule) bool {
+func (a *pendingTriggerEval) matches(sc *store.Schedule) bool {
 	was := a.query.Schedule
 	switch {
 	case a.outdated || was.Version != sc.Version:
@@ -143,16 +143,16 @@ func (a *pendingTriggerQuery) matches(sc *store.Schedule) bool {
 
 // query returns the result of evaluating sc's custom trigger, or nil if it has not
 // arrived. It sends the query if necessary.
-func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerQueryKind) *TriggerQueryResult {
+func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerEvalKind) *TriggerEvalResult {
 	queried := a.queries.get(sc.Number, kind)
 	if queried == nil || !queried.matches(sc) {
-		again := new(pendingTriggerQuery)
+		again := new(pendingTriggerEval)
 		if queried != nil && queried.query.Schedule.Version == sc.Version { // carry over the failure state
 			again.failures, again.failed, again.err = queried.failures, queried.failed, queried.err
 			again.awaited = queried.awaited && queried.query.Schedule.Next == sc.Next
 		}
 		queried = again
-		a.queries.pending[triggerQueryKey{sc.Number, kind}] = queried
+		a.queries.pending[triggerEvalKey{sc.Number, kind}] = queried
 		a.schedules.setID(sc.Number, sc.ID)
 		a.sendQuery(st, sc, kind, queried)
 	}
@@ -161,13 +161,13 @@ func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerQuer
 
 // await returns the result of evaluating a schedule's custom trigger. If it has not
 // arrived, await returns nil and the schedule is processed again when it does.
-func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind TriggerQueryKind) *TriggerQueryResult {
+func (a *timerQueue) await(st *store.State, sc *store.Schedule, kind TriggerEvalKind) *TriggerEvalResult {
 	result := a.query(st, sc, kind)
 	a.queries.get(sc.Number, kind).awaited = result == nil
 	return result
 }
 
-func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind TriggerQueryKind, queried *pendingTriggerQuery) {
+func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind TriggerEvalKind, queried *pendingTriggerEval) {
 	queried.query = NewQuery(st, sc, kind, a.cfg.now().wall)
 	queried.query.Excluded = kind == QueryTick && a.triggers.excluded(st, sc)
 	queried.result, queried.retryAt, queried.outdated = nil, 0, false
@@ -176,7 +176,7 @@ func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind Trigger
 
 // Deliver supplies the result or error of a query sent through [Config].Query. It
 // is safe for concurrent use and ignores superseded queries.
-func (d *Dispatcher) Deliver(q *TriggerQuery, result TriggerQueryResult, err error) {
+func (d *Dispatcher) Deliver(q *TriggerEvalRequest, result TriggerEvalResult, err error) {
 	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -187,7 +187,7 @@ func (d *Dispatcher) Deliver(q *TriggerQuery, result TriggerQueryResult, err err
 }
 
 // resume requeues the schedule that was waiting for its custom trigger.
-func (a *timerQueue) resume(q *TriggerQuery) {
+func (a *timerQueue) resume(q *TriggerEvalRequest) {
 	sc := q.Schedule
 	switch q.Kind {
 	case QueryTick:
@@ -225,7 +225,7 @@ func (a *timerQueue) retryQueries(e *logEntryBuilder) {
 	}
 }
 
-func queryNeeded(sc *store.Schedule, kind TriggerQueryKind) bool {
+func queryNeeded(sc *store.Schedule, kind TriggerEvalKind) bool {
 	switch kind {
 	case QueryTick:
 		return !sc.Paused && sc.Next != 0
@@ -249,7 +249,7 @@ type StalledSchedule struct {
 func (d *Dispatcher) StalledSchedules() []StalledSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	oldest := make(map[uint64]*pendingTriggerQuery)
+	oldest := make(map[uint64]*pendingTriggerEval)
 	for key, a := range d.timers.queries.pending {
 		if was := oldest[key.number]; a.err != nil && (was == nil || a.failed < was.failed) {
 			oldest[key.number] = a

@@ -6,27 +6,27 @@ import "container/heap"
 // They are ordered by tenant usage, then by due time. Blocked runs are left out;
 // see [runStartBlocker].
 type priorityTier struct {
-	groups fairShareHeap[*queueReadyRuns]
-	held   fairShareHeap[*queueReadyRuns] // blocked by their queue
-	free   *queueReadyRuns                // shared by all queues that cannot block
+	groups fairShareHeap[*perQueueReadyRuns]
+	held   fairShareHeap[*perQueueReadyRuns] // blocked by their queue
+	free   *perQueueReadyRuns                // shared by all queues that cannot block
 }
 
-// A queueReadyRuns holds one queue's ready runs within a [priorityTier], so that
+// A perQueueReadyRuns holds one queue's ready runs within a [priorityTier], so that
 // they can be blocked together when the queue reaches a limit. Queues whose
-// settings never block runs share a single queueReadyRuns.
-type queueReadyRuns struct {
+// settings never block runs share a single perQueueReadyRuns.
+type perQueueReadyRuns struct {
 	heapPosition
 	tier   *priorityTier
-	shares fairShareHeap[*tenantReadyRuns]
-	of     map[*tenantState]*tenantReadyRuns
+	shares fairShareHeap[*perTenantReadyRuns]
+	of     map[*tenantState]*perTenantReadyRuns
 
 	activates bool // see [queueState.activates]
 }
 
-// A tenantReadyRuns holds one tenant's ready runs of one queue and priority.
-type tenantReadyRuns struct {
+// A perTenantReadyRuns holds one tenant's ready runs of one queue and priority.
+type perTenantReadyRuns struct {
 	heapPosition
-	group  *queueReadyRuns
+	group  *perQueueReadyRuns
 	tenant *tenantState
 	heaps  fairShareHeap[*runHeap]
 }
@@ -38,12 +38,12 @@ type heapPosition struct {
 
 func (r *heapPosition) place() *heapPosition { return r }
 
-func (w *runHeap) head() *queuedRun            { return &w.entries[0] }
-func (w *runHeap) owner() *tenantState         { return w.partition.tenant }
-func (s *tenantReadyRuns) head() *queuedRun    { return s.heaps[0].head() }
-func (s *tenantReadyRuns) owner() *tenantState { return s.tenant }
-func (g *queueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
-func (g *queueReadyRuns) owner() *tenantState  { return g.shares[0].tenant }
+func (w *runHeap) head() *queuedRun               { return &w.entries[0] }
+func (w *runHeap) owner() *tenantState            { return w.partition.tenant }
+func (s *perTenantReadyRuns) head() *queuedRun    { return s.heaps[0].head() }
+func (s *perTenantReadyRuns) owner() *tenantState { return s.tenant }
+func (g *perQueueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
+func (g *perQueueReadyRuns) owner() *tenantState  { return g.shares[0].tenant }
 
 // A fairShareHeap is a heap ordered by tenant usage, then by earliest run.
 type fairShareHeap[T interface {
@@ -112,7 +112,7 @@ func (w *runHeap) reposition() {
 	to.reposition()
 }
 
-func (s *tenantReadyRuns) reposition() {
+func (s *perTenantReadyRuns) reposition() {
 	if s.tenant.Paused { // block eagerly, so that [fairShareScheduler.minUsage] ignores it
 		s.held, s.tenant.holding = true, true
 	}
@@ -120,11 +120,11 @@ func (s *tenantReadyRuns) reposition() {
 	s.group.reposition()
 }
 
-func (g *queueReadyRuns) reposition() { g.parent().put(g, len(g.shares) > 0) }
+func (g *perQueueReadyRuns) reposition() { g.parent().put(g, len(g.shares) > 0) }
 
 // parent returns the heap that g belongs in. Each priority tier has one heap for
 // blocked queues and another for unblocked queues.
-func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
+func (g *perQueueReadyRuns) parent() *fairShareHeap[*perQueueReadyRuns] {
 	if g.held {
 		return &g.tier.held
 	}
@@ -132,7 +132,7 @@ func (g *queueReadyRuns) parent() *fairShareHeap[*queueReadyRuns] {
 }
 
 // block suspends dispatch of the queue's runs, or resumes it if held is false.
-func (g *queueReadyRuns) block(held bool) {
+func (g *perQueueReadyRuns) block(held bool) {
 	if g.held != held {
 		g.parent().put(g, false)
 		g.held = held
@@ -140,7 +140,7 @@ func (g *queueReadyRuns) block(held bool) {
 	}
 }
 
-func (w *runHeap) findShare() *tenantReadyRuns {
+func (w *runHeap) findShare() *perTenantReadyRuns {
 	t := w.partition.group.tier(w)
 	g := t.free
 	if w.partition.queue.mayBlock() {
@@ -155,13 +155,13 @@ func (w *runHeap) findShare() *tenantReadyRuns {
 
 	s := g.of[w.partition.tenant]
 	if s == nil {
-		s = &tenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.partition.tenant}
+		s = &perTenantReadyRuns{heapPosition: heapPosition{at: -1}, group: g, tenant: w.partition.tenant}
 		g.of[s.tenant] = s
 		s.tenant.shares = append(s.tenant.shares, s)
 	}
 	return s
 }
 
-func newQueueReadyRuns(t *priorityTier) *queueReadyRuns {
-	return &queueReadyRuns{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenantState]*tenantReadyRuns)}
+func newQueueReadyRuns(t *priorityTier) *perQueueReadyRuns {
+	return &perQueueReadyRuns{heapPosition: heapPosition{at: -1}, tier: t, of: make(map[*tenantState]*perTenantReadyRuns)}
 }

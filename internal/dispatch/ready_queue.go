@@ -13,7 +13,7 @@ import (
 // busy workers. A single heap would be rescanned each time, so runs are kept in
 // nested heaps and selection is logarithmic:
 //
-//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ queueReadyRuns ─▶ tenantReadyRuns ─▶ runHeap ─▶ queuedRun
+//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ perQueueReadyRuns ─▶ perTenantReadyRuns ─▶ runHeap ─▶ queuedRun
 //
 // All runs in a tier compete for the same workers: if the first finds none, neither
 // do the rest. A blocked queue, tenant or key removes its subtree from the tier

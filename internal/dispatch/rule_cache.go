@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A triggerCache caches compiled triggers. Custom triggers use a [TriggerQuery] instead.
+// A triggerCache caches compiled triggers. Custom triggers use a [TriggerEvalRequest] instead.
 type triggerCache struct {
 	cfg   *Config
 	rules map[uint64]triggerCacheEntry // by schedule number

@@ -30,7 +30,7 @@ type timerQueue struct {
 	held        []deferredTick              // ticks that must not be decided early
 	toRecompute []uint64                    // schedule numbers whose next tick must be recomputed
 	triggers    triggerCache
-	queries     triggerQueryTracker
+	queries     triggerEvalTracker
 
 	leap   *store.Leap           // unconfirmed jump of the elapsed clock, if any
 	hold   *clockSyncGracePeriod // nil unless runs are waiting for clock synchronization
@@ -76,7 +76,7 @@ func (a *timerQueue) reset() {
 		waits:     make(map[uint64]int64),
 		overQuota: make(map[uint64]QuotaBlockedTick),
 		triggers:  triggerCache{cfg: a.cfg, rules: make(map[uint64]triggerCacheEntry)},
-		queries:   triggerQueryTracker{cfg: a.cfg, pending: make(map[triggerQueryKey]*pendingTriggerQuery), retryAt: math.MaxInt64},
+		queries:   triggerEvalTracker{cfg: a.cfg, pending: make(map[triggerEvalKey]*pendingTriggerEval), retryAt: math.MaxInt64},
 	}
 }
 
@@ -181,8 +181,8 @@ func (a *timerQueue) clear(now clockReading) {
 	clear(a.overQuota)
 }
 
-// A scheduleStartTimer is a fired timer that starts a schedule's queued runs.
-type scheduleStartTimer struct {
+// A queuedTickStartTimer is a fired timer that starts a schedule's queued runs.
+type queuedTickStartTimer struct {
 	number uint64
 	due    int64
 }
@@ -203,7 +203,7 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 }
 
 // popTimers pops the timers that are due within releaseAhead.
-func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []scheduleStartTimer, expired []store.RunID) {
+func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID) {
 	expiredBytes := 0
 	for clock, wheel := range a.wheels {
 		// Decide early, so the lease is durable and at the worker by the due time.
@@ -226,7 +226,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []scheduleStartTimer,
 			case tickDue:
 				a.tick(e, t.schedule(), due)
 			case startDue:
-				starts = append(starts, scheduleStartTimer{t.schedule(), due})
+				starts = append(starts, queuedTickStartTimer{t.schedule(), due})
 			}
 		}
 	}

@@ -69,7 +69,7 @@ type queueState struct {
 	critical int // leases of class Critical
 	urgent   int // pending Critical runs
 	behind   int // see [store.AdmissionCounts]
-	groups   []*queueReadyRuns
+	groups   []*perQueueReadyRuns
 
 	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
@@ -83,7 +83,7 @@ func (q *queueState) idle() bool {
 	return !q.mayBlock() && !q.Keyed() && !q.Ordered && q.Routing == "" && q.unused()
 }
 
-func (q *queueState) group(t *priorityTier, activates bool) *queueReadyRuns {
+func (q *queueState) group(t *priorityTier, activates bool) *perQueueReadyRuns {
 	for _, g := range q.groups {
 		if g.tier == t && g.activates == activates {
 			return g
@@ -114,7 +114,7 @@ type concurrencyKeyUsage struct {
 	last  store.RunID // the last run that was leased
 	heaps []*runHeap  // blocked by this key
 
-	breaker *keyCircuitBreaker // nil unless the queue has a KeyBreaker
+	breaker *concurrencyKeyCircuitBreaker // nil unless the queue has a KeyBreaker
 }
 
 func (k *concurrencyKeyUsage) idle(elapsed int64) bool {

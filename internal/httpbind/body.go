@@ -49,7 +49,7 @@ func decodeBody(body io.Reader, dst any) error {
 	if err := json.Unmarshal(data, new(json.RawMessage)); err != nil {
 		return fmt.Errorf("request body is not valid JSON: %w", err)
 	}
-	c := bodyChecker{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
+	c := jsonBodyValidator{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
 	c.dec.UseNumber()
 	if err = c.checkValue(reflect.TypeOf(dst)); err == nil {
 		err = json.Unmarshal(append(c.rewritten, data[c.copied:]...), dst)
@@ -65,10 +65,10 @@ func decodeBody(body io.Reader, dst any) error {
 	}
 }
 
-// A bodyChecker walks well-formed JSON alongside the Go type it will be decoded
+// A jsonBodyValidator walks well-formed JSON alongside the Go type it will be decoded
 // into. It finds what encoding/json would drop silently, and locates the errors
 // that encoding/json reports without a field name.
-type bodyChecker struct {
+type jsonBodyValidator struct {
 	data []byte
 	dec  *json.Decoder
 	path []string // of the current value; after an error, of the invalid one
@@ -80,7 +80,7 @@ type bodyChecker struct {
 // rawType is the type to check against where any JSON value is acceptable.
 var rawType = reflect.TypeFor[json.RawMessage]()
 
-func (c *bodyChecker) checkValue(t reflect.Type) error {
+func (c *jsonBodyValidator) checkValue(t reflect.Type) error {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -119,7 +119,7 @@ func (c *bodyChecker) checkValue(t reflect.Type) error {
 // rewriteTime replaces a time in the request body with its RFC 3339 form, the only
 // one that encoding/json accepts. text is the string just read, and offset is the
 // decoder's position before reading it.
-func (c *bodyChecker) rewriteTime(text string, offset int64) error {
+func (c *jsonBodyValidator) rewriteTime(text string, offset int64) error {
 	t, err := textparse.Time(text)
 	if err != nil {
 		return err
@@ -130,7 +130,7 @@ func (c *bodyChecker) rewriteTime(text string, offset int64) error {
 	return nil
 }
 
-func (c *bodyChecker) checkObject(t reflect.Type) error {
+func (c *jsonBodyValidator) checkObject(t reflect.Type) error {
 	seen := make(map[string]bool)
 	for c.dec.More() {
 		start := c.dec.InputOffset()
@@ -164,7 +164,7 @@ func (c *bodyChecker) checkObject(t reflect.Type) error {
 	return err
 }
 
-func (c *bodyChecker) checkArray(t reflect.Type) error {
+func (c *jsonBodyValidator) checkArray(t reflect.Type) error {
 	elem := rawType
 	if !decodesItself(t) {
 		elem = t.Elem()
@@ -180,7 +180,7 @@ func (c *bodyChecker) checkArray(t reflect.Type) error {
 	return err
 }
 
-func (c *bodyChecker) consumedSince(offset int64) []byte {
+func (c *jsonBodyValidator) consumedSince(offset int64) []byte {
 	return bytes.TrimLeft(c.data[offset:c.dec.InputOffset()], ":, \t\r\n")
 }
 

@@ -26,7 +26,7 @@ const (
 
 var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 
-// An AttemptJournal records which attempts a process has started. It is safe for
+// A StartedAttemptJournal records which attempts a process has started. It is safe for
 // concurrent use.
 //
 // A process can be killed between committing a lease and starting its handler. An
@@ -37,7 +37,7 @@ var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 //
 // It does not survive a reboot, so the file records the boot ID. If that differs or
 // is unavailable, every leased attempt counts as started.
-type AttemptJournal struct {
+type StartedAttemptJournal struct {
 	f      *os.File
 	bootID string
 
@@ -46,30 +46,30 @@ type AttemptJournal struct {
 	next  int
 }
 
-// PriorAttempts holds the attempts that the previous process started.
-type PriorAttempts struct {
+// PreviousProcessAttempts holds the attempts that the previous process started.
+type PreviousProcessAttempts struct {
 	Session uint64 // its worker session, or 0 if unknown
 	started map[uint64]struct{}
 }
 
 // Started reports whether the attempt with this fencing token had started.
-func (p *PriorAttempts) Started(fence uint64) bool {
+func (p *PreviousProcessAttempts) Started(fence uint64) bool {
 	_, ok := p.started[fence]
 	return ok
 }
 
 // OpenAttemptJournal opens or creates the journal and returns its previous
 // contents. The journal is nil on systems without a boot ID.
-func OpenAttemptJournal(path string) (*AttemptJournal, *PriorAttempts, error) {
+func OpenAttemptJournal(path string) (*StartedAttemptJournal, *PreviousProcessAttempts, error) {
 	name, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	bootID := strings.TrimSpace(string(name))
 	if err != nil || bootID == "" || len(bootID) > journalHeaderSize-16 {
-		return nil, new(PriorAttempts), nil //nolint:nilerr // as on most systems other than Linux
+		return nil, new(PreviousProcessAttempts), nil //nolint:nilerr // as on most systems other than Linux
 	}
 	return openJournalForBoot(path, bootID)
 }
 
-func openJournalForBoot(path, bootID string) (*AttemptJournal, *PriorAttempts, error) {
+func openJournalForBoot(path, bootID string) (*StartedAttemptJournal, *PreviousProcessAttempts, error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
 		return nil, nil, fmt.Errorf("attempt journal: %w", err)
@@ -79,11 +79,11 @@ func openJournalForBoot(path, bootID string) (*AttemptJournal, *PriorAttempts, e
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, nil, errors.Join(fmt.Errorf("attempt journal: %w", err), f.Close())
 	}
-	return &AttemptJournal{f: f, bootID: bootID}, parseAttemptJournal(data[:n], bootID), nil
+	return &StartedAttemptJournal{f: f, bootID: bootID}, parseAttemptJournal(data[:n], bootID), nil
 }
 
-func parseAttemptJournal(data []byte, bootID string) *PriorAttempts {
-	p := new(PriorAttempts)
+func parseAttemptJournal(data []byte, bootID string) *PreviousProcessAttempts {
+	p := new(PreviousProcessAttempts)
 	if len(data) < journalHeaderSize || string(data[:8]) != journalMagic || strings.TrimRight(string(data[16:journalHeaderSize]), "\x00") != bootID {
 		return p
 	}
@@ -97,7 +97,7 @@ func parseAttemptJournal(data []byte, bootID string) *PriorAttempts {
 }
 
 // SetSession records the worker session's ID, before any of its attempts start.
-func (j *AttemptJournal) SetSession(session uint64) error {
+func (j *StartedAttemptJournal) SetSession(session uint64) error {
 	header := make([]byte, journalHeaderSize)
 	copy(header, journalMagic)
 	binary.LittleEndian.PutUint64(header[8:], session)
@@ -110,7 +110,7 @@ func (j *AttemptJournal) SetSession(session uint64) error {
 
 // Begin records that an attempt is about to start. On error it must not start;
 // otherwise, call End when its handler returns.
-func (j *AttemptJournal) Begin(fence uint64) (slot int, err error) {
+func (j *StartedAttemptJournal) Begin(fence uint64) (slot int, err error) {
 	if slot = j.reserveSlot(); slot < 0 {
 		return slot, errJournalFull
 	}
@@ -121,7 +121,7 @@ func (j *AttemptJournal) Begin(fence uint64) (slot int, err error) {
 	return slot, nil
 }
 
-func (j *AttemptJournal) reserveSlot() (slot int) {
+func (j *StartedAttemptJournal) reserveSlot() (slot int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for range journalSlots {
@@ -135,14 +135,14 @@ func (j *AttemptJournal) reserveSlot() (slot int) {
 }
 
 // End frees the journal position that Begin returned for an attempt.
-func (j *AttemptJournal) End(slot int) {
+func (j *StartedAttemptJournal) End(slot int) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.inUse[slot] = false
 }
 
 // Close closes the file.
-func (j *AttemptJournal) Close() error {
+func (j *StartedAttemptJournal) Close() error {
 	if err := j.f.Close(); err != nil && !errors.Is(err, fs.ErrClosed) {
 		return fmt.Errorf("attempt journal: %w", err)
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func mustOpenJournal(t *testing.T, path, boot string) (*AttemptJournal, *PriorAttempts) {
+func mustOpenJournal(t *testing.T, path, boot string) (*StartedAttemptJournal, *PreviousProcessAttempts) {
 	t.Helper()
 	l, past, err := openJournalForBoot(path, boot)
 	if err != nil {
@@ -15,7 +15,7 @@ func mustOpenJournal(t *testing.T, path, boot string) (*AttemptJournal, *PriorAt
 	return l, past
 }
 
-func mustBegin(t *testing.T, l *AttemptJournal, fence uint64) (slot int) {
+func mustBegin(t *testing.T, l *StartedAttemptJournal, fence uint64) (slot int) {
 	t.Helper()
 	slot, err := l.Begin(fence)
 	if err != nil {

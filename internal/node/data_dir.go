@@ -26,7 +26,7 @@ const (
 	BoltLogFile   = "raft.db"          // replaces SegmentLogDir
 	ScratchDir    = "recovery-scratch" // exists during a recovery
 	IDFile        = "node-id"
-	journalFile   = "starts"  // see AttemptJournal
+	journalFile   = "starts"  // see StartedAttemptJournal
 	RunLogsFile   = "logs.db" // run logs; created lazily
 
 	// restoringFile exists during a restore. It keeps a partly restored directory
@@ -38,8 +38,8 @@ const (
 type dataDir struct {
 	id      string // node ID
 	storage Storage
-	journal *AttemptJournal // nil in memory and on systems without a boot ID
-	prior   *PriorAttempts
+	journal *StartedAttemptJournal // nil in memory and on systems without a boot ID
+	prior   *PreviousProcessAttempts
 }
 
 // Disk returns the data directory's used and free bytes, or 0 where unknown. It

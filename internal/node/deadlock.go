@@ -13,7 +13,7 @@ type waitingRunContextKey struct{}
 // WithWaiter marks ctx as a call from the handler of run on a remote worker, so that
 // [RunService.Await] can detect a deadlock. fence comes from [BlockedFence].
 func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
-	return context.WithValue(ctx, waitingRunContextKey{}, handlerWait{Run: run, Fence: fence})
+	return context.WithValue(ctx, waitingRunContextKey{}, runWaitEdge{Run: run, Fence: fence})
 }
 
 // BlockedFence returns the calling handler's fencing token, which identifies the
@@ -28,8 +28,8 @@ func BlockedFence(ctx context.Context) uint64 {
 }
 
 // newHandlerWait records that ctx's handler, if any, is waiting for the given run.
-func newHandlerWait(ctx context.Context, awaited *store.Run) handlerWait {
-	w, _ := ctx.Value(waitingRunContextKey{}).(handlerWait)
+func newHandlerWait(ctx context.Context, awaited *store.Run) runWaitEdge {
+	w, _ := ctx.Value(waitingRunContextKey{}).(runWaitEdge)
 	if x := worker.Current(ctx); x != nil {
 		w.Run = x.ID()
 		if awaited.Step == nil { // waits for steps are frequent, and are not tracked

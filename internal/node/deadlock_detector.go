@@ -32,23 +32,23 @@ type deadlockDetector struct {
 	added   chan struct{} // signaled for each new wait
 
 	mu    sync.Mutex
-	waits map[*handlerWait]context.CancelCauseFunc
+	waits map[*runWaitEdge]context.CancelCauseFunc
 }
 
-// A handlerWait records that one run's handler is blocked until another run finishes.
-type handlerWait struct {
+// A runWaitEdge records that one run's handler is blocked until another run finishes.
+type runWaitEdge struct {
 	Run     store.RunID `json:"run"`
 	Fence   uint64      `json:"fence"`
 	Awaited store.RunID `json:"awaited"`
 }
 
 func newDeadlockDetector(replica *Replica, peers *PeerClient) *deadlockDetector {
-	return &deadlockDetector{replica: replica, peers: peers, added: make(chan struct{}, 1), waits: make(map[*handlerWait]context.CancelCauseFunc)}
+	return &deadlockDetector{replica: replica, peers: peers, added: make(chan struct{}, 1), waits: make(map[*runWaitEdge]context.CancelCauseFunc)}
 }
 
 // watch tracks w until stop is called. To break a deadlock, the returned context is
 // canceled with a cause that wraps [store.ErrInvalid].
-func (d *deadlockDetector) watch(ctx context.Context, w handlerWait) (_ context.Context, stop func()) {
+func (d *deadlockDetector) watch(ctx context.Context, w runWaitEdge) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -83,7 +83,7 @@ func (d *deadlockDetector) run(ctx context.Context) {
 	}
 }
 
-func (d *deadlockDetector) localWaits() (waits []handlerWait) {
+func (d *deadlockDetector) localWaits() (waits []runWaitEdge) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for w := range d.waits {
@@ -94,14 +94,14 @@ func (d *deadlockDetector) localWaits() (waits []handlerWait) {
 	return waits
 }
 
-func (d *deadlockDetector) needsPermit(w handlerWait) (needs bool) {
+func (d *deadlockDetector) needsPermit(w runWaitEdge) (needs bool) {
 	d.replica.View(func(st *store.State) { needs = len(blockingLimits(st, st.LiveRun(w.Awaited))) > 0 })
 	return needs
 }
 
 // check breaks each deadlock by failing one handler's wait. All nodes choose the
 // same handler, and only the node that tracks its wait fails it.
-func (d *deadlockDetector) check(ctx context.Context, waits []handlerWait) {
+func (d *deadlockDetector) check(ctx context.Context, waits []runWaitEdge) {
 	for _, node := range d.replica.otherNodes() {
 		waits = append(waits, d.peers.tryRequest(ctx, node, peerRequest{HandlerWaits: true}).HandlerWaits...)
 	}
@@ -118,7 +118,7 @@ func (d *deadlockDetector) check(ctx context.Context, waits []handlerWait) {
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	maps.DeleteFunc(d.waits, func(w *handlerWait, fail context.CancelCauseFunc) bool {
+	maps.DeleteFunc(d.waits, func(w *runWaitEdge, fail context.CancelCauseFunc) bool {
 		limit, isVictim := victims[*w]
 		if isVictim {
 			fail(fmt.Errorf("deadlock: the awaited run cannot start because %v is used up by the calling run %v or by runs that it blocks; use a step or another queue instead: %w",

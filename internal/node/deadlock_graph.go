@@ -54,35 +54,35 @@ func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 }
 
 // A waitGraph lists the handlers that are waiting for other runs, sorted by run ID.
-type waitGraph []*waitingHandler
+type waitGraph []*waitGraphNode
 
-type waitingHandler struct {
-	handlerWait
+type waitGraphNode struct {
+	runWaitEdge
 	needs         []contendedResource // the wait cannot end while any of them is used up
 	holds         []contendedResource // until the wait ends, one element per permit
 	interruptible bool                // a timeout or an enclosing workflow may end the attempt
 }
 
 // newWaitGraph builds the graph of the waits that are still in progress in st.
-func newWaitGraph(st *store.State, waits []handlerWait) (g waitGraph) {
+func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 	for _, w := range waits {
 		run, awaited := st.LiveRun(w.Run), st.LiveRun(w.Awaited)
 		if run == nil || awaited == nil || run.Becomes() != store.Running || run.Fence != w.Fence {
 			continue
 		}
-		h := &waitingHandler{handlerWait: w, needs: append(blockingLimits(st, awaited), contendedResource{run: awaited.ID, capacity: 1})}
+		h := &waitGraphNode{runWaitEdge: w, needs: append(blockingLimits(st, awaited), contendedResource{run: awaited.ID, capacity: 1})}
 		h.addHolder(st, run)
 		g = append(g, h)
 	}
 
 	// A remote worker that reconnects may briefly wait on two nodes.
-	slices.SortFunc(g, func(a, b *waitingHandler) int { return a.Run.Compare(b.Run) })
-	return slices.CompactFunc(g, func(a, b *waitingHandler) bool { return a.Run == b.Run })
+	slices.SortFunc(g, func(a, b *waitGraphNode) int { return a.Run.Compare(b.Run) })
+	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
 }
 
 // addHolder adds to h.holds the resources that cannot be freed while h waits: run and
 // its concurrency permits. It recurses into a parent workflow that waits only for run.
-func (h *waitingHandler) addHolder(st *store.State, run *store.Run) {
+func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
 	if !run.NeedsAdmission() {
 		h.holds = append(h.holds, reachedLimits(st, run)...)
@@ -118,14 +118,14 @@ const maxCyclesPerCheck = 100
 
 // chooseVictims returns one wait to fail per deadlock, with the limit that blocks it.
 // The other waits may then succeed. It consumes g.
-func (g waitGraph) chooseVictims() map[handlerWait]contendedResource {
-	victims := make(map[handlerWait]contendedResource)
+func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
+	victims := make(map[runWaitEdge]contendedResource)
 
 	// Interrupting a handler can unblock others, but cannot make its own wait succeed.
-	g = slices.DeleteFunc(g, func(h *waitingHandler) bool {
+	g = slices.DeleteFunc(g, func(h *waitGraphNode) bool {
 		blocker, blocksItself := h.findBlocker(waitGraph{h}.holders())
 		if blocksItself && blocker.run.IsZero() {
-			victims[h.handlerWait] = blocker
+			victims[h.runWaitEdge] = blocker
 		}
 		return blocksItself || h.interruptible
 	})
@@ -133,7 +133,7 @@ func (g waitGraph) chooseVictims() map[handlerWait]contendedResource {
 	for cycles := 0; len(g) > 0 && cycles < maxCyclesPerCheck; {
 		// Drop the handlers that may continue, until only deadlocked ones remain.
 		holders, before := g.holders(), len(g)
-		g = slices.DeleteFunc(g, func(h *waitingHandler) bool {
+		g = slices.DeleteFunc(g, func(h *waitGraphNode) bool {
 			_, blocked := h.findBlocker(holders)
 			return !blocked
 		})
@@ -145,11 +145,11 @@ func (g waitGraph) chooseVictims() map[handlerWait]contendedResource {
 		cycle := findCycle(g[len(g)-1], holders)
 		for _, h := range cycle {
 			if blocker, _ := h.findBlocker(holders); blocker.run.IsZero() {
-				victims[h.handlerWait] = blocker
+				victims[h.runWaitEdge] = blocker
 				break
 			}
 		}
-		g = slices.DeleteFunc(g, func(h *waitingHandler) bool { return slices.Contains(cycle, h) })
+		g = slices.DeleteFunc(g, func(h *waitGraphNode) bool { return slices.Contains(cycle, h) })
 		cycles++
 	}
 	return victims
@@ -166,7 +166,7 @@ func (g waitGraph) holders() map[contendedResource]waitGraph {
 }
 
 // findBlocker returns a resource that h needs but that has no capacity left.
-func (h *waitingHandler) findBlocker(holders map[contendedResource]waitGraph) (_ contendedResource, ok bool) {
+func (h *waitGraphNode) findBlocker(holders map[contendedResource]waitGraph) (_ contendedResource, ok bool) {
 	for _, r := range h.needs {
 		if len(holders[r]) >= r.capacity {
 			return r, true
@@ -177,13 +177,13 @@ func (h *waitingHandler) findBlocker(holders map[contendedResource]waitGraph) (_
 
 // findCycle returns a cycle of deadlocked handlers reachable from h, newest run
 // first. Every handler in holders must itself be blocked.
-func findCycle(h *waitingHandler, holders map[contendedResource]waitGraph) (path []*waitingHandler) {
+func findCycle(h *waitGraphNode, holders map[contendedResource]waitGraph) (path []*waitGraphNode) {
 	for !slices.Contains(path, h) {
 		path = append(path, h)
 		blocker, _ := h.findBlocker(holders)
 		h = holders[blocker][len(holders[blocker])-1]
 	}
 	path = path[slices.Index(path, h):]
-	slices.SortFunc(path, func(a, b *waitingHandler) int { return b.Run.Compare(a.Run) })
+	slices.SortFunc(path, func(a, b *waitGraphNode) int { return b.Run.Compare(a.Run) })
 	return path
 }

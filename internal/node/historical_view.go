@@ -98,7 +98,7 @@ func (n *Node) historicalView(ctx context.Context, state *store.State, eviction 
 		id: n.Replica.id, state: state, clock: fixedClock(t),
 		storage:  &pointInTimeStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
 		setup:    func(s *cluster.Setup) { s.Eviction = eviction },
-		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerQuery) {} },
+		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerEvalRequest) {} },
 	})
 	if err != nil {
 		return nil, err
@@ -169,10 +169,10 @@ func (noopWorker) Cancel(*store.Run, uint64)    {}
 func (noopWorker) Preempt(*store.Run, uint64)   {}
 
 // historicalLogs yields the log lines that a run had at the viewed point in time.
-func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
-	return func(yield func(runlog.Entry, error) bool) {
+func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
+	return func(yield func(runlog.AttemptLogLine, error) bool) {
 		if _, err := n.Runs.Get(ctx, id); err != nil {
-			yield(runlog.Entry{}, err)
+			yield(runlog.AttemptLogLine{}, err)
 			return
 		}
 		if n.live == nil { // a replay has no logs
@@ -182,7 +182,7 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 		end := n.Replica.clock.Now().UnixNano()
 		last := f.Last
 		f.Last, f.Follow = 0, false // apply Last after filtering by time
-		var lines []runlog.Entry
+		var lines []runlog.AttemptLogLine
 		for line, err := range n.live.Logs(ctx, id, f) {
 			if err != nil {
 				yield(line, err)

@@ -15,11 +15,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A leaderConnector keeps the local worker pool attached to the leader's
+// A workerLeaderConnector keeps the local worker pool attached to the leader's
 // dispatcher: directly while this node is the leader, and otherwise through a
 // network session. It also serves the leader's end of sessions, which even a single
 // node needs for remote workers.
-type leaderConnector struct {
+type workerLeaderConnector struct {
 	replica       *Replica
 	worker        *localWorker
 	log           *slog.Logger
@@ -37,8 +37,8 @@ type leaderConnector struct {
 	endTerm context.CancelFunc // nil unless this node is the leader
 }
 
-func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderConnector {
-	l := &leaderConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
+func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *workerLeaderConnector {
+	l := &workerLeaderConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
@@ -49,7 +49,7 @@ func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *leaderCon
 
 // newClient creates the client that connects the worker pool to the leader. Call it
 // only after the pool and its session are open.
-func (c *leaderConnector) newClient() *session.Client {
+func (c *workerLeaderConnector) newClient() *session.Client {
 	c.client = session.NewClient(session.ClientConfig{
 		Dial:    c.dialLeader,
 		Session: func() uint64 { return c.worker.session },
@@ -62,7 +62,7 @@ func (c *leaderConnector) newClient() *session.Client {
 	return c.client
 }
 
-func (c *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
+func (c *workerLeaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
 	conn, err := c.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func (c *leaderConnector) dialLeader(ctx context.Context) (session.Conn, error) 
 
 // setLeaderTerm records the Raft term in which this node leads, or 0 if it does not
 // lead. It is called with the state lock held.
-func (c *leaderConnector) setLeaderTerm(term uint64) {
+func (c *workerLeaderConnector) setLeaderTerm(term uint64) {
 	c.mu.Lock()
 	if c.endTerm != nil {
 		c.endTerm()
@@ -86,10 +86,10 @@ func (c *leaderConnector) setLeaderTerm(term uint64) {
 	c.wake()
 }
 
-func (c *leaderConnector) wake() { wake(c.leaderChanged) }
+func (c *workerLeaderConnector) wake() { wake(c.leaderChanged) }
 
 // serve handles another node's worker session.
-func (c *leaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
+func (c *workerLeaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
 	if err := c.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
 		c.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
@@ -97,7 +97,7 @@ func (c *leaderConnector) serve(ctx context.Context, conn net.Conn, from string)
 
 // serveStream handles a worker session until ctx is done, the stream closes or
 // leadership is lost.
-func (c *leaderConnector) serveStream(ctx context.Context, conn session.Conn) error {
+func (c *workerLeaderConnector) serveStream(ctx context.Context, conn session.Conn) error {
 	c.mu.Lock()
 	termCtx := c.termCtx
 	c.mu.Unlock()
@@ -113,7 +113,7 @@ func (c *leaderConnector) serveStream(ctx context.Context, conn session.Conn) er
 }
 
 // run keeps the worker pool connected to the leader until ctx is done.
-func (c *leaderConnector) run(ctx context.Context) {
+func (c *workerLeaderConnector) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if c.term.Load() == 0 {
 			c.attachRemote(ctx)
@@ -137,7 +137,7 @@ func (c *leaderConnector) run(ctx context.Context) {
 
 // attachRemote keeps the worker pool attached to a remote leader until this node is
 // the leader.
-func (c *leaderConnector) attachRemote(ctx context.Context) {
+func (c *workerLeaderConnector) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { c.client.Run(ctx) })
@@ -157,7 +157,7 @@ func (c *leaderConnector) attachRemote(ctx context.Context) {
 //
 // The request may continue in the background. The returned function aborts it and
 // waits for it to end. cancel must be the cancel function of ctx.
-func (c *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
+func (c *workerLeaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if c.client == nil {
 		return func() {}
 	}
@@ -177,7 +177,7 @@ func (c *leaderConnector) retire(ctx context.Context, cancel context.CancelFunc)
 // retireSession records that a worker is shutting down. Once it returns, the session
 // gets no new leases, so the worker can release the runs that it has not started.
 // Call it before draining, because the process may be killed during the drain.
-func (c *leaderConnector) retireSession(ctx context.Context, session uint64) error {
+func (c *workerLeaderConnector) retireSession(ctx context.Context, session uint64) error {
 	_, err := c.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {
 		return err

@@ -34,14 +34,14 @@ type localWorker struct {
 	log       *slog.Logger
 	permits   *concurrencyPermitTracker
 	logSender *runlog.Sender
-	stalls    *stall.Tracker
+	stalls    *stall.RetryStallDetector
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
 
 	session uint64
-	pool    *worker.Pool    // nil if the node executes no runs
-	journal *AttemptJournal // nil in memory and on systems without a boot ID
-	prior   *PriorAttempts
+	pool    *worker.Pool           // nil if the node executes no runs
+	journal *StartedAttemptJournal // nil in memory and on systems without a boot ID
+	prior   *PreviousProcessAttempts
 }
 
 // openSession opens a worker session, after requeuing runs that this node leased
@@ -58,7 +58,7 @@ func (w *localWorker) openSession(ctx context.Context) error {
 }
 
 // releaseUnstarted requeues the runs that the previous process had leased but,
-// according to its [AttemptJournal], never started. It covers only runs that would
+// according to its [StartedAttemptJournal], never started. It covers only runs that would
 // otherwise fail permanently because of the crash, such as at-most-once runs.
 func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 	if w.prior == nil || w.prior.Session == 0 {
@@ -242,7 +242,7 @@ func (w workerPoolAdapter) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// withJournal wraps f to record the start of an attempt in the [AttemptJournal]. Runs
+// withJournal wraps f to record the start of an attempt in the [StartedAttemptJournal]. Runs
 // that can be retried after a crash need no record and skip the journal.
 func (w *localWorker) withJournal(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {

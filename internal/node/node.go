@@ -40,7 +40,7 @@ type Node struct {
 	alarm        *clock.Timer
 	dispatch     *dispatch.Dispatcher
 	worker       *localWorker
-	connector    *leaderConnector
+	connector    *workerLeaderConnector
 	waiters      *runWaiters
 	permits      *concurrencyPermitTracker
 	backpressure *backpressureController
@@ -77,7 +77,7 @@ func New(cfg Config) (*Node, error) {
 	n.backpressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
-	stalls := new(stall.Tracker)
+	stalls := new(stall.RetryStallDetector)
 	storing := stalls.Loop("storing run logs")
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		return storing.Try(func() error { return logStore.Put(chunks) })
@@ -87,7 +87,7 @@ func New(cfg Config) (*Node, error) {
 	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(replica, n.Peers), tel: tel}
 	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
-	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerQuery, res dispatch.TriggerQueryResult, err error) {
+	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
@@ -130,7 +130,7 @@ func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 func (n *Node) Logger() *slog.Logger { return n.log }
 
 // Logs yields the log lines of a run's attempts. Errors: those of [RunService.Get].
-func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
+func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
 	if n.Replica.historical {
 		return n.historicalLogs(ctx, id, f)
 	}

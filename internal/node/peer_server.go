@@ -54,7 +54,7 @@ type peerResponse struct {
 
 	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
-	HandlerWaits []handlerWait             `json:"handler_waits,omitempty"`
+	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
 }
 
 type peerServer struct {

@@ -17,7 +17,7 @@ import (
 type RemoteWorkerService struct {
 	runs       *RunService
 	replica    *Replica
-	link       *leaderConnector
+	link       *workerLeaderConnector
 	permits    *concurrencyPermitTracker
 	maxPayload int
 }
@@ -143,7 +143,7 @@ func (s *RemoteWorkerService) ServeWorker(ctx context.Context, conn session.Conn
 	upstream, local, err := s.connectToLeader(ctx)
 	switch {
 	case err != nil:
-		return conn.Send(&session.RejectionFrame{Reason: session.RefusedNotLeading})
+		return conn.Send(&session.ConnectionRejectedFrame{Reason: session.RefusedNotLeading})
 	case local:
 		return s.link.serveStream(ctx, conn)
 	}

@@ -21,7 +21,7 @@ import (
 )
 
 // A ReplayMismatch is a scheduling decision that differs from its recording.
-type ReplayMismatch = replay.DecisionMismatch
+type ReplayMismatch = replay.OutcomeMismatch
 
 // Export writes an anonymized recording of a time range, for [Replay]. If to is
 // zero, the range ends now. Errors: those of [Node.At] and w.

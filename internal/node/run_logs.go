@@ -91,15 +91,15 @@ type LogFilter struct {
 	Follow  bool // stream until the run finishes
 }
 
-func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.Entry, error] {
-	return func(yield func(runlog.Entry, error) bool) {
+func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
+	return func(yield func(runlog.AttemptLogLine, error) bool) {
 		if _, err := l.runs.Get(ctx, id); err != nil {
-			yield(runlog.Entry{}, err)
+			yield(runlog.AttemptLogLine{}, err)
 			return
 		}
 
 		r := &runLogReader{
-			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.Position),
+			replica: l.replica, logs: l, merger: runlog.NewPageMerger(f.Last), cursors: make(map[string]runlog.ChunkPosition),
 			query: runLogRequest{Query: runlog.Query{Run: id, Attempt: f.Attempt, Last: f.Last}},
 		}
 		for readAgain, confirmed := true, false; ; {
@@ -108,7 +108,7 @@ func (l *runLogService) read(ctx context.Context, id store.RunID, f LogFilter) i
 			r.query.Wait = !readAgain && !ended
 			more, err := r.next(ctx)
 			if err != nil {
-				yield(runlog.Entry{}, err)
+				yield(runlog.AttemptLogLine{}, err)
 				return
 			}
 
@@ -144,7 +144,7 @@ type runLogReader struct {
 	logs    *runLogService
 	query   runLogRequest
 	merger  *runlog.PageMerger
-	cursors map[string]runlog.Position // by node
+	cursors map[string]runlog.ChunkPosition // by node
 }
 
 const (

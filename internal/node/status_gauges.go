@@ -20,9 +20,9 @@ func (n *Node) observeStatus() {
 		return max(n.Replica.clock.Now().Sub(t), 0)
 	}
 
-	n.tel.ObserveStatus(func() telemetry.StatusGauge {
+	n.tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		h := n.Health()
-		g := telemetry.StatusGauge{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges}
+		g := telemetry.NodeStatusMeasurements{Ready: h.OK, DiskFree: -1, Schedules: n.diagnostics.scheduleGauges}
 		if n.cfg.Dir != "" {
 			g.DiskFree = boltstore.Free(n.cfg.Dir)
 		}

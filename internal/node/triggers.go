@@ -22,7 +22,7 @@ type TriggerService struct {
 	evaluator *triggereval.Evaluator
 }
 
-func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggereval.TriggerFactory, deliver func(*dispatch.TriggerQuery, dispatch.TriggerQueryResult, error)) *TriggerService {
+func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggereval.TriggerFactory, deliver func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)) *TriggerService {
 	t := &TriggerService{replica: r}
 	t.evaluator = triggereval.New(triggereval.Config{
 		Trigger:   func(name string) triggereval.TriggerFactory { return funcs[name] },
@@ -41,16 +41,16 @@ func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggerev
 }
 
 // Query returns an evaluator of schedules' custom triggers, valid until ctx is done.
-func (t *TriggerService) Query(ctx context.Context) *triggereval.PreviewEvaluator {
+func (t *TriggerService) Query(ctx context.Context) *triggereval.TriggerPreviewEvaluator {
 	return t.evaluator.Preview(ctx)
 }
 
 // Env returns the environment for compiling sc's trigger. It calls find for each
 // calendar that the trigger names, and does not call find after returning. q
 // evaluates custom triggers; if q is nil, they are unavailable.
-func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.PreviewEvaluator) trigger.CompileEnv {
+func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.TriggerPreviewEvaluator) trigger.CompileDependencies {
 	wall, elapsed := t.replica.Now()
-	env := trigger.CompileEnv{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
+	env := trigger.CompileDependencies{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}
 	if q != nil {
 		env.Custom = func(name string, params []byte) (cron.Schedule, error) { return q.Build(sc.ID, name, params) }
 	}
@@ -79,7 +79,7 @@ func (t *TriggerService) compile(st *store.State, sc *store.Schedule) (dispatch.
 // Errors: [triggereval.ErrUnavailable], [store.ErrInvalid], the context's error.
 func (t *TriggerService) FirstTick(ctx context.Context, sc *store.Schedule, timeout time.Duration) (int64, error) {
 	wall, _ := t.replica.LeaderNow()
-	var q *dispatch.TriggerQuery
+	var q *dispatch.TriggerEvalRequest
 	t.replica.View(func(st *store.State) { q = dispatch.NewQuery(st, sc, dispatch.QueryNext, wall) })
 	for _, x := range q.Schedule.Trigger.Except {
 		if x.Calendar != "" {

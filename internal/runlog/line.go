@@ -45,16 +45,16 @@ func (c *Chunk) size() (sum int64) {
 	return sum
 }
 
-// A Position locates a chunk in a run's log. The zero value precedes all chunks.
-type Position struct {
+// A ChunkPosition locates a chunk in a run's log. The zero value precedes all chunks.
+type ChunkPosition struct {
 	Fence  uint64 `json:"f,omitzero"`
 	Offset int64  `json:"o,omitzero"`
 }
 
 // endOfRun sorts after every chunk of a run.
-var endOfRun = Position{math.MaxUint64, -1}
+var endOfRun = ChunkPosition{math.MaxUint64, -1}
 
-func (c *Chunk) position() Position { return Position{c.Fence, c.Offset} }
+func (c *Chunk) position() ChunkPosition { return ChunkPosition{c.Fence, c.Offset} }
 
 // A log chunk's key is its run ID, fencing token and offset, and sorts in that order.
 const (
@@ -62,11 +62,11 @@ const (
 	keySize = runSize + 16
 )
 
-func positionOf(key []byte) Position {
-	return Position{binary.BigEndian.Uint64(key[runSize:]), int64(binary.BigEndian.Uint64(key[runSize+8:]))}
+func positionOf(key []byte) ChunkPosition {
+	return ChunkPosition{binary.BigEndian.Uint64(key[runSize:]), int64(binary.BigEndian.Uint64(key[runSize+8:]))}
 }
 
-func keyOf(run store.RunID, p Position) []byte {
+func keyOf(run store.RunID, p ChunkPosition) []byte {
 	key := make([]byte, 0, keySize)
 	key = append(key, run[:]...)
 	key = binary.BigEndian.AppendUint64(key, p.Fence)

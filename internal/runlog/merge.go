@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// An Entry is a log line together with the attempt that wrote it.
-type Entry struct {
+// An AttemptLogLine is a log line together with the attempt that wrote it.
+type AttemptLogLine struct {
 	Fence   uint64
 	Attempt int
 	Line
 }
 
-func compare(a, b Entry) int {
+func compare(a, b AttemptLogLine) int {
 	return cmp.Or(cmp.Compare(a.Fence, b.Fence), cmp.Compare(a.Number, b.Number))
 }
 
@@ -24,10 +24,10 @@ func compare(a, b Entry) int {
 type PageMerger struct {
 	Unreachable []string // nodes whose stores did not respond
 
-	pending  []Entry          // added but not yet returned
-	until    *Entry           // unread pages may follow this entry; nil if there are none
+	pending  []AttemptLogLine // added but not yet returned
+	until    *AttemptLogLine  // unread pages may follow this entry; nil if there are none
 	returned map[uint64]int64 // last line number returned, by fence
-	last     Entry            // last entry returned
+	last     AttemptLogLine   // last entry returned
 	first    uint64           // fence of the first requested attempt
 	newest   int              // initial tail length; 0 means all
 	evicted  bool             // a store may have evicted lines of this run
@@ -41,11 +41,11 @@ func NewPageMerger(newest int) *PageMerger {
 
 // Add adds a page of log lines read from one node.
 func (m *PageMerger) Add(p *Page) {
-	var last Entry
+	var last AttemptLogLine
 	for i := range p.Chunks {
 		c := &p.Chunks[i]
 		for _, l := range c.Lines {
-			last = Entry{c.Fence, c.Attempt, l}
+			last = AttemptLogLine{c.Fence, c.Attempt, l}
 			m.pending = append(m.pending, last)
 		}
 	}
@@ -57,7 +57,7 @@ func (m *PageMerger) Add(p *Page) {
 
 // Next returns the next log lines in order. Unless final is set, it stops at
 // missing lines, which may still arrive, and returns held = true.
-func (m *PageMerger) Next(final bool) (lines []Entry, held bool) {
+func (m *PageMerger) Next(final bool) (lines []AttemptLogLine, held bool) {
 	slices.SortStableFunc(m.pending, compare)
 	if m.newest > 0 && len(m.pending) > 0 { // lines before the tail are skipped, not missing
 		m.pending = m.pending[max(len(m.pending)-m.newest, 0):]
@@ -118,7 +118,7 @@ func (m *PageMerger) unreachableReason() string {
 	return fmt.Sprintf("nodes %s are unreachable", strings.Join(m.Unreachable, ", "))
 }
 
-func gap(l Entry, from, to int64, reason string) Entry {
+func gap(l AttemptLogLine, from, to int64, reason string) AttemptLogLine {
 	l.Number, l.Source, l.Level = to, Gap, 0
 	l.Text = fmt.Sprintf("lines %d to %d are missing: %s", from, to, reason)
 	if from == to {
@@ -129,7 +129,7 @@ func gap(l Entry, from, to int64, reason string) Entry {
 
 // End returns a warning line to append to the log, and true, if lines may be missing
 // because a node is unreachable or has evicted them.
-func (m *PageMerger) End() (l Entry, missing bool) {
+func (m *PageMerger) End() (l AttemptLogLine, missing bool) {
 	l = m.last
 	l.Source, l.Level = Gap, 0
 	switch {

@@ -72,7 +72,7 @@ func (s *Store) Put(chunks []Chunk) error {
 			}
 
 			if end := c.Offset + c.size(); end > headBytes+tailBytes {
-				if err := remove(r, keyOf(c.Run, Position{c.Fence, headBytes}), keyOf(c.Run, Position{c.Fence, end - tailBytes})); err != nil {
+				if err := remove(r, keyOf(c.Run, ChunkPosition{c.Fence, headBytes}), keyOf(c.Run, ChunkPosition{c.Fence, end - tailBytes})); err != nil {
 					return err
 				}
 			}
@@ -151,18 +151,18 @@ func (s *Store) evict(r kvTable, used int64) error {
 
 // A Query selects lines of a run's log.
 type Query struct {
-	Run     store.RunID `json:"run"`
-	Attempt int         `json:"attempt,omitzero"` // 0: all
-	After   Position    `json:"after,omitzero"`   // resume after this chunk
-	Last    int         `json:"last,omitzero"`    // return only the newest n lines; 0: all
+	Run     store.RunID   `json:"run"`
+	Attempt int           `json:"attempt,omitzero"` // 0: all
+	After   ChunkPosition `json:"after,omitzero"`   // resume after this chunk
+	Last    int           `json:"last,omitzero"`    // return only the newest n lines; 0: all
 }
 
 // A Page is the part of a run's log that one [Store.Read] returns.
 type Page struct {
-	Chunks  []Chunk  `json:"chunks,omitempty"`
-	End     Position `json:"end,omitzero"`  // last chunk scanned; pass as Query.After to continue
-	More    bool     `json:"more,omitzero"` // another page may be available
-	Evicted bool     `json:"cut,omitzero"`  // older lines may have been evicted
+	Chunks  []Chunk       `json:"chunks,omitempty"`
+	End     ChunkPosition `json:"end,omitzero"`  // last chunk scanned; pass as Query.After to continue
+	More    bool          `json:"more,omitzero"` // another page may be available
+	Evicted bool          `json:"cut,omitzero"`  // older lines may have been evicted
 }
 
 // Read returns a page of a run's log.
@@ -174,7 +174,7 @@ func (s *Store) Read(q Query) (p Page, err error) {
 			return nil
 		}
 
-		if q.After != (Position{}) {
+		if q.After != (ChunkPosition{}) {
 			q.After.Offset++
 		}
 		c := r.cursor()
@@ -221,7 +221,7 @@ func (p *Page) readLast(r kvTable, q Query) {
 	for left := q.Last; left > 0 && bytes.HasPrefix(key, q.Run[:]) && size < maxPage; key, value = c.Prev() {
 		n := p.add(q, value)
 		if n == 0 && q.Attempt != 0 { // skip the whole attempt, which may exceed a page
-			c.Seek(keyOf(q.Run, Position{Fence: positionOf(key).Fence}))
+			c.Seek(keyOf(q.Run, ChunkPosition{Fence: positionOf(key).Fence}))
 			continue
 		}
 
@@ -258,7 +258,7 @@ func (s *Store) Prune(before time.Time, gone func(store.RunID) bool) error {
 	for batch := range slices.Chunk(old, pruneBatch) {
 		err := s.update(func(r kvTable, _ int64) error {
 			for _, run := range batch {
-				if err := remove(r, keyOf(run, Position{}), keyOf(run, endOfRun)); err != nil {
+				if err := remove(r, keyOf(run, ChunkPosition{}), keyOf(run, endOfRun)); err != nil {
 					return err
 				}
 			}

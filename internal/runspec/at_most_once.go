@@ -24,7 +24,7 @@ func resolveAtMostOnce(spec *store.Spec, attempts uint32) error {
 
 // atMostOnceCodec returns the codec for the "at_most_once" option. The option
 // cannot be set to false for a task that is declared as at-most-once.
-func atMostOnceCodec() optionCodec {
+func atMostOnceCodec() runOptionCodec {
 	c := boolCodec(func(t *RunTemplate) *bool { return &t.AtMostOnce })
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		if value == false && defaults.AtMostOnce {

@@ -101,10 +101,10 @@ func labelValue(labels []store.Pair, key string) string {
 	return ""
 }
 
-func broadcastCodec() optionCodec {
-	return optionCodec{
+func broadcastCodec() runOptionCodec {
+	return runOptionCodec{
 		schema: map[string]any{"enum": broadcastPolicies},
-		parse:  func(d Decoder) any { return d.Text() },
+		parse:  func(d OptionValueDecoder) any { return d.Text() },
 		apply: func(t, _ *RunTemplate, value any) error {
 			if policy, _ := value.(string); policy != "" {
 				return SetBroadcast(t.Spec, policy)

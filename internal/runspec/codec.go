@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Decoder reads one YAML or JSON value. It records type and range errors itself,
+// An OptionValueDecoder reads one YAML or JSON value. It records type and range errors itself,
 // so that it can report all of them with their positions.
-type Decoder interface {
+type OptionValueDecoder interface {
 	Is(keyword string) bool
 	Text() string
 	Bool() bool
@@ -22,10 +22,10 @@ type Decoder interface {
 	StringMap() map[string]string
 }
 
-// An optionCodec converts one run option between its text form and a RunTemplate.
-type optionCodec struct {
+// A runOptionCodec converts one run option between its text form and a RunTemplate.
+type runOptionCodec struct {
 	schema map[string]any
-	parse  func(Decoder) any
+	parse  func(OptionValueDecoder) any
 	apply  func(t, defaults *RunTemplate, value any) error // value is from parse, or nil
 	render func(t *RunTemplate) (value any, present bool)
 
@@ -36,18 +36,18 @@ type optionCodec struct {
 // withRule returns c with a check for conflicts between run options. rule is called
 // once all options are set, whether or not c's option is among them, and may modify
 // spec. attempts is the number of attempts that the user specified, or 0.
-func withRule(c optionCodec, rule func(spec *store.Spec, attempts uint32) error) optionCodec {
+func withRule(c runOptionCodec, rule func(spec *store.Spec, attempts uint32) error) runOptionCodec {
 	c.rule = rule
 	return c
 }
 
 // scalarCodec returns a codec for a plain value. Null decodes to the zero value,
 // which is omitted from output.
-func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse func(Decoder) T) optionCodec {
+func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse func(OptionValueDecoder) T) runOptionCodec {
 	var zero T
-	return optionCodec{
+	return runOptionCodec{
 		schema: map[string]any{"type": jsonType},
-		parse:  func(d Decoder) any { return parse(d) },
+		parse:  func(d OptionValueDecoder) any { return parse(d) },
 		apply: func(t, _ *RunTemplate, value any) error {
 			*field(t), _ = value.(T)
 			return nil
@@ -57,14 +57,14 @@ func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse 
 	}
 }
 
-func boolCodec(field func(*RunTemplate) *bool) optionCodec {
-	return scalarCodec("boolean", field, Decoder.Bool)
+func boolCodec(field func(*RunTemplate) *bool) runOptionCodec {
+	return scalarCodec("boolean", field, OptionValueDecoder.Bool)
 }
 
 // nameCodec returns a codec for a name that must pass [CheckName]. An empty name
 // selects the task's default.
-func nameCodec(what string, field func(*RunTemplate) *string) optionCodec {
-	c := scalarCodec("string", field, Decoder.Text)
+func nameCodec(what string, field func(*RunTemplate) *string) runOptionCodec {
+	c := scalarCodec("string", field, OptionValueDecoder.Text)
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		name, _ := value.(string)
 		if *field(t) = cmp.Or(name, *field(defaults)); name == "" {
@@ -75,27 +75,27 @@ func nameCodec(what string, field func(*RunTemplate) *string) optionCodec {
 	return c
 }
 
-func delayCodec(field func(*RunTemplate) *int64) optionCodec {
-	c := scalarCodec("string", field, func(d Decoder) int64 { return int64(d.Duration()) })
+func delayCodec(field func(*RunTemplate) *int64) runOptionCodec {
+	c := scalarCodec("string", field, func(d OptionValueDecoder) int64 { return int64(d.Duration()) })
 	c.render = func(t *RunTemplate) (any, bool) { return time.Duration(*field(t)).String(), *field(t) != 0 }
 	return c
 }
 
 // durationCodec returns a codec for a duration. Zero selects the task's default.
-func durationCodec(field func(*RunTemplate) *int64) optionCodec {
+func durationCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
 
 // countCodec returns a codec for a non-negative integer. Zero selects the task's default.
-func countCodec(field func(*RunTemplate) *uint32) optionCodec {
-	c := scalarCodec("integer", field, func(d Decoder) uint32 { return uint32(d.Count()) })
+func countCodec(field func(*RunTemplate) *uint32) runOptionCodec {
+	c := scalarCodec("integer", field, func(d OptionValueDecoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"] = 0
 	return withTaskDefault(c, field)
 }
 
 // withTaskDefault returns a codec like c that replaces a zero option value with the
 // task's default.
-func withTaskDefault[T comparable](c optionCodec, field func(*RunTemplate) *T) optionCodec {
+func withTaskDefault[T comparable](c runOptionCodec, field func(*RunTemplate) *T) runOptionCodec {
 	c.apply = func(t, defaults *RunTemplate, value any) error {
 		own, _ := value.(T)
 		*field(t) = cmp.Or(own, *field(defaults))
@@ -106,8 +106,8 @@ func withTaskDefault[T comparable](c optionCodec, field func(*RunTemplate) *T) o
 
 // numberCodec returns a codec for a non-negative number in [low, high]. A value
 // equal to def is omitted from output.
-func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) optionCodec {
-	c := scalarCodec("number", field, func(d Decoder) float64 { return max(d.Number(low, high), explicitZero) })
+func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) runOptionCodec {
+	c := scalarCodec("number", field, func(d OptionValueDecoder) float64 { return max(d.Number(low, high), explicitZero) })
 	c.schema["minimum"] = low
 	if high < maxFactor { // otherwise unbounded
 		c.schema["maximum"] = high
@@ -122,9 +122,9 @@ func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) opti
 }
 
 // withKeyword returns a codec like base that also reads and writes value as keyword.
-func withKeyword[T comparable](base optionCodec, field func(*RunTemplate) *T, keyword string, value T) optionCodec {
+func withKeyword[T comparable](base runOptionCodec, field func(*RunTemplate) *T, keyword string, value T) runOptionCodec {
 	c := base
-	c.parse = func(d Decoder) any {
+	c.parse = func(d OptionValueDecoder) any {
 		if d.Is(keyword) {
 			return value
 		}
@@ -139,23 +139,23 @@ func withKeyword[T comparable](base optionCodec, field func(*RunTemplate) *T, ke
 	return c
 }
 
-func timeoutCodec() optionCodec {
+func timeoutCodec() runOptionCodec {
 	field := func(t *RunTemplate) *int64 { return &t.Timeout }
 	return withKeyword(durationCodec(field), field, "none", store.NoTimeout)
 }
 
-func attemptsCodec() optionCodec {
+func attemptsCodec() runOptionCodec {
 	field := func(t *RunTemplate) *uint32 { return &t.Retry.Attempts }
-	c := scalarCodec([]string{"integer", "string"}, field, func(d Decoder) uint32 { return uint32(d.Count()) })
+	c := scalarCodec([]string{"integer", "string"}, field, func(d OptionValueDecoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"], c.schema["pattern"] = 0, "^unlimited$"
 	return withKeyword(c, field, "unlimited", store.Unlimited)
 }
 
-func priorityCodec() optionCodec {
+func priorityCodec() runOptionCodec {
 	names := []string{store.Low.String(), store.Normal.String(), store.High.String(), store.Critical.String()}
-	return optionCodec{
+	return runOptionCodec{
 		schema: map[string]any{"enum": names},
-		parse:  func(d Decoder) any { return d.Text() },
+		parse:  func(d OptionValueDecoder) any { return d.Text() },
 		apply: func(t, defaults *RunTemplate, value any) error {
 			name, _ := value.(string)
 			class := slices.Index(names, cmp.Or(name, defaults.Priority.String()))
@@ -169,7 +169,7 @@ func priorityCodec() optionCodec {
 	}
 }
 
-func metaCodec() optionCodec {
+func metaCodec() runOptionCodec {
 	toMap := func(pairs []store.Pair) map[string]string {
 		m := make(map[string]string, len(pairs))
 		for _, p := range pairs {
@@ -177,9 +177,9 @@ func metaCodec() optionCodec {
 		}
 		return m
 	}
-	return optionCodec{
+	return runOptionCodec{
 		schema: map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "string"}},
-		parse:  func(d Decoder) any { return d.StringMap() },
+		parse:  func(d OptionValueDecoder) any { return d.StringMap() },
 		apply: func(t, defaults *RunTemplate, value any) error {
 			meta := toMap(defaults.Meta)
 			overrides, _ := value.(map[string]string)

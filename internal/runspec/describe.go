@@ -11,7 +11,7 @@ var builtInDefaults = RunTemplate{Spec: new(Default(""))}
 
 // describedFields lists the run options that [Describe] reports: those without a
 // dedicated field in scheduler.Run.
-var describedFields = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool {
+var describedFields = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptionField) bool {
 	return slices.Contains([]string{"queue", "tenant", "key", "priority", "meta", "broadcast"}, f.Name)
 })
 

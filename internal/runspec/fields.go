@@ -5,11 +5,11 @@ import (
 	"slices"
 )
 
-// An OptionField is a run option as it appears in schedule files and the HTTP API.
-type OptionField struct {
+// A RunOptionField is a run option as it appears in schedule files and the HTTP API.
+type RunOptionField struct {
 	Name    string
 	example any
-	optionCodec
+	runOptionCodec
 	description string
 }
 
@@ -19,7 +19,7 @@ var AllFields = slices.Concat(Fields, enqueueOnlyFields)
 // Fields lists the options that apply to both scheduled and enqueued runs. Their JSON
 // encoding is hashed to detect schedule changes, so keep this order, and leave any new
 // option out of the JSON when it is unset.
-var Fields = []OptionField{
+var Fields = []RunOptionField{
 	{
 		"queue", "reports", nameCodec("queue name", func(t *RunTemplate) *string { return &t.Queue }),
 		"Queue of the runs. Defaults to the task's queue.",
@@ -92,7 +92,7 @@ var Fields = []OptionField{
 	},
 }
 
-var enqueueOnlyFields = []OptionField{
+var enqueueOnlyFields = []RunOptionField{
 	{
 		"unique_for", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.UniqueFor }),
 		"Minimum time to hold the unique key.",
@@ -104,10 +104,10 @@ var enqueueOnlyFields = []OptionField{
 }
 
 // Parse decodes the field's value for use in [OptionValues].
-func (f OptionField) Parse(d Decoder) any { return f.parse(d) }
+func (f RunOptionField) Parse(d OptionValueDecoder) any { return f.parse(d) }
 
 // Schema returns the field's JSON Schema.
-func (f OptionField) Schema() map[string]any {
+func (f RunOptionField) Schema() map[string]any {
 	s := maps.Clone(f.schema)
 	s["description"], s["examples"] = f.description, []any{f.example}
 	return s

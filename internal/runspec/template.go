@@ -30,7 +30,7 @@ type RunTemplate struct {
 	Meta  []store.Pair
 }
 
-// OptionValues holds the results of [OptionField.Parse] by field name. Null is stored as nil.
+// OptionValues holds the results of [RunOptionField.Parse] by field name. Null is stored as nil.
 type OptionValues map[string]any
 
 // Apply sets the options in v on a copy of old and returns the copy. If old is nil, it
@@ -67,7 +67,7 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 	return t, field, err
 }
 
-var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f OptionField) bool { return f.rule == nil })
+var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptionField) bool { return f.rule == nil })
 
 // Resolve checks the run options in spec for conflicts, and may adjust them. attempts
 // is the number that the user specified, or 0. On an error, field names the option.

@@ -244,15 +244,15 @@ func (c *Client) Retire(ctx context.Context) error {
 
 // credit returns the capacity to advertise to the leader, and whether
 // [Client.Retire] was called. A paused or retiring worker advertises zero capacity.
-func (c *Client) credit() (want CapacityUpdate, retiring bool) {
+func (c *Client) credit() (want WorkerCapacityUpdate, retiring bool) {
 	c.mu.Lock()
 	paused, retiring := c.paused, c.retiring
 	c.mu.Unlock()
 
 	if paused || retiring {
-		return CapacityUpdate{}, retiring
+		return WorkerCapacityUpdate{}, retiring
 	}
-	return CapacityUpdate{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
+	return WorkerCapacityUpdate{c.cfg.Pool.Capacity(), c.cfg.Pool.Reserved(), c.cfg.Pool.Slots()}, false
 }
 
 func (c *Client) markRetired() {

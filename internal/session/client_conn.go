@@ -14,10 +14,10 @@ type clientConn struct {
 	*Client
 	conn       Conn
 	session    uint64
-	sentCredit CapacityUpdate     // last credit sent; owned by write after attach
-	offset     clockOffset        // owned by read
-	renewed    int64              // send time of the last acknowledged request; owned by read
-	deferred   []*AssignmentFrame // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
+	sentCredit WorkerCapacityUpdate  // last credit sent; owned by write after attach
+	offset     clockOffset           // owned by read
+	renewed    int64                 // send time of the last acknowledged request; owned by read
+	deferred   []*RunAssignmentFrame // see DeferLateRuns; owned by read, and resent by the leader after a reconnect
 
 	idle    atomic.Bool   // pinging at the idle interval
 	pingNow chan struct{} // capacity 1; requests an immediate ping
@@ -26,7 +26,7 @@ type clientConn struct {
 // attach performs the handshake. It sends the worker's leases to the leader, and
 // cancels those that the leader reports as ended.
 func (k *clientConn) attach() error {
-	hello := &AttachRequest{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
+	hello := &WorkerHandshakeRequest{Session: k.session, Term: k.seenTerm(), Tasks: k.cfg.Tasks, Slots: k.cfg.Slots}
 
 	// Truncation is safe, because the leader resends omitted leases.
 	held := k.cfg.Pool.Held()
@@ -50,7 +50,7 @@ func (k *clientConn) attach() error {
 	}
 
 	switch f := f.(type) {
-	case *AttachResponse:
+	case *WorkerHandshakeResponse:
 		if !k.acceptTerm(f.Term) {
 			return fmt.Errorf("%w: stale leader term %d", ErrProtocol, f.Term)
 		}
@@ -59,7 +59,7 @@ func (k *clientConn) attach() error {
 		k.cfg.Logger.Info("worker connected to the leader", keySession, k.session, keyTerm, f.Term,
 			keyHeld, len(held), keyEnded, len(f.Ended))
 		return nil
-	case *RejectionFrame:
+	case *ConnectionRejectedFrame:
 		return k.refused(f)
 	default:
 		return fmt.Errorf("%w: unexpected frame type %d during handshake", ErrProtocol, f.kind())
@@ -140,12 +140,12 @@ func (k *clientConn) read() error {
 		}
 
 		switch f := f.(type) {
-		case *AssignmentFrame:
+		case *RunAssignmentFrame:
 			k.deferred = append(k.deferred, f)
 			if !k.shouldDefer() {
 				k.assignDeferred()
 			}
-		case *LeaseRevocation:
+		case *LeaseRevocationFrame:
 			k.assignDeferred() // the pool can cancel only runs that it holds
 			k.cancelLeases(f.Ended)
 		case *Pong:
@@ -155,7 +155,7 @@ func (k *clientConn) read() error {
 		case *DrainResponse:
 			k.assignDeferred()
 			k.markRetired()
-		case *RejectionFrame:
+		case *ConnectionRejectedFrame:
 			err = k.refused(f)
 		default:
 			err = fmt.Errorf("%w: unexpected frame type %d from leader", ErrProtocol, f.kind())
@@ -180,7 +180,7 @@ func (k *clientConn) assignDeferred() {
 	k.deferred = k.deferred[:0]
 }
 
-func (k *clientConn) assign(f *AssignmentFrame) {
+func (k *clientConn) assign(f *RunAssignmentFrame) {
 	now := k.clock.now()
 	k.offset.observe(f.At, now)
 
@@ -241,7 +241,7 @@ func (k *clientConn) extendDeadlines(sent int64) {
 	k.cutoffAt = sent + int64(cutoffDelay(k.cfg.TTL))
 }
 
-func (k *clientConn) refused(f *RejectionFrame) error {
+func (k *clientConn) refused(f *ConnectionRejectedFrame) error {
 	if f.Reason == RefusedEnded {
 		// The session cannot resume, and its leases are being reassigned.
 		for _, h := range k.cfg.Pool.Held() {

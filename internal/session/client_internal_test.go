@@ -90,20 +90,20 @@ func (s *clientFixture) dial(context.Context) (Conn, error) {
 	return NewConn(near, s.cfg.DialTimeout), nil
 }
 
-// next accepts a connection and reads its AttachRequest.
-func (s *clientFixture) next(t *testing.T) (*peer, *AttachRequest) {
+// next accepts a connection and reads its WorkerHandshakeRequest.
+func (s *clientFixture) next(t *testing.T) (*peer, *WorkerHandshakeRequest) {
 	t.Helper()
 	conn := <-s.conns
 	t.Cleanup(func() { _ = conn.Close() })
 	p := &peer{Conn: conn, in: newFrameReader(conn)}
-	return p, receive[*AttachRequest](t, p)
+	return p, receive[*WorkerHandshakeRequest](t, p)
 }
 
 // accept completes the handshake and reads the first ping.
 func (s *clientFixture) accept(t *testing.T, term uint64) *peer {
 	t.Helper()
 	p, _ := s.next(t)
-	p.send(t, &AttachResponse{Term: term})
+	p.send(t, &WorkerHandshakeResponse{Term: term})
 	receive[*Ping](t, p)
 	return p
 }
@@ -115,10 +115,10 @@ func (s *clientFixture) ended() []error {
 }
 
 // assignFrame returns a frame that assigns one run.
-func assignFrame(task string, n byte) *encodedAssignment {
+func assignFrame(task string, n byte) *encodedRunAssignment {
 	spec := store.Spec{Task: task, Queue: "q"}
 	run := &store.Run{ID: store.RunID{n}, State: store.Running, Fence: uint64(n) + 1, Session: 1, Attempt: 1}
-	return &encodedAssignment{Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{0, 0, run}}}
+	return &encodedRunAssignment{Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{0, 0, run}}}
 }
 
 // The worker keeps its leases across the reconnect.
@@ -129,7 +129,7 @@ func TestClient_RedialsOnProtocolError(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"malformed frame":      []byte("HTTP/1.1 400 Bad Request\r\n\r\n"),
 		"worker frame":         encoded(t, new(DrainRequest)),
-		"duplicate Attached":   encoded(t, new(AttachResponse)),
+		"duplicate Attached":   encoded(t, new(WorkerHandshakeResponse)),
 		"pong from the future": encoded(t, &Pong{Sent: future, Got: 1, At: 1}),
 		"invalid spec":         encoded(t, bad),
 	} {
@@ -166,7 +166,7 @@ func TestClient_RejectsLowerTerm(t *testing.T) {
 		if hello.Term != 5 || len(hello.Held) != 1 {
 			t.Fatalf("attach = %+v, want term 5 and one lease", hello)
 		}
-		p.send(t, &AttachResponse{Term: 4, Ended: []RevokedLease{{store.RunID{1}, 2, CauseLost}}})
+		p.send(t, &WorkerHandshakeResponse{Term: 4, Ended: []RevokedLease{{store.RunID{1}, 2, CauseLost}}})
 		if _, err := p.in.next(); !errors.Is(err, io.EOF) {
 			t.Fatalf("got %v, want EOF", err)
 		}
@@ -243,7 +243,7 @@ func TestClient_PingsLessWhileIdle(t *testing.T) {
 			p.send(t, &Pong{Sent: got.Sent, Got: 1, At: 1})
 		}
 
-		p.send(t, &AttachResponse{Term: 1})
+		p.send(t, &WorkerHandshakeResponse{Term: 1})
 		ping(0, "at first")
 		for range 10 {
 			ping(3*time.Second, "without runs")
@@ -269,7 +269,7 @@ func TestClient_AssignmentDuringIdlePingTriggersPing(t *testing.T) {
 			}
 		})
 		p, _ := s.next(t)
-		p.send(t, &AttachResponse{Term: 1})
+		p.send(t, &WorkerHandshakeResponse{Term: 1})
 		first := receive[*Ping](t, p)
 		p.send(t, &Pong{Sent: first.Sent, Got: 1, At: 1})
 		<-second
@@ -325,7 +325,7 @@ func TestClient_CancelsRunsWhenSessionEnds(t *testing.T) {
 		p := s.accept(t, 1)
 		p.send(t, assignFrame("hang", 1))
 		synctest.Wait()
-		p.send(t, &RejectionFrame{RefusedEnded})
+		p.send(t, &ConnectionRejectedFrame{RefusedEnded})
 		_, hello := s.next(t)
 		if hello.Session != 2 {
 			t.Fatalf("session: got %d, want 2", hello.Session)
@@ -367,7 +367,7 @@ func TestClient_CoalescesCapacityUpdates(t *testing.T) {
 		if hello.Capacity != 2 || hello.Slots != 2 || len(hello.Tasks) != 1 {
 			t.Fatalf("attach: got %+v", hello)
 		}
-		p.send(t, new(AttachResponse))
+		p.send(t, new(WorkerHandshakeResponse))
 		receive[*Ping](t, p)
 		s.NotifyCapacity() // nothing has changed
 		synctest.Wait()
@@ -379,7 +379,7 @@ func TestClient_CoalescesCapacityUpdates(t *testing.T) {
 		<-drained
 		s.NotifyCapacity()
 		s.NotifyCapacity()
-		if got := receive[*CapacityUpdate](t, p); *got != (CapacityUpdate{}) {
+		if got := receive[*WorkerCapacityUpdate](t, p); *got != (WorkerCapacityUpdate{}) {
 			t.Fatalf("got %+v, want none", got)
 		}
 		receive[*Ping](t, p)

@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Frame is a protocol message, such as [*AttachRequest] or [*Pong].
+// A Frame is a protocol message, such as [*WorkerHandshakeRequest] or [*Pong].
 type Frame interface{ kind() frameKind }
 
 // A Conn carries frames in order between a worker and a leader. It supports one
@@ -69,7 +69,7 @@ func (s *framedConn) Send(f Frame) (err error) {
 	s.grace.Observe(f)
 	body, plain := f.(wireFrame)
 	if !plain {
-		body = pack(f.(*AssignmentFrame))
+		body = pack(f.(*RunAssignmentFrame))
 	}
 	if s.out, err = appendFrame(s.out[:0], body); err != nil {
 		return err
@@ -93,7 +93,7 @@ func (s *framedConn) Receive() (Frame, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a, ok := f.(*encodedAssignment); ok {
+	if a, ok := f.(*encodedRunAssignment); ok {
 		return a.unpack(&s.specs)
 	}
 	s.grace.Observe(f)

@@ -31,36 +31,36 @@ type wireFrame interface {
 	check() error // validates the decoded fields
 }
 
-func (*AttachRequest) kind() frameKind     { return kindAttach }
-func (*CapacityUpdate) kind() frameKind    { return kindCapacity }
-func (*Ping) kind() frameKind              { return kindPing }
-func (*DrainRequest) kind() frameKind      { return kindDrainRequest }
-func (*AttachResponse) kind() frameKind    { return kindAttached }
-func (*RejectionFrame) kind() frameKind    { return kindRefused }
-func (*encodedAssignment) kind() frameKind { return kindAssign }
-func (*AssignmentFrame) kind() frameKind   { return kindAssign }
-func (*LeaseRevocation) kind() frameKind   { return kindCancel }
-func (*Pong) kind() frameKind              { return kindPong }
-func (*DrainResponse) kind() frameKind     { return kindDrainResponse }
+func (*WorkerHandshakeRequest) kind() frameKind  { return kindAttach }
+func (*WorkerCapacityUpdate) kind() frameKind    { return kindCapacity }
+func (*Ping) kind() frameKind                    { return kindPing }
+func (*DrainRequest) kind() frameKind            { return kindDrainRequest }
+func (*WorkerHandshakeResponse) kind() frameKind { return kindAttached }
+func (*ConnectionRejectedFrame) kind() frameKind { return kindRefused }
+func (*encodedRunAssignment) kind() frameKind    { return kindAssign }
+func (*RunAssignmentFrame) kind() frameKind      { return kindAssign }
+func (*LeaseRevocationFrame) kind() frameKind    { return kindCancel }
+func (*Pong) kind() frameKind                    { return kindPong }
+func (*DrainResponse) kind() frameKind           { return kindDrainResponse }
 
 func newFrame(k frameKind) wireFrame {
 	switch k {
 	case kindAttach:
-		return new(AttachRequest)
+		return new(WorkerHandshakeRequest)
 	case kindCapacity:
-		return new(CapacityUpdate)
+		return new(WorkerCapacityUpdate)
 	case kindPing:
 		return new(Ping)
 	case kindDrainRequest:
 		return new(DrainRequest)
 	case kindAttached:
-		return new(AttachResponse)
+		return new(WorkerHandshakeResponse)
 	case kindRefused:
-		return new(RejectionFrame)
+		return new(ConnectionRejectedFrame)
 	case kindAssign:
-		return new(encodedAssignment)
+		return new(encodedRunAssignment)
 	case kindCancel:
-		return new(LeaseRevocation)
+		return new(LeaseRevocationFrame)
 	case kindPong:
 		return new(Pong)
 	case kindDrainResponse:
@@ -71,9 +71,9 @@ func newFrame(k frameKind) wireFrame {
 
 // check validates the worker's capacity. Session ID 0 is not a protocol error: the
 // leader rejects it later as unknown, which makes the worker open a new session.
-func (a *AttachRequest) check() error { return checkCapacity(a.Capacity, a.Reserved) }
+func (a *WorkerHandshakeRequest) check() error { return checkCapacity(a.Capacity, a.Reserved) }
 
-func (c *CapacityUpdate) check() error {
+func (c *WorkerCapacityUpdate) check() error {
 	return cmp.Or(checkCapacity(c.Capacity, c.Reserved), checkCapacity(c.Slots, 0))
 }
 
@@ -86,8 +86,8 @@ func checkCapacity(capacity, reserved int) error {
 	return nil
 }
 
-func (a *AttachResponse) check() error  { return checkEnded(a.Ended) }
-func (c *LeaseRevocation) check() error { return checkEnded(c.Ended) }
+func (a *WorkerHandshakeResponse) check() error { return checkEnded(a.Ended) }
+func (c *LeaseRevocationFrame) check() error    { return checkEnded(c.Ended) }
 
 func checkEnded(list []RevokedLease) error {
 	for i := range list {
@@ -98,7 +98,7 @@ func checkEnded(list []RevokedLease) error {
 	return nil
 }
 
-func (a *encodedAssignment) check() error {
+func (a *encodedRunAssignment) check() error {
 	for i := range a.Grants {
 		if g := &a.Grants[i]; g.Run == nil || g.Run.Spec != nil || int(g.Spec) >= len(a.Specs) {
 			return fmt.Errorf("assignment %d lacks a run or its options", i)
@@ -108,8 +108,8 @@ func (a *encodedAssignment) check() error {
 }
 
 // pack converts f to its wire form, listing shared run options only once.
-func pack(f *AssignmentFrame) *encodedAssignment {
-	a := &encodedAssignment{At: f.At, Grants: make([]encodedLeaseGrant, len(f.Grants))}
+func pack(f *RunAssignmentFrame) *encodedRunAssignment {
+	a := &encodedRunAssignment{At: f.At, Grants: make([]encodedLeaseGrant, len(f.Grants))}
 	specs := make(map[*store.Spec]uint32)
 	for i := range f.Grants {
 		r := *f.Grants[i].Run
@@ -126,23 +126,23 @@ func pack(f *AssignmentFrame) *encodedAssignment {
 }
 
 // Encode returns the assignment encoded as MessagePack.
-func (a *AssignmentFrame) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
+func (a *RunAssignmentFrame) Encode() ([]byte, error) { return pack(a).MarshalMsg(nil) }
 
-// An AssignmentDecoder decodes the output of [AssignmentFrame.Encode]. Runs with
+// A RunAssignmentDecoder decodes the output of [RunAssignmentFrame.Encode]. Runs with
 // equal options share one copy of them, even across calls.
-type AssignmentDecoder struct{ specs store.Specs }
+type RunAssignmentDecoder struct{ specs store.Specs }
 
 // Decode decodes an assignment without retaining data. Errors wrap [ErrProtocol].
-func (d *AssignmentDecoder) Decode(data []byte) (*AssignmentFrame, error) {
+func (d *RunAssignmentDecoder) Decode(data []byte) (*RunAssignmentFrame, error) {
 	f, err := decode(kindAssign, data)
 	if err != nil {
 		return nil, err
 	}
-	return f.(*encodedAssignment).unpack(&d.specs)
+	return f.(*encodedRunAssignment).unpack(&d.specs)
 }
 
-// unpack converts the wire form to an AssignmentFrame, which takes ownership of the runs.
-func (a *encodedAssignment) unpack(known *store.Specs) (*AssignmentFrame, error) {
+// unpack converts the wire form to a RunAssignmentFrame, which takes ownership of the runs.
+func (a *encodedRunAssignment) unpack(known *store.Specs) (*RunAssignmentFrame, error) {
 	specs := make([]*store.Spec, len(a.Specs))
 	for i, raw := range a.Specs {
 		var err error
@@ -151,7 +151,7 @@ func (a *encodedAssignment) unpack(known *store.Specs) (*AssignmentFrame, error)
 		}
 	}
 
-	f := &AssignmentFrame{At: a.At, Grants: make([]LeaseGrant, len(a.Grants))}
+	f := &RunAssignmentFrame{At: a.At, Grants: make([]LeaseGrant, len(a.Grants))}
 	for i, g := range a.Grants {
 		g.Run.Spec = specs[g.Spec]
 		f.Grants[i] = LeaseGrant{g.Due, g.Run}
@@ -159,11 +159,11 @@ func (a *encodedAssignment) unpack(known *store.Specs) (*AssignmentFrame, error)
 	return f, nil
 }
 
-func (*Ping) check() error           { return nil }
-func (*DrainRequest) check() error   { return nil }
-func (*RejectionFrame) check() error { return nil }
-func (*Pong) check() error           { return nil }
-func (*DrainResponse) check() error  { return nil }
+func (*Ping) check() error                    { return nil }
+func (*DrainRequest) check() error            { return nil }
+func (*ConnectionRejectedFrame) check() error { return nil }
+func (*Pong) check() error                    { return nil }
+func (*DrainResponse) check() error           { return nil }
 
 func appendFrame(dst []byte, f wireFrame) ([]byte, error) {
 	start := len(dst)

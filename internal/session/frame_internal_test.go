@@ -21,14 +21,14 @@ func frames() []wireFrame {
 		More: &store.RunMore{Checkpoint: []byte("so far"), Meta: []store.Pair{{Key: "k", Value: "v"}}},
 	}
 	return []wireFrame{
-		&AttachRequest{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
-		&CapacityUpdate{5, 1, 4},
+		&WorkerHandshakeRequest{Session: 3, Term: 2, Tasks: []string{"work"}, Slots: 4, Capacity: 3, Reserved: 1, Held: []Lease{{id, 7}}},
+		&WorkerCapacityUpdate{5, 1, 4},
 		&Ping{Sent: 9, Wall: 10, Progress: []HandlerProgress{{7, 0.5, "half"}}},
 		new(DrainRequest),
-		&AttachResponse{Term: 2, Ended: []RevokedLease{{id, 7, CauseLost}}},
-		&RejectionFrame{RefusedEnded},
-		&encodedAssignment{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{12, 0, run}}},
-		&LeaseRevocation{Ended: []RevokedLease{{id, 7, CauseCanceled}}},
+		&WorkerHandshakeResponse{Term: 2, Ended: []RevokedLease{{id, 7, CauseLost}}},
+		&ConnectionRejectedFrame{RefusedEnded},
+		&encodedRunAssignment{At: 11, Specs: [][]byte{spec.Encode()}, Grants: []encodedLeaseGrant{{12, 0, run}}},
+		&LeaseRevocationFrame{Ended: []RevokedLease{{id, 7, CauseCanceled}}},
 		&Pong{9, 10, 11, 12, 13},
 		new(DrainResponse),
 	}
@@ -48,7 +48,7 @@ func TestFrame_RoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(want, got, cmp.AllowUnexported(AttachRequest{}), cmpopts.IgnoreUnexported(store.Run{})); diff != "" {
+		if diff := cmp.Diff(want, got, cmp.AllowUnexported(WorkerHandshakeRequest{}), cmpopts.IgnoreUnexported(store.Run{})); diff != "" {
 			t.Fatalf("frame %d, -want +got:\n%s", want.kind(), diff)
 		}
 	}
@@ -66,10 +66,10 @@ func TestFrame_RejectsMalformed(t *testing.T) {
 		"no body":           {0, 0, 0, 0, byte(kindPing)},
 		"trailing":          {0, 0, 0, 2, byte(kindDrainRequest), 0x80, 0x80},
 		"oversized list":    {0, 0, 0, 8, byte(kindAttach), 0x81, 0xa1, 'h', 0xdd, 0xff, 0xff, 0xff, 0xff},
-		"negative capacity": encoded(t, &CapacityUpdate{Capacity: -1}),
-		"unknown cause":     encoded(t, &LeaseRevocation{[]RevokedLease{{id, 1, 9}}}),
-		"no run":            encoded(t, &encodedAssignment{Specs: [][]byte{{}}, Grants: []encodedLeaseGrant{{}}}),
-		"no spec":           encoded(t, &encodedAssignment{Grants: []encodedLeaseGrant{{0, 0, new(store.Run)}}}),
+		"negative capacity": encoded(t, &WorkerCapacityUpdate{Capacity: -1}),
+		"unknown cause":     encoded(t, &LeaseRevocationFrame{[]RevokedLease{{id, 1, 9}}}),
+		"no run":            encoded(t, &encodedRunAssignment{Specs: [][]byte{{}}, Grants: []encodedLeaseGrant{{}}}),
+		"no spec":           encoded(t, &encodedRunAssignment{Grants: []encodedLeaseGrant{{0, 0, new(store.Run)}}}),
 		"an HTTP request":   []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -88,7 +88,7 @@ func TestFrame_RejectsMalformed(t *testing.T) {
 
 func TestFrame_RejectsOversized(t *testing.T) {
 	run := &store.Run{Input: make([]byte, maxFrame)}
-	if _, err := appendFrame(nil, &encodedAssignment{Grants: []encodedLeaseGrant{{0, 0, run}}}); err == nil {
+	if _, err := appendFrame(nil, &encodedRunAssignment{Grants: []encodedLeaseGrant{{0, 0, run}}}); err == nil {
 		t.Fatal("appendFrame succeeded, want an error")
 	}
 }

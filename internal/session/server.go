@@ -104,7 +104,7 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 		return err
 	}
 
-	hello, ok := f.(*AttachRequest)
+	hello, ok := f.(*WorkerHandshakeRequest)
 	if !ok {
 		return fmt.Errorf("%w: unexpected frame type %d during handshake", ErrProtocol, f.kind())
 	}
@@ -130,11 +130,11 @@ func (s *Server) readLoop(ctx context.Context, l *serverConn, wg *sync.WaitGroup
 			}
 			resp := &Pong{Sent: f.Sent, SentWall: f.Wall, Got: s.clock.now(), GotWall: s.cfg.Now().UnixNano()}
 			if reason := s.checkSession(l); reason != 0 {
-				l.push(queuedMessage{frame: &RejectionFrame{reason}})
+				l.push(queuedMessage{frame: &ConnectionRejectedFrame{reason}})
 				continue // the writer closes the connection after sending it
 			}
 			l.push(queuedMessage{frame: resp})
-		case *CapacityUpdate:
+		case *WorkerCapacityUpdate:
 			s.ifCurrent(l, func() {
 				s.cfg.Dispatcher.SetSlots(l.session, f.Slots)
 				s.cfg.Dispatcher.SetCapacity(l.session, f.Capacity, f.Reserved)
@@ -166,7 +166,7 @@ func (s *Server) Progress(session uint64) []HandlerProgress {
 }
 
 // attach binds a worker's connection to its session, or returns why it cannot.
-func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, RejectionReason) {
+func (s *Server) attach(l *serverConn, a *WorkerHandshakeRequest) (*WorkerHandshakeResponse, ConnectionRejectionReason) {
 	l.session, l.term, l.held = a.Session, s.cfg.Term(), make(map[Lease]struct{}, len(a.Held))
 	for _, h := range a.Held {
 		l.held[h] = struct{}{}
@@ -190,7 +190,7 @@ func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, Rejec
 
 	// Read the state after attaching. The dispatcher reports every lease that ends
 	// from then on, so none is missed.
-	greeting := &AttachResponse{Term: l.term}
+	greeting := &WorkerHandshakeResponse{Term: l.term}
 	s.cfg.View(func(st *store.State) { greeting.Ended = endedLeases(st, l.session, a.Held) })
 
 	s.ifCurrent(l, func() { s.cfg.Dispatcher.SetCapacity(l.session, a.Capacity, a.Reserved) })
@@ -199,7 +199,7 @@ func (s *Server) attach(l *serverConn, a *AttachRequest) (*AttachResponse, Rejec
 }
 
 // checkSession returns the reason to reject a worker's connection, or 0.
-func (s *Server) checkSession(l *serverConn) (reason RejectionReason) {
+func (s *Server) checkSession(l *serverConn) (reason ConnectionRejectionReason) {
 	if term := s.cfg.Term(); term == 0 || term != l.term {
 		return RefusedNotLeading
 	}

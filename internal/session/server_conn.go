@@ -132,7 +132,7 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 		queue = l.take(queue)
 		for rest := queue; len(rest) > 0; {
 			f, n := l.pack(rest)
-			if r, ok := f.(*RejectionFrame); ok {
+			if r, ok := f.(*ConnectionRejectedFrame); ok {
 				return l.refuse(r.Reason)
 			}
 			if err := l.conn.Send(f); err != nil {
@@ -143,8 +143,8 @@ func (l *serverConn) write(ctx context.Context, greeting Frame) error {
 	}
 }
 
-func (l *serverConn) refuse(reason RejectionReason) error {
-	return cmp.Or(l.conn.Send(&RejectionFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
+func (l *serverConn) refuse(reason ConnectionRejectionReason) error {
+	return cmp.Or(l.conn.Send(&ConnectionRejectedFrame{reason}), fmt.Errorf("%w: %v", ErrRefused, reason))
 }
 
 // pack combines messages from the front of queue into one frame. It returns the
@@ -154,7 +154,7 @@ func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	case m.run != nil:
 		return l.packAssign(queue)
 	case m.ended.Reason != 0:
-		c := new(LeaseRevocation)
+		c := new(LeaseRevocationFrame)
 		for i := range queue {
 			if queue[i].ended.Reason == 0 || i == maxListed {
 				break
@@ -170,8 +170,8 @@ func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 	}
 }
 
-func (l *serverConn) packAssign(queue []queuedMessage) (*AssignmentFrame, int) {
-	a := &AssignmentFrame{At: l.clock.now()}
+func (l *serverConn) packAssign(queue []queuedMessage) (*RunAssignmentFrame, int) {
+	a := &RunAssignmentFrame{At: l.clock.now()}
 	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked; i++ {
 		size += queue[i].run.Msgsize()
 		a.Grants = append(a.Grants, LeaseGrant{queue[i].due, queue[i].run})

@@ -164,18 +164,18 @@ func TestServer_NewerConnectionReplacesOlder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
 		old := k.connect(t)
-		old.send(t, &AttachRequest{Session: 1, Capacity: 2})
-		receive[*AttachResponse](t, old)
+		old.send(t, &WorkerHandshakeRequest{Session: 1, Capacity: 2})
+		receive[*WorkerHandshakeResponse](t, old)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 2 0")
 		k.d.calls = nil
 
 		newer := k.connect(t)
-		newer.send(t, &AttachRequest{Session: 1, Capacity: 3})
-		receive[*AttachResponse](t, newer)
+		newer.send(t, &WorkerHandshakeRequest{Session: 1, Capacity: 3})
+		receive[*WorkerHandshakeResponse](t, newer)
 		old.wantEnd(t, ErrReplaced)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 3 0") // and no detach
 		k.d.assign(1, []dispatch.LeaseGrant{{Run: testRun(1, 0)}})
-		receive[*encodedAssignment](t, newer)
+		receive[*encodedRunAssignment](t, newer)
 
 		_ = newer.Close()
 		newer.wantEnd(t, nil)
@@ -192,14 +192,14 @@ func TestServer_SendsAttachedFirst(t *testing.T) {
 		k.d.resend = []dispatch.LeaseGrant{{Run: testRun(1, 0)}, {Run: testRun(2, 0), In: time.Minute}}
 		p := k.connect(t)
 		had := Lease{store.RunID{1}, 2}
-		p.send(t, &AttachRequest{Session: 1, Held: []Lease{had}})
-		got := receive[*AttachResponse](t, p)
+		p.send(t, &WorkerHandshakeRequest{Session: 1, Held: []Lease{had}})
+		got := receive[*WorkerHandshakeResponse](t, p)
 		// The state lacks this lease, and it overrides the dispatcher.
 		if want := []RevokedLease{{had.Run, had.Fence, CauseLost}}; !slices.Equal(got.Ended, want) {
 			t.Fatalf("ended: got %v, want %v", got.Ended, want)
 		}
 		// Held leases are not resent.
-		a := receive[*encodedAssignment](t, p)
+		a := receive[*encodedRunAssignment](t, p)
 		if len(a.Grants) != 1 || a.Grants[0].Run.ID != (store.RunID{2}) || a.Grants[0].Due-a.At != int64(time.Minute) {
 			t.Fatalf("assigned: got %+v, want run 2 in a minute", a.Grants)
 		}
@@ -207,11 +207,11 @@ func TestServer_SendsAttachedFirst(t *testing.T) {
 }
 
 func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
-	refuse := func(t *testing.T, k *serverFixture, hello *AttachRequest, want RejectionReason) {
+	refuse := func(t *testing.T, k *serverFixture, hello *WorkerHandshakeRequest, want ConnectionRejectionReason) {
 		t.Helper()
 		p := k.connect(t)
 		p.send(t, hello)
-		if got := receive[*RejectionFrame](t, p); got.Reason != want {
+		if got := receive[*ConnectionRejectedFrame](t, p); got.Reason != want {
 			t.Fatalf("got %v, want %v", got.Reason, want)
 		}
 		p.wantEnd(t, ErrRefused)
@@ -219,24 +219,24 @@ func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
-		refuse(t, k, &AttachRequest{Session: 1, Term: 2}, RefusedNotLeading)
-		refuse(t, k, &AttachRequest{Session: 77}, RefusedUnknown)
-		refuse(t, k, new(AttachRequest), RefusedUnknown)
+		refuse(t, k, &WorkerHandshakeRequest{Session: 1, Term: 2}, RefusedNotLeading)
+		refuse(t, k, &WorkerHandshakeRequest{Session: 77}, RefusedUnknown)
+		refuse(t, k, new(WorkerHandshakeRequest), RefusedUnknown)
 		k.term = 0
-		refuse(t, k, &AttachRequest{Session: 1}, RefusedNotLeading)
+		refuse(t, k, &WorkerHandshakeRequest{Session: 1}, RefusedNotLeading)
 		k.term = 1
 		b := &store.Batch{Level: store.FormatLevel, Wall: 2, Elapsed: 2, Commands: []store.Command{{
 			Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n0"},
 		}}}
 		k.st.Apply(3, 1, b)
-		refuse(t, k, &AttachRequest{Session: 1}, RefusedEnded)
+		refuse(t, k, &WorkerHandshakeRequest{Session: 1}, RefusedEnded)
 	})
 	t.Run("on ping after a term change", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			p.send(t, &Ping{Sent: 5, Wall: 6})
 			if got := receive[*Pong](t, p); got.Sent != 5 || got.SentWall != 6 || got.At < got.Got {
 				t.Fatalf("pong: %+v", got)
@@ -244,7 +244,7 @@ func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
 			synctest.Wait()
 			k.term = 2 // another node may have led in between
 			p.send(t, new(Ping))
-			receive[*RejectionFrame](t, p)
+			receive[*ConnectionRejectedFrame](t, p)
 			p.wantEnd(t, ErrRefused)
 			k.d.want(t, "attach 1 [] 0", "capacity 1 0 0", "detach 1")
 		})
@@ -255,8 +255,8 @@ func TestServer_PongExcludesLockWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
 		p := k.connect(t)
-		p.send(t, &AttachRequest{Session: 1})
-		receive[*AttachResponse](t, p)
+		p.send(t, &WorkerHandshakeRequest{Session: 1})
+		receive[*WorkerHandshakeResponse](t, p)
 		synctest.Wait()
 		k.busy = 100 * time.Millisecond
 		got, wall := k.clock.now(), time.Now().UnixNano()
@@ -269,7 +269,7 @@ func TestServer_PongExcludesLockWait(t *testing.T) {
 }
 
 func TestServer_TimesOutSilentWorker(t *testing.T) {
-	for name, hello := range map[string][]wireFrame{"before attach": nil, "after attach": {&AttachRequest{Session: 1}}} {
+	for name, hello := range map[string][]wireFrame{"before attach": nil, "after attach": {&WorkerHandshakeRequest{Session: 1}}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				k := newServerFixture(t)
@@ -294,8 +294,8 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			for n := range byte(100) { // must not block
 				k.d.assign(1, []dispatch.LeaseGrant{{Run: testRun(n, 100<<10)}})
 			}
@@ -303,7 +303,7 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 			defer talk.Wait()
 			talk.Go(func() { // writes without reading until p closes
 				for {
-					if _, err := p.Write(encoded(t, &CapacityUpdate{Capacity: 1})); err != nil {
+					if _, err := p.Write(encoded(t, &WorkerCapacityUpdate{Capacity: 1})); err != nil {
 						return
 					}
 					time.Sleep(time.Second)
@@ -322,8 +322,8 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			synctest.Wait()
 			k.d.assign(1, slices.Repeat([]dispatch.LeaseGrant{{Run: testRun(1, 0)}}, maxQueue+1))
 			p.wantEnd(t, ErrSlow)
@@ -335,8 +335,8 @@ func TestServer_BatchesMessagesInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
 		p := k.connect(t)
-		p.send(t, &AttachRequest{Session: 1})
-		receive[*AttachResponse](t, p)
+		p.send(t, &WorkerHandshakeRequest{Session: 1})
+		receive[*WorkerHandshakeResponse](t, p)
 		var grants []dispatch.LeaseGrant
 		for n := range byte(200) {
 			r := testRun(n, int(n)*100)
@@ -347,7 +347,7 @@ func TestServer_BatchesMessagesInOrder(t *testing.T) {
 		frames := 0
 		var specs store.Specs
 		for n := 0; n <= 200; frames++ {
-			a := receive[*encodedAssignment](t, p)
+			a := receive[*encodedRunAssignment](t, p)
 			for _, g := range a.Grants {
 				spec, err := specs.Intern(a.Specs[g.Spec])
 				if err != nil {
@@ -368,9 +368,9 @@ func TestServer_BatchesMessagesInOrder(t *testing.T) {
 		gone.State = store.Canceled
 		k.d.workers[1].Cancel(gone, 3)
 		k.d.mu.Unlock()
-		got := receive[*LeaseRevocation](t, p)
+		got := receive[*LeaseRevocationFrame](t, p)
 		for len(got.Ended) < 2 { // may span two frames
-			got.Ended = append(got.Ended, receive[*LeaseRevocation](t, p).Ended...)
+			got.Ended = append(got.Ended, receive[*LeaseRevocationFrame](t, p).Ended...)
 		}
 		if want := []RevokedLease{{store.RunID{1}, 2, CauseLost}, {store.RunID{2}, 3, CauseCanceled}}; !slices.Equal(got.Ended, want) {
 			t.Fatalf("ended: got %v, want %v", got.Ended, want)
@@ -390,10 +390,10 @@ func TestServer_Retire(t *testing.T) {
 				return nil
 			}
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			p.send(t, new(DrainRequest), new(DrainRequest)) // idempotent
-			receive[*encodedAssignment](t, p)
+			receive[*encodedRunAssignment](t, p)
 			receive[*DrainResponse](t, p)
 			if requested != 1 {
 				t.Errorf("Retire calls = %d, want 1", requested)
@@ -405,8 +405,8 @@ func TestServer_Retire(t *testing.T) {
 			k := newServerFixture(t)
 			k.retire = func(context.Context, uint64) error { return errors.New("not leading") }
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			p.send(t, new(DrainRequest))
 			if f, err := p.in.next(); err == nil {
 				t.Fatalf("got frame %#v, want a disconnect", f)
@@ -422,10 +422,10 @@ func TestServer_DisconnectsOnProtocolError(t *testing.T) {
 	for name, data := range map[string][]byte{
 		"malformed frame":        []byte("GET / HTTP/1.1\r\nHost: x\r\n\r\n"),
 		"ping before attach":     encoded(t, new(Ping)),
-		"duplicate attach":       append(encoded(t, &AttachRequest{Session: 1}), encoded(t, &AttachRequest{Session: 1})...),
-		"leader frame":           append(encoded(t, &AttachRequest{Session: 1}), encoded(t, new(Pong))...),
-		"malformed after attach": append(encoded(t, &AttachRequest{Session: 1}), 0, 0, 0, 0, 200),
-		"capacity too large":     append(encoded(t, &AttachRequest{Session: 1}), encoded(t, &CapacityUpdate{Capacity: 1 << 40})...),
+		"duplicate attach":       append(encoded(t, &WorkerHandshakeRequest{Session: 1}), encoded(t, &WorkerHandshakeRequest{Session: 1})...),
+		"leader frame":           append(encoded(t, &WorkerHandshakeRequest{Session: 1}), encoded(t, new(Pong))...),
+		"malformed after attach": append(encoded(t, &WorkerHandshakeRequest{Session: 1}), 0, 0, 0, 0, 200),
+		"capacity too large":     append(encoded(t, &WorkerHandshakeRequest{Session: 1}), encoded(t, &WorkerCapacityUpdate{Capacity: 1 << 40})...),
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -444,8 +444,8 @@ func TestServer_DisconnectsOnProtocolError(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
 			p := k.connect(t)
-			p.send(t, &AttachRequest{Session: 1})
-			receive[*AttachResponse](t, p)
+			p.send(t, &WorkerHandshakeRequest{Session: 1})
+			receive[*WorkerHandshakeResponse](t, p)
 			_, _ = p.Write(encoded(t, new(Ping))[:7])
 			_ = p.Close()
 			p.wantEnd(t, io.ErrUnexpectedEOF)
@@ -462,8 +462,8 @@ func TestServer_DetachesOnCancel(t *testing.T) {
 		end := make(chan error, 1)
 		go func() { end <- k.Serve(ctx, NewConn(far, 0)) }() // awaited below
 		p := &peer{near, newFrameReader(near), end}
-		p.send(t, &AttachRequest{Session: 1})
-		receive[*AttachResponse](t, p)
+		p.send(t, &WorkerHandshakeRequest{Session: 1})
+		receive[*WorkerHandshakeResponse](t, p)
 		cancel()
 		p.wantEnd(t, context.Canceled)
 		k.d.want(t, "attach 1 [] 0", "capacity 1 0 0", "detach 1")

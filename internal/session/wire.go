@@ -7,7 +7,7 @@ import "github.com/escapement-go/scheduler/store"
 // Reject corrupt lengths before allocating.
 //msgp:limit arrays:131072 maps:64
 //msgp:tuple Lease RevokedLease HandlerProgress encodedLeaseGrant
-//msgp:ignore frameKind Frame wireFrame AssignmentFrame LeaseGrant
+//msgp:ignore frameKind Frame wireFrame RunAssignmentFrame LeaseGrant
 
 // maxListed is the longest list allowed in a frame. It must equal the arrays value in
 // this file's msgp:limit directive.
@@ -28,8 +28,8 @@ const (
 	kindDrainResponse
 )
 
-// AttachRequest, a worker's first message, binds its connection to its session.
-type AttachRequest struct {
+// WorkerHandshakeRequest, a worker's first message, binds its connection to its session.
+type WorkerHandshakeRequest struct {
 	Session  uint64   `msg:"s"`
 	Term     uint64   `msg:"t"` // highest leader term the worker has seen
 	Tasks    []string `msg:"k"`
@@ -45,11 +45,11 @@ type Lease struct {
 	Fence uint64      `msg:"g"`
 }
 
-// CapacityUpdate sets how many assignments the worker can hold at once.
-type CapacityUpdate struct {
+// WorkerCapacityUpdate sets how many assignments the worker can hold at once.
+type WorkerCapacityUpdate struct {
 	Capacity int `msg:"c"`
 	Reserved int `msg:"r"` // additional capacity for Critical runs
-	Slots    int `msg:"n"` // current concurrency; 0 means AttachRequest.Slots
+	Slots    int `msg:"n"` // current concurrency; 0 means WorkerHandshakeRequest.Slots
 }
 
 // Ping is a heartbeat that also samples the leader's clocks.
@@ -73,10 +73,10 @@ type HandlerProgress struct {
 // DrainRequest requests that no more runs be assigned.
 type DrainRequest struct{}
 
-// AttachResponse is the leader's response to a successful AttachRequest.
-type AttachResponse struct {
+// WorkerHandshakeResponse is the leader's response to a successful WorkerHandshakeRequest.
+type WorkerHandshakeResponse struct {
 	Term  uint64         `msg:"t"`
-	Ended []RevokedLease `msg:"e"` // subset of AttachRequest.Held
+	Ended []RevokedLease `msg:"e"` // subset of WorkerHandshakeRequest.Held
 }
 
 // RevokedLease is a lease that the worker must give up.
@@ -97,23 +97,23 @@ const (
 	CausePreempted                             // still leased, but a higher-priority run needs the slot
 )
 
-// RejectionFrame is the leader's last message on a connection that it rejects.
-type RejectionFrame struct {
-	Reason RejectionReason `msg:"w"`
+// ConnectionRejectedFrame is the leader's last message on a connection that it rejects.
+type ConnectionRejectedFrame struct {
+	Reason ConnectionRejectionReason `msg:"w"`
 }
 
-// A RejectionReason is the reason a connection was rejected.
-type RejectionReason uint8
+// A ConnectionRejectionReason is the reason a connection was rejected.
+type ConnectionRejectionReason uint8
 
-// Values of RejectionReason.
+// Values of ConnectionRejectionReason.
 const (
-	RefusedNotLeading RejectionReason = 1 + iota // the node is not a ready leader
-	RefusedUnknown                               // the session is unknown
-	RefusedEnded                                 // the session has ended
+	RefusedNotLeading ConnectionRejectionReason = 1 + iota // the node is not a ready leader
+	RefusedUnknown                                         // the session is unknown
+	RefusedEnded                                           // the session has ended
 )
 
-// AssignmentFrame gives leased runs to the worker.
-type AssignmentFrame struct {
+// RunAssignmentFrame gives leased runs to the worker.
+type RunAssignmentFrame struct {
 	At     int64 // send time, ns on the leader's monotonic clock
 	Grants []LeaseGrant
 }
@@ -124,8 +124,8 @@ type LeaseGrant struct {
 	Run *store.Run
 }
 
-// encodedAssignment is an [AssignmentFrame] on the wire. Shared run options appear once.
-type encodedAssignment struct {
+// encodedRunAssignment is a [RunAssignmentFrame] on the wire. Shared run options appear once.
+type encodedRunAssignment struct {
 	At     int64               `msg:"a"` // send time, ns on the leader's monotonic clock
 	Specs  [][]byte            `msg:"p"`
 	Grants []encodedLeaseGrant `msg:"g"`
@@ -137,8 +137,8 @@ type encodedLeaseGrant struct {
 	Run  *store.Run `msg:"r"` // without its Spec
 }
 
-// LeaseRevocation is the frame with which the leader revokes a worker's leases.
-type LeaseRevocation struct {
+// LeaseRevocationFrame is the frame with which the leader revokes a worker's leases.
+type LeaseRevocationFrame struct {
 	Ended []RevokedLease `msg:"e"`
 }
 
@@ -155,7 +155,7 @@ type Pong struct {
 type DrainResponse struct{}
 
 // String implements [fmt.Stringer].
-func (r RejectionReason) String() string {
+func (r ConnectionRejectionReason) String() string {
 	switch r {
 	case RefusedNotLeading:
 		return "node is not the leader"

@@ -14,48 +14,17 @@ const (
 )
 
 // MarshalMsg implements msgp.Marshaler
-func (z *AttachRequest) MarshalMsg(b []byte) (o []byte, err error) {
+func (z ConnectionRejectedFrame) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 7
-	// string "s"
-	o = append(o, 0x87, 0xa1, 0x73)
-	o = msgp.AppendUint64(o, z.Session)
-	// string "t"
-	o = append(o, 0xa1, 0x74)
-	o = msgp.AppendUint64(o, z.Term)
-	// string "k"
-	o = append(o, 0xa1, 0x6b)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Tasks)))
-	for za0001 := range z.Tasks {
-		o = msgp.AppendString(o, z.Tasks[za0001])
-	}
-	// string "n"
-	o = append(o, 0xa1, 0x6e)
-	o = msgp.AppendInt(o, z.Slots)
-	// string "c"
-	o = append(o, 0xa1, 0x63)
-	o = msgp.AppendInt(o, z.Capacity)
-	// string "r"
-	o = append(o, 0xa1, 0x72)
-	o = msgp.AppendInt(o, z.Reserved)
-	// string "h"
-	o = append(o, 0xa1, 0x68)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Held)))
-	for za0002 := range z.Held {
-		// array header, size 2
-		o = append(o, 0x92)
-		o, err = z.Held[za0002].Run.MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Held", za0002, "Run")
-			return
-		}
-		o = msgp.AppendUint64(o, z.Held[za0002].Fence)
-	}
+	// map header, size 1
+	// string "w"
+	o = append(o, 0x81, 0xa1, 0x77)
+	o = msgp.AppendUint8(o, uint8(z.Reason))
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *AttachRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *ConnectionRejectedFrame) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -76,96 +45,15 @@ func (z *AttachRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			return
 		}
 		switch msgp.UnsafeString(field) {
-		case "s":
-			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Session")
-				return
-			}
-		case "t":
-			z.Term, bts, err = msgp.ReadUint64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Term")
-				return
-			}
-		case "k":
-			var zb0002 uint32
-			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Tasks")
-				return
-			}
-			if zb0002 > z5817a858limitArrays {
-				err = msgp.ErrLimitExceeded
-				return
-			}
-			if cap(z.Tasks) >= int(zb0002) {
-				z.Tasks = (z.Tasks)[:zb0002]
-			} else {
-				z.Tasks = make([]string, zb0002)
-			}
-			for za0001 := range z.Tasks {
-				z.Tasks[za0001], bts, err = msgp.ReadStringBytes(bts)
+		case "w":
+			{
+				var zb0002 uint8
+				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Tasks", za0001)
+					err = msgp.WrapError(err, "Reason")
 					return
 				}
-			}
-		case "n":
-			z.Slots, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Slots")
-				return
-			}
-		case "c":
-			z.Capacity, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Capacity")
-				return
-			}
-		case "r":
-			z.Reserved, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Reserved")
-				return
-			}
-		case "h":
-			var zb0003 uint32
-			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Held")
-				return
-			}
-			if zb0003 > z5817a858limitArrays {
-				err = msgp.ErrLimitExceeded
-				return
-			}
-			if cap(z.Held) >= int(zb0003) {
-				z.Held = (z.Held)[:zb0003]
-			} else {
-				z.Held = make([]Lease, zb0003)
-			}
-			for za0002 := range z.Held {
-				var zb0004 uint32
-				zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Held", za0002)
-					return
-				}
-				if zb0004 != 2 {
-					err = msgp.ArrayError{Wanted: 2, Got: zb0004}
-					return
-				}
-				bts, err = z.Held[za0002].Run.UnmarshalMsg(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Held", za0002, "Run")
-					return
-				}
-				z.Held[za0002].Fence, bts, err = msgp.ReadUint64Bytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Held", za0002, "Fence")
-					return
-				}
+				z.Reason = ConnectionRejectionReason(zb0002)
 			}
 		default:
 			bts, err = msgp.Skip(bts)
@@ -180,209 +68,36 @@ func (z *AttachRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *AttachRequest) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Tasks {
-		s += msgp.StringPrefixSize + len(z.Tasks[za0001])
-	}
-	s += 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.ArrayHeaderSize
-	for za0002 := range z.Held {
-		s += 1 + z.Held[za0002].Run.Msgsize() + msgp.Uint64Size
-	}
+func (z ConnectionRejectedFrame) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint8Size
 	return
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *AttachResponse) MarshalMsg(b []byte) (o []byte, err error) {
+func (z ConnectionRejectionReason) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 2
-	// string "t"
-	o = append(o, 0x82, 0xa1, 0x74)
-	o = msgp.AppendUint64(o, z.Term)
-	// string "e"
-	o = append(o, 0xa1, 0x65)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.Ended)))
-	for za0001 := range z.Ended {
-		// array header, size 3
-		o = append(o, 0x93)
-		o, err = z.Ended[za0001].Run.MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Ended", za0001, "Run")
-			return
-		}
-		o = msgp.AppendUint64(o, z.Ended[za0001].Fence)
-		o = msgp.AppendUint8(o, uint8(z.Ended[za0001].Reason))
-	}
+	o = msgp.AppendUint8(o, uint8(z))
 	return
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *AttachResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var field []byte
-	_ = field
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 > z5817a858limitMaps {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	for zb0001 > 0 {
-		zb0001--
-		field, bts, err = msgp.ReadMapKeyZC(bts)
+func (z *ConnectionRejectionReason) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
 		if err != nil {
 			err = msgp.WrapError(err)
 			return
 		}
-		switch msgp.UnsafeString(field) {
-		case "t":
-			z.Term, bts, err = msgp.ReadUint64Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Term")
-				return
-			}
-		case "e":
-			var zb0002 uint32
-			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Ended")
-				return
-			}
-			if zb0002 > z5817a858limitArrays {
-				err = msgp.ErrLimitExceeded
-				return
-			}
-			if cap(z.Ended) >= int(zb0002) {
-				z.Ended = (z.Ended)[:zb0002]
-			} else {
-				z.Ended = make([]RevokedLease, zb0002)
-			}
-			for za0001 := range z.Ended {
-				var zb0003 uint32
-				zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Ended", za0001)
-					return
-				}
-				if zb0003 != 3 {
-					err = msgp.ArrayError{Wanted: 3, Got: zb0003}
-					return
-				}
-				bts, err = z.Ended[za0001].Run.UnmarshalMsg(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Ended", za0001, "Run")
-					return
-				}
-				z.Ended[za0001].Fence, bts, err = msgp.ReadUint64Bytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Ended", za0001, "Fence")
-					return
-				}
-				{
-					var zb0004 uint8
-					zb0004, bts, err = msgp.ReadUint8Bytes(bts)
-					if err != nil {
-						err = msgp.WrapError(err, "Ended", za0001, "Reason")
-						return
-					}
-					z.Ended[za0001].Reason = RevocationReason(zb0004)
-				}
-			}
-		default:
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
+		(*z) = ConnectionRejectionReason(zb0001)
 	}
 	o = bts
 	return
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *AttachResponse) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Ended {
-		s += 1 + z.Ended[za0001].Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
-	}
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z CapacityUpdate) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// map header, size 3
-	// string "c"
-	o = append(o, 0x83, 0xa1, 0x63)
-	o = msgp.AppendInt(o, z.Capacity)
-	// string "r"
-	o = append(o, 0xa1, 0x72)
-	o = msgp.AppendInt(o, z.Reserved)
-	// string "n"
-	o = append(o, 0xa1, 0x6e)
-	o = msgp.AppendInt(o, z.Slots)
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *CapacityUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var field []byte
-	_ = field
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 > z5817a858limitMaps {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	for zb0001 > 0 {
-		zb0001--
-		field, bts, err = msgp.ReadMapKeyZC(bts)
-		if err != nil {
-			err = msgp.WrapError(err)
-			return
-		}
-		switch msgp.UnsafeString(field) {
-		case "c":
-			z.Capacity, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Capacity")
-				return
-			}
-		case "r":
-			z.Reserved, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Reserved")
-				return
-			}
-		case "n":
-			z.Slots, bts, err = msgp.ReadIntBytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "Slots")
-				return
-			}
-		default:
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z CapacityUpdate) Msgsize() (s int) {
-	s = 1 + 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.IntSize
+func (z ConnectionRejectionReason) Msgsize() (s int) {
+	s = msgp.Uint8Size
 	return
 }
 
@@ -579,7 +294,7 @@ func (z *Lease) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *LeaseRevocation) MarshalMsg(b []byte) (o []byte, err error) {
+func (z *LeaseRevocationFrame) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 1
 	// string "e"
@@ -600,7 +315,7 @@ func (z *LeaseRevocation) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *LeaseRevocation) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *LeaseRevocationFrame) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -681,7 +396,7 @@ func (z *LeaseRevocation) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *LeaseRevocation) Msgsize() (s int) {
+func (z *LeaseRevocationFrame) Msgsize() (s int) {
 	s = 1 + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Ended {
 		s += 1 + z.Ended[za0001].Run.Msgsize() + msgp.Uint64Size + msgp.Uint8Size
@@ -949,94 +664,6 @@ func (z *Pong) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z RejectionFrame) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// map header, size 1
-	// string "w"
-	o = append(o, 0x81, 0xa1, 0x77)
-	o = msgp.AppendUint8(o, uint8(z.Reason))
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *RejectionFrame) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var field []byte
-	_ = field
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 > z5817a858limitMaps {
-		err = msgp.ErrLimitExceeded
-		return
-	}
-	for zb0001 > 0 {
-		zb0001--
-		field, bts, err = msgp.ReadMapKeyZC(bts)
-		if err != nil {
-			err = msgp.WrapError(err)
-			return
-		}
-		switch msgp.UnsafeString(field) {
-		case "w":
-			{
-				var zb0002 uint8
-				zb0002, bts, err = msgp.ReadUint8Bytes(bts)
-				if err != nil {
-					err = msgp.WrapError(err, "Reason")
-					return
-				}
-				z.Reason = RejectionReason(zb0002)
-			}
-		default:
-			bts, err = msgp.Skip(bts)
-			if err != nil {
-				err = msgp.WrapError(err)
-				return
-			}
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z RejectionFrame) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint8Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z RejectionReason) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	o = msgp.AppendUint8(o, uint8(z))
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *RejectionReason) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	{
-		var zb0001 uint8
-		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
-		if err != nil {
-			err = msgp.WrapError(err)
-			return
-		}
-		(*z) = RejectionReason(zb0001)
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z RejectionReason) Msgsize() (s int) {
-	s = msgp.Uint8Size
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
 func (z RevocationReason) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
@@ -1121,7 +748,424 @@ func (z *RevokedLease) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
-func (z *encodedAssignment) MarshalMsg(b []byte) (o []byte, err error) {
+func (z WorkerCapacityUpdate) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 3
+	// string "c"
+	o = append(o, 0x83, 0xa1, 0x63)
+	o = msgp.AppendInt(o, z.Capacity)
+	// string "r"
+	o = append(o, 0xa1, 0x72)
+	o = msgp.AppendInt(o, z.Reserved)
+	// string "n"
+	o = append(o, 0xa1, 0x6e)
+	o = msgp.AppendInt(o, z.Slots)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *WorkerCapacityUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 > z5817a858limitMaps {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "c":
+			z.Capacity, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Capacity")
+				return
+			}
+		case "r":
+			z.Reserved, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Reserved")
+				return
+			}
+		case "n":
+			z.Slots, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Slots")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z WorkerCapacityUpdate) Msgsize() (s int) {
+	s = 1 + 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.IntSize
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *WorkerHandshakeRequest) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 7
+	// string "s"
+	o = append(o, 0x87, 0xa1, 0x73)
+	o = msgp.AppendUint64(o, z.Session)
+	// string "t"
+	o = append(o, 0xa1, 0x74)
+	o = msgp.AppendUint64(o, z.Term)
+	// string "k"
+	o = append(o, 0xa1, 0x6b)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Tasks)))
+	for za0001 := range z.Tasks {
+		o = msgp.AppendString(o, z.Tasks[za0001])
+	}
+	// string "n"
+	o = append(o, 0xa1, 0x6e)
+	o = msgp.AppendInt(o, z.Slots)
+	// string "c"
+	o = append(o, 0xa1, 0x63)
+	o = msgp.AppendInt(o, z.Capacity)
+	// string "r"
+	o = append(o, 0xa1, 0x72)
+	o = msgp.AppendInt(o, z.Reserved)
+	// string "h"
+	o = append(o, 0xa1, 0x68)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Held)))
+	for za0002 := range z.Held {
+		// array header, size 2
+		o = append(o, 0x92)
+		o, err = z.Held[za0002].Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Held", za0002, "Run")
+			return
+		}
+		o = msgp.AppendUint64(o, z.Held[za0002].Fence)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *WorkerHandshakeRequest) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 > z5817a858limitMaps {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			z.Session, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Session")
+				return
+			}
+		case "t":
+			z.Term, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Term")
+				return
+			}
+		case "k":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Tasks")
+				return
+			}
+			if zb0002 > z5817a858limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if cap(z.Tasks) >= int(zb0002) {
+				z.Tasks = (z.Tasks)[:zb0002]
+			} else {
+				z.Tasks = make([]string, zb0002)
+			}
+			for za0001 := range z.Tasks {
+				z.Tasks[za0001], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Tasks", za0001)
+					return
+				}
+			}
+		case "n":
+			z.Slots, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Slots")
+				return
+			}
+		case "c":
+			z.Capacity, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Capacity")
+				return
+			}
+		case "r":
+			z.Reserved, bts, err = msgp.ReadIntBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Reserved")
+				return
+			}
+		case "h":
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Held")
+				return
+			}
+			if zb0003 > z5817a858limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if cap(z.Held) >= int(zb0003) {
+				z.Held = (z.Held)[:zb0003]
+			} else {
+				z.Held = make([]Lease, zb0003)
+			}
+			for za0002 := range z.Held {
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Held", za0002)
+					return
+				}
+				if zb0004 != 2 {
+					err = msgp.ArrayError{Wanted: 2, Got: zb0004}
+					return
+				}
+				bts, err = z.Held[za0002].Run.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Held", za0002, "Run")
+					return
+				}
+				z.Held[za0002].Fence, bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Held", za0002, "Fence")
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *WorkerHandshakeRequest) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Tasks {
+		s += msgp.StringPrefixSize + len(z.Tasks[za0001])
+	}
+	s += 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.IntSize + 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Held {
+		s += 1 + z.Held[za0002].Run.Msgsize() + msgp.Uint64Size
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *WorkerHandshakeResponse) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "t"
+	o = append(o, 0x82, 0xa1, 0x74)
+	o = msgp.AppendUint64(o, z.Term)
+	// string "e"
+	o = append(o, 0xa1, 0x65)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Ended)))
+	for za0001 := range z.Ended {
+		o, err = z.Ended[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Ended", za0001)
+			return
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *WorkerHandshakeResponse) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 > z5817a858limitMaps {
+		err = msgp.ErrLimitExceeded
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "t":
+			z.Term, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Term")
+				return
+			}
+		case "e":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Ended")
+				return
+			}
+			if zb0002 > z5817a858limitArrays {
+				err = msgp.ErrLimitExceeded
+				return
+			}
+			if cap(z.Ended) >= int(zb0002) {
+				z.Ended = (z.Ended)[:zb0002]
+			} else {
+				z.Ended = make([]RevokedLease, zb0002)
+			}
+			for za0001 := range z.Ended {
+				bts, err = z.Ended[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Ended", za0001)
+					return
+				}
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *WorkerHandshakeResponse) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Ended {
+		s += z.Ended[za0001].Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *encodedLeaseGrant) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 3
+	o = append(o, 0x93)
+	o = msgp.AppendInt64(o, z.Due)
+	o = msgp.AppendUint32(o, z.Spec)
+	if z.Run == nil {
+		o = msgp.AppendNil(o)
+	} else {
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *encodedLeaseGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 3 {
+		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
+		return
+	}
+	z.Due, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Due")
+		return
+	}
+	z.Spec, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Spec")
+		return
+	}
+	if msgp.IsNil(bts) {
+		bts, err = msgp.ReadNilBytes(bts)
+		if err != nil {
+			return
+		}
+		z.Run = nil
+	} else {
+		if z.Run == nil {
+			z.Run = new(store.Run)
+		}
+		bts, err = z.Run.UnmarshalMsg(bts)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *encodedLeaseGrant) Msgsize() (s int) {
+	s = 1 + msgp.Int64Size + msgp.Uint32Size
+	if z.Run == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Run.Msgsize()
+	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *encodedRunAssignment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
 	// string "a"
@@ -1147,7 +1191,7 @@ func (z *encodedAssignment) MarshalMsg(b []byte) (o []byte, err error) {
 }
 
 // UnmarshalMsg implements msgp.Unmarshaler
-func (z *encodedAssignment) UnmarshalMsg(bts []byte) (o []byte, err error) {
+func (z *encodedRunAssignment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 	var field []byte
 	_ = field
 	var zb0001 uint32
@@ -1249,7 +1293,7 @@ func (z *encodedAssignment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 }
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *encodedAssignment) Msgsize() (s int) {
+func (z *encodedRunAssignment) Msgsize() (s int) {
 	s = 1 + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Specs {
 		s += msgp.BytesPrefixSize + len(z.Specs[za0001])
@@ -1257,78 +1301,6 @@ func (z *encodedAssignment) Msgsize() (s int) {
 	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Grants {
 		s += z.Grants[za0002].Msgsize()
-	}
-	return
-}
-
-// MarshalMsg implements msgp.Marshaler
-func (z *encodedLeaseGrant) MarshalMsg(b []byte) (o []byte, err error) {
-	o = msgp.Require(b, z.Msgsize())
-	// array header, size 3
-	o = append(o, 0x93)
-	o = msgp.AppendInt64(o, z.Due)
-	o = msgp.AppendUint32(o, z.Spec)
-	if z.Run == nil {
-		o = msgp.AppendNil(o)
-	} else {
-		o, err = z.Run.MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "Run")
-			return
-		}
-	}
-	return
-}
-
-// UnmarshalMsg implements msgp.Unmarshaler
-func (z *encodedLeaseGrant) UnmarshalMsg(bts []byte) (o []byte, err error) {
-	var zb0001 uint32
-	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err)
-		return
-	}
-	if zb0001 != 3 {
-		err = msgp.ArrayError{Wanted: 3, Got: zb0001}
-		return
-	}
-	z.Due, bts, err = msgp.ReadInt64Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Due")
-		return
-	}
-	z.Spec, bts, err = msgp.ReadUint32Bytes(bts)
-	if err != nil {
-		err = msgp.WrapError(err, "Spec")
-		return
-	}
-	if msgp.IsNil(bts) {
-		bts, err = msgp.ReadNilBytes(bts)
-		if err != nil {
-			return
-		}
-		z.Run = nil
-	} else {
-		if z.Run == nil {
-			z.Run = new(store.Run)
-		}
-		bts, err = z.Run.UnmarshalMsg(bts)
-		if err != nil {
-			err = msgp.WrapError(err, "Run")
-			return
-		}
-	}
-	o = bts
-	return
-}
-
-// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
-func (z *encodedLeaseGrant) Msgsize() (s int) {
-	s = 1 + msgp.Int64Size + msgp.Uint32Size
-	if z.Run == nil {
-		s += msgp.NilSize
-	} else {
-		s += z.Run.Msgsize()
 	}
 	return
 }

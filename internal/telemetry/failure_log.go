@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A failureLog logs failed attempts without flooding the log. The first occurrence
+// A dedupingFailureLogger logs failed attempts without flooding the log. The first occurrence
 // of a failure is logged immediately. Repeats are summarized once per second, in a
 // record with the latest occurrence and the number suppressed.
-type failureLog struct {
+type dedupingFailureLogger struct {
 	log *slog.Logger
 
 	mu     sync.Mutex                              // guards recent
@@ -112,7 +112,7 @@ func truncate(text string) string {
 	return strings.ToValidUTF8(text[:maxErrorBytes-len(ellipsis)], "") + ellipsis
 }
 
-func (l *failureLog) add(f failedAttempt) {
+func (l *dedupingFailureLogger) add(f failedAttempt) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.recent == nil {
@@ -133,7 +133,7 @@ func (l *failureLog) add(f failedAttempt) {
 }
 
 // endInterval logs the duplicates of a failure suppressed in the last second.
-func (l *failureLog) endInterval(key failureDedupKey) {
+func (l *dedupingFailureLogger) endInterval(key failureDedupKey) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	repeats := l.recent[key]
@@ -148,7 +148,7 @@ func (l *failureLog) endInterval(key failureDedupKey) {
 }
 
 // close logs the failures that rate limiting has suppressed.
-func (l *failureLog) close() {
+func (l *dedupingFailureLogger) close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, repeats := range l.recent {
@@ -159,7 +159,7 @@ func (l *failureLog) close() {
 	l.recent = nil
 }
 
-func (l *failureLog) flushLocked(repeats *suppressedFailures) {
+func (l *dedupingFailureLogger) flushLocked(repeats *suppressedFailures) {
 	pending := *repeats
 	*repeats = suppressedFailures{} // first, since writeLocked may recurse
 	l.writeLocked(pending.newest, pending.n-1)
@@ -168,7 +168,7 @@ func (l *failureLog) flushLocked(repeats *suppressedFailures) {
 // writeLocked logs the failed attempt f. suppressed is the number of duplicates that
 // were not logged. If the run failed permanently, its earlier suppressed failures are
 // logged first, to keep the log in order.
-func (l *failureLog) writeLocked(f failedAttempt, suppressed int) {
+func (l *dedupingFailureLogger) writeLocked(f failedAttempt, suppressed int) {
 	r := f.run
 	if r.State == store.Failed {
 		for _, repeats := range l.recent {

@@ -146,8 +146,8 @@ func touchAll(tel *telemetry.Telemetry) {
 	tel.OutboxDuplicate("mail")
 	tel.Leased("mail", time.Second)
 	tel.Reported(time.Millisecond)
-	tel.ObserveStatus(func() telemetry.StatusGauge {
-		return telemetry.StatusGauge{
+	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
+		return telemetry.NodeStatusMeasurements{
 			Backups:   []telemetry.BackupGauge{{Destination: "local"}},
 			Schedules: func(yield func(telemetry.ScheduleGauge) bool) { yield(telemetry.ScheduleGauge{Schedule: "nightly"}) },
 		}

@@ -31,7 +31,7 @@ type metricRegistry struct {
 	scheduleFilesCallback atomic.Pointer[func() bool]
 	gaugeRegistration     metric.Registration
 
-	statusCallback atomic.Pointer[func() StatusGauge]
+	statusCallback atomic.Pointer[func() NodeStatusMeasurements]
 	schedules      *boundedLabelMap[*metricSeries]
 
 	usedSlots, freeSlots *metricSeries

@@ -8,8 +8,8 @@ import (
 	"go.opentelemetry.io/otel/metric"
 )
 
-// A StatusGauge holds a node's readiness, storage and schedule measurements.
-type StatusGauge struct {
+// A NodeStatusMeasurements holds a node's readiness, storage and schedule measurements.
+type NodeStatusMeasurements struct {
 	Ready     bool
 	DiskFree  int64 // bytes; negative without a data directory
 	Backups   []BackupGauge
@@ -31,7 +31,7 @@ type ScheduleGauge struct {
 }
 
 // ObserveStatus sets the callback for the status gauges; see [Telemetry.ObserveQueues].
-func (t *Telemetry) ObserveStatus(status func() StatusGauge) {
+func (t *Telemetry) ObserveStatus(status func() NodeStatusMeasurements) {
 	if t == nil || t.metrics == nil {
 		return
 	}

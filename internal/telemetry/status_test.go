@@ -9,8 +9,8 @@ import (
 
 func TestObserveStatus_BoundsScheduleSeries(t *testing.T) {
 	tel, reader := newMetrics(t)
-	tel.ObserveStatus(func() telemetry.StatusGauge {
-		return telemetry.StatusGauge{Schedules: func(yield func(telemetry.ScheduleGauge) bool) {
+	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
+		return telemetry.NodeStatusMeasurements{Schedules: func(yield func(telemetry.ScheduleGauge) bool) {
 			for i := 1500; i > 0 && yield(telemetry.ScheduleGauge{Schedule: strconv.Itoa(i), Failures: uint32(i)}); i-- {
 			}
 		}}

@@ -37,7 +37,7 @@ type Telemetry struct {
 	tracer  trace.Tracer    // nil: no traces
 	logs    *asyncLog       // nil: no log
 
-	failures failureLog
+	failures dedupingFailureLogger
 
 	startOnce sync.Once
 	closeOnce sync.Once

@@ -106,7 +106,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 // finalize makes the handler's error err non-retryable if it wraps a stored step
 // failure, which a retry would only replay. The new message names the failed steps.
 // wrapped holds indexes into t.failures; dropped holds steps that were never stored.
-func (t *failureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
+func (t *stepFailureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string
 	for _, i := range wrapped {

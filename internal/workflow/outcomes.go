@@ -13,13 +13,13 @@ import (
 // that the list fits in a log entry. Any others are repeated only by a later retry.
 const maxCauses = 50_000
 
-// A failureTracker tracks the step failures that a workflow handler has seen, to
+// A stepFailureTracker tracks the step failures that a workflow handler has seen, to
 // decide which steps a retry repeats.
 //
 // If the handler continues past a failure, the failure is stored as "handled"
 // before the handler's next durable action. A retry does not repeat such a step,
-// unless it caused the handler itself to fail; see [failureTracker.selectCauses].
-type failureTracker struct {
+// unless it caused the handler itself to fail; see [stepFailureTracker.selectCauses].
+type stepFailureTracker struct {
 	failures []returnedStepError // in order of observation
 	passed   int                 // how many of them preceded the handler's last step
 
@@ -50,13 +50,13 @@ type stepRef struct {
 	number uint32
 }
 
-func (t *failureTracker) observe(f returnedStepError) {
+func (t *stepFailureTracker) observe(f returnedStepError) {
 	t.failures = append(t.failures, f)
 	t.markHandled(f.steps...)
 }
 
 // markHandled marks failed steps as handled, so that a retry does not repeat them.
-func (t *failureTracker) markHandled(steps ...stepRef) {
+func (t *stepFailureTracker) markHandled(steps ...stepRef) {
 	for _, s := range steps {
 		if s.number != 0 && !t.handled.Has(s.number) {
 			t.unsaved.add(s.number)
@@ -67,12 +67,12 @@ func (t *failureTracker) markHandled(steps ...stepRef) {
 
 // markProgress records that the handler has continued past all step failures so far, by
 // declaring or completing another step.
-func (t *failureTracker) markProgress() { t.passed = len(t.failures) }
+func (t *stepFailureTracker) markProgress() { t.passed = len(t.failures) }
 
 // newlyHandled returns the sequence numbers of failed steps that the handler has
 // recovered from since the last write, including failed steps in add. They are
 // stored so that a retry does not repeat those steps.
-func (t *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
+func (t *stepFailureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(t.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(t.unsaved))
 	}
@@ -86,7 +86,7 @@ func (t *failureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 
 // commit updates the tracker after a successful write, marking the step failures in
 // u as stored. u may be nil.
-func (t *failureTracker) commit(u *store.WaitUpdate) {
+func (t *stepFailureTracker) commit(u *store.WaitUpdate) {
 	t.unsaved, t.dirty = nil, false
 	if u != nil {
 		t.handled, t.savedCauses = t.handled.With(u.Handled...), u.Causes
@@ -96,7 +96,7 @@ func (t *failureTracker) commit(u *store.WaitUpdate) {
 // wrappedBy finds the step failures that err wraps, and returns their indexes in
 // t.failures in ascending order. If several inline steps returned the same error
 // value, it is attributed to the most recent step.
-func (t *failureTracker) wrappedBy(err error) (indexes []int) {
+func (t *stepFailureTracker) wrappedBy(err error) (indexes []int) {
 	if len(t.failures) == 0 {
 		return nil
 	}
@@ -115,7 +115,7 @@ func (t *failureTracker) wrappedBy(err error) (indexes []int) {
 
 // quotedBy returns the indexes of the failed steps whose IDs appear in text, as
 // they do when a handler formats their errors with %v.
-func (t *failureTracker) quotedBy(text string) (indexes []int) {
+func (t *stepFailureTracker) quotedBy(text string) (indexes []int) {
 	for i, f := range t.failures {
 		if strings.Contains(text, f.steps[0].id.String()) {
 			indexes = append(indexes, i)
@@ -131,7 +131,7 @@ func (t *failureTracker) quotedBy(text string) (indexes []int) {
 // Other failures count if the handler saw them after its last step and after
 // returned[0]. During a replay, they do not count if an earlier attempt had
 // recovered from them. The same holds for the failures of inherited steps.
-func (t *failureTracker) selectCauses(returned []int, dropped, inherited lazySet[store.RunID], replaying bool) {
+func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited lazySet[store.RunID], replaying bool) {
 	from := t.passed
 	if len(returned) > 0 {
 		from = max(from, returned[0])

@@ -34,8 +34,8 @@ type replayedRun struct {
 	expected lazySet[string]      // names declared by suspended attempts
 }
 
-// A determinismCheckAttempt tracks one attempt that a [Replayer] may restart.
-type determinismCheckAttempt struct {
+// A determinismCheckState tracks one attempt that a [Replayer] may restart.
+type determinismCheckState struct {
 	run      *replayedRun
 	report   func(missing []string)
 	declared []string // names that a replay must declare again
@@ -49,7 +49,7 @@ func (t *StepTracker) UseReplayer(ctx context.Context) {
 		return
 	}
 	run, _ := r.runs.LoadOrStore(t.run.ID, new(replayedRun))
-	t.replay = &determinismCheckAttempt{run: run.(*replayedRun), report: func(missing []string) {
+	t.replay = &determinismCheckState{run: run.(*replayedRun), report: func(missing []string) {
 		r.Report(fmt.Errorf("task %q is nondeterministic: a replay of run %v did not declare steps %q", t.run.Spec.Task, t.run.ID, missing))
 	}}
 }
@@ -106,7 +106,7 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 // exit updates the determinism check when an attempt ends. If the attempt was
 // suspended, later attempts are expected to declare the same steps. If it
 // succeeded, missing steps are reported. If it failed, the expected steps are cleared.
-func (a *determinismCheckAttempt) exit(declared map[store.RunID]string, succeeded, suspended bool) {
+func (a *determinismCheckState) exit(declared map[store.RunID]string, succeeded, suspended bool) {
 	a.run.mu.Lock()
 	defer a.run.mu.Unlock()
 	if suspended {

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A waitNumberAllocator numbers a workflow's unnamed waits in call order, so that a
+// A workflowWaitSequencer numbers a workflow's unnamed waits in call order, so that a
 // replay can find their records. It also counts the waits inside each inline step: a
 // replay does not call a finished step's function, so it must skip that many numbers.
-type waitNumberAllocator struct {
+type workflowWaitSequencer struct {
 	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence
 }
@@ -26,18 +26,18 @@ type inlineStepScope struct {
 
 type stepScopeContextKey struct{}
 
-func (s *waitNumberAllocator) enter(ctx context.Context) *inlineStepScope {
+func (s *workflowWaitSequencer) enter(ctx context.Context) *inlineStepScope {
 	scope := &inlineStepScope{parent: s.current(ctx)}
 	s.active = append(s.active, scope)
 	return scope
 }
 
-func (s *waitNumberAllocator) exit(scope *inlineStepScope) {
+func (s *workflowWaitSequencer) exit(scope *inlineStepScope) {
 	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
 }
 
 // current returns the scope of the inline step that the caller is running in, or nil.
-func (s *waitNumberAllocator) current(ctx context.Context) *inlineStepScope {
+func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
 	}
@@ -52,7 +52,7 @@ func (s *waitNumberAllocator) current(ctx context.Context) *inlineStepScope {
 
 // advance adds n to a counter that numbers unnamed waits, and returns the new
 // value. The increment is also recorded in every enclosing inline step.
-func (s *waitNumberAllocator) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
+func (s *workflowWaitSequencer) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
 	for ; scope != nil; scope = scope.parent {
 		i := slices.IndexFunc(scope.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {

@@ -30,9 +30,9 @@ type StepTracker struct {
 	declared map[store.RunID]string // step names used by this attempt
 	history  stepHistory
 	batch    uncommittedStepBuffer
-	outcomes failureTracker
+	outcomes stepFailureTracker
 	signals  signalWaiterSet
-	scopes   waitNumberAllocator
+	scopes   workflowWaitSequencer
 	level    uint16 // the cluster's data format version; 0 until queried
 	abortErr error  // overrides the handler's result
 	mismatch bool   // aborted because the code does not match the recorded steps
@@ -54,7 +54,7 @@ type StepTracker struct {
 	withoutLease   bool  // the current flush is made after losing the lease
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
-	replay         *determinismCheckAttempt // nil outside of tests
+	replay         *determinismCheckState // nil outside of tests
 }
 
 // NewStepTracker returns the StepTracker of an attempt.

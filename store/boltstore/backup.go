@@ -62,7 +62,7 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 			return fmt.Errorf("need %d bytes plus a reserve, have %d free: %w", size, free, syscall.ENOSPC)
 		}
 
-		_, err = tx.WriteTo(&interruptibleFile{temp, &s.closing})
+		_, err = tx.WriteTo(&cancelableFileWriter{temp, &s.closing})
 		return err
 	})
 
@@ -78,15 +78,15 @@ func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	return h.meta, h.config, nil
 }
 
-type interruptibleFile struct {
+type cancelableFileWriter struct {
 	f    *os.File
 	stop *atomic.Bool
 }
 
-// copyChunkBytes is how much an interruptibleFile copies between checks of its stop flag.
+// copyChunkBytes is how much a cancelableFileWriter copies between checks of its stop flag.
 const copyChunkBytes = 16 << 20
 
-func (w *interruptibleFile) Write(b []byte) (int, error) {
+func (w *cancelableFileWriter) Write(b []byte) (int, error) {
 	if w.stop.Load() {
 		return 0, ErrClosed
 	}
@@ -94,7 +94,7 @@ func (w *interruptibleFile) Write(b []byte) (int, error) {
 }
 
 // ReadFrom implements [io.ReaderFrom] to allow in-kernel file copies.
-func (w *interruptibleFile) ReadFrom(r io.Reader) (n int64, err error) {
+func (w *cancelableFileWriter) ReadFrom(r io.Reader) (n int64, err error) {
 	from := io.LimitedReader{R: r, N: math.MaxInt64}
 	if limited, ok := r.(*io.LimitedReader); ok { // expose the underlying file to os.File.ReadFrom
 		from = *limited

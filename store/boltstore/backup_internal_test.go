@@ -29,7 +29,7 @@ func TestInterruptibleFile_StopsBetweenChunks(t *testing.T) {
 	}
 	defer f.Close()
 	var stop atomic.Bool
-	w := &interruptibleFile{f, &stop}
+	w := &cancelableFileWriter{f, &stop}
 	n, err := w.ReadFrom(&stopAfter{copyChunkBytes / 2, &stop})
 	if n != copyChunkBytes || !errors.Is(err, ErrClosed) {
 		t.Errorf("got %d bytes and %v, want one chunk and %v", n, err, ErrClosed)

@@ -18,7 +18,7 @@ const (
 
 // writeRuns writes the changed runs in ID order. Finished ones go to the history.
 func (w *flushTransaction) writeRuns(f *store.Flush) error {
-	changes := bucketChanges{byPath: make(map[string]*runChanges)}
+	changes := runChangesByBucket{byPath: make(map[string]*bucketRunChanges)}
 	live := changes.forPath(runsBucket)
 	for _, c := range sortedRuns(w.withMoved(f.Runs)) {
 		switch {
@@ -65,12 +65,12 @@ func (w *flushTransaction) writeRuns(f *store.Flush) error {
 	return nil
 }
 
-type runChanges struct {
+type bucketRunChanges struct {
 	path string
 	list []runChange
 }
 
-func (r *runChanges) add(c runChange) {
+func (r *bucketRunChanges) add(c runChange) {
 	if n := len(r.list); n > 0 && *r.list[n-1].id == *c.id { // the last change wins
 		r.list[n-1] = c
 	} else {
@@ -78,24 +78,24 @@ func (r *runChanges) add(c runChange) {
 	}
 }
 
-// bucketChanges groups changed runs by destination bucket. It caches the last
+// runChangesByBucket groups changed runs by destination bucket. It caches the last
 // history bucket, which most finished runs share.
-type bucketChanges struct {
-	byPath map[string]*runChanges
+type runChangesByBucket struct {
+	byPath map[string]*bucketRunChanges
 	last   store.SegmentKey
-	recent *runChanges // changes of last, or nil
+	recent *bucketRunChanges // changes of last, or nil
 }
 
-func (b *bucketChanges) forPath(path string) *runChanges {
+func (b *runChangesByBucket) forPath(path string) *bucketRunChanges {
 	r := b.byPath[path]
 	if r == nil {
-		r = &runChanges{path: path}
+		r = &bucketRunChanges{path: path}
 		b.byPath[path] = r
 	}
 	return r
 }
 
-func (b *bucketChanges) forSegment(k store.SegmentKey) *runChanges {
+func (b *runChangesByBucket) forSegment(k store.SegmentKey) *bucketRunChanges {
 	if b.recent == nil || b.last != k {
 		b.last, b.recent = k, b.forPath(segmentPath(k))
 	}

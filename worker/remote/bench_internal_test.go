@@ -33,7 +33,7 @@ func (g *stubLeader) SetSlots(uint64, int)                                  {}
 func (g *stubLeader) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.FromLeader]) error {
 	ctx, end := context.WithCancel(stream.Context())
 	defer end()
-	return g.server.Serve(ctx, &streamConn[pb.FromWorker, pb.FromLeader]{
+	return g.server.Serve(ctx, &grpcStreamConn[pb.FromWorker, pb.FromLeader]{
 		stream: stream, cancel: end,
 		pack:   func(f session.Frame) *pb.FromLeader { return toWorker(f, true) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) { return fromWorker(m), nil },

@@ -74,7 +74,7 @@ func (c *Client) ownsHandler(ctx context.Context) bool {
 	if x == nil {
 		return false
 	}
-	h, remote := x.Host().(workerSchedulerClient)
+	h, remote := x.Host().(handlerSchedulerClient)
 	return remote && h.Client == c
 }
 

@@ -14,7 +14,7 @@ import (
 func fromWorker(m *pb.FromWorker) session.Frame {
 	switch f := m.Frame.(type) {
 	case *pb.FromWorker_Attach:
-		a := &session.AttachRequest{Session: f.Attach.Session, Term: f.Attach.Term}
+		a := &session.WorkerHandshakeRequest{Session: f.Attach.Session, Term: f.Attach.Term}
 		credit := toCredit(f.Attach.Credit)
 		a.Capacity, a.Reserved = credit.Capacity, credit.Reserved
 		for _, h := range f.Attach.Held {
@@ -41,14 +41,14 @@ func fromWorker(m *pb.FromWorker) session.Frame {
 
 // toCredit decodes a worker's capacity update, clamping values that could overflow
 // the dispatcher's counters.
-func toCredit(c *pb.Credit) *session.CapacityUpdate {
+func toCredit(c *pb.Credit) *session.WorkerCapacityUpdate {
 	const limit = 1 << 20
-	return &session.CapacityUpdate{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
+	return &session.WorkerCapacityUpdate{Capacity: int(min(c.GetAny(), limit)), Reserved: int(min(c.GetCritical(), limit)), Slots: int(min(c.GetSlots(), limit))}
 }
 
 func toLeader(f session.Frame) *pb.FromWorker {
 	switch f := f.(type) {
-	case *session.AttachRequest:
+	case *session.WorkerHandshakeRequest:
 		a := &pb.Attach{
 			Session: f.Session, Term: f.Term, Records: true, Fragments: true,
 			Credit: &pb.Credit{Any: uint32(f.Capacity), Critical: uint32(f.Reserved)},
@@ -57,7 +57,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 			a.Held = append(a.Held, &pb.Lease{Run: h.Run[:], Fence: h.Fence})
 		}
 		return &pb.FromWorker{Frame: &pb.FromWorker_Attach{Attach: a}}
-	case *session.CapacityUpdate:
+	case *session.WorkerCapacityUpdate:
 		return &pb.FromWorker{Frame: &pb.FromWorker_Credit{Credit: &pb.Credit{
 			Any: uint32(f.Capacity), Critical: uint32(f.Reserved), Slots: uint32(f.Slots),
 		}}}
@@ -77,13 +77,13 @@ func toLeader(f session.Frame) *pb.FromWorker {
 
 func toWorker(f session.Frame, records bool) *pb.FromLeader {
 	switch f := f.(type) {
-	case *session.AttachResponse:
+	case *session.WorkerHandshakeResponse:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Attached{Attached: &pb.Attached{Term: f.Term, Ended: endedOf(f.Ended)}}}
-	case *session.RejectionFrame:
+	case *session.ConnectionRejectedFrame:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Refused{Refused: &pb.Refused{Why: pb.Refused_Why(f.Reason)}}}
-	case *session.AssignmentFrame:
+	case *session.RunAssignmentFrame:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Assign{Assign: assign(f, records)}}
-	case *session.LeaseRevocation:
+	case *session.LeaseRevocationFrame:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Cancel{Cancel: &pb.Cancel{Ended: endedOf(f.Ended)}}}
 	case *session.Pong:
 		return &pb.FromLeader{Frame: &pb.FromLeader_Pong{Pong: &pb.Pong{
@@ -106,7 +106,7 @@ func endedOf(list []session.RevokedLease) []*pb.Ended {
 
 // assign encodes leased runs for a worker. If records is true, as for Go workers, it
 // includes the full stored runs, so that handlers see the same data as on a node.
-func assign(f *session.AssignmentFrame, records bool) *pb.Assign {
+func assign(f *session.RunAssignmentFrame, records bool) *pb.Assign {
 	if records {
 		all, err := f.Encode()
 		if err != nil {
@@ -145,7 +145,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 
 // A frameDecoder decodes the leader's messages for a Go worker.
 type frameDecoder struct {
-	runs      session.AssignmentDecoder
+	runs      session.RunAssignmentDecoder
 	fragments messageReassembler
 }
 
@@ -158,13 +158,13 @@ func (r *frameDecoder) fromLeader(m *pb.FromLeader) (session.Frame, error) {
 		}
 		return r.fromLeader(whole)
 	case *pb.FromLeader_Attached:
-		return &session.AttachResponse{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
+		return &session.WorkerHandshakeResponse{Term: f.Attached.Term, Ended: toEnded(f.Attached.Ended)}, nil
 	case *pb.FromLeader_Refused:
-		return &session.RejectionFrame{Reason: session.RejectionReason(f.Refused.Why)}, nil
+		return &session.ConnectionRejectedFrame{Reason: session.ConnectionRejectionReason(f.Refused.Why)}, nil
 	case *pb.FromLeader_Assign:
 		return r.runs.Decode(f.Assign.Records)
 	case *pb.FromLeader_Cancel:
-		return &session.LeaseRevocation{Ended: toEnded(f.Cancel.Ended)}, nil
+		return &session.LeaseRevocationFrame{Ended: toEnded(f.Cancel.Ended)}, nil
 	case *pb.FromLeader_Pong:
 		p := f.Pong
 		return &session.Pong{Sent: p.Sent, SentWall: p.SentWall, Got: p.Got, GotWall: p.GotWall, At: p.At}, nil

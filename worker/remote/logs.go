@@ -143,7 +143,7 @@ func (r runsServer) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb
 	var wg sync.WaitGroup
 	defer wg.Wait()
 	defer end()
-	lines := make(chan runlog.Entry, logBuffer)
+	lines := make(chan runlog.AttemptLogLine, logBuffer)
 	var readErr error
 	wg.Go(func() { // exits with ctx; awaited above
 		defer close(lines)
@@ -167,7 +167,7 @@ func (r runsServer) Logs(q *pb.LogsRequest, stream grpc.ServerStreamingServer[pb
 }
 
 // streamLogs sends a run's log lines and keepalives until the channel is closed.
-func streamLogs(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.Entry) error {
+func streamLogs(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan runlog.AttemptLogLine) error {
 	idle := time.NewTicker(logKeepalive)
 	defer idle.Stop()
 	for {
@@ -190,6 +190,6 @@ func streamLogs(to grpc.ServerStreamingServer[pb.LogsResponse], lines <-chan run
 	}
 }
 
-func entryToProto(l *runlog.Entry) *pb.Speech {
+func entryToProto(l *runlog.AttemptLogLine) *pb.Speech {
 	return &pb.Speech{Fence: l.Fence, Attempt: uint32(l.Attempt), Lines: []*pb.Line{lineToProto(&l.Line)}}
 }

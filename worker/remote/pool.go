@@ -21,7 +21,7 @@ import (
 // poolConfig configures the worker pool as on a node, but with writes sent over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
-	set.Host, set.MaxPayload = workerSchedulerClient{w.client, w, maxPayload}, maxPayload
+	set.Host, set.MaxPayload = handlerSchedulerClient{w.client, w, maxPayload}, maxPayload
 
 	cfg := set.Pool(w.tel)
 	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs
@@ -55,28 +55,28 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 	}
 
 	return &leaderConn{
-		streamConn: streamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end},
-		failOver:   func() { w.client.nodes.failOver(conn) },
-		loop:       w.streamLoop,
+		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end},
+		failOver:       func() { w.client.nodes.failOver(conn) },
+		loop:           w.streamLoop,
 	}, nil
 }
 
 // A leaderConn is the worker's stream to the leader, through one node. It selects
 // another node if the stream breaks or the node has no leader.
 type leaderConn struct {
-	streamConn[pb.FromLeader, pb.FromWorker]
+	grpcStreamConn[pb.FromLeader, pb.FromWorker]
 	failOver func()
 	loop     *stall.RetryLoopMonitor
 }
 
 func (c *leaderConn) Receive() (session.Frame, error) {
-	f, err := c.streamConn.Receive()
-	switch refused, _ := f.(*session.RejectionFrame); {
+	f, err := c.grpcStreamConn.Receive()
+	switch refused, _ := f.(*session.ConnectionRejectedFrame); {
 	case err != nil && !errors.Is(err, io.EOF), refused != nil && refused.Reason == session.RefusedNotLeading:
 		c.failOver()
 	}
 	err = errorOf(err)
-	if _, handshake := f.(*session.AttachResponse); !handshake { // reconnecting alone is not progress
+	if _, handshake := f.(*session.WorkerHandshakeResponse); !handshake { // reconnecting alone is not progress
 		c.loop.Record(err)
 	}
 	return f, err

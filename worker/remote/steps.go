@@ -17,16 +17,16 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// A workerSchedulerClient gives handlers access to the scheduler and their workflow steps.
-type workerSchedulerClient struct {
+// A handlerSchedulerClient gives handlers access to the scheduler and their workflow steps.
+type handlerSchedulerClient struct {
 	*Client
 	w          *Worker
 	maxPayload int
 }
 
-func (h workerSchedulerClient) MaxPayload() int { return h.maxPayload }
+func (h handlerSchedulerClient) MaxPayload() int { return h.maxPayload }
 
-func (h workerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
+func (h handlerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
 	return workflowStepClient{h.w, x.ID(), x.Fence()}
 }
 

@@ -12,10 +12,10 @@ const streamTimeout = 3 * time.Second
 // idlePingInterval keeps the heartbeat load of idle workers low.
 const idlePingInterval = 3 * time.Second
 
-// A streamConn adapts a gRPC stream that receives In and sends Out to
+// A grpcStreamConn adapts a gRPC stream that receives In and sends Out to
 // [session.Conn]. gRPC has no per-message deadlines, so a timer cancels the whole
 // stream when Send or Recv blocks too long.
-type streamConn[In, Out any] struct {
+type grpcStreamConn[In, Out any] struct {
 	stream interface {
 		Send(m *Out) error
 		Recv() (*In, error)
@@ -30,7 +30,7 @@ type streamConn[In, Out any] struct {
 	grace                session.IdleTimeoutExtension
 }
 
-func (l *streamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
+func (l *grpcStreamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
 	if *timer == nil {
 		*timer = time.AfterFunc(d, l.cancel)
 		return
@@ -38,7 +38,7 @@ func (l *streamConn[In, Out]) armTimer(timer **time.Timer, d time.Duration) {
 	(*timer).Reset(d)
 }
 
-func (l *streamConn[In, Out]) Send(f session.Frame) error {
+func (l *grpcStreamConn[In, Out]) Send(f session.Frame) error {
 	l.grace.Observe(f)
 	timeout := streamTimeout
 	if l.sendGrace != nil {
@@ -49,7 +49,7 @@ func (l *streamConn[In, Out]) Send(f session.Frame) error {
 	return l.stream.Send(l.pack(f))
 }
 
-func (l *streamConn[In, Out]) Receive() (session.Frame, error) {
+func (l *grpcStreamConn[In, Out]) Receive() (session.Frame, error) {
 	for {
 		l.armTimer(&l.recvTimer, l.grace.Extend(streamTimeout))
 		m, err := l.stream.Recv()
@@ -64,7 +64,7 @@ func (l *streamConn[In, Out]) Receive() (session.Frame, error) {
 	}
 }
 
-func (l *streamConn[In, Out]) Close() error {
+func (l *grpcStreamConn[In, Out]) Close() error {
 	l.cancel()
 	return nil
 }

@@ -84,13 +84,13 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 	ctx, end := context.WithCancelCause(stream.Context())
 	records := new(atomic.Bool)
 	out := &fragmentingStream{Workers_WorkServer: stream}
-	l := &streamConn[pb.FromWorker, pb.FromLeader]{
+	l := &grpcStreamConn[pb.FromWorker, pb.FromLeader]{
 		stream:    out,
 		sendGrace: out.sendGrace,
 		pack:      func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
 			f := fromWorker(m)
-			hello, ok := f.(*session.AttachRequest)
+			hello, ok := f.(*session.WorkerHandshakeRequest)
 			if !ok {
 				return f, nil
 			}

@@ -133,7 +133,6 @@ func (b *binder) bindFields(v reflect.Value) error {
 	return nil
 }
 
-// bindParam consumes the query parameter name and stores it in v.
 func (b *binder) bindParam(name string, v reflect.Value) error {
 	if v.Kind() == reflect.Map {
 		return b.bindPrefix(name, v)
@@ -154,7 +153,6 @@ func (b *binder) bindParam(name string, v reflect.Value) error {
 	return nil
 }
 
-// bindPrefix consumes all parameters that start with prefix into the map v.
 func (b *binder) bindPrefix(prefix string, v reflect.Value) error {
 	for name := range b.query {
 		key, ok := strings.CutPrefix(name, prefix)
@@ -280,7 +278,7 @@ func decodeBody(body io.Reader, dst any) error {
 	if err := json.Unmarshal(data, new(json.RawMessage)); err != nil {
 		return fmt.Errorf("request body is not valid JSON: %w", err)
 	}
-	c := bodyChecker{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
+	c := jsonBodyValidator{data: data, dec: json.NewDecoder(bytes.NewReader(data))}
 	c.dec.UseNumber()
 	if err = c.checkValue(reflect.TypeOf(dst)); err == nil {
 		err = json.Unmarshal(append(c.rewritten, data[c.copied:]...), dst)
@@ -296,10 +294,10 @@ func decodeBody(body io.Reader, dst any) error {
 	}
 }
 
-// A bodyChecker walks well-formed JSON alongside the Go type it will be decoded
+// A jsonBodyValidator walks well-formed JSON alongside the Go type it will be decoded
 // into. It finds what encoding/json would drop silently, and locates the errors
 // that encoding/json reports without a field name.
-type bodyChecker struct {
+type jsonBodyValidator struct {
 	data []byte
 	dec  *json.Decoder
 	path []string // of the current value; after an error, of the invalid one
@@ -308,10 +306,10 @@ type bodyChecker struct {
 	copied    int
 }
 
-// rawType accepts any JSON value.
+// rawType is the type to check against where any JSON value is acceptable.
 var rawType = reflect.TypeFor[json.RawMessage]()
 
-func (c *bodyChecker) checkValue(t reflect.Type) error {
+func (c *jsonBodyValidator) checkValue(t reflect.Type) error {
 	for t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
@@ -350,7 +348,7 @@ func (c *bodyChecker) checkValue(t reflect.Type) error {
 // rewriteTime replaces a time in the request body with its RFC 3339 form, the only
 // one that encoding/json accepts. text is the string just read, and offset is the
 // decoder's position before reading it.
-func (c *bodyChecker) rewriteTime(text string, offset int64) error {
+func (c *jsonBodyValidator) rewriteTime(text string, offset int64) error {
 	t, err := textparse.Time(text)
 	if err != nil {
 		return err
@@ -361,7 +359,7 @@ func (c *bodyChecker) rewriteTime(text string, offset int64) error {
 	return nil
 }
 
-func (c *bodyChecker) checkObject(t reflect.Type) error {
+func (c *jsonBodyValidator) checkObject(t reflect.Type) error {
 	seen := make(map[string]bool)
 	for c.dec.More() {
 		start := c.dec.InputOffset()
@@ -395,7 +393,7 @@ func (c *bodyChecker) checkObject(t reflect.Type) error {
 	return err
 }
 
-func (c *bodyChecker) checkArray(t reflect.Type) error {
+func (c *jsonBodyValidator) checkArray(t reflect.Type) error {
 	elem := rawType
 	if !decodesItself(t) {
 		elem = t.Elem()
@@ -411,8 +409,7 @@ func (c *bodyChecker) checkArray(t reflect.Type) error {
 	return err
 }
 
-// consumedSince returns the JSON read since offset, without leading separators.
-func (c *bodyChecker) consumedSince(offset int64) []byte {
+func (c *jsonBodyValidator) consumedSince(offset int64) []byte {
 	return bytes.TrimLeft(c.data[offset:c.dec.InputOffset()], ":, \t\r\n")
 }
 
@@ -488,8 +485,7 @@ func typeError(t reflect.Type) error {
 // escapes matches one JSON escape sequence and captures an unpaired surrogate.
 var escapes = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|(\\ud[89a-f]..)|\\.`)
 
-// hasLoneSurrogate reports whether data has an escape that encoding/json would
-// replace with U+FFFD.
+// hasLoneSurrogate reports whether encoding/json would turn an escape into U+FFFD.
 func hasLoneSurrogate(data []byte) bool {
 	for {
 		match := escapes.FindSubmatchIndex(data)

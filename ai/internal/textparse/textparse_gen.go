@@ -56,7 +56,8 @@ func SignedDuration(text string) (time.Duration, error) {
 	return 0, fmt.Errorf("%.64q is not a duration such as 90s or 1h30m", text)
 }
 
-// daysToHours rewrites a duration that starts with days or weeks, at 24h a day.
+// daysToHours rewrites a duration that starts with days or weeks in hours, such as
+// "2d" to "48h". It returns false if s is not such a duration.
 func daysToHours(s string) (string, bool) {
 	m := leadingDays.FindStringSubmatch(s)
 	if m == nil {
@@ -150,5 +151,4 @@ func Time(text string) (time.Time, error) {
 	return t, nil
 }
 
-// collapseSpace trims text and replaces each run of white space with one space.
 func collapseSpace(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -15,19 +15,19 @@ import (
 // Newest is the time that selects the latest archived state.
 var Newest = time.Unix(0, math.MaxInt64)
 
-// A TimeRange is a period for which the Raft log is archived without gaps.
-type TimeRange struct {
+// An ArchivedTimeRange is a period for which the Raft log is archived without gaps.
+type ArchivedTimeRange struct {
 	From, To time.Time // a zero To means now
 
 	first, last uint64 // covers the entries in (first, last]
 }
 
 // Spans returns, in order, the time ranges that [Archive.State] can rebuild.
-func (a *Archive) Spans() (list []TimeRange) {
+func (a *Archive) Spans() (list []ArchivedTimeRange) {
 	segments := slices.SortedStableFunc(slices.Values(a.Segments), func(x, y Segment) int { return cmp.Compare(x.Index, y.Index) })
 	for _, segment := range segments {
 		if len(list) == 0 || segment.Index > list[len(list)-1].last {
-			list = append(list, TimeRange{segment.From, segment.To, segment.Index, segment.Last})
+			list = append(list, ArchivedTimeRange{segment.From, segment.To, segment.Index, segment.Last})
 		} else if s := &list[len(list)-1]; segment.Last > s.last {
 			s.To, s.last = segment.To, segment.Last
 		}
@@ -53,7 +53,7 @@ func (a *Archive) ResolveEnds(node string) {
 }
 
 // Restorable returns the time ranges that a backup plus the archived log can restore.
-func (a *Archive) Restorable() (list []TimeRange) {
+func (a *Archive) Restorable() (list []ArchivedTimeRange) {
 	for _, s := range a.Spans() {
 		var first *File
 		for i := range a.Backups {
@@ -75,12 +75,12 @@ func (a *Archive) Restorable() (list []TimeRange) {
 	return list
 }
 
-func (s *TimeRange) contains(index uint64) bool { return s.first <= index && index <= s.last }
+func (s *ArchivedTimeRange) contains(index uint64) bool { return s.first <= index && index <= s.last }
 
 // lineageSpans calls spans for this archive and for every archive linked to it by
 // restores, and returns all the time ranges, oldest first. A cluster's ranges are
 // cut off where the next cluster's archive begins, as in [Archive.Covering].
-func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRange) {
+func (a *Archive) lineageSpans(spans func(*Archive) []ArchivedTimeRange) (list []ArchivedTimeRange) {
 	for a.successor != nil {
 		a = a.successor
 	}
@@ -99,7 +99,7 @@ func (a *Archive) lineageSpans(spans func(*Archive) []TimeRange) (list []TimeRan
 
 // describeSpans lists the newest time ranges for an error message. It rounds start
 // times up and end times down, so that every time shown lies within its range.
-func describeSpans(list []TimeRange, verb string) string {
+func describeSpans(list []ArchivedTimeRange, verb string) string {
 	const maxListed = 5
 	var parts []string
 	for _, s := range list {
@@ -166,7 +166,7 @@ func (a *Archive) scanEnds() {
 }
 
 // restorable returns the restorable time ranges of an archive that is no longer written.
-func restorable(a *Archive) []TimeRange {
+func restorable(a *Archive) []ArchivedTimeRange {
 	a.scanEnds()
 	return a.Restorable()
 }

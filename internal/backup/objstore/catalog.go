@@ -24,7 +24,7 @@ type leaderTermBackup struct {
 	lineage string // shared by a cluster and all clusters restored from it
 	started int64  // Unix ns
 
-	streamManifest
+	leaderTermBackupManifest
 	manifestErr error // the stream's own snapshots are usable even without a manifest
 
 	parent    *leaderTermBackup // nil if there is none or it was pruned
@@ -70,14 +70,14 @@ func (s *leaderTermBackup) loadManifest(ctx context.Context, b Bucket) error {
 		return err
 	}
 
-	var m streamManifest
+	var m leaderTermBackupManifest
 	switch err := cmp.Or(err, json.Unmarshal(data, &m)); {
 	case m.Version > formatVersion:
 		s.manifestErr = fmt.Errorf("%w: %s has version %d, this build reads up to %d", store.ErrNewer, key, m.Version, formatVersion)
 	case err != nil || m.Version < 1:
 		s.manifestErr = corruptObject(key, cmp.Or(err, errors.New("manifest version is missing")))
 	default:
-		s.streamManifest = m
+		s.leaderTermBackupManifest = m
 	}
 	return nil
 }

@@ -25,8 +25,8 @@ const (
 	chunksDir    = "/log/"
 )
 
-// A streamManifest describes the backups of one leader term. It is uploaded first.
-type streamManifest struct {
+// A leaderTermBackupManifest describes the backups of one leader term. It is uploaded first.
+type leaderTermBackupManifest struct {
 	Version int         `json:"version"`
 	Cluster string      `json:"cluster"`
 	Parent  string      `json:"parent,omitempty"` // ID of the stream that ends at Start

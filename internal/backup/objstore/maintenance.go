@@ -27,7 +27,7 @@ const (
 	spoolReserve = 128 << 20 // free bytes left for the Raft log
 )
 
-func (w *streamWriter) startMaintenance(ctx context.Context) {
+func (w *leaderTermBackupWriter) startMaintenance(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	w.stopMaintenance = func() { cancel(); running.Wait() }
@@ -35,7 +35,7 @@ func (w *streamWriter) startMaintenance(ctx context.Context) {
 }
 
 // maintain uploads snapshots and deletes expired backups until ctx is done.
-func (w *streamWriter) maintain(ctx context.Context) {
+func (w *leaderTermBackupWriter) maintain(ctx context.Context) {
 	attempted := sync.OnceFunc(func() { close(w.firstAttempt) })
 	if w.base.Index > 0 {
 		attempted()
@@ -65,7 +65,7 @@ func (w *streamWriter) maintain(ctx context.Context) {
 
 // finishFirstSnapshot stops background uploads and pruning, and uploads a snapshot
 // if the backup has none yet.
-func (w *streamWriter) finishFirstSnapshot(ctx context.Context) error {
+func (w *leaderTermBackupWriter) finishFirstSnapshot(ctx context.Context) error {
 	<-w.firstAttempt // maintenance uses ctx too
 	w.stopMaintenance()
 	if w.base.Index > 0 {
@@ -74,14 +74,14 @@ func (w *streamWriter) finishFirstSnapshot(ctx context.Context) error {
 	return w.uploadSnapshot(ctx)
 }
 
-func (w *streamWriter) snapshotDue() bool {
+func (w *leaderTermBackupWriter) snapshotDue() bool {
 	age := w.node.Clock.Now().Sub(utc(w.base.created)).Abs() // negative if the clock was set back
 	return w.base.Index == 0 || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
 }
 
 // uploadSnapshot compresses a snapshot into a temporary file and uploads it. It
 // cannot be streamed, because its object key depends on its contents.
-func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
+func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 	spool, err := os.CreateTemp(w.node.DataDir, cluster.TemporaryFiles)
 	if err != nil {
 		return err
@@ -109,14 +109,14 @@ func (w *streamWriter) uploadSnapshot(ctx context.Context) error {
 	return nil
 }
 
-func (w *streamWriter) setBase(base snapshotObject) {
+func (w *leaderTermBackupWriter) setBase(base snapshotObject) {
 	w.base = base
 	w.updateStatus(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }
 
 // checkAndPrune checks that this leader's backup is still restorable, looks for
 // other writers to the bucket and deletes this scheduler's expired backups.
-func (w *streamWriter) checkAndPrune(ctx context.Context) error {
+func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneInterval)
 	defer cancel()
 	c, err := loadCatalog(ctx, w.Bucket)

@@ -14,10 +14,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A streamWriter uploads the backups of one leader term. The uploader's goroutine
+// A leaderTermBackupWriter uploads the backups of one leader term. The uploader's goroutine
 // writes the log, and a maintenance goroutine writes snapshots and prunes, so that
 // a large snapshot does not delay the log.
-type streamWriter struct {
+type leaderTermBackupWriter struct {
 	*Uploader
 	id   string
 	term uint64
@@ -45,7 +45,7 @@ var errStreamLost = errors.New("uploaded backup objects were deleted from the bu
 
 // startStream begins this leader term's backup by uploading its manifest. It
 // returns nil unless the node is the leader of an initialized cluster.
-func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
+func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, error) {
 	term := u.node.Raft.Term()
 	if !u.leadsIn(term) {
 		return nil, nil
@@ -65,7 +65,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 	if err := u.holdDivergedStreams(ctx, c.ofLineage(s.lineage), &meta); err != nil {
 		return nil, err
 	}
-	data, err := json.Marshal(s.streamManifest)
+	data, err := json.Marshal(s.leaderTermBackupManifest)
 	if err == nil {
 		err = put(ctx, u.Bucket, s.id+manifestName, bytes.NewReader(data), int64(len(data)))
 	}
@@ -73,7 +73,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 		return nil, err
 	}
 
-	w := &streamWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
+	w := &leaderTermBackupWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
 	if bases := s.baseSnapshots(); len(bases) > 0 {
 		w.setBase(bases[0])
 	}
@@ -87,7 +87,7 @@ func (u *Uploader) startStream(ctx context.Context) (*streamWriter, error) {
 func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBackup {
 	s := &leaderTermBackup{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
-		streamManifest: streamManifest{Version: formatVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
+		leaderTermBackupManifest: leaderTermBackupManifest{Version: formatVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
 	}
 	for _, earlier := range c {
 		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {
@@ -131,7 +131,7 @@ func (u *Uploader) logContains(p logPosition) (bool, error) {
 }
 
 // uploadLog uploads the applied Raft log entries, except those of later terms.
-func (w *streamWriter) uploadLog(ctx context.Context) error {
+func (w *leaderTermBackupWriter) uploadLog(ctx context.Context) error {
 	if w.objectsDeleted.Load() {
 		return errStreamLost
 	}
@@ -155,7 +155,7 @@ func (w *streamWriter) uploadLog(ctx context.Context) error {
 }
 
 // encodeNext encodes the next log entries to upload, if any, into w.pending.
-func (w *streamWriter) encodeNext() error {
+func (w *leaderTermBackupWriter) encodeNext() error {
 	entries, err := w.node.Raft.Entries(w.head.Index, chunkBytes)
 	entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return e.Term > w.term })
 	if len(entries) == 0 {

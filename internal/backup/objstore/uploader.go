@@ -32,7 +32,7 @@ type Uploader struct {
 	abort   context.CancelFunc // nil before Start
 	closing chan struct{}
 	running sync.WaitGroup
-	writer  *streamWriter // nil unless leading; owned by run
+	writer  *leaderTermBackupWriter // nil unless leading; owned by run
 
 	mu     sync.Mutex
 	status uploadStatus

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A DecisionMismatch is a run or tick whose outcome changed when it was replayed.
-type DecisionMismatch struct {
+// An OutcomeMismatch is a run or tick whose outcome changed when it was replayed.
+type OutcomeMismatch struct {
 	Time      time.Time // of the decision
 	Schedule  string    // set for ticks and scheduled runs
 	Tick      time.Time // nominal time; zero for other runs
@@ -23,7 +23,7 @@ type DecisionMismatch struct {
 const tolerance = int64(time.Second)
 
 // Differences compares the recorded and replayed outcomes, in time order.
-func (t *Trace) Differences(replayed *OutcomeCollector) (all []DecisionMismatch) {
+func (t *Trace) Differences(replayed *OutcomeCollector) (all []OutcomeMismatch) {
 	for tick := range t.Recorded.ticks {
 		all = t.diffTick(all, tick, replayed)
 	}
@@ -42,14 +42,14 @@ func (t *Trace) Differences(replayed *OutcomeCollector) (all []DecisionMismatch)
 			all = t.diffRun(all, id, replayed)
 		}
 	}
-	slices.SortFunc(all, func(a, b DecisionMismatch) int { return cmp.Or(a.Time.Compare(b.Time), a.Run.Compare(b.Run)) })
+	slices.SortFunc(all, func(a, b OutcomeMismatch) int { return cmp.Or(a.Time.Compare(b.Time), a.Run.Compare(b.Run)) })
 	return all
 }
 
 // nearEnd reports whether a time is too near the recording's end to compare outcomes.
 func (t *Trace) nearEnd(elapsed int64) bool { return elapsed > t.end-tolerance }
 
-func (t *Trace) diffTick(all []DecisionMismatch, tick tickKey, replayed *OutcomeCollector) []DecisionMismatch {
+func (t *Trace) diffTick(all []OutcomeMismatch, tick tickKey, replayed *OutcomeCollector) []OutcomeMismatch {
 	a, inRecording := t.Recorded.ticks[tick]
 	b, inReplay := replayed.ticks[tick]
 	if inRecording && inReplay && a.Outcome == b.Outcome && a.To == b.To {
@@ -62,7 +62,7 @@ func (t *Trace) diffTick(all []DecisionMismatch, tick tickKey, replayed *Outcome
 	if inRecording != inReplay && t.nearEnd(decided-t.start.wall+t.start.elapsed) {
 		return all
 	}
-	d := DecisionMismatch{Time: time.Unix(0, decided).UTC(), Schedule: tick.schedule, Tick: time.Unix(0, tick.nominal).UTC(), Then: describeTick(a, inRecording), Now: describeTick(b, inReplay)}
+	d := OutcomeMismatch{Time: time.Unix(0, decided).UTC(), Schedule: tick.schedule, Tick: time.Unix(0, tick.nominal).UTC(), Then: describeTick(a, inRecording), Now: describeTick(b, inReplay)}
 	return append(all, d)
 }
 
@@ -79,10 +79,10 @@ func describeTick(t store.Tick, exists bool) string {
 // diffRun appends any difference between a run's recorded and replayed outcomes. It
 // skips a scheduled run that exists on only one side, since comparing the schedule's
 // ticks already reports that.
-func (t *Trace) diffRun(all []DecisionMismatch, id store.RunID, replayed *OutcomeCollector) []DecisionMismatch {
+func (t *Trace) diffRun(all []OutcomeMismatch, id store.RunID, replayed *OutcomeCollector) []OutcomeMismatch {
 	a, b := t.Recorded.runs[id], replayed.runs[id]
 	r := cmp.Or(a, b)
-	d := DecisionMismatch{Time: t.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}
+	d := OutcomeMismatch{Time: t.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}
 	if m := r.run.More; m != nil && m.Schedule != "" {
 		d.Schedule = m.Schedule
 		if m.Nominal != 0 {

@@ -34,7 +34,7 @@ type TracePlayer struct {
 	workers       map[uint64]*simulatedWorker  // by replayed session ID
 	attempts      map[uint64]*simulatedAttempt // by fencing token
 	attemptCounts map[store.RunID]int
-	actions       actionQueue
+	actions       workerCommandQueue
 	added         int                       // actions queued so far
 	resized       map[*simulatedWorker]bool // slot changes not yet reported to the dispatcher
 }
@@ -173,7 +173,7 @@ func (p *TracePlayer) applyEntry(calls []recordedInputEvent) (applied bool, err 
 		commands = append(commands, c)
 	}
 	for len(p.actions) > 0 && p.actions[0].at <= p.now {
-		if c, ok := p.workerCommand(heap.Pop(&p.actions).(*scheduledAction)); ok {
+		if c, ok := p.workerCommand(heap.Pop(&p.actions).(*scheduledWorkerCommand)); ok {
 			commands = append(commands, c)
 		}
 	}
@@ -275,7 +275,7 @@ func (w *simulatedWorker) Assign(grants []dispatch.LeaseGrant) {
 		p.attempts[g.Run.Fence] = a
 		for _, x := range p.nextAttemptActions(g.Run) {
 			p.added++
-			heap.Push(&p.actions, &scheduledAction{a.started + x.after, p.added, g.Run.Fence, x.command})
+			heap.Push(&p.actions, &scheduledWorkerCommand{a.started + x.after, p.added, g.Run.Fence, x.command})
 		}
 	}
 }
@@ -306,7 +306,7 @@ func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedWorkerCommand {
 
 // workerCommand returns a recorded worker command with the replay's fencing token, or false
 // if the attempt's lease has ended.
-func (p *TracePlayer) workerCommand(action *scheduledAction) (c store.Command, ok bool) {
+func (p *TracePlayer) workerCommand(action *scheduledWorkerCommand) (c store.Command, ok bool) {
 	a := p.attempts[action.fence]
 	if a == nil {
 		return c, false
@@ -348,26 +348,26 @@ func (a *simulatedAttempt) setYielded(yielded bool) {
 	w.player.resized[w] = true
 }
 
-// A scheduledAction is a recorded worker command and the time to replay it.
-type scheduledAction struct {
+// A scheduledWorkerCommand is a recorded worker command and the time to replay it.
+type scheduledWorkerCommand struct {
 	at      int64 // ns elapsed
 	number  int   // breaks ties
 	fence   uint64
 	command store.Command
 }
 
-// actionQueue is a min-heap by time.
-type actionQueue []*scheduledAction
+// workerCommandQueue is a min-heap by time.
+type workerCommandQueue []*scheduledWorkerCommand
 
-func (a actionQueue) Len() int { return len(a) }
-func (a actionQueue) Less(i, j int) bool {
+func (a workerCommandQueue) Len() int { return len(a) }
+func (a workerCommandQueue) Less(i, j int) bool {
 	return cmp.Or(cmp.Compare(a[i].at, a[j].at), a[i].number-a[j].number) < 0
 }
-func (a actionQueue) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
+func (a workerCommandQueue) Swap(i, j int) { a[i], a[j] = a[j], a[i] }
 
-func (a *actionQueue) Push(x any) { *a = append(*a, x.(*scheduledAction)) }
+func (a *workerCommandQueue) Push(x any) { *a = append(*a, x.(*scheduledWorkerCommand)) }
 
-func (a *actionQueue) Pop() any {
+func (a *workerCommandQueue) Pop() any {
 	last := (*a)[len(*a)-1]
 	*a = (*a)[:len(*a)-1]
 	return last

@@ -29,7 +29,7 @@ func every(d time.Duration) store.Trigger {
 func schedule(t *testing.T, id string, when store.Trigger, change ...func(sc *store.Schedule)) forecast.Schedule {
 	t.Helper()
 	sc := &store.Schedule{ID: id, Trigger: when, Spec: new(store.Spec)}
-	rule, err := trigger.Compile(&sc.Trigger, trigger.CompileEnv{ID: id})
+	rule, err := trigger.Compile(&sc.Trigger, trigger.CompileDependencies{ID: id})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -91,35 +91,35 @@ func TestLint(t *testing.T) {
 	for _, tc := range []struct {
 		name string
 		all  []forecast.Schedule
-		past forecast.RuntimeStats
+		past forecast.LintRuntimeData
 		want []cron.Rule
 	}{
-		{"valid schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.RuntimeStats{}, nil},
-		{"ten schedules in one minute of the week", simultaneous, forecast.RuntimeStats{}, []cron.Rule{forecast.RuleHotMinute}},
+		{"valid schedule", []forecast.Schedule{schedule(t, "a", at("0 9 * * *"))}, forecast.LintRuntimeData{}, nil},
+		{"ten schedules in one minute of the week", simultaneous, forecast.LintRuntimeData{}, []cron.Rule{forecast.RuleHotMinute}},
 		{
 			"runs that take longer than the gap between ticks",
 			[]forecast.Schedule{schedule(t, "a", every(time.Minute))},
-			forecast.RuntimeStats{Durations: map[string]time.Duration{"a": 90 * time.Second}},
+			forecast.LintRuntimeData{Durations: map[string]time.Duration{"a": 90 * time.Second}},
 			[]cron.Rule{forecast.RuleOverlaps},
 		},
 		{"unpaced catch-up", []forecast.Schedule{
 			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp = store.CatchUpAll }),
-		}, forecast.RuntimeStats{}, []cron.Rule{forecast.RuleStorm}},
+		}, forecast.LintRuntimeData{}, []cron.Rule{forecast.RuleStorm}},
 		{"paced catch-up", []forecast.Schedule{
 			schedule(t, "a", every(time.Minute), func(sc *store.Schedule) { sc.CatchUp, sc.Pace = store.CatchUpAll, int64(time.Second) }),
-		}, forecast.RuntimeStats{}, nil},
+		}, forecast.LintRuntimeData{}, nil},
 		{"a list of times that have all passed", []forecast.Schedule{
 			schedule(t, "a", store.Trigger{Kind: store.TriggerTimes, Times: []int64{now.UnixNano() - 1}}),
-		}, forecast.RuntimeStats{}, []cron.Rule{cron.RuleOver}},
+		}, forecast.LintRuntimeData{}, []cron.Rule{cron.RuleOver}},
 		{"hung run causes skips", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Skips, sc.Live = store.ManySkips, []store.RunID{run} }),
-		}, forecast.RuntimeStats{}, []cron.Rule{forecast.RuleSilenced}},
+		}, forecast.LintRuntimeData{}, []cron.Rule{forecast.RuleSilenced}},
 		{"a trigger that this node cannot evaluate", []forecast.Schedule{
 			{Schedule: &store.Schedule{ID: "a"}, RuleErr: errors.New("no such calendar")},
-		}, forecast.RuntimeStats{}, []cron.Rule{forecast.RuleBlocked}},
+		}, forecast.LintRuntimeData{}, []cron.Rule{forecast.RuleBlocked}},
 		{"no longer declared", []forecast.Schedule{
 			schedule(t, "a", at("0 9 * * *"), func(sc *store.Schedule) { sc.Declared = 1 }),
-		}, forecast.RuntimeStats{Undeclared: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
+		}, forecast.LintRuntimeData{Undeclared: []string{"a"}}, []cron.Rule{forecast.RuleForgotten}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			found, err := forecast.Lint(t.Context(), tc.all, now, tc.past)

@@ -34,15 +34,15 @@ type LintFinding struct {
 	cron.Finding
 }
 
-// RuntimeStats is optional runtime data for [Lint].
-type RuntimeStats struct {
+// LintRuntimeData is optional runtime data for [Lint].
+type LintRuntimeData struct {
 	Durations  map[string]time.Duration // longest recent run, by schedule ID
 	Undeclared []string                 // IDs of schedules that are no longer declared
 }
 
 // Lint reports likely mistakes in the schedules, individually and as a set. It
 // fails only if ctx is done.
-func Lint(ctx context.Context, schedules []Schedule, now time.Time, history RuntimeStats) (findings []LintFinding, err error) {
+func Lint(ctx context.Context, schedules []Schedule, now time.Time, history LintRuntimeData) (findings []LintFinding, err error) {
 	for i := range schedules {
 		sc := &schedules[i]
 		sc.lint(now, history.Durations[sc.ID], lintFindingCollector{sc, &findings})

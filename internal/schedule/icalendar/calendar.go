@@ -11,10 +11,10 @@ import (
 // A timeRange is the half-open range [from, to).
 type timeRange struct{ from, to time.Time }
 
-// A Cache shares expanded iCalendar files between triggers with the same file and
-// zone. The zero value is ready to use, and a nil Cache disables caching. It is
+// An ExpandedCalendarCache shares expanded iCalendar files between triggers with the same file and
+// zone. The zero value is ready to use, and a nil ExpandedCalendarCache disables caching. It is
 // safe for concurrent use.
-type Cache struct {
+type ExpandedCalendarCache struct {
 	mu        sync.Mutex
 	calendars map[cacheKey]*Calendar
 }
@@ -33,7 +33,7 @@ var (
 
 // Load parses a calendar in the form that [Import] produces. Dates and times that have
 // no zone are interpreted in zone. The error is an [*Error].
-func (c *Cache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
+func (c *ExpandedCalendarCache) Load(ics []byte, zone *time.Location) (*Calendar, error) {
 	if c != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()

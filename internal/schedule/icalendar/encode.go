@@ -20,17 +20,17 @@ const (
 // because every schedule stores its own copy: occurrences of the same length share
 // one VEVENT, so each holiday adds only 9 bytes.
 type encoder struct {
-	starts map[encodedOccurrenceFields][]string
+	starts map[eventTextWithoutStart][]string
 	events []string // properties of the events that cannot be merged
 	zones  map[*component]bool
 	size   int // approximate bytes added
 }
 
-// An encodedOccurrenceFields is an event's iCalendar text apart from its start time.
-type encodedOccurrenceFields struct{ params, rest string }
+// An eventTextWithoutStart is an event's iCalendar text apart from its start time.
+type eventTextWithoutStart struct{ params, rest string }
 
 func newEncoder() *encoder {
-	return &encoder{starts: make(map[encodedOccurrenceFields][]string), zones: make(map[*component]bool)}
+	return &encoder{starts: make(map[eventTextWithoutStart][]string), zones: make(map[*component]bool)}
 }
 
 // addOccurrence adds the part of an occurrence that lies in the supported years.
@@ -47,7 +47,7 @@ func (e *encoder) addOccurrence(p eventOccurrence, workday bool) {
 	}
 
 	end, mergeable := encodeEnd(p)
-	shared, start := encodedOccurrenceFields{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
+	shared, start := eventTextWithoutStart{p.start.params(), end + encodeWorkday(workday)}, p.start.text()
 	if mergeable {
 		e.starts[shared] = append(e.starts[shared], start)
 		e.size += len(start)

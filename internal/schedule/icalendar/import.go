@@ -14,7 +14,7 @@ type ImportResult struct {
 	Data []byte
 	// DefinesZones means that Data has a VTIMEZONE, which requires format level 2.
 	DefinesZones bool
-	// Corrected means that [Cache.Load] would misread the original file, for example
+	// Corrected means that [ExpandedCalendarCache.Load] would misread the original file, for example
 	// because it has a canceled event.
 	Corrected bool
 }

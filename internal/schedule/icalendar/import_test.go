@@ -81,7 +81,7 @@ func mustImport(t *testing.T, text string, filter EventFilter) ImportResult {
 
 func ranges(t *testing.T, stored []byte) string {
 	t.Helper()
-	c, err := new(Cache).Load(stored, time.UTC)
+	c, err := new(ExpandedCalendarCache).Load(stored, time.UTC)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,7 +168,7 @@ func TestLoad_PreservesMeaningOfVerbatimFiles(t *testing.T) {
 	if got, want := ranges(t, stored), "03-03+24"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-	if c, _ := new(Cache).Load(stored, time.UTC); !c.NeedsImport {
+	if c, _ := new(ExpandedCalendarCache).Load(stored, time.UTC); !c.NeedsImport {
 		t.Error("NeedsImport = false, want true")
 	}
 }

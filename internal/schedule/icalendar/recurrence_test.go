@@ -98,7 +98,7 @@ func TestICS_BoundsExpansionCost(t *testing.T) {
 		"FREQ=YEARLY;COUNT=20": false, "FREQ=WEEKLY;INTERVAL=52": false, "FREQ=YEARLY;BYMONTH=5;BYDAY=-1MO": false,
 		"FREQ=YEARLY;BYDAY=-1MO": true, "FREQ=YEARLY;COUNT=200": true, "FREQ=DAILY": true, "FREQ=WEEKLY": true, "FREQ=YEARLY;INTERVAL=2;BYDAY=MO": true, "FREQ=DAILY;BYMONTH=1;BYMONTHDAY=1;COUNT=200": true,
 	} {
-		a, err := new(Cache).Load(largestFile(rule), time.UTC)
+		a, err := new(ExpandedCalendarCache).Load(largestFile(rule), time.UTC)
 		if wantErr != (err != nil) {
 			t.Errorf("%s: %v", rule, err)
 		}
@@ -124,7 +124,7 @@ func BenchmarkICSCalendar(b *testing.B) {
 		file := largestFile(rule)
 		b.Run(rule, func(b *testing.B) {
 			for b.Loop() {
-				a, err := (*Cache)(nil).Load(file, time.UTC)
+				a, err := (*ExpandedCalendarCache)(nil).Load(file, time.UTC)
 				if err != nil {
 					b.Fatal(err)
 				}

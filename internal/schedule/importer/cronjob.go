@@ -35,7 +35,7 @@ var bookkeepingFields = []string{
 
 type cronJobConverter struct {
 	*Importer
-	job *Job
+	job *ImportedJob
 }
 
 func (im *Importer) addCronJob(source string, node *yaml.Node) error {
@@ -59,7 +59,7 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 		return fmt.Errorf("concurrencyPolicy must be Allow, Forbid or Replace, got %q", spec.ConcurrencyPolicy)
 	}
 
-	job := &Job{
+	job := &ImportedJob{
 		Cron: cronJobExpression(spec.Schedule), Zone: cmp.Or(spec.TimeZone, im.Zone), Source: source, Paused: spec.Suspend || run.Suspend,
 		Overlap: overlapPolicies[spec.ConcurrencyPolicy], CatchUpAge: formatSeconds(spec.StartingDeadline),
 		Attempts: min(int64(*cmp.Or(run.BackoffLimit, new(defaultBackoffLimit)))+1, math.MaxInt32), Backoff: "10s", MaxBackoff: "6m",

@@ -113,7 +113,7 @@ func (r *crontabReader) addEntry(source, line string) error {
 	}
 
 	command, stdin := splitInput(command)
-	job := &Job{
+	job := &ImportedJob{
 		Cron: crontabExpression(expr), Zone: r.zone, Jitter: r.jitter, Source: source,
 		Overlap: "allow", CatchUp: "none", Attempts: 1, Timeout: "none",
 		program: commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
@@ -129,7 +129,7 @@ func (r *crontabReader) addEntry(source, line string) error {
 }
 
 // checkAssumptions reports the format, time zone and user that had to be guessed.
-func (r *crontabReader) checkAssumptions(name string, jobs []*Job) error {
+func (r *crontabReader) checkAssumptions(name string, jobs []*ImportedJob) error {
 	mayHaveUsers := r.format == Auto && len(jobs) > 0
 	for _, job := range jobs {
 		m := leadingUser.FindStringSubmatch(job.program.args[1])
@@ -141,10 +141,10 @@ func (r *crontabReader) checkAssumptions(name string, jobs []*Job) error {
 	if mayHaveUsers {
 		r.reportf(name, Note, "read as a user crontab; if each command starts with a user name, pass --format %s", SystemCrontab)
 	}
-	if slices.ContainsFunc(jobs, func(j *Job) bool { return j.Zone == "" }) {
+	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.Zone == "" }) {
 		r.reportf(name, Note, "cron uses the machine's time zone, but schedules default to UTC; pass --zone if they differ")
 	}
-	if slices.ContainsFunc(jobs, func(j *Job) bool { return j.program.user == "" }) {
+	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.program.user == "" }) {
 		r.reportf(name, Note, "commands run as the scheduler's user; pass --user if that is root or not the crontab's owner")
 	}
 	return nil

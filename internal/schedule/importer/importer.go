@@ -33,7 +33,7 @@ type Importer struct {
 	Zone string // for jobs that do not specify one
 	User string // owner of user crontabs
 
-	Jobs   []*Job
+	Jobs   []*ImportedJob
 	Issues []ConversionIssue
 
 	ids map[string]bool
@@ -46,8 +46,8 @@ type ConversionIssue struct {
 	Text   string `json:"text"`
 }
 
-// A Job is an entry of the schedule file, with the command that it runs.
-type Job struct {
+// An ImportedJob is an entry of the schedule file, with the command that it runs.
+type ImportedJob struct {
 	ID           string                      `yaml:"id" json:"id"`
 	Cron         string                      `yaml:"cron" json:"cron"`
 	Zone         string                      `yaml:"zone,omitempty" json:"zone,omitempty"`
@@ -109,7 +109,7 @@ func (im *Importer) reportf(source, effect, format string, args ...any) {
 }
 
 // addJob validates a job's trigger, and adds the job under a unique ID.
-func (im *Importer) addJob(job *Job, name string) error {
+func (im *Importer) addJob(job *ImportedJob, name string) error {
 	job.ID = name
 	for n := 2; im.ids[job.ID]; n++ {
 		job.ID = fmt.Sprintf("%s-%d", name, n)

@@ -165,7 +165,7 @@ func TestScheduleFile_PreservesStandardInput(t *testing.T) {
 		if err := im.Add("crontab", "* * * * * cat%"+strings.ReplaceAll(text, "\n", "%"), importer.Crontab); err != nil {
 			t.Fatal(err)
 		}
-		var file struct{ Schedules []importer.Job }
+		var file struct{ Schedules []importer.ImportedJob }
 		data, err := os.ReadFile(filepath.Join(writeOutput(t, im), "schedules.yaml"))
 		if err == nil {
 			err = yaml.Unmarshal(data, &file)

@@ -58,7 +58,7 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 	return format.Source(fmt.Appendf(nil, fileSource, pkg, paths, &options, strings.Join(slices.Sorted(maps.Keys(helpers)), "")))
 }
 
-func programLiteral(job *Job) string {
+func programLiteral(job *ImportedJob) string {
 	p := &job.program
 	hasBraces := strings.Contains(strings.Join(p.args, ""), "{")
 	fields := literalField("Path", p.path) + literalField("Args", p.args) + literalField("LiteralArgs", hasBraces) +

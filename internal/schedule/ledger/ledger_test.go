@@ -39,7 +39,7 @@ func open(t *testing.T, disk ...store.Tick) *ledger.TickReader {
 		ID: "report", Number: 1, Version: 1, Since: 1, CreatedAt: nine(1) - hour, Next: nine(11),
 		Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "0 9 * * *"},
 	}
-	rule, err := trigger.Compile(&sc.Trigger, trigger.CompileEnv{ID: sc.ID})
+	rule, err := trigger.Compile(&sc.Trigger, trigger.CompileDependencies{ID: sc.ID})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func Blackout(from, to time.Time) (x store.Exclusion, err error) {
 // time the cron expression expr fires.
 func Window(expr string, length time.Duration) (store.Exclusion, error) {
 	x := store.Exclusion{Expr: expr, Length: int64(length)}
-	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.CompileEnv{})
+	_, err := triggereval.Compile(&store.Trigger{Kind: store.TriggerTimes, Except: []store.Exclusion{x}}, trigger.CompileDependencies{})
 	return x, err
 }
 

@@ -82,7 +82,7 @@ type declaredSchedulesBuilder struct {
 
 // add adds the schedules in f to the result, or records err if it is not nil. ics
 // loads the iCalendar files that they refer to.
-func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsResolver) {
+func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsFileImportFunc) {
 	if err != nil {
 		b.errs = append(b.errs, err)
 		return
@@ -120,8 +120,8 @@ func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsReso
 	}
 }
 
-// An icsResolver imports an iCalendar file that a schedule refers to.
-type icsResolver func(*schedfile.Exclusion) (ICSFile, error)
+// An icsFileImportFunc imports an iCalendar file that a schedule refers to.
+type icsFileImportFunc func(*schedfile.Exclusion) (ICSFile, error)
 
 type icsImportResult struct {
 	file ICSFile

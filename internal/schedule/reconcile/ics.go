@@ -73,7 +73,7 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 // so that API callers read back what they sent. old is the existing schedule, or nil.
 // If old has the same calendar without the text, the text is omitted, because adding
 // it would count as a trigger change.
-func inlineICSWithSource(old *store.Schedule) icsResolver {
+func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	var stored []store.Exclusion
 	if old != nil {
 		stored = old.Trigger.Except

@@ -23,7 +23,7 @@ import (
 type schedulePatch struct {
 	*schedfile.Schedule
 	old *store.Schedule // nil for a complete definition
-	ics icsResolver
+	ics icsFileImportFunc
 
 	icsFiles []ICSFile // imported so far
 }

@@ -28,7 +28,7 @@ type Plan struct {
 	Wall      int64                  // when the plan was computed, in Unix nanoseconds
 	Schedules []forecast.Schedule    // sorted by ID
 	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread
-	History   forecast.RuntimeStats
+	History   forecast.LintRuntimeData
 }
 
 // Plan computes the schedules that would exist if proposed were applied, without
@@ -175,7 +175,7 @@ func (p *Plan) TriggerErrors() error {
 type proposedSchedule struct {
 	def  *ScheduleDefinition
 	sc   store.Schedule
-	env  trigger.CompileEnv
+	env  trigger.CompileDependencies
 	old  *store.Schedule // the stored schedule, if any
 	errs []error         // validation errors, excluding those of the trigger
 }

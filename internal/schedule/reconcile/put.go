@@ -33,7 +33,7 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 		return r.putCustom(ctx, &put, cmp.Or(d.Timeout, triggereval.Timeout))
 	}
 
-	var env trigger.CompileEnv
+	var env trigger.CompileDependencies
 	var old *store.Schedule
 	var unchanged bool
 	r.node.Replica.View(func(st *store.State) {

@@ -94,7 +94,7 @@ func (r *Reconciler) Ledger(ctx context.Context, id string) (*ledger.TickReader,
 			return withContext(ctx, r.node.Replica.Storage().Ticks(number, from, to, false))
 		},
 	}
-	var env trigger.CompileEnv
+	var env trigger.CompileDependencies
 	read := func(st *store.State) {
 		if reader.Schedule = findWithDeleted(st, id); reader.Schedule != nil {
 			env = r.node.Triggers.Env(st.Calendar, reader.Schedule, r.node.Triggers.Query(ctx))

@@ -156,8 +156,8 @@ func setDefaultZone(t *store.Trigger, id, zone string) {
 
 // validationEnv returns stub dependencies for compiling a trigger just to validate it.
 // Named calendars are empty, and custom triggers never fire.
-func validationEnv(id string) trigger.CompileEnv {
-	return trigger.CompileEnv{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return neverFiringSchedule{}, nil }}
+func validationEnv(id string) trigger.CompileDependencies {
+	return trigger.CompileDependencies{ID: id, SkipICS: true, Calendar: anyCalendar, Custom: func(string, []byte) (cron.Schedule, error) { return neverFiringSchedule{}, nil }}
 }
 
 func anyCalendar(name string) *store.Calendar { return &store.Calendar{Name: name} }

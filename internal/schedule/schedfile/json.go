@@ -138,7 +138,7 @@ func (b *jsonNodeBuilder) nextNode(path string, depth int) *yaml.Node {
 }
 
 // ParseOption parses the value of one run option from well-formed JSON.
-func ParseOption(f runspec.OptionField, data []byte) (any, error) {
+func ParseOption(f runspec.RunOptionField, data []byte) (any, error) {
 	p := &parser{name: f.Name}
 	root, err := p.parseJSON(data, false)
 	if err != nil {

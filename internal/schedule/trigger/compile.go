@@ -16,8 +16,8 @@ import (
 // that this process does not have.
 var ErrUnknown = errors.New("unknown")
 
-// CompileEnv supplies the dependencies for compiling a trigger.
-type CompileEnv struct {
+// CompileDependencies supplies the dependencies for compiling a trigger.
+type CompileDependencies struct {
 	// ID is the schedule's ID, the default seed for H in a cron expression.
 	ID string
 	// Calendar, if set, returns a named calendar or nil.
@@ -52,7 +52,7 @@ type CompiledTrigger struct {
 
 // Compile compiles t and retains a reference to it. Errors include [ErrUnknown] and
 // those of engine/cron.
-func Compile(t *store.Trigger, env CompileEnv) (*CompiledTrigger, error) {
+func Compile(t *store.Trigger, env CompileDependencies) (*CompiledTrigger, error) {
 	ct := &CompiledTrigger{def: t, loc: time.UTC}
 
 	var err error

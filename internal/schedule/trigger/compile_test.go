@@ -20,7 +20,7 @@ func cronTrigger(expr, zone string, except ...store.Exclusion) *store.Trigger {
 	return &store.Trigger{Kind: store.TriggerCron, Expr: expr, Zone: zone, Dialect: standard, Except: except}
 }
 
-func compile(t *testing.T, data *store.Trigger, env trigger.CompileEnv) *trigger.CompiledTrigger {
+func compile(t *testing.T, data *store.Trigger, env trigger.CompileDependencies) *trigger.CompiledTrigger {
 	t.Helper()
 	r, err := trigger.Compile(data, env)
 	if err != nil {
@@ -177,7 +177,7 @@ func TestRule_Exclusions(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := compile(t, c.trigger, trigger.CompileEnv{})
+			r := compile(t, c.trigger, trigger.CompileDependencies{})
 			if got := ticks(t, r, c.after, strings.Count(c.want, ",")+1); got != c.want {
 				t.Errorf("got %s, want %s", got, c.want)
 			}
@@ -187,11 +187,11 @@ func TestRule_Exclusions(t *testing.T) {
 
 func TestRule_NamedCalendar(t *testing.T) {
 	data := cronTrigger("0 0 * * *", "", store.Exclusion{Calendar: "c"})
-	if _, err := trigger.Compile(data, trigger.CompileEnv{}); !errors.Is(err, trigger.ErrUnknown) {
+	if _, err := trigger.Compile(data, trigger.CompileDependencies{}); !errors.Is(err, trigger.ErrUnknown) {
 		t.Errorf("without the calendar: %v, want ErrUnknown", err)
 	}
 	cal := &store.Calendar{Name: "c", Except: []store.Exclusion{{Days: []int32{day("2024-05-02")}}, {ICS: vevent("DTSTART;VALUE=DATE:20240503")}}}
-	env := trigger.CompileEnv{Cache: new(trigger.CalendarCache), Calendar: func(string) *store.Calendar { return cal }}
+	env := trigger.CompileDependencies{Cache: new(trigger.CalendarCache), Calendar: func(string) *store.Calendar { return cal }}
 	for range 2 { // the second iteration hits the cache
 		if got, want := ticks(t, compile(t, data, env), "2024-05-01 12:00", 1), "05-04 00:00"; got != want {
 			t.Errorf("got %s, want %s", got, want)
@@ -215,7 +215,7 @@ func TestCompile_RejectsInvalidTriggers(t *testing.T) {
 		"unknown zone":               {ICS: vevent("DTSTART;TZID=Atlantis/Town:20240102T000000", "DURATION:PT1S")},
 		"too large":                  {ICS: append(vevent("DTSTART;VALUE=DATE:20240102"), make([]byte, icalendar.MaxStored)...)},
 	} {
-		if _, err := trigger.Compile(cronTrigger("0 0 * * *", "", x), trigger.CompileEnv{}); err == nil {
+		if _, err := trigger.Compile(cronTrigger("0 0 * * *", "", x), trigger.CompileDependencies{}); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
@@ -224,7 +224,7 @@ func TestCompile_RejectsInvalidTriggers(t *testing.T) {
 		"unregistered custom trigger": {Kind: store.TriggerCustom, Name: "x"},
 		"unknown kind":                {Kind: 99},
 	} {
-		if _, err := trigger.Compile(data, trigger.CompileEnv{}); err == nil {
+		if _, err := trigger.Compile(data, trigger.CompileDependencies{}); err == nil {
 			t.Errorf("%s: accepted", name)
 		}
 	}
@@ -242,7 +242,7 @@ func TestLast_AgreesWithNext(t *testing.T) {
 		"until":                   {Kind: store.TriggerEvery, Every: int64(11 * time.Minute), Until: start + int64(5*time.Hour)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := compile(t, data, trigger.CompileEnv{Custom: custom})
+			r := compile(t, data, trigger.CompileDependencies{Custom: custom})
 			firstTick := r.Next(start)
 			last := firstTick
 			for at := firstTick; at < firstTick+int64(60*time.Hour); at += int64(7*time.Minute) + 1 {
@@ -260,7 +260,7 @@ func TestLast_AgreesWithNext(t *testing.T) {
 func TestLast_CostIsIndependentOfTickCount(t *testing.T) {
 	calls := 0
 	custom := func(string, []byte) (cron.Schedule, error) { return countingTrigger{&calls}, nil }
-	r := compile(t, &store.Trigger{Kind: store.TriggerCustom, Name: "x"}, trigger.CompileEnv{Custom: custom})
+	r := compile(t, &store.Trigger{Kind: store.TriggerCustom, Name: "x"}, trigger.CompileDependencies{Custom: custom})
 	from := instant("2024-01-01 00:00")
 	at := from + int64(50*365*24*time.Hour)
 	if got := r.Last(r.Next(from), at); got != at {
@@ -283,7 +283,7 @@ func TestNext_DoesNotOverflow(t *testing.T) {
 	for _, data := range []*store.Trigger{
 		cronTrigger("* * * * *", ""), {Kind: store.TriggerEvery, Every: 1 << 40}, {Kind: store.TriggerTimes, Times: []int64{1}},
 	} {
-		r := compile(t, data, trigger.CompileEnv{})
+		r := compile(t, data, trigger.CompileDependencies{})
 		for _, at := range []int64{math.MaxInt64, math.MaxInt64 - 1} {
 			if got := r.Next(at); got != 0 {
 				t.Errorf("kind %d: Next(%d) = %d", data.Kind, at, got)
@@ -296,7 +296,7 @@ func FuzzCompile_ICS(f *testing.F) {
 	f.Add(vevent("DTSTART;VALUE=DATE:20240704"))
 	f.Add(vevent("DTSTART:20240506T080000Z", "DURATION:PT2H", "RRULE:FREQ=WEEKLY;BYDAY=MO,TU", "EXDATE:20240514T080000Z"))
 	f.Fuzz(func(t *testing.T, file []byte) {
-		r, err := trigger.Compile(cronTrigger("0 12 * * *", "Europe/Paris", store.Exclusion{ICS: append([]byte(nil), file...)}), trigger.CompileEnv{})
+		r, err := trigger.Compile(cronTrigger("0 12 * * *", "Europe/Paris", store.Exclusion{ICS: append([]byte(nil), file...)}), trigger.CompileDependencies{})
 		if err != nil {
 			return
 		}

@@ -20,7 +20,7 @@ type timeSet interface {
 }
 
 // A CalendarCache shares parsed iCalendar files between triggers.
-type CalendarCache = icalendar.Cache
+type CalendarCache = icalendar.ExpandedCalendarCache
 
 // ExcludedICS returns the iCalendar files whose events the trigger excludes.
 func (ct *CompiledTrigger) ExcludedICS() (files []*icalendar.Calendar) {
@@ -43,7 +43,7 @@ func (ct *CompiledTrigger) exclusionEnd(tick int64) (until int64) {
 	return until
 }
 
-func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, env *CompileEnv) error {
+func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, env *CompileDependencies) error {
 	switch {
 	case x.Calendar != "":
 		var c *store.Calendar
@@ -55,7 +55,7 @@ func (ct *CompiledTrigger) appendTimeSets(sets *[]timeSet, x *store.Exclusion, e
 		}
 		// Calendars cannot nest, so omit the lookup function.
 		for i := range c.Except {
-			if err := ct.appendTimeSets(sets, &c.Except[i], &CompileEnv{Cache: env.Cache}); err != nil {
+			if err := ct.appendTimeSets(sets, &c.Except[i], &CompileDependencies{Cache: env.Cache}); err != nil {
 				return fmt.Errorf("calendar %q: %w", x.Calendar, err)
 			}
 		}

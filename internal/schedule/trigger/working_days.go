@@ -15,7 +15,7 @@ var errNoWeekdays = errors.New("working days require a cron expression that rest
 
 // addWorkingDays marks the days in x as extra working days. On those days the cron
 // expression fires regardless of its day-of-week field.
-func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileEnv) (err error) {
+func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileDependencies) (err error) {
 	if ct.cron == nil {
 		return errNoWeekdays
 	}

@@ -20,10 +20,10 @@ const Timeout = 5 * time.Second
 // resultTTL is how long the result of a timed-out call is cached for a retry.
 const resultTTL = time.Minute
 
-// inFlightCalls runs each call to a custom trigger in a goroutine, which is
+// inFlightTriggerCalls runs each call to a custom trigger in a goroutine, which is
 // abandoned if it hangs. Each schedule has at most one call in flight for the
 // dispatcher and one for previews; further calls wait.
-type inFlightCalls struct {
+type inFlightTriggerCalls struct {
 	mu      sync.Mutex // guards running
 	running map[triggerCallKey]*triggerCall
 }
@@ -34,11 +34,11 @@ type triggerCallKey struct {
 }
 
 type triggerCall struct {
-	query   *dispatch.TriggerQuery // nil for a preview
+	query   *dispatch.TriggerEvalRequest // nil for a preview
 	started time.Time
-	waiters int           // callers awaiting the result; guarded by inFlightCalls.mu
+	waiters int           // callers awaiting the result; guarded by inFlightTriggerCalls.mu
 	done    chan struct{} // closed once the fields below are set
-	result  dispatch.TriggerQueryResult
+	result  dispatch.TriggerEvalResult
 	err     error
 }
 
@@ -57,7 +57,7 @@ func (c *triggerCall) finished() bool {
 //
 // It gives up with [dispatch.ErrSlow] when the caller has waited for timeout, when
 // the call itself has run for [Timeout], or when the done channel is closed.
-func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (dispatch.TriggerQueryResult, error) {
+func (c *inFlightTriggerCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (dispatch.TriggerEvalResult, error) {
 	for deadline := time.Now().Add(timeout); ; {
 		call, matches := c.joinOrStart(key, q, f)
 		finished := call.wait(done, time.Until(deadline))
@@ -71,7 +71,7 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key trig
 		c.mu.Unlock()
 		switch {
 		case !finished:
-			return dispatch.TriggerQueryResult{}, dispatch.ErrSlow
+			return dispatch.TriggerEvalResult{}, dispatch.ErrSlow
 		case matches:
 			return call.result, call.err
 		}
@@ -81,7 +81,7 @@ func (c *inFlightCalls) do(done <-chan struct{}, timeout time.Duration, key trig
 // joinOrStart returns the running custom trigger call for key, or starts f if there is
 // none. matches reports whether that call's result will answer q. If not, the caller
 // must wait for it to finish and retry.
-func (c *inFlightCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerQuery, f func() (dispatch.TriggerQueryResult, error)) (call *triggerCall, matches bool) {
+func (c *inFlightTriggerCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (call *triggerCall, matches bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	call = c.running[key]
@@ -108,7 +108,7 @@ func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	return c.finished()
 }
 
-func (c *inFlightCalls) run(key triggerCallKey, call *triggerCall, f func() (dispatch.TriggerQueryResult, error)) {
+func (c *inFlightTriggerCalls) run(key triggerCallKey, call *triggerCall, f func() (dispatch.TriggerEvalResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
 			call.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
@@ -123,7 +123,7 @@ func (c *inFlightCalls) run(key triggerCallKey, call *triggerCall, f func() (dis
 	call.result, call.err = f()
 }
 
-func (c *inFlightCalls) remove(key triggerCallKey, call *triggerCall) {
+func (c *inFlightTriggerCalls) remove(key triggerCallKey, call *triggerCall) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running[key] == call {
@@ -132,7 +132,7 @@ func (c *inFlightCalls) remove(key triggerCallKey, call *triggerCall) {
 }
 
 // busy reports whether key has a running call whose result cannot be reused for q.
-func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool {
+func (c *inFlightTriggerCalls) busy(key triggerCallKey, q *dispatch.TriggerEvalRequest) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	call := c.running[key]
@@ -141,7 +141,7 @@ func (c *inFlightCalls) busy(key triggerCallKey, q *dispatch.TriggerQuery) bool 
 
 // canReuseResult reports whether the result of trigger query a is also valid for the
 // later query b. It is not if the schedule changed in between.
-func canReuseResult(a, b *dispatch.TriggerQuery) bool {
+func canReuseResult(a, b *dispatch.TriggerEvalRequest) bool {
 	x, y := a.Schedule, b.Schedule
 	return a.Kind == b.Kind && a.Excluded == b.Excluded && a.Now <= b.Now && x.Number == y.Number && x.Version == y.Version && x.Next == y.Next && x.Pause == y.Pause &&
 		slices.Equal(x.Decided, y.Decided) && slices.Equal(x.Waiting, y.Waiting) &&

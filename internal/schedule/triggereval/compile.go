@@ -11,7 +11,7 @@ import (
 
 // Compile calls [trigger.Compile]. It wraps errors in [store.ErrInvalid], except
 // for [ErrUnavailable] and context errors.
-func Compile(t *store.Trigger, env trigger.CompileEnv) (*trigger.CompiledTrigger, error) {
+func Compile(t *store.Trigger, env trigger.CompileDependencies) (*trigger.CompiledTrigger, error) {
 	r, err := trigger.Compile(t, env)
 	switch {
 	case err == nil:

@@ -3,5 +3,5 @@
 // one schedule's trigger never blocks another's.
 //
 // An [Evaluator] routes the dispatcher's queries to a node that has the function. A
-// [PreviewEvaluator] evaluates local triggers for read-only operations.
+// [TriggerPreviewEvaluator] evaluates local triggers for read-only operations.
 package triggereval

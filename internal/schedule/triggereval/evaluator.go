@@ -20,7 +20,7 @@ type Config struct {
 	Peers     func() []string // the other nodes
 	// CallPeer sends a request to another node's [Evaluator.Handle].
 	CallPeer func(ctx context.Context, node string, req *Request) (*Response, error)
-	OnResult func(*dispatch.TriggerQuery, dispatch.TriggerQueryResult, error)
+	OnResult func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)
 }
 
 // A TriggerFactory builds a custom trigger from its parameters.
@@ -43,7 +43,7 @@ const peerTimeout = 4 * time.Second
 // An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
 type Evaluator struct {
 	cfg   Config
-	calls inFlightCalls
+	calls inFlightTriggerCalls
 	ctx   context.Context //nolint:containedctx // parent of all evaluations; set by Start
 	stop  context.CancelFunc
 	work  sync.WaitGroup // excludes the trigger calls, which may never return
@@ -56,7 +56,7 @@ type Evaluator struct {
 
 // New returns an Evaluator. Until it is started, only [Evaluator.Preview] may be used.
 func New(cfg Config) *Evaluator {
-	return &Evaluator{cfg: cfg, calls: inFlightCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
+	return &Evaluator{cfg: cfg, calls: inFlightTriggerCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
 }
 
 // Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
@@ -75,7 +75,7 @@ func (e *Evaluator) Close() {
 }
 
 type evaluationQueue struct {
-	queries []*dispatch.TriggerQuery
+	queries []*dispatch.TriggerEvalRequest
 	workers int // goroutines serving the queue
 }
 
@@ -84,7 +84,7 @@ type evaluationQueue struct {
 const maxWorkers = 128
 
 // Begin evaluates a custom trigger asynchronously; OnResult receives the result.
-func (e *Evaluator) Begin(q *dispatch.TriggerQuery) {
+func (e *Evaluator) Begin(q *dispatch.TriggerEvalRequest) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.ctx.Err() != nil {
@@ -111,7 +111,7 @@ func (e *Evaluator) serve(queue *evaluationQueue) {
 }
 
 // dequeue pops a trigger query, or returns nil if the calling goroutine should exit.
-func (e *Evaluator) dequeue(queue *evaluationQueue) *dispatch.TriggerQuery {
+func (e *Evaluator) dequeue(queue *evaluationQueue) *dispatch.TriggerEvalRequest {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(queue.queries) == 0 || e.ctx.Err() != nil {
@@ -126,7 +126,7 @@ func (e *Evaluator) dequeue(queue *evaluationQueue) *dispatch.TriggerQuery {
 
 // First returns the first tick of a new schedule. It fails with [ErrUnavailable],
 // [ErrMissing], the context's error or the trigger's own error.
-func (e *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout time.Duration) (int64, error) {
+func (e *Evaluator) First(ctx context.Context, q *dispatch.TriggerEvalRequest, timeout time.Duration) (int64, error) {
 	timeoutCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
@@ -145,9 +145,9 @@ func (e *Evaluator) First(ctx context.Context, q *dispatch.TriggerQuery, timeout
 // evaluate calls a custom trigger to answer q. It uses this node if the trigger is
 // registered here, and otherwise a peer. If this node is still busy with an earlier
 // query for the schedule, it tries the peers too and takes the first success.
-func (e *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
+func (e *Evaluator) evaluate(ctx context.Context, q *dispatch.TriggerEvalRequest) (dispatch.TriggerEvalResult, error) {
 	name := q.Schedule.Trigger.Name
-	local := func(ctx context.Context) (dispatch.TriggerQueryResult, error) { return e.evalLocal(ctx, q) }
+	local := func(ctx context.Context) (dispatch.TriggerEvalResult, error) { return e.evalLocal(ctx, q) }
 
 	if e.cfg.Trigger(name) != nil {
 		if !e.calls.busy(triggerCallKey{schedule: q.Schedule.ID}, q) {
@@ -183,9 +183,9 @@ func (e *Evaluator) setHost(name, node string) {
 	}
 }
 
-func (e *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []evalFunc) {
+func (e *Evaluator) peerCalls(q *dispatch.TriggerEvalRequest, name string) (list []evalFunc) {
 	for _, id := range e.cfg.Peers() {
-		list = append(list, func(ctx context.Context) (dispatch.TriggerQueryResult, error) {
+		list = append(list, func(ctx context.Context) (dispatch.TriggerEvalResult, error) {
 			result, err := e.evalRemote(ctx, q, id)
 			if err == nil {
 				e.setHost(name, id)
@@ -196,8 +196,8 @@ func (e *Evaluator) peerCalls(q *dispatch.TriggerQuery, name string) (list []eva
 	return list
 }
 
-func (e *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, node string) (dispatch.TriggerQueryResult, error) {
-	var zero dispatch.TriggerQueryResult
+func (e *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerEvalRequest, node string) (dispatch.TriggerEvalResult, error) {
+	var zero dispatch.TriggerEvalResult
 	req, err := encodeRequest(q)
 	if err != nil {
 		return zero, err
@@ -212,9 +212,9 @@ func (e *Evaluator) evalRemote(ctx context.Context, q *dispatch.TriggerQuery, no
 	return decodeResponse(resp, node)
 }
 
-func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (dispatch.TriggerQueryResult, error) {
-	return e.calls.do(ctx.Done(), Timeout, triggerCallKey{schedule: q.Schedule.ID}, q, func() (result dispatch.TriggerQueryResult, err error) {
-		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.CompileEnv{ID: q.Schedule.ID, Cache: e.cfg.Calendars, Custom: e.build})
+func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerEvalRequest) (dispatch.TriggerEvalResult, error) {
+	return e.calls.do(ctx.Done(), Timeout, triggerCallKey{schedule: q.Schedule.ID}, q, func() (result dispatch.TriggerEvalResult, err error) {
+		rule, err := trigger.Compile(&q.Schedule.Trigger, trigger.CompileDependencies{ID: q.Schedule.ID, Cache: e.cfg.Calendars, Custom: e.build})
 		if err != nil {
 			return result, err
 		}
@@ -222,14 +222,14 @@ func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerQuery) (di
 	})
 }
 
-type evalFunc func(ctx context.Context) (dispatch.TriggerQueryResult, error)
+type evalFunc func(ctx context.Context) (dispatch.TriggerEvalResult, error)
 
 // firstSuccess runs funcs concurrently and returns the first successful result, or
 // else the highest-ranked error.
-func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerQueryResult, error) {
+func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerEvalResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	type evalResult struct {
-		result dispatch.TriggerQueryResult
+		result dispatch.TriggerEvalResult
 		err    error
 	}
 	results := make(chan evalResult, len(funcs)) // senders never block
@@ -254,20 +254,20 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerQueryR
 			bestErr = r.err
 		}
 	}
-	return dispatch.TriggerQueryResult{}, bestErr
+	return dispatch.TriggerEvalResult{}, bestErr
 }
 
-// An errorPriority selects the most informative error when several nodes fail.
-type errorPriority int
+// An errorReportingRank selects the most informative error when several nodes fail.
+type errorReportingRank int
 
 const (
-	priorityMissing     errorPriority = iota // not registered on the node
-	priorityUnreachable                      // the node did not respond
-	prioritySlow                             // registered, but timed out
-	priorityEvaluated                        // the trigger ran, successfully or not
+	priorityMissing     errorReportingRank = iota // not registered on the node
+	priorityUnreachable                           // the node did not respond
+	prioritySlow                                  // registered, but timed out
+	priorityEvaluated                             // the trigger ran, successfully or not
 )
 
-func priorityOf(err error) errorPriority {
+func priorityOf(err error) errorReportingRank {
 	switch {
 	case errors.Is(err, errUnreachable):
 		return priorityUnreachable

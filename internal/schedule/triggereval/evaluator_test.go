@@ -65,11 +65,11 @@ func (m *fakeTrigger) peak() int {
 // A resultRecorder holds the latest result for each schedule.
 type resultRecorder struct {
 	mu      sync.Mutex // guards the fields below
-	results map[string]dispatch.TriggerQueryResult
+	results map[string]dispatch.TriggerEvalResult
 	errs    map[string]error
 }
 
-func (g *resultRecorder) of(id string) (dispatch.TriggerQueryResult, error) {
+func (g *resultRecorder) of(id string) (dispatch.TriggerEvalResult, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.results[id], g.errs[id]
@@ -84,7 +84,7 @@ func (g *resultRecorder) len() int {
 // newEvaluator registers m as "fake" and routes other triggers to peer.
 func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, node string, req *triggereval.Request) (*triggereval.Response, error)) (*triggereval.Evaluator, *resultRecorder) {
 	t.Helper()
-	got := &resultRecorder{results: make(map[string]dispatch.TriggerQueryResult), errs: make(map[string]error)}
+	got := &resultRecorder{results: make(map[string]dispatch.TriggerEvalResult), errs: make(map[string]error)}
 	a := triggereval.New(triggereval.Config{
 		Trigger: func(name string) triggereval.TriggerFactory {
 			if name != "fake" {
@@ -100,7 +100,7 @@ func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, n
 			return []string{"peer"}
 		},
 		CallPeer: peer,
-		OnResult: func(q *dispatch.TriggerQuery, result dispatch.TriggerQueryResult, err error) {
+		OnResult: func(q *dispatch.TriggerEvalRequest, result dispatch.TriggerEvalResult, err error) {
 			got.mu.Lock()
 			defer got.mu.Unlock()
 			got.results[q.Schedule.ID], got.errs[q.Schedule.ID] = result, err
@@ -112,12 +112,12 @@ func newEvaluator(t *testing.T, m *fakeTrigger, peer func(ctx context.Context, n
 }
 
 // nextTickQuery requests the first tick after noon, excluding the given minutes.
-func nextTickQuery(id, name string, except ...int64) *dispatch.TriggerQuery {
+func nextTickQuery(id, name string, except ...int64) *dispatch.TriggerEvalRequest {
 	sc := &store.Schedule{ID: id, Number: 7, Version: 1, Trigger: store.Trigger{Kind: store.TriggerCustom, Name: name}}
 	for _, at := range except {
 		sc.Trigger.Except = append(sc.Trigger.Except, store.Exclusion{Spans: []store.Span{{From: at * minute, To: at*minute + 1}}})
 	}
-	return &dispatch.TriggerQuery{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
+	return &dispatch.TriggerEvalRequest{Kind: dispatch.QueryNext, Now: 720 * minute, Schedule: sc}
 }
 
 func TestEvaluator_Begin(t *testing.T) {

@@ -10,10 +10,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
-// A PreviewEvaluator evaluates local custom triggers for one read-only operation, such as a
+// A TriggerPreviewEvaluator evaluates local custom triggers for one read-only operation, such as a
 // forecast. Its time limit halves whenever a call times out. It is not safe for
 // concurrent use.
-type PreviewEvaluator struct {
+type TriggerPreviewEvaluator struct {
 	evaluator *Evaluator
 	done      <-chan struct{} // the context's Done
 	ctxErr    func() error    // the context's Err
@@ -21,8 +21,8 @@ type PreviewEvaluator struct {
 }
 
 // Preview returns an evaluator that is valid until ctx is done.
-func (e *Evaluator) Preview(ctx context.Context) *PreviewEvaluator {
-	return &PreviewEvaluator{e, ctx.Done(), ctx.Err, Timeout}
+func (e *Evaluator) Preview(ctx context.Context) *TriggerPreviewEvaluator {
+	return &TriggerPreviewEvaluator{e, ctx.Done(), ctx.Err, Timeout}
 }
 
 const minTimeout = 10 * time.Millisecond
@@ -36,7 +36,7 @@ func ReduceTimeout(timeout time.Duration) time.Duration { return max(timeout/2, 
 // on this node. Other errors come from the context or the factory.
 //
 // If a later call to the trigger fails, [trigger.CompiledTrigger.Err] reports it.
-func (p *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
+func (p *TriggerPreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule, error) {
 	built := make(chan cron.Schedule, 1) // the function may return after the timeout
 	t := &timeLimitedTrigger{preview: p, id: id, name: name}
 	t.call(func() error {
@@ -53,7 +53,7 @@ func (p *PreviewEvaluator) Build(id, name string, params []byte) (cron.Schedule,
 
 // A timeLimitedTrigger adds timeouts and panic recovery to a custom trigger.
 type timeLimitedTrigger struct {
-	preview  *PreviewEvaluator
+	preview  *TriggerPreviewEvaluator
 	id, name string
 	inner    cron.Schedule
 	err      error // first failure
@@ -78,7 +78,7 @@ func (t *timeLimitedTrigger) Err() error { return t.err }
 
 func (t *timeLimitedTrigger) call(f func() error) {
 	p := t.preview
-	_, err := p.evaluator.calls.do(p.done, p.timeout, triggerCallKey{t.id, true}, nil, func() (dispatch.TriggerQueryResult, error) { return dispatch.TriggerQueryResult{}, f() })
+	_, err := p.evaluator.calls.do(p.done, p.timeout, triggerCallKey{t.id, true}, nil, func() (dispatch.TriggerEvalResult, error) { return dispatch.TriggerEvalResult{}, f() })
 	switch {
 	case err == nil:
 	case p.ctxErr() != nil:

@@ -11,15 +11,15 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// A Request is the wire form of a [dispatch.TriggerQuery]. Unknown fields are ignored.
+// A Request is the wire form of a [dispatch.TriggerEvalRequest]. Unknown fields are ignored.
 type Request struct {
-	Kind     dispatch.TriggerQueryKind `json:"kind"`
-	Now      int64                     `json:"now"`
-	Schedule []byte                    `json:"schedule"` // encoded store.Schedule
-	Excluded bool                      `json:"fell,omitempty"`
+	Kind     dispatch.TriggerEvalKind `json:"kind"`
+	Now      int64                    `json:"now"`
+	Schedule []byte                   `json:"schedule"` // encoded store.Schedule
+	Excluded bool                     `json:"fell,omitempty"`
 }
 
-// A Response is the wire form of a [dispatch.TriggerQueryResult] or an error.
+// A Response is the wire form of a [dispatch.TriggerEvalResult] or an error.
 type Response struct {
 	Unknown bool   `json:"unknown,omitempty"` // the node cannot evaluate this query
 	Slow    bool   `json:"slow,omitempty"`
@@ -33,7 +33,7 @@ type Response struct {
 	Rest  bool    `json:"rest,omitempty"`
 }
 
-func encodeRequest(q *dispatch.TriggerQuery) (*Request, error) {
+func encodeRequest(q *dispatch.TriggerEvalRequest) (*Request, error) {
 	sc, err := q.Schedule.MarshalMsg(nil)
 	if err != nil {
 		return nil, fmt.Errorf("encode trigger request: %w", err)
@@ -43,7 +43,7 @@ func encodeRequest(q *dispatch.TriggerQuery) (*Request, error) {
 
 // Handle evaluates a custom trigger on behalf of another node.
 func (e *Evaluator) Handle(req *Request) *Response {
-	q := &dispatch.TriggerQuery{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
+	q := &dispatch.TriggerEvalRequest{Kind: req.Kind, Now: req.Now, Excluded: req.Excluded, Schedule: new(store.Schedule)}
 	if _, err := q.Schedule.UnmarshalMsg(req.Schedule); err != nil || !q.Valid() {
 		return &Response{Unknown: true} // from a newer release
 	}
@@ -75,8 +75,8 @@ func (e *Evaluator) Handle(req *Request) *Response {
 
 // decodeResponse extracts the result or error from a peer's evaluation of a custom
 // trigger. r is nil if the peer's release is too old to support the request.
-func decodeResponse(r *Response, node string) (dispatch.TriggerQueryResult, error) {
-	var zero dispatch.TriggerQueryResult
+func decodeResponse(r *Response, node string) (dispatch.TriggerEvalResult, error) {
+	var zero dispatch.TriggerEvalResult
 	switch {
 	case r == nil || r.Unknown:
 		return zero, fmt.Errorf("node %q: %w", node, ErrMissing)
@@ -87,7 +87,7 @@ func decodeResponse(r *Response, node string) (dispatch.TriggerQueryResult, erro
 	case r.Err != "":
 		return zero, fmt.Errorf("node %q: %s", node, r.Err)
 	}
-	result := dispatch.TriggerQueryResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
+	result := dispatch.TriggerEvalResult{Next: r.Next, Ticks: r.Ticks, Rest: r.Rest}
 	if r.Tick != nil {
 		result.Tick = new(store.TickCommand)
 		if _, err := result.Tick.UnmarshalMsg(r.Tick); err != nil {

@@ -48,7 +48,7 @@ func validHistory() *crashtest.History {
 	}
 	at := func(d time.Duration) int64 { return noon.Add(d).UnixNano() }
 	return &crashtest.History{
-		Acks: []crashtest.AckedCall{
+		Acks: []crashtest.SuccessfulAPICall{
 			{Op: crashtest.OpStarted},
 			{Op: crashtest.OpEnqueue, Run: runA, Work: plain, CalledAt: at(0), Delay: time.Second, Key: "k", Queue: "narrow"},
 		},
@@ -101,7 +101,7 @@ func TestCheck_ReportsViolations(t *testing.T) {
 			change(h, runB, func(r *scheduler.Run) { r.State = scheduler.Running })
 		}},
 		{"lost cancellation", "its cancellation was acknowledged", func(h *crashtest.History) {
-			h.Acks = append(h.Acks, crashtest.AckedCall{Op: crashtest.OpCancel, Run: runA})
+			h.Acks = append(h.Acks, crashtest.SuccessfulAPICall{Op: crashtest.OpCancel, Run: runA})
 		}},
 		{"result of another attempt", "accepted fence", func(h *crashtest.History) {
 			change(h, runA, func(r *scheduler.Run) { r.Result = mustJSON(crashtest.RunResult{N: 7, Fence: 1}) })

@@ -130,7 +130,7 @@ func captureImage(t *testing.T, bolt, drained bool) *dirImage {
 	p.kill()
 	h := new(crashtest.History)
 	for _, line := range p.lines {
-		var a crashtest.AckedCall
+		var a crashtest.SuccessfulAPICall
 		if err := json.Unmarshal(line, &a); err != nil {
 			t.Fatal(err)
 		}

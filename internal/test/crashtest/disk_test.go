@@ -64,7 +64,7 @@ func fullDisk(t *testing.T, d *disk) {
 	enqueue := func(ctx context.Context, w crashtest.RunInput, meta string) (scheduler.RunID, error) {
 		f, err := job.Enqueue(ctx, l.s, w, scheduler.Meta("ballast", meta))
 		if err == nil {
-			h.Acks = append(h.Acks, crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: 1, Run: f.ID(), Work: w})
+			h.Acks = append(h.Acks, crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: 1, Run: f.ID(), Work: w})
 		}
 		return f.ID(), err
 	}

@@ -9,17 +9,17 @@ import (
 
 // A History records what was observed of a scheduler across restarts.
 type History struct {
-	Acks    []AckedCall     // in order of receipt
-	Events  []HandlerEvent  // in order of writing
-	Seen    []scheduler.Run // every observation of a finished run
+	Acks    []SuccessfulAPICall // in order of receipt
+	Events  []HandlerEvent      // in order of writing
+	Seen    []scheduler.Run     // every observation of a finished run
 	Runs    map[scheduler.RunID]scheduler.Run
 	Ledgers []TickHistory
 	Limits  map[string]int // by queue
 }
 
-// An AckedCall is a scheduler API call that returned without an error.
-type AckedCall struct {
-	Op       AckedOperation  `json:"op"`
+// A SuccessfulAPICall is a scheduler API call that returned without an error.
+type SuccessfulAPICall struct {
+	Op       APICallKind     `json:"op"`
 	Round    int             `json:"round"`
 	Run      scheduler.RunID `json:"run,omitzero"`
 	Work     RunInput        `json:"work,omitzero"`
@@ -31,16 +31,16 @@ type AckedCall struct {
 	Ended *scheduler.Run `json:"ended,omitempty"` // set for OpEnded
 }
 
-// AckedOperation identifies the scheduler method of an [AckedCall].
-type AckedOperation string
+// APICallKind identifies the scheduler method of a [SuccessfulAPICall].
+type APICallKind string
 
 // Operations.
 const (
-	OpStarted AckedOperation = "started" // the scheduler started
-	OpEnqueue AckedOperation = "enqueue"
-	OpCancel  AckedOperation = "cancel"
-	OpEnded   AckedOperation = "ended" // a run was observed to be finished
-	OpOther   AckedOperation = "other"
+	OpStarted APICallKind = "started" // the scheduler started
+	OpEnqueue APICallKind = "enqueue"
+	OpCancel  APICallKind = "cancel"
+	OpEnded   APICallKind = "ended" // a run was observed to be finished
+	OpOther   APICallKind = "other"
 )
 
 // RunInput is a run's input, which selects the handler's behavior.
@@ -71,27 +71,27 @@ type RunResult struct {
 
 // A HandlerEvent records that a handler started, saved a checkpoint or returned.
 type HandlerEvent struct {
-	Kind       EventKind       `json:"kind"`
-	Run        scheduler.RunID `json:"run,omitzero"`
-	Attempt    int             `json:"attempt"`
-	Fence      uint64          `json:"fence"`
-	Queue      string          `json:"queue,omitempty"`
-	Generation int             `json:"generation"` // identifies the process that wrote it
-	At         int64           `json:"at"`         // Unix nanoseconds
-	Step       int             `json:"step,omitempty"`
-	Due        int64           `json:"due,omitempty"` // Unix nanoseconds
+	Kind       HandlerEventKind `json:"kind"`
+	Run        scheduler.RunID  `json:"run,omitzero"`
+	Attempt    int              `json:"attempt"`
+	Fence      uint64           `json:"fence"`
+	Queue      string           `json:"queue,omitempty"`
+	Generation int              `json:"generation"` // identifies the process that wrote it
+	At         int64            `json:"at"`         // Unix nanoseconds
+	Step       int              `json:"step,omitempty"`
+	Due        int64            `json:"due,omitempty"` // Unix nanoseconds
 }
 
-// EventKind identifies a handler action.
-type EventKind string
+// HandlerEventKind identifies a handler action.
+type HandlerEventKind string
 
 // Handler actions.
 const (
-	Started EventKind = "began"  // resumed from checkpoint Step
-	Saved   EventKind = "saved"  // saved checkpoint Step
-	Ended   EventKind = "ended"  // about to return a result
-	Failed  EventKind = "failed" // about to return an error
-	NoEvent EventKind = ""
+	Started HandlerEventKind = "began"  // resumed from checkpoint Step
+	Saved   HandlerEventKind = "saved"  // saved checkpoint Step
+	Ended   HandlerEventKind = "ended"  // about to return a result
+	Failed  HandlerEventKind = "failed" // about to return an error
+	NoEvent HandlerEventKind = ""
 )
 
 // A TickHistory holds a schedule's recorded ticks.

@@ -109,7 +109,7 @@ func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History)
 	}
 	p.kill()
 	for _, line := range p.lines {
-		var a crashtest.AckedCall
+		var a crashtest.SuccessfulAPICall
 		if err := json.Unmarshal(line, &a); err != nil {
 			t.Fatalf("round %d: line %q: %v", args.Generation, line, err)
 		}

@@ -195,7 +195,7 @@ func loadRole(c *harness.ParentProcessConn) error {
 	if err := l.s.Start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
-	c.Report(crashtest.AckedCall{Op: crashtest.OpStarted, Round: a.Generation})
+	c.Report(crashtest.SuccessfulAPICall{Op: crashtest.OpStarted, Round: a.Generation})
 	if err := l.reportFinished(context.WithoutCancel(ctx), 300); err != nil {
 		return err
 	}
@@ -224,7 +224,7 @@ func (l *load) reportRun(r *scheduler.Run) {
 	brief := scheduler.Run{
 		ID: r.ID, State: r.State, Fence: r.Fence, Result: r.Result, Error: r.Error, Finished: r.Finished,
 	}
-	l.report(crashtest.AckedCall{Op: crashtest.OpEnded, Round: l.Generation, Run: r.ID, Ended: &brief})
+	l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpEnded, Round: l.Generation, Run: r.ID, Ended: &brief})
 }
 
 // drive makes all kinds of calls concurrently until ctx is done.
@@ -261,7 +261,7 @@ func (l *load) enqueue(ctx context.Context, w crashtest.RunInput, delay time.Dur
 		l.expect(ctx, err)
 		return f.ID(), false
 	}
-	l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, CalledAt: calledAt, Delay: delay, Key: key, Queue: queue})
+	l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: f.ID(), Work: w, CalledAt: calledAt, Delay: delay, Key: key, Queue: queue})
 	return f.ID(), true
 }
 
@@ -310,7 +310,7 @@ func (l *load) enqueueMany(ctx context.Context, rnd *rand.Rand, n int) {
 		return
 	}
 	for i, id := range ids {
-		l.report(crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain}})
+		l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain}})
 	}
 	_ = harness.Sleep(ctx, 20*time.Millisecond)
 }
@@ -338,7 +338,7 @@ func (l *load) enqueueAndCancel(ctx context.Context, rnd *rand.Rand, n int) {
 		l.expect(ctx, err, scheduler.ErrConflict)
 		return
 	}
-	l.report(crashtest.AckedCall{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
+	l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpCancel, Round: l.Generation, Run: id})
 }
 
 func (l *load) pauseAndResume(ctx context.Context, rnd *rand.Rand, _ int) {

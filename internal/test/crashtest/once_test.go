@@ -58,7 +58,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 	t.Parallel()
 	work := t.TempDir()
 	a := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}
-	var journals []*node.PriorAttempts
+	var journals []*node.PreviousProcessAttempts
 	kills := killRounds(t)
 	for range kills {
 		p := spawn(t, "payments", a)
@@ -105,7 +105,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 		}
 		if r.State == scheduler.Failed {
 			failed++
-			if !slices.ContainsFunc(journals, func(p *node.PriorAttempts) bool { return p.Started(r.Fence) }) {
+			if !slices.ContainsFunc(journals, func(p *node.PreviousProcessAttempts) bool { return p.Started(r.Fence) }) {
 				unstarted++
 			}
 		}

@@ -28,10 +28,10 @@ type nodeOptions struct {
 
 // A nodeReport is a message to the parent, with exactly one field set.
 type nodeReport struct {
-	Ack    *crashtest.AckedCall `json:",omitempty"` // an acknowledged call or a finished run
-	Did    string               `json:",omitempty"` // a completed command, or "start"
-	Leader string               `json:",omitempty"` // the observed leader, or "none"
-	Fault  string               `json:",omitempty"` // an unexpected error
+	Ack    *crashtest.SuccessfulAPICall `json:",omitempty"` // an acknowledged call or a finished run
+	Did    string                       `json:",omitempty"` // a completed command, or "start"
+	Leader string                       `json:",omitempty"` // the observed leader, or "none"
+	Fault  string                       `json:",omitempty"` // an unexpected error
 }
 
 // A command is a message from the parent.
@@ -301,7 +301,7 @@ func (n *node) reportError(call string, err error) {
 }
 
 func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, calledAt int64, delay time.Duration) {
-	n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: calledAt, Delay: delay}})
+	n.child.Report(nodeReport{Ack: &crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: calledAt, Delay: delay}})
 }
 
 func (n *node) enqueueOne(ctx context.Context, rnd *rand.Rand, number int) {
@@ -326,7 +326,7 @@ func (n *node) enqueueOne(ctx context.Context, rnd *rand.Rand, number int) {
 	wait, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	if r, err := n.s.Await(wait, f.ID()); err == nil {
-		n.child.Report(nodeReport{Ack: &crashtest.AckedCall{Op: crashtest.OpEnded, Round: n.Generation, Run: r.ID, Ended: &r}})
+		n.child.Report(nodeReport{Ack: &crashtest.SuccessfulAPICall{Op: crashtest.OpEnded, Round: n.Generation, Run: r.ID, Ended: &r}})
 	} else if wait.Err() == nil {
 		n.reportError("await", err)
 	}

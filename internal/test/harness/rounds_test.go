@@ -182,7 +182,7 @@ type testCluster struct {
 	changed   chan struct{}
 	completed map[string]map[string]int // count by node and command
 	leaders   map[string]string         // leader as seen by each node
-	acks      []crashtest.AckedCall
+	acks      []crashtest.SuccessfulAPICall
 	seen      []scheduler.Run
 	errs      map[string][]string // unexpected errors by node
 

@@ -77,7 +77,7 @@ func checkStorage(s *Trace) (b Violations) {
 // the cleanup steps that a canceled handler added after its run finished. No event
 // records such steps, so they are copied from the run stored in st, but only if that
 // run has the step count given in lateSteps.
-func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st StoredHistory) map[store.RunID]*store.Run {
+func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st FinalDiskContents) map[store.RunID]*store.Run {
 	finals = maps.Clone(finals)
 	for id, final := range finals {
 		steps, got := lateSteps[final], st.Runs[id]
@@ -95,7 +95,7 @@ func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]u
 	return finals
 }
 
-func (b *Violations) compare(node string, st StoredHistory, finals map[store.RunID]*store.Run, ticks []store.Tick, dropped map[int64]bool) {
+func (b *Violations) compare(node string, st FinalDiskContents, finals map[store.RunID]*store.Run, ticks []store.Tick, dropped map[int64]bool) {
 	for id, want := range finals {
 		got := st.Runs[id]
 		if want == nil || got == nil && dropped[id.Time().Unix()/3600] {

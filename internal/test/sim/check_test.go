@@ -30,7 +30,7 @@ func newHistoryBuilder(t *testing.T) *historyBuilder {
 		t: t, st: store.NewState(), now: epoch,
 		h: &sim.History{
 			Nodes: []string{"n1"}, Clocks: map[string][]sim.ClockOffsetAndDrift{"n1": {{From: epoch}}},
-			Stores: make(map[string]sim.StoredHistory), Plans: map[string]sim.ExpectedTicks{
+			Stores: make(map[string]sim.FinalDiskContents), Plans: map[string]sim.ExpectedTicks{
 				"s": {Every: time.Second, Wall: true, Steady: true, Window: 100 * time.Millisecond},
 			},
 		},
@@ -161,8 +161,8 @@ func validHistory(t *testing.T) *sim.History {
 }
 
 // stores returns the disk contents after a final flush.
-func (a *historyBuilder) stores() sim.StoredHistory {
-	st := sim.StoredHistory{Index: a.index, Runs: make(map[store.RunID]*store.Run)}
+func (a *historyBuilder) stores() sim.FinalDiskContents {
+	st := sim.FinalDiskContents{Index: a.index, Runs: make(map[store.RunID]*store.Run)}
 	for u := range a.st.UnflushedRuns() {
 		if u.Run != nil && u.Run.State.Final() {
 			st.Runs[u.ID] = u.Run

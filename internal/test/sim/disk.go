@@ -26,8 +26,8 @@ type Disk struct {
 	durable    durableLogState
 	pending    []writeOp // unsynced writes, in order
 	archive    map[uint64]raft.Log
-	wrote      map[entryID]time.Time // start of each entry's first write
-	committed  uint64                // last index known to be committed
+	wrote      map[raftEntryID]time.Time // start of each entry's first write
+	committed  uint64                    // last index known to be committed
 	state      *memstore.Store
 	tornWrites int // crashes during a write
 
@@ -61,15 +61,15 @@ type writeOp struct {
 	at     time.Time // start time
 }
 
-// entryID identifies a log entry across nodes.
-type entryID struct{ index, term uint64 }
+// raftEntryID identifies a log entry across nodes.
+type raftEntryID struct{ index, term uint64 }
 
 // NewDisk returns an empty disk whose syncs take a time in [sync, sync+jitter).
 func NewDisk(seed uint64, sync, jitter time.Duration) *Disk {
 	return &Disk{
 		rng:     rand.New(rand.NewPCG(seed, 0x6469736b)),
 		durable: durableLogState{values: make(map[string][]byte), numbers: make(map[string]uint64)},
-		archive: make(map[uint64]raft.Log), wrote: make(map[entryID]time.Time), state: memstore.New(memstore.Options{}),
+		archive: make(map[uint64]raft.Log), wrote: make(map[raftEntryID]time.Time), state: memstore.New(memstore.Options{}),
 		sync: max(sync, time.Microsecond), jitter: jitter, ended: make(chan struct{}),
 	}
 }
@@ -200,7 +200,7 @@ func (d *Disk) applyLocked(op writeOp) {
 				delete(d.archive, i)
 			}
 			d.archive[l.Index] = l
-			if at := (entryID{l.Index, l.Term}); d.wrote[at].IsZero() {
+			if at := (raftEntryID{l.Index, l.Term}); d.wrote[at].IsZero() {
 				d.wrote[at] = op.at
 			}
 		}
@@ -224,7 +224,7 @@ func (d *Disk) Archive() map[uint64]raft.Log {
 }
 
 // written returns when this disk first started writing a Raft log entry.
-func (d *Disk) written(at entryID) (began time.Time, ok bool) {
+func (d *Disk) written(at raftEntryID) (began time.Time, ok bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	began, ok = d.wrote[at]

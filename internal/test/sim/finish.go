@@ -157,7 +157,7 @@ func (w *simulation) awaitConvergence(ctx context.Context) (index uint64) {
 func (w *simulation) collect(index uint64, stable, end time.Time) *History {
 	h := &History{
 		Calls: w.rec.calls, HandlerEvents: w.rec.handlerEvents, Samples: w.rec.samples, Health: w.rec.health, GateReports: w.rec.gateReports, Plans: plans(), Stable: stable, End: end,
-		Clocks: make(map[string][]ClockOffsetAndDrift), Stores: make(map[string]StoredHistory), Keep: w.o.Keep,
+		Clocks: make(map[string][]ClockOffsetAndDrift), Stores: make(map[string]FinalDiskContents), Keep: w.o.Keep,
 	}
 
 	archives := make(map[string]map[uint64]raft.Log)
@@ -200,7 +200,7 @@ func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log
 
 	e.Index, e.Term = index, first.Term
 	for _, n := range w.nodes { // including wiped nodes
-		if at, ok := n.disk.written(entryID{index, e.Term}); ok && (e.At.IsZero() || at.Before(e.At)) {
+		if at, ok := n.disk.written(raftEntryID{index, e.Term}); ok && (e.At.IsZero() || at.Before(e.At)) {
 			e.At, e.Leader = at, n.id
 		}
 	}
@@ -216,8 +216,8 @@ func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log
 }
 
 // stores reads the finished runs and the schedule ticks stored on the disk.
-func (d *Disk) stores() (StoredHistory, error) {
-	st := StoredHistory{Runs: make(map[store.RunID]*store.Run)}
+func (d *Disk) stores() (FinalDiskContents, error) {
+	st := FinalDiskContents{Runs: make(map[store.RunID]*store.Run)}
 	img, err := d.state.Image()
 	if err != nil {
 		return st, err

@@ -18,7 +18,7 @@ type History struct {
 	GateReports   []BlockedRunReport
 	Clocks        map[string][]ClockOffsetAndDrift // by node
 	Keep          int64                            // Options.Keep
-	Stores        map[string]StoredHistory         // final disk contents by node
+	Stores        map[string]FinalDiskContents     // final disk contents by node
 	Plans         map[string]ExpectedTicks         // schedules whose triggers never change, by ID
 
 	// Stable is when recovery from the last fault ended, and End is when the
@@ -165,8 +165,8 @@ type HealthSample struct {
 	Role  string
 }
 
-// StoredHistory is a node's final disk contents.
-type StoredHistory struct {
+// FinalDiskContents is a node's final disk contents.
+type FinalDiskContents struct {
 	Dropped bool // retention pruned part of it
 	Index   uint64
 	Runs    map[store.RunID]*store.Run // finished runs

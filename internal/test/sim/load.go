@@ -416,24 +416,24 @@ func (c *workloadClient) maybeLinearizable(ctx context.Context) (context.Context
 	return scheduler.Linearizable(ctx), true
 }
 
-// callResult is an API call's error and its index in the recorded history, which is
+// clientCallResult is an API call's error and its index in the recorded history, which is
 // negative if the process died.
-type callResult struct {
+type clientCallResult struct {
 	number int
 	err    error
 }
 
 // do makes an API call and records its outcome, unless the process dies first.
-func (c *workloadClient) do(call ClientCall, do func() error) callResult {
+func (c *workloadClient) do(call ClientCall, do func() error) clientCallResult {
 	l := c.proc
 	call.Node = l.node.id
 	if l.dead.Load() {
-		return callResult{number: -1}
+		return clientCallResult{number: -1}
 	}
 	number := l.sim.rec.begin(call)
 	err := do()
 	if l.dead.Load() {
-		return callResult{-1, err}
+		return clientCallResult{-1, err}
 	}
 	outcome, expected := classify(call.Op, err)
 	if !expected && !(l.leaving.Load() && errors.Is(err, scheduler.ErrParked)) {
@@ -444,7 +444,7 @@ func (c *workloadClient) do(call ClientCall, do func() error) callResult {
 			k.Err = err.Error()
 		}
 	})
-	return callResult{number, err}
+	return clientCallResult{number, err}
 }
 
 // classify maps an error to an outcome and reports whether op may return it.
