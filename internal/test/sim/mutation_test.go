@@ -260,9 +260,7 @@ var mutants = []struct {
 	}},
 	{"signal is delivered before its dependencies finish", "./store TestSignal_IsBufferedUntilNeedsSucceed", []patch{
 		{"store/apply_signal.go", `step != nil && step.Step.node.unmet == 0`, `step != nil`},
-		{"store/apply_step.go", `		if unmet == 0 {
-			h.finalizer.receiveBuffered(r)
-		}`, `		h.finalizer.receiveBuffered(r)`},
+		{"store/apply_step.go", `if unmet == 0 && !step.skipsExecution() {`, `if !step.skipsExecution() {`},
 	}},
 	{"retry repeats successful steps", singleNode, []patch{
 		{"internal/workflow/history.go", `generation == h.generation || !h.repeats(latest)`, `generation == h.generation`},

@@ -361,7 +361,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 		release = make(chan struct{})
 		m.set(func() { <-release })
 		began := time.Now()
-		s = apitest.Start(t, opts...)
+		apitest.Start(t, opts...)
 		if elapsed := time.Since(began); elapsed > time.Second {
 			t.Errorf("Start with active schedules took %v, want at most 1s", elapsed)
 		}
