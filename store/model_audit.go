@@ -99,7 +99,7 @@ const (
 )
 
 // canMergeInto reports whether the audit entry n can be merged into an earlier one.
-// Their targets may differ.
+// It does not compare the resources that the two entries affect.
 func (n *Change) canMergeInto(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&

@@ -45,7 +45,7 @@ const (
 	loadRetryDelay = 5 * time.Second
 )
 
-// reset drops all deliveries. A rebuilt dispatcher delivers every lease again.
+// reset empties the queue. A rebuilt dispatcher sends workers all their leases again.
 func (q *deliveryQueue) reset() {
 	for _, x := range q.pending {
 		if x.barrier != nil {

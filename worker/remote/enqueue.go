@@ -102,8 +102,8 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 }
 
 // commit sends an enqueue command with retries. If a retry finds that a run ID already
-// exists, commit checks whether an earlier try succeeded. Pass true for generated only
-// if the client, not the user, chose all of e's run IDs.
+// exists, commit checks whether an earlier try succeeded. That is certain only if the
+// client chose all of e's run IDs, which the generated argument reports.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)
 	switch {

@@ -222,7 +222,7 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 	case *pb.StepsRequest_Cancel:
 		step, err = log.Step(ctx, runID(ask.Cancel))
 	default:
-		return nil, fmt.Errorf("steps of run %v: unsupported request: %w", run, scheduler.ErrInvalid)
+		return nil, fmt.Errorf("steps of run %v: this node does not support the worker's request; upgrade the node: %w", run, scheduler.ErrInvalid)
 	}
 
 	switch {

@@ -62,8 +62,8 @@ func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshot
 	return needed
 }
 
-// deleteBefore deletes the snapshots and chunks that precede base. Snapshots go
-// first, so that an interruption leaves none without its log.
+// deleteBefore deletes the snapshots and Raft log chunks that precede base. Snapshots
+// go first, so that after an interruption every remaining one still has its log.
 func (s *leaderTermBackup) deleteBefore(ctx context.Context, b Bucket, base snapshotObject) error {
 	if base.Index == 0 {
 		return nil

@@ -149,7 +149,7 @@ func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, e
 		if err != nil && s.errs[kind] == nil {
 			u.node.Logger.Warn("off-site backup failed", keyError, err)
 		} else if err == nil && s.errs[kind] != nil {
-			u.node.Logger.Info("off-site backup recovered")
+			u.node.Logger.Info("off-site backup uploads resumed")
 		}
 		s.errs[kind] = err
 	})
