@@ -7,8 +7,7 @@ import (
 )
 
 // AtLevel reports whether the given data format version is active on this node,
-// which may lag behind the leader. It takes the state's read lock, so hooks must
-// call [store.State.AtLevel] instead.
+// which may lag behind the leader.
 func (n *Node) AtLevel(level uint16) bool {
 	return level <= store.Level1 || n.activeLevel() >= level
 }
@@ -34,10 +33,13 @@ func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) e
 	return nil
 }
 
-func (n *Node) activeLevel() (level uint16) {
-	n.View(func(st *store.State) { level = st.Meta().Level })
-	return level
+// requireCommandLevel is like RequireLevel, for the features that cmd uses.
+func (n *Node) requireCommandLevel(ctx context.Context, cmd store.Command) error {
+	level, feature := cmd.RequiredLevel()
+	return n.RequireLevel(ctx, level, feature)
 }
+
+func (n *Node) activeLevel() uint16 { return uint16(n.replica.level.Load()) }
 
 // awaitBootstrap waits until a new cluster's ID and format level have been applied.
 func (n *Node) awaitBootstrap(ctx context.Context) error {

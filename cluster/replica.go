@@ -25,6 +25,7 @@ type replica struct {
 	onChange func(*store.State) // notifies the flusher; called under mu
 
 	applied atomic.Uint64 // last applied index; written under mu
+	level   atomic.Uint32 // active format level; written under mu
 	leading atomic.Bool   // between OnLead(true) and OnLead(false); written under mu
 
 	watchers atomic.Int64    // waiters on advanced, to skip needless broadcasts
@@ -55,6 +56,7 @@ func (r *replica) publishMetaLocked() {
 	r.metaMu.Lock()
 	defer r.metaMu.Unlock()
 	r.lastMeta = r.state.Meta()
+	r.level.Store(uint32(r.lastMeta.Level))
 }
 
 // voters maps each member's ID to whether it votes. It uses the last applied Raft

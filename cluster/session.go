@@ -56,9 +56,10 @@ func (s *proposalSequencer) lowestUnfinished() uint64 {
 // unless the error also wraps [ErrOutcomeUnknown]. That happens, for example, if
 // ctx is done after the command was batched.
 func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, error) {
-	level, feature := cmd.RequiredLevel()
-	if err := n.RequireLevel(ctx, level, feature); err != nil {
-		return store.Result{}, err
+	if !n.AtLevel(store.FormatLevel) { // the check allocates and scans cmd
+		if err := n.requireCommandLevel(ctx, cmd); err != nil {
+			return store.Result{}, err
+		}
 	}
 	if n.replaying.Load() {
 		return n.replayCommand(cmd)
