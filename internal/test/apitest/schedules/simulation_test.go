@@ -234,13 +234,36 @@ func (sim *simulation) settle() {
 	synctest.Wait()
 }
 
-// wantReasons checks that Explain gives a reason for every pending run.
+// wantReasons checks that Explain gives a reason for every pending run, unless the
+// run is about to start and then does.
 func (sim *simulation) wantReasons() {
-	for _, r := range apitest.Collect(sim.t, sim.s.Runs(sim.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
-		if e, err := sim.s.Explain(sim.t.Context(), r.ID); err != nil || apitest.ClosedGate(e).Reason == "" {
-			sim.t.Errorf("run of %s for %v: Explain = %q, %v; want a closed gate with a reason", r.Schedule, r.Nominal, e.Reason, err)
+	unexplained := sim.unexplainedAttempts()
+	if len(unexplained) == 0 {
+		return
+	}
+
+	// Gates open shortly before a run is due, and random jitter can put it there.
+	time.Sleep(time.Second)
+	synctest.Wait()
+	for attempt, reason := range sim.unexplainedAttempts() {
+		if _, ok := unexplained[attempt]; ok {
+			sim.t.Errorf("%s: Explain = %q; want a closed gate with a reason", attempt, reason)
 		}
 	}
+}
+
+// unexplainedAttempts maps each pending attempt without a closed gate to its explanation.
+func (sim *simulation) unexplainedAttempts() map[string]string {
+	reasons := make(map[string]string)
+	for _, r := range apitest.Collect(sim.t, sim.s.Runs(sim.t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Scheduled, scheduler.Ready}})) {
+		switch e, err := sim.s.Explain(sim.t.Context(), r.ID); {
+		case err != nil:
+			sim.t.Errorf("explain run of %s for %v: %v", r.Schedule, r.Nominal, err)
+		case apitest.ClosedGate(e).Reason == "":
+			reasons[fmt.Sprintf("run of %s for %v after attempt %d", r.Schedule, r.Nominal, r.Attempt)] = e.Reason
+		}
+	}
+	return reasons
 }
 
 // outcomes counts the ticks and tick spans that cover at.
