@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // A runMatcher combines a filter that the scheduler evaluates with conditions that
@@ -102,7 +103,7 @@ func (m *runMatcher) matches(r *scheduler.Run) bool {
 // containsText reports whether r's error, input or result contains the search text
 // after redaction, so that searches cannot be used to guess secrets.
 func (m *runMatcher) containsText(r *scheduler.Run) bool {
-	if text := string(m.text); strings.Contains(r.Error, text) && strings.Contains(maskText(r.Error), text) {
+	if r.Error != "" && m.inError(r.Error) && m.inError(maskText(r.Error)) {
 		return true
 	}
 	if !m.inJSON(r.Input) && !m.inJSON(r.Result) { // fast path that avoids redaction
@@ -110,6 +111,13 @@ func (m *runMatcher) containsText(r *scheduler.Run) bool {
 	}
 	input, result := m.payloads(r)
 	return m.inJSON(input) || m.inJSON(result)
+}
+
+// inError searches a run's error both as stored, which is how the API returns it, and
+// as the console and the command-line tool display it in English.
+func (m *runMatcher) inError(stored string) bool {
+	text := string(m.text)
+	return strings.Contains(stored, text) || strings.Contains(message.Display(stored), text)
 }
 
 func (m *runMatcher) inJSON(data json.RawMessage) bool {

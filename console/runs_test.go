@@ -2,6 +2,7 @@ package console_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/http"
@@ -47,6 +48,27 @@ func TestRuns_PaginationMatchesFullScan(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSearch_MatchesDisplayedErrors(t *testing.T) {
+	fail := scheduler.NewJob[int]("fail", scheduler.TotalTimeout(time.Second))
+	withConsole(t, console.Config{}, func(w *fixture) {
+		if _, err := fail.Enqueue(w.Context(), w.s, 0); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Minute)
+
+		for text, want := range map[string]int{
+			"total timeout exceeded: login failed": 1, // as displayed
+			"all its attempts and steps is over":   1, // as the API returns it
+			"exceeded: login failed: password=h":   0,
+		} {
+			var page console.RunPage
+			if w.mustDo(&page, "GET runs?text="+url.QueryEscape(text), ""); len(page.Runs) != want {
+				t.Errorf("%s: got %d runs, want %d", text, len(page.Runs), want)
+			}
+		}
+	}, scheduler.WithFunc(fail, func(context.Context, int) error { return errors.New("login failed: password=hunter2") }))
 }
 
 // matches is a reference implementation of the filter.
