@@ -27,6 +27,11 @@ import (
 // A debounced enqueue may be merged into an existing run. If its response is lost, the
 // retry returns the newest unfinished run with that debounce key, or else the run that
 // the enqueue was merged into.
+//
+// If the response to an enqueue with [scheduler.WithID] is lost, the client cannot tell
+// whether that call or an earlier one used the ID. Enqueue and EnqueueMany may then
+// return [scheduler.ErrOutcomeUnknown], except for a single debounced call. It is safe
+// to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
 	nodes       *failoverConn
 	ids         node.IDGenerator

@@ -103,7 +103,8 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 
 // commit sends an enqueue command with retries. If a retry finds that a run ID already
 // exists, commit checks whether an earlier try succeeded. That is certain only if the
-// client chose all of e's run IDs, which the generated argument reports.
+// client chose all of e's run IDs, which the generated argument reports. A single
+// debounced call succeeds either way, because a call with its ID has been applied.
 func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) ([]*pb.ExistingRun, error) {
 	existing, uncertain, err := c.send(ctx, e)
 	switch {
@@ -115,8 +116,10 @@ func (c *Client) commit(ctx context.Context, e *store.Enqueue, generated bool) (
 			return nil, scheduler.ErrOutcomeUnknown
 		}
 		uncertain = false // no earlier try took effect
-	case generated && !errors.As(err, new(*scheduler.UniqueError)):
-		// An earlier try took effect. Repeat its merged calls to learn their runs.
+	case (generated || len(e.Runs) == 1) && !errors.As(err, new(*scheduler.UniqueError)):
+		// An earlier try took effect, or an earlier call with the same ID did. Repeat
+		// the calls to learn their runs. A batch with a caller's ID must not be repeated
+		// this way: if it was rejected as a whole, its other calls would now be enqueued.
 		e.SkipDuplicates = true
 		existing, _, err = c.send(ctx, e)
 	}

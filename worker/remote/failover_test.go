@@ -52,6 +52,65 @@ func TestEnqueue_LostResponseKeepsRunID(t *testing.T) {
 	}
 }
 
+// The node commits calls that have IDs, but its response is lost.
+func TestEnqueue_LostResponseWithID(t *testing.T) {
+	debounce := scheduler.Debounce("key", time.Second)
+	for name, tc := range map[string]struct {
+		opts             []scheduler.RunOption
+		calls            int
+		merged, finished bool // the key has a pending run; the run finishes before the retry
+		want             error
+	}{
+		"created":              {opts: []scheduler.RunOption{debounce}, calls: 1},
+		"created and finished": {opts: []scheduler.RunOption{debounce}, calls: 1, finished: true},
+		"merged":               {opts: []scheduler.RunOption{debounce}, calls: 1, merged: true},
+		"merged and finished":  {opts: []scheduler.RunOption{debounce}, calls: 1, merged: true, finished: true},
+		"batch":                {opts: []scheduler.RunOption{debounce}, calls: 2, want: scheduler.ErrOutcomeUnknown},
+		"not debounced":        {calls: 1, want: scheduler.ErrOutcomeUnknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withNode(t, func(t *testing.T, w *fixture) {
+				w.startWorker(w.config("worker"), echoHandler)
+				var lost atomic.Bool
+				w.options = append(w.options, grpc.UnaryInterceptor(func(ctx context.Context, req any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
+					res, err := next(ctx, req)
+					if lost.Swap(true) {
+						return res, err
+					}
+					if tc.finished {
+						time.Sleep(3 * time.Second)
+					}
+					return nil, status.Error(codes.Unavailable, "response lost")
+				}))
+				w.serve("proxy", w.s)
+				time.Sleep(time.Second)
+
+				var calls []scheduler.Call
+				want := scheduler.NewRunID()
+				for id := want; len(calls) < tc.calls; id = scheduler.NewRunID() {
+					calls = append(calls, echo.With("new", append(tc.opts, scheduler.WithID(id))...))
+				}
+				if tc.merged {
+					want = apitest.Enqueue(t, w.s, echo, "old", debounce).ID()
+				}
+				c := w.client("proxy")
+				ids, err := c.EnqueueMany(w.timeout(time.Minute), calls)
+				if !errors.Is(err, tc.want) || ids[0] != want {
+					t.Fatalf("EnqueueMany: got %v, %v; want run %v, %v", ids, err, want, tc.want)
+				}
+
+				time.Sleep(time.Minute)
+				_, err = c.EnqueueMany(w.timeout(time.Minute), calls)
+				apitest.WantErr(t, "repeated call", err, scheduler.ErrConflict)
+				runs := apitest.Collect(t, w.s.Runs(t.Context(), scheduler.RunFilter{}))
+				if len(runs) != 1 || string(runs[0].Result) != `"new"` {
+					t.Errorf("got runs %+v, want one with the new input", runs)
+				}
+			})
+		})
+	}
+}
+
 // The name's first address always belongs to a node that listens but cannot serve.
 func TestClient_FailsOverWithinName(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
