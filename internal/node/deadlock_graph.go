@@ -53,14 +53,28 @@ func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	return reachedLimits(st, run)
 }
 
-// A waitGraph lists the handlers that are waiting for other runs, sorted by run ID.
+// A waitGraph lists the handlers that are waiting for other runs, sorted by
+// [compareAsVictims].
 type waitGraph []*waitGraphNode
 
 type waitGraphNode struct {
 	runWaitEdge
 	needs         []contendedResource // the wait cannot end while any of them is used up
 	holds         []contendedResource // until the wait ends, one element per permit
-	interruptible bool                // a timeout or an enclosing workflow may end the attempt
+	hasTimeout    bool                // the run or an enclosing workflow has one
+	interruptible bool                // an enclosing workflow may end the attempt
+}
+
+// compareAsVictims sorts last the handler whose wait should fail first: one with a
+// timeout, which would otherwise end the wait later, and then the newest.
+func compareAsVictims(a, b *waitGraphNode) int {
+	switch {
+	case a.hasTimeout == b.hasTimeout:
+		return a.Run.Compare(b.Run)
+	case a.hasTimeout:
+		return 1
+	}
+	return -1
 }
 
 // newWaitGraph builds the graph of the waits that are still in progress in st.
@@ -76,7 +90,7 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 	}
 
 	// A remote worker that reconnects may briefly wait on two nodes.
-	slices.SortFunc(g, func(a, b *waitGraphNode) int { return a.Run.Compare(b.Run) })
+	slices.SortFunc(g, compareAsVictims)
 	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
 }
 
@@ -87,8 +101,11 @@ func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 	if !run.NeedsAdmission() {
 		h.holds = append(h.holds, reachedLimits(st, run)...)
 	}
+
+	// A timeout does not rule out a deadlock: the run keeps its permits while it is
+	// retried, and the next attempt would wait again.
 	if timeout, _ := run.Timeout(); timeout > 0 && run.State == store.Running || run.More != nil && run.More.EndBy != 0 {
-		h.interruptible = true
+		h.hasTimeout = true
 	}
 	if run.Step == nil {
 		return
@@ -175,8 +192,8 @@ func (h *waitGraphNode) findBlocker(holders map[contendedResource]waitGraph) (_ 
 	return contendedResource{}, false
 }
 
-// findCycle returns a cycle of deadlocked handlers reachable from h, newest run
-// first. Every handler in holders must itself be blocked.
+// findCycle returns a cycle of deadlocked handlers reachable from h, preferred
+// victim first. Every handler in holders must itself be blocked.
 func findCycle(h *waitGraphNode, holders map[contendedResource]waitGraph) (path []*waitGraphNode) {
 	for !slices.Contains(path, h) {
 		path = append(path, h)
@@ -184,6 +201,6 @@ func findCycle(h *waitGraphNode, holders map[contendedResource]waitGraph) (path 
 		h = holders[blocker][len(holders[blocker])-1]
 	}
 	path = path[slices.Index(path, h):]
-	slices.SortFunc(path, func(a, b *waitGraphNode) int { return b.Run.Compare(a.Run) })
+	slices.SortFunc(path, func(a, b *waitGraphNode) int { return compareAsVictims(b, a) })
 	return path
 }

@@ -83,7 +83,10 @@ func outcomes(t *testing.T, s *scheduler.Scheduler, ids []scheduler.RunID) (list
 
 func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 	one, two := scheduler.Queue{MaxActive: 1}, scheduler.Queue{MaxActive: 2}
-	options := map[string][]scheduler.RunOption{"timeout": {scheduler.Timeout(time.Minute)}, "outsider": {scheduler.InQueue("other")}}
+	options := map[string][]scheduler.RunOption{
+		"timeout": {scheduler.Timeout(time.Minute)}, "long-timeout": {scheduler.Timeout(time.Hour)},
+		"total-timeout": {scheduler.TotalTimeout(time.Minute)}, "outsider": {scheduler.InQueue("other")},
+	}
 	for name, c := range map[string]struct {
 		queue        scheduler.Queue
 		inputs, want string
@@ -97,13 +100,16 @@ func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 		"all holders":               {two, "wait,wait", "ok,deadlock"},
 		"all holders of a key":      {scheduler.Queue{KeyMaxActive: 2}, "wait,wait", "ok,deadlock"},
 		"steps of all holders":      {two, "step wait,step wait", "ok,deadlock"},
+		"one holder with timeout":   {two, "timeout,wait", "deadlock,ok"},
+		"one with a total timeout":  {two, "total-timeout,wait", "deadlock,ok"},
+		"all holders with timeouts": {two, "timeout,timeout", "ok,deadlock"},
+		"timeout and a busy holder": {two, "long-timeout,busy", "ok,ok"},
 		"waiter behind a deadlock":  {two, "wait,wait,outsider", "ok,deadlock,ok"},
 		"free permit":               {two, "wait", "ok"},
 		"another key":               {scheduler.Queue{KeyMaxActive: 1}, "other-key", "ok"},
 		"busy holder":               {two, "busy,wait", "ok,ok"},
 		"holder awaits a busy run":  {two, "other-queue busy,wait", "ok,ok"},
 		"holder has a deadline":     {two, "deadline,wait", "gave up,ok"},
-		"holder times out":          {two, "timeout,wait", "gave up,ok"},
 		"holder's run expires":      {two, "expiring,wait", "gave up,ok"},
 		"holder waits concurrently": {two, "background,wait", "gave up,ok"},
 	} {
