@@ -21,6 +21,7 @@ var (
 	notCommand     = regexp.MustCompile(`^(-|([\d*?][\d*/,-]*|(\d+[hms])+)(\s|$))`)
 	randomItem     = regexp.MustCompile(`^(\d*)~(\d*)$`)
 	fullName       = regexp.MustCompile(`(?i)\b([a-z]{3})[a-z]+`) // of a month or weekday
+	unicodeSpace   = regexp.MustCompile(`[^\P{Zs} ]`)
 )
 
 // systemUsers are common user names, used to recognize a system crontab.
@@ -46,6 +47,9 @@ func (im *Importer) addCrontab(name, text, format string) error {
 		source, line := fmt.Sprintf("%s:%d", name, i+1), strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
+		}
+		if space := unicodeSpace.FindString(line); space != "" {
+			r.reportf(source, Note, "the line has the non-ASCII space %+q, which does not separate fields or arguments", space)
 		}
 		if m := assignmentLine.FindStringSubmatch(line); m != nil {
 			r.assign(source, m[1], unquote(m[2]))

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // Source formats.
@@ -89,6 +90,9 @@ var manifestStart = regexp.MustCompile(`(?m)\A\s*[{\[]|^[ -]*["']?(apiVersion|ki
 func (im *Importer) Add(name, text, format string) (err error) {
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("%s: not a text file", name)
+	}
+	if err := textparse.CheckCodeFence([]byte(text)); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
 	if format == Auto && manifestStart.MatchString(text) {

@@ -124,6 +124,28 @@ func TestImport_DetectsFormat(t *testing.T) {
 	}
 }
 
+func TestImport_ExplainsPastedInput(t *testing.T) {
+	const manifest = "kind: CronJob\nmetadata:\n  name: a\nspec:\n  schedule: '@daily'\n" +
+		"  jobTemplate: {spec: {template: {spec: {containers: [{image: a}]}}}}\n"
+	for name, c := range map[string]struct{ text, want string }{
+		"fenced manifest":         {"```yaml\n" + manifest + "```\n", "Markdown code fence"},
+		"fenced JSON":             {"```json\n{\"kind\": \"CronJob\"}\n```\n", "Markdown code fence"},
+		"fenced crontab":          {"\n```\n@daily dump\n```\n", "Markdown code fence"},
+		"tab":                     {strings.Replace(manifest, "  name", "\tname", 1), "indent with spaces"},
+		"space after a key":       {strings.Replace(manifest, "kind: ", "kind:\u00a0", 1), `line 1 has the non-ASCII space "\u00a0"`},
+		"space as indentation":    {strings.Replace(manifest, "  name", "\u00a0\u00a0name", 1), `line 3 has the non-ASCII space "\u00a0"`},
+		"space in a valid job":    {manifest + "\u00a0\u00a0suspend: true\n", `line 7 has the non-ASCII space "\u00a0"`},
+		"space after time fields": {"@daily\u00a0dump", `non-ASCII space "\u00a0"`},
+		"space in a command":      {"@daily dump\u00a0--all", `non-ASCII space "\u00a0"`},
+	} {
+		im := new(importer.Importer)
+		err := im.Add("stdin", c.text, importer.Auto)
+		if got := fmt.Sprint(err, im.Issues); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
 func TestImport_ReadsJSONEscapes(t *testing.T) {
 	const manifest = `{"kind": "List", "items": [
 		{"kind": "CronJob", "metadata": {"name": "greet"}, "spec": {"schedule": "*\/5 * * * *",

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // unknownFields collects the fields that a manifest type does not name, so that they
@@ -114,12 +116,18 @@ func (im *Importer) addManifests(name, text string) error {
 	for dec := yaml.NewDecoder(strings.NewReader(text)); ; {
 		var doc yaml.Node
 		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
-			return nil
+			break
 		} else if err != nil {
-			return fmt.Errorf("%s: invalid YAML or JSON: %s", name, strings.TrimPrefix(err.Error(), "yaml: "))
+			return fmt.Errorf("%s: invalid YAML or JSON: %s", name, textparse.AddYAMLHints([]byte(text), strings.TrimPrefix(err.Error(), "yaml: ")))
 		}
 		im.addObjects(name, doc.Content)
 	}
+
+	// The file can be valid YAML with such a space, but then lacks the affected field.
+	if hint := textparse.YAMLSpaceHint([]byte(text)); hint != "" {
+		im.reportf(name, Note, "%s, which YAML reads as part of a key or value", hint)
+	}
+	return nil
 }
 
 // requoteForYAML converts a valid JSON string literal to a YAML one. The YAML

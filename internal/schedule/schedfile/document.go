@@ -73,7 +73,6 @@ var (
 	jsonStart    = regexp.MustCompile(`^\s*(\{\s*["/]|/[/*])`)
 	jsonComment  = regexp.MustCompile(`^((-?\d[\d.eE+-]*|true|false|null)\s*/[/*]|/[/*].*\s)`)
 	crontabLine  = regexp.MustCompile(`(?m)^[ \t]*([\d*][\d*/,-]*([ \t]+[\w*/,-]+){4}|@[a-z]+)[ \t]+\S`)
-	unicodeSpace = regexp.MustCompile(`(?m)^[ -]*(?:\w+:)?([^\P{Zs} ])`)
 	unquotedCron = regexp.MustCompile(`(?m)^[^#\n]*\b(?:cron|window):[ \t]+(\*[ \t/,]|@)`)
 )
 
@@ -164,25 +163,17 @@ func (p *parser) yamlSyntaxError(text []byte, err error) error {
 		msg = strings.TrimPrefix(msg, fmt.Sprintf("yaml: line %d: ", at.Line))
 	}
 
-	switch {
-	case bytes.HasPrefix(text, []byte("```")):
-		msg = "the file starts with a Markdown code fence: remove the ``` lines"
+	switch fenced := textparse.CheckCodeFence(text); {
+	case fenced != nil:
+		return &Error{Pos: at, Err: fenced}
 	case strings.Contains(msg, "exceeded max depth"):
 		return &Error{Pos: at, Err: errTooDeep}
 	case strings.Contains(msg, "expected alphabetic or numeric"), strings.Contains(msg, "cannot start any token"):
 		if m := unquotedCron.FindSubmatchIndex(text); m != nil {
 			return p.errorAfter(text[:m[2]], fmt.Errorf("a YAML value cannot start with %c: put the cron expression in quotes", text[m[2]]))
 		}
-		msg += ": indent with spaces, and quote values that start with punctuation"
-	case strings.Contains(msg, "mapping values are not allowed"):
-		msg += ": check the indentation, and quote values that contain a colon"
-	case strings.Contains(msg, "unknown escape character"):
-		msg += ": use single quotes around values that contain a backslash"
 	}
-	if m := unicodeSpace.FindSubmatchIndex(text); m != nil {
-		msg += fmt.Sprintf("; line %d has the non-ASCII space %+q", 1+bytes.Count(text[:m[2]], []byte("\n")), text[m[2]:m[3]])
-	}
-	return &Error{Pos: at, Err: errors.New(msg)}
+	return &Error{Pos: at, Err: errors.New(textparse.AddYAMLHints(text, msg))}
 }
 
 // Nested aliases expand exponentially, so their total size is limited to
