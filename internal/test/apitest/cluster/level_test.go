@@ -2,6 +2,9 @@ package cluster_test
 
 import (
 	"errors"
+	"fmt"
+	"log/slog"
+	"regexp"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,7 +52,8 @@ func TestFormatLevel_RisesAfterLastMemberUpgrades(t *testing.T) {
 		opts := []scheduler.Option{apitest.WithMaxLevel(store.Level1)}
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return opts })
 
-		opts = nil
+		var log apitest.LogBuffer
+		opts = []scheduler.Option{log.Capture(slog.LevelInfo)}
 		for _, id := range []string{"a", "b", "c"} {
 			wantLevel(t, c.Nodes["a"], store.Level1)
 			c.Stop(id)
@@ -58,6 +62,12 @@ func TestFormatLevel_RisesAfterLastMemberUpgrades(t *testing.T) {
 		}
 		for _, s := range c.Nodes {
 			wantLevel(t, s, store.FormatLevel)
+		}
+
+		// The key must not be "level", which slog uses for the severity.
+		want := regexp.MustCompile(fmt.Sprintf(`data format".* format_level=%d\b`, store.FormatLevel))
+		if !want.MatchString(log.String()) {
+			t.Errorf("got log\n%s\nwant a line that matches %s", log.String(), want)
 		}
 	})
 }
