@@ -165,7 +165,7 @@ func (n *benchmarkNode) fill(ctx context.Context) error {
 		return err
 	}
 	random, raw := rand.NewChaCha8([32]byte{}), make([]byte, n.Size/2)
-	batch := make([]string, min(1000, 2<<20/n.Size))
+	batch := make([]string, max(1, min(1000, 2<<20/n.Size)))
 	for done := 0; done < n.Runs; done += len(batch) {
 		batch = batch[:min(len(batch), n.Runs-done)]
 		for i := range batch {
