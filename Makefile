@@ -78,7 +78,7 @@ RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledg
 
 # These long scenarios take minutes under the race detector, so CI runs them only
 # without it. RACE_SKIP= includes them.
-RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges)|Findings_Detect.*|Propose_SimulatesNewestTicks|Reject_SuppressesRepeatProposal|Failures_Correlate.*|Evaluation)$$
+RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges|Reschedule)|Findings_Detect.*|Propose_SimulatesNewestTicks|Reject_SuppressesRepeatProposal|Failures_Correlate.*|Evaluation)$$
 
 .PHONY: race
 race: ## run the tests under the race detector

@@ -24,6 +24,7 @@ func Checkers() []InvariantChecker {
 		{"sessions", checkSessions},
 		{"unique keys", checkUniques},
 		{"debounce", checkDebounce},
+		{"reschedules", checkReschedules},
 		{"queues", checkQueues},
 		{"prefetch limit", checkPrefetchLimit},
 		{"order", checkOrder},

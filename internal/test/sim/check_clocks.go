@@ -14,14 +14,14 @@ const clockTolerance = time.Second
 // because such a node has no other way to measure its downtime.
 func checkTrueTime(s *Trace) (b Violations) {
 	asked := make(map[store.RunID]time.Time)
-	retried := make(map[store.RunID]bool)
+	newDueTime := make(map[store.RunID]bool) // the delay of the enqueue may no longer apply
 	for i := range s.Calls {
 		c := &s.Calls[i]
 		for _, id := range c.Runs {
 			if c.Op == OpEnqueue && asked[id].IsZero() {
 				asked[id] = c.Begin
 			}
-			retried[id] = retried[id] || c.Op == OpRetry
+			newDueTime[id] = newDueTime[id] || c.Op == OpRetry || c.Change.SetDue
 		}
 	}
 
@@ -49,7 +49,7 @@ func checkTrueTime(s *Trace) (b Violations) {
 	for i := range s.HandlerEvents {
 		f := &s.HandlerEvents[i]
 		from := asked[f.Run]
-		if f.Kind != Began || from.IsZero() || retried[f.Run] || len(s.Nodes) == 1 && wasSkewed(s.Clocks[s.Nodes[0]], from, f.At) {
+		if f.Kind != Began || from.IsZero() || newDueTime[f.Run] || len(s.Nodes) == 1 && wasSkewed(s.Clocks[s.Nodes[0]], from, f.At) {
 			continue
 		}
 		if early := from.Add(delays[f.Run]).Sub(f.At); early > clockTolerance {

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -19,7 +20,10 @@ type BlockedRunReport struct {
 // was reached. The Raft log may confirm this up to maxStartDelay after the report,
 // because Explain also sees the leader's uncommitted decisions.
 func checkGates(s *Trace) (b Violations) {
-	w := &concurrencyUsageModel{set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool), began: make(map[string]int64)}
+	w := &concurrencyUsageModel{
+		set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool),
+		runs: make(map[store.RunID]*store.Run), began: make(map[string]int64),
+	}
 	claims := s.GateReports
 	var open []BlockedRunReport
 	for i := range s.Applied {
@@ -55,8 +59,9 @@ type concurrencyUsageModel struct {
 	set   queueAndTenantSettings
 	busy  map[string]int // running or resuming runs
 	has   map[store.RunID]bool
-	began map[string]int64 // last start, elapsed ns
-	work  int              // total permits in use
+	runs  map[store.RunID]*store.Run // latest records, since a run can change its queue
+	began map[string]int64           // last start, elapsed ns
+	work  int                        // total permits in use
 	term  uint64
 }
 
@@ -73,6 +78,7 @@ func (w *concurrencyUsageModel) follow(e *store.Event, now int64) {
 	if e.Run == nil {
 		return
 	}
+	w.runs[e.Run.ID] = e.Run
 
 	has := e.Run.State == store.Running && e.Run.Place != store.PlaceYielded
 	if has != w.has[e.Run.ID] {
@@ -98,7 +104,7 @@ func (w *concurrencyUsageModel) follow(e *store.Event, now int64) {
 
 // blocks reports whether the model agrees that the limit named in c could block its run.
 func (w *concurrencyUsageModel) blocks(s *Trace, c *BlockedRunReport) bool {
-	r := s.last[c.Run]
+	r := cmp.Or(w.runs[c.Run], s.last[c.Run])
 	if r == nil || r.Spec.Task == store.Locks {
 		return true
 	}

@@ -121,6 +121,10 @@ func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 			if c.Run.ID == id && e.Fence == 0 && e.Kind == store.EventRescheduled {
 				return true
 			}
+		case store.KindReschedule:
+			if c.Reschedule.ID == id && e.Fence == 0 && e.Kind == store.EventRescheduled {
+				return true
+			}
 		case store.KindTick:
 			if replaces(e, c.Tick.Schedule) || retriedByTick(e, c.Tick) {
 				return true

@@ -160,6 +160,15 @@ func step(is runStatus, in linearizabilityInput, out linearizabilityOutput) []an
 		default:
 			return may(is == alive, canceled)
 		}
+	case OpReschedule:
+		switch out.outcome {
+		case Missing:
+			return may(is == absent, is)
+		case Conflict: // running or finished
+			return may(is != absent, is)
+		default:
+			return may(is == alive, is)
+		}
 	case OpRetry:
 		switch out.outcome {
 		case Missing:

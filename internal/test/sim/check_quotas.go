@@ -34,6 +34,9 @@ func checkQuotas(s *Trace) (b Violations) {
 					}
 				}
 				count(e.Run, +1)
+			case e.Previous != nil && waits[e.Run.ID]: // may have changed its queue
+				count(e.Previous, -1)
+				count(e.Run, +1)
 			case e.Run.State == store.Scheduled && !waits[e.Run.ID]:
 				count(e.Run, +1)
 			case e.Run.State != store.Scheduled && waits[e.Run.ID]:

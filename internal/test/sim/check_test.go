@@ -463,7 +463,7 @@ func TestCheck_AllowsTickDecidedEarly(t *testing.T) {
 
 func TestCheckers_DetectViolations(t *testing.T) {
 	caught := make(map[string]bool)
-	plain := append(mutations(), debounceMutations()...)
+	plain := slices.Concat(mutations(), debounceMutations(), rescheduleMutations())
 	for i, m := range append(plain, workflowMutations()...) {
 		t.Run(m.name+" "+m.want, func(t *testing.T) {
 			history := validHistory

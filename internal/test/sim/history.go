@@ -39,13 +39,14 @@ type CommittedEntry struct {
 type ClientCall struct {
 	Node         string
 	Op           ClientCallKind
-	Runs         []store.RunID // chosen by the client or taken from the response
-	Work         RunInput      // OpEnqueue
-	Delay        time.Duration // OpEnqueue
-	Target       string        // the schedule, queue or calendar
-	N            int           // version (OpRollback), tick count (OpBackfill) or value (OpSignal)
-	From         time.Time     // OpBackfill, inclusive
-	To           time.Time     // OpBackfill, exclusive
+	Runs         []store.RunID    // chosen by the client or taken from the response
+	Work         RunInput         // OpEnqueue
+	Delay        time.Duration    // OpEnqueue
+	Target       string           // the schedule, queue or calendar
+	N            int              // version (OpRollback), tick count (OpBackfill) or value (OpSignal)
+	From         time.Time        // OpBackfill, inclusive
+	To           time.Time        // OpBackfill, exclusive
+	Change       store.Reschedule // OpReschedule
 	Begin        time.Time
 	End          time.Time // zero if the call never returned
 	Outcome      CallOutcome

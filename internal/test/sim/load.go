@@ -118,6 +118,10 @@ func (l *nodeProcess) load(ctx context.Context) {
 		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(^l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(l.node.id[1])))}
 		l.clients.Go(func() { c.debounceLoad(ctx) })
 	}
+	if l.sim.o.Reschedule {
+		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(^l.sim.o.Seed, uint64(l.node.starts)<<20|1<<16|uint64(l.node.id[1])))}
+		l.clients.Go(func() { c.rescheduleLoad(ctx) })
+	}
 	for i := range clients + 3 {
 		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
 		l.clients.Go(func() {
@@ -461,7 +465,7 @@ func classify(op ClientCallKind, err error) (a CallOutcome, expected bool) {
 		return Missing, op != OpEnqueue && op != OpRepeat
 	case errors.Is(err, scheduler.ErrConflict):
 		return Conflict, slices.Contains([]ClientCallKind{
-			OpRepeat, OpCancel, OpRetry, OpTrigger, OpRollback, OpBackfill, OpCancelFlow, OpRetryFlow, OpPauseRun, OpResumeRun, OpSignal,
+			OpRepeat, OpCancel, OpRetry, OpTrigger, OpRollback, OpBackfill, OpCancelFlow, OpRetryFlow, OpPauseRun, OpResumeRun, OpSignal, OpReschedule,
 		}, op)
 	case errors.Is(err, scheduler.ErrOverloaded), errors.Is(err, scheduler.ErrStorage), errors.Is(err, scheduler.ErrNoLeader),
 		errors.Is(err, scheduler.ErrClosed), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):

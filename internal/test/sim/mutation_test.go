@@ -79,6 +79,9 @@ var mutants = []struct {
 	{"retried run bypasses the limits on active runs", "./internal/test/apitest/gates TestAdmission_CountsWaitingWorkflowsButNotTheirSteps", []patch{
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
+	{"rescheduled run gets no timer", "TestSim_Reschedule", []patch{
+		{"internal/dispatch/applied.go", `old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due`, `old != nil && old.Spec == r.Spec && (old.Due == r.Due || !old.Debouncing())`},
+	}},
 	{"tenant limit is ignored", singleNode, []patch{
 		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
 		{"internal/dispatch/gates.go", `l.tenant.full(l.tenant.Limit)`, `l.tenant.full(0)`},

@@ -40,6 +40,10 @@ type Options struct {
 	// active runs, weighted rates and per-key circuit breakers.
 	Admission bool
 
+	// Reschedule adds clients that change the due time, priority and queue of pending
+	// runs. It requires Admission.
+	Reschedule bool
+
 	// Overload replaces the workload with tenants that exceed worker capacity. It
 	// requires NoSchedules.
 	Overload bool
@@ -130,6 +134,7 @@ type Report struct {
 	Real       time.Duration // wall time, excluding checks
 
 	Calls, Acks int // client calls, and those acknowledged
+	Reschedules int // Reschedule calls acknowledged
 	Ticks       int // ticks decided
 	Flows       int // workflows finished
 	Entries     int // log entries
@@ -207,6 +212,9 @@ func (w *simulation) report(took time.Duration) Report {
 		r.Calls++
 		if w.rec.calls[i].Outcome == Done {
 			r.Acks++
+			if w.rec.calls[i].Op == OpReschedule {
+				r.Reschedules++
+			}
 		}
 	}
 	for i := range w.rec.handlerEvents {
@@ -233,6 +241,7 @@ func (r *Report) checkCoverage(o Options) (b Violations) {
 	}{
 		{"call was made", r.Calls, !o.Idle},
 		{"call was acknowledged", r.Acks, !o.Idle},
+		{"run was rescheduled", r.Reschedules, o.Reschedule},
 		{"tick was decided", r.Ticks, !o.NoSchedules},
 		{"workflow finished", r.Flows, !o.Idle && !o.Overload},
 		{"run was preempted", r.Preempted, o.Overload},
@@ -270,6 +279,7 @@ type simulation struct {
 	leaders map[uint64]string
 	runs    []scheduler.RunID // recent plain runs
 	flows   []scheduler.RunID // recent workflows
+	movable []scheduler.RunID // recent runs that clients reschedule
 }
 
 // node is a cluster member across restarts. The simulation's main goroutine owns

@@ -134,6 +134,18 @@ func TestSim_Admission(t *testing.T) {
 	}
 }
 
+// Pending runs change their due time, priority and queue while they compete for limits.
+func TestSim_Reschedule(t *testing.T) {
+	skipOutsideCI(t)
+	for _, seed := range seeds(t) {
+		t.Logf("%d reschedules acknowledged", simulate(t, quick(t, rescheduling(seed))).Reschedules)
+	}
+}
+
+func rescheduling(seed uint64) sim.Options {
+	return sim.Options{Seed: seed, Nodes: 3, Pace: time.Second, Admission: true, Reschedule: true, NoSchedules: true}
+}
+
 // Despite faults, every point since archiving began can be opened and matches the
 // state at that time.
 func TestSim_HistoricalViews(t *testing.T) {
@@ -364,6 +376,7 @@ func TestSim_Explore(t *testing.T) {
 			skewAtBoot(seed),
 			tenantOverload(seed),
 			rollingReplacement(seed),
+			rescheduling(seed),
 		}
 		for _, o := range all {
 			if simulate(t, o); t.Failed() {
