@@ -61,7 +61,7 @@ func readEntry(log LogStore, index uint64) (store.Entry, error) {
 // truncation are blocked meanwhile, so fn must not wait for anything but local I/O.
 // It returns the error of ctx, Storage or fn.
 func (n *Node) Image(ctx context.Context, fn func(img *store.Image) error) error {
-	if err := n.flusher.commitLock.lock(ctx); err != nil {
+	if err := n.flusher.commitLock.Lock(ctx); err != nil {
 		return err
 	}
 	defer n.flusher.unlock()

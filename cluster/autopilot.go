@@ -43,10 +43,10 @@ func (a *raftAutopilot) run(ctx context.Context) {
 // reconcile runs one cluster maintenance pass. It checks the disk first because the
 // other steps need to write.
 func (a *raftAutopilot) reconcile(ctx context.Context) error {
-	if err := a.membership.busy.lock(ctx); err != nil {
+	if err := a.membership.busy.Lock(ctx); err != nil {
 		return err
 	}
-	defer a.membership.busy.unlock()
+	defer a.membership.busy.Unlock()
 
 	members := a.inst.members()
 	if err := a.checkDisk(ctx, members); err != nil {

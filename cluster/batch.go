@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -30,7 +31,7 @@ import (
 type commandBatcher struct {
 	node *Node
 
-	wakeup wakeSignal    // there may be something to send
+	wakeup chan struct{} // there may be something to send
 	quit   chan struct{} // closed to stop the senders
 
 	mu           sync.Mutex
@@ -95,7 +96,7 @@ type proposalBatch struct {
 }
 
 func newCommandBatcher(n *Node) *commandBatcher {
-	b := &commandBatcher{node: n, rejectErr: ErrNotLeader, wakeup: newWakeSignal(), quit: make(chan struct{})}
+	b := &commandBatcher{node: n, rejectErr: ErrNotLeader, wakeup: make(chan struct{}, 1), quit: make(chan struct{})}
 	b.pool.New = func() any { return &pendingProposal{done: make(chan proposalResult, 1)} } // buffered so delivery never blocks
 	return b
 }
@@ -248,7 +249,7 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 		return nil, err
 	}
 	if first {
-		b.wakeup.wake()
+		chansync.Notify(b.wakeup)
 	}
 	return p, nil
 }
@@ -296,7 +297,7 @@ func (b *commandBatcher) kick() {
 	b.mu.Unlock()
 
 	if updated {
-		b.wakeup.wake()
+		chansync.Notify(b.wakeup)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -96,7 +97,7 @@ func (b *commandBatcher) lead(r *raft.Raft) {
 	b.raft, b.rejectErr, b.kicked = r, nil, true
 	b.mu.Unlock()
 
-	b.wakeup.wake()
+	chansync.Notify(b.wakeup)
 }
 
 // reject fails queued and future commands with err. In-flight batches continue. If
@@ -123,7 +124,7 @@ func (b *commandBatcher) rejectThrottled(err error) {
 	}
 	b.mu.Unlock()
 
-	b.wakeup.wake()
+	chansync.Notify(b.wakeup)
 	failAll(throttled, err)
 }
 

@@ -132,7 +132,7 @@ func (b *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord
 		case waitReason == "":
 			return initial, nil
 		case n.availability.set(waitReason, waitWarnDelay):
-			n.changes.send()
+			n.changes.Send()
 		}
 
 		if !clock.Sleep(ctx, discoveryInterval) {

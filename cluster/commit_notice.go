@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // followerCommitNotifier notifies followers as soon as an entry commits. Raft alone would
@@ -19,7 +21,7 @@ import (
 type followerCommitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
-	wakeup    wakeSignal                  // committed changed
+	wakeup    chan struct{}               // committed changed
 }
 
 type logPosition struct{ index, term uint64 }
@@ -31,7 +33,7 @@ func (c *followerCommitNotifier) notify(pos logPosition) {
 		return
 	}
 	c.committed.Store(&pos)
-	c.wakeup.wake()
+	chansync.Notify(c.wakeup)
 }
 
 func (c *followerCommitNotifier) run(ctx context.Context, inst *raftInstance) {
@@ -70,7 +72,7 @@ func (r *commitIndexSender) send() {
 			r.sendTo(s, pos)
 			r.end(s.ID)
 			if r.committed.Load() != pos {
-				r.wakeup.wake()
+				chansync.Notify(r.wakeup)
 			}
 		})
 	}
@@ -109,7 +111,6 @@ func (r *commitIndexSender) sendTo(s raft.Server, pos *logPosition) {
 		if accepted || err != nil || r.committed.Load() != pos {
 			return
 		}
-		timer := time.NewTimer(noticeRetryDelay)
-		<-timer.C
+		time.Sleep(noticeRetryDelay)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // connSet tracks connections so that they can be closed together, which unblocks
@@ -65,12 +67,12 @@ func (c *connSet) close() {
 // frameWriter serializes the writing of messages to one peer connection.
 type frameWriter struct {
 	conn      net.Conn
-	writeLock chanLock
+	writeLock chansync.Mutex
 	buf       []byte // guarded by writeLock
 }
 
 func newFrameWriter(conn net.Conn) *frameWriter {
-	return &frameWriter{conn: conn, writeLock: newChanLock()}
+	return &frameWriter{conn: conn, writeLock: chansync.NewMutex()}
 }
 
 const (
@@ -84,7 +86,7 @@ const (
 // send writes a message to the peer and closes the connection on error.
 func (f *frameWriter) send(kind frameKind, body msgpMarshaler) error {
 	f.writeLock <- struct{}{}
-	defer f.writeLock.unlock()
+	defer f.writeLock.Unlock()
 
 	f.buf = appendFrame(f.buf[:0], kind, body)
 	_ = f.conn.SetWriteDeadline(time.Now().Add(writeTimeout)) // Write reports any failure

@@ -3,6 +3,7 @@ package cluster
 import (
 	"runtime"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -30,7 +31,7 @@ func (n *Node) LoadPayloads(runs []*store.Run) error {
 
 	// Tell an outdated record from corruption: the current record must match
 	// Storage while no commit or snapshot installation is in progress.
-	if n.flusher.commitLock.lock(n.ctx) != nil {
+	if n.flusher.commitLock.Lock(n.ctx) != nil {
 		return ErrClosed
 	}
 	defer n.flusher.unlock()
@@ -70,11 +71,11 @@ func (f *stateFlusher) exceedsCacheMultiple(bytes, threshold int64) bool {
 func (f *stateFlusher) setDirtyBytes(bytes int64) {
 	before := f.dirtyBytes.Swap(bytes)
 	if f.exceedsCacheMultiple(bytes, flushNowAt) && !f.exceedsCacheMultiple(before, flushNowAt) {
-		f.wakeup.wake()
+		chansync.Notify(f.wakeup)
 	}
 	if bytes < before && f.exceedsCacheMultiple(before, blockIntakeAt) {
-		f.capacityFreed.send()
-		f.node.batcher.wakeup.wake()
+		f.capacityFreed.Send()
+		chansync.Notify(f.node.batcher.wakeup)
 	}
 }
 
@@ -87,7 +88,7 @@ func (f *stateFlusher) setDirtyBytes(bytes int64) {
 func (f *stateFlusher) awaitCapacity() {
 	blocked := func() bool { return f.exceedsCacheMultiple(f.dirtyBytes.Load(), blockApplyAt) && f.fault.Load() == nil }
 	for blocked() {
-		freed := f.capacityFreed.wait()
+		freed := f.capacityFreed.Next()
 		if !blocked() {
 			return
 		}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -37,7 +38,7 @@ const (
 type stateFlusher struct {
 	node *Node
 
-	wakeup   wakeSignal                         // makes run reschedule
+	wakeup   chan struct{}                      // makes run reschedule
 	quit     chan struct{}                      // closed to stop run
 	dirty    atomic.Bool                        // something changed since the last flush began
 	rows     atomic.Int64                       // records not yet flushed
@@ -45,11 +46,11 @@ type stateFlusher struct {
 	fault    atomic.Pointer[StorageError]
 	watchdog writeWatchdog // detects hung commits
 
-	dirtyBytes    atomic.Int64    // payload size of the next flush
-	capacityFreed broadcastSignal // wakes awaitCapacity
-	correcting    atomic.Bool     // a [store.LeapCorrection] is rewriting the live runs
+	dirtyBytes    atomic.Int64       // payload size of the next flush
+	capacityFreed chansync.Broadcast // wakes awaitCapacity
+	correcting    atomic.Bool        // a [store.LeapCorrection] is rewriting the live runs
 
-	commitLock   chanLock // guards the fields below; held across Commit
+	commitLock   chansync.Mutex // guards the fields below; held across Commit
 	pending      *store.Flush
 	loaded       *store.Flush // pending with its evicted payloads, or nil
 	config       []byte       // Raft configuration for pending
@@ -69,7 +70,7 @@ type flushedLogPosition struct {
 }
 
 func newStateFlusher(n *Node) *stateFlusher {
-	f := &stateFlusher{node: n, wakeup: newWakeSignal(), commitLock: newChanLock(), quit: make(chan struct{})}
+	f := &stateFlusher{node: n, wakeup: make(chan struct{}, 1), commitLock: chansync.NewMutex(), quit: make(chan struct{})}
 	f.flushed.Store(&flushedLogPosition{})
 	f.watchdog.limit = flushTimeout
 	f.watchdog.onTimeout = func() { f.recordFailure(errHung) }
@@ -77,14 +78,14 @@ func newStateFlusher(n *Node) *stateFlusher {
 }
 
 func (f *stateFlusher) lock()   { f.commitLock <- struct{}{} }
-func (f *stateFlusher) unlock() { f.commitLock.unlock() }
+func (f *stateFlusher) unlock() { f.commitLock.Unlock() }
 
 // noteChange updates the amount of unflushed data after st has changed, and wakes
 // the flusher if needed.
 func (f *stateFlusher) noteChange(st *store.State) {
 	f.setDirtyBytes(int64(st.DirtyBytes()))
 	if correcting := st.CorrectingLeap(); f.correcting.Swap(correcting) && !correcting {
-		f.node.batcher.wakeup.wake()
+		chansync.Notify(f.node.batcher.wakeup)
 	} else if correcting {
 		f.node.batcher.kick() // each entry corrects one batch of runs
 	}
@@ -93,7 +94,7 @@ func (f *stateFlusher) noteChange(st *store.State) {
 	first := !f.dirty.Swap(true)
 	urgent, lag := f.rowThresholds()
 	if first || before < urgent && rows >= urgent || before < lag && rows >= lag {
-		f.wakeup.wake()
+		chansync.Notify(f.wakeup)
 	}
 }
 
@@ -180,7 +181,7 @@ func (f *stateFlusher) flush() error {
 }
 
 func (f *stateFlusher) flushContext(ctx context.Context) error {
-	if err := f.commitLock.lock(ctx); err != nil {
+	if err := f.commitLock.Lock(ctx); err != nil {
 		return err
 	}
 	done := make(chan error, 1)
@@ -201,16 +202,16 @@ func (f *stateFlusher) flushLocked() error {
 	f.collectLocked()
 	if f.pending != nil {
 		if err := f.commitLocked(); err != nil {
-			f.wakeup.wake()
+			chansync.Notify(f.wakeup)
 			return err
 		}
 	}
 
 	if f.dirty.Load() && f.node.haltState.err() == nil { // changed since pending was taken
-		f.wakeup.wake()
+		chansync.Notify(f.wakeup)
 	}
 	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index)) {
-		f.wakeup.wake()
+		chansync.Notify(f.wakeup)
 	}
 	return nil
 }
@@ -256,7 +257,7 @@ func (f *stateFlusher) commitLocked() error {
 	f.clearFailureLocked()
 	f.flushed.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
 	f.releaseFlushedLocked()
-	f.node.batcher.wakeup.wake() // release throttled calls
+	chansync.Notify(f.node.batcher.wakeup) // release throttled calls
 	return nil
 }
 
@@ -281,7 +282,7 @@ func (f *stateFlusher) recordFailure(err error) {
 		f.node.log.Error("storage failed; rejecting calls until it recovers", keyError, err)
 		f.node.health.recordFailure(fault)
 	}
-	f.capacityFreed.send()
+	f.capacityFreed.Send()
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
 }
 
@@ -347,7 +348,7 @@ func (f *stateFlusher) replace(r io.Reader) error {
 		return n.haltState.halt(fmt.Errorf("load installed snapshot: %w", err))
 	}
 	f.clearFailureLocked() // load discarded any failed flush, so no retry would clear it
-	n.batcher.wakeup.wake()
+	chansync.Notify(n.batcher.wakeup)
 	return nil
 }
 

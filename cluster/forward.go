@@ -3,6 +3,7 @@ package cluster
 import (
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +24,7 @@ func (b *commandBatcher) follow(conn *peerConn) (updated bool) {
 
 	failAll(waiting, ErrNotLeader)
 	if updated {
-		b.wakeup.wake()
+		chansync.Notify(b.wakeup)
 	}
 	return updated
 }

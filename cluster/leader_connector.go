@@ -34,7 +34,7 @@ const leaderlessTimeout = 2 * time.Second
 func (c *leaderConnector) run() {
 	n := c.node
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		if n.stopping() {
 			return
 		}
@@ -95,7 +95,7 @@ func (c *leaderConnector) forwardTo(leaderConn *peerConn) {
 	wg.Go(leaderConn.reportStatus)
 
 	for done := false; !done; {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		switch leader, _ := n.leader(); {
 		case n.stopping() || leader != "" && leader != leaderConn.peer:
 			done = true
@@ -103,7 +103,7 @@ func (c *leaderConnector) forwardTo(leaderConn *peerConn) {
 		case leader == "":
 			n.batcher.follow(nil)
 		case n.batcher.follow(leaderConn):
-			n.changes.send() // wake calls waiting for a leader
+			n.changes.Send() // wake calls waiting for a leader
 		}
 
 		timer := time.NewTimer(leaderlessTimeout)

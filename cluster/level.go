@@ -44,7 +44,7 @@ func (n *Node) activeLevel() uint16 { return uint16(n.replica.level.Load()) }
 // awaitBootstrap waits until a new cluster's ID and format level have been applied.
 func (n *Node) awaitBootstrap(ctx context.Context) error {
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		if err := n.stopErr(); err != nil || n.replica.meta().Cluster != "" {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -20,7 +21,7 @@ import (
 // and a removed node could lose its session while it is still one.
 type membershipManager struct {
 	node *Node
-	busy chanLock // serializes membership changes
+	busy chansync.Mutex // serializes membership changes
 }
 
 const membershipTimeout = 10 * time.Second
@@ -28,10 +29,10 @@ const membershipTimeout = 10 * time.Second
 // admit adds a node as a non-voter, replacing any member with the same ID but a
 // different data directory.
 func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) error {
-	if err := m.busy.lock(ctx); err != nil {
+	if err := m.busy.Lock(ctx); err != nil {
 		return err
 	}
-	defer m.busy.unlock()
+	defer m.busy.Unlock()
 
 	n := m.node
 	inst, meta := n.inst.Load(), n.replica.meta()
@@ -73,10 +74,10 @@ func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) err
 }
 
 func (m *membershipManager) remove(ctx context.Context, id string) error {
-	if err := m.busy.lock(ctx); err != nil {
+	if err := m.busy.Lock(ctx); err != nil {
 		return err
 	}
-	defer m.busy.unlock()
+	defer m.busy.Unlock()
 	return m.removeLocked(ctx, id)
 }
 
@@ -155,7 +156,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 
 	_, known := n.replica.meta().Node(id)
 	for retried := false; ; retried = true {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		err := n.remove(ctx, id)
 		switch {
 		case retried && known && errors.Is(err, ErrNotMember):

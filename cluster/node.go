@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -58,7 +59,7 @@ type Node struct {
 	health       diskHealth
 	haltState    *nodeHaltState
 	availability *unavailableReasonTracker // why the node is unavailable
-	changes      broadcastSignal           // role, leader, fault or halt state changed
+	changes      chansync.Broadcast        // role, leader, fault or halt state changed
 
 	supervisor  *raftSupervisor
 	term        atomic.Uint64 // current or last term as leader
@@ -102,8 +103,8 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 	n.supervisor = newRaftSupervisor(n)
 
 	n.bootstrapper, n.connector = &bootstrapper{node: n}, &leaderConnector{node: n}
-	n.commits = &followerCommitNotifier{node: n, wakeup: newWakeSignal()}
-	n.peerStatuses, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: newChanLock()}
+	n.commits = &followerCommitNotifier{node: n, wakeup: make(chan struct{}, 1)}
+	n.peerStatuses, n.membership = newPeerStatusTracker(), &membershipManager{node: n, busy: chansync.NewMutex()}
 	return n
 }
 
@@ -218,19 +219,17 @@ func (n *Node) completeShutdown() {
 	n.flusher.lock() // an abandoned flush may still be running
 	n.closeErr = errors.Join(flushErr, connErr, n.cfg.Storage.Close())
 	n.flusher.unlock()
-	n.changes.send()
+	n.changes.Send()
 }
 
 // stopping reports whether the node was shut down or halted by a fatal error.
 func (n *Node) stopping() bool { return n.stopErr() != nil }
 
 func (n *Node) stopErr() error {
-	select {
-	case <-n.stop:
+	if chansync.IsClosed(n.stop) {
 		return ErrClosed
-	default:
-		return n.haltState.err()
 	}
+	return n.haltState.err()
 }
 
 // stepDown ends local leadership and rejects calls with err.
@@ -241,7 +240,7 @@ func (n *Node) stepDown(err error) {
 	if wasLeader {
 		n.log.Info("stepped down as leader")
 	}
-	n.changes.send()
+	n.changes.Send()
 }
 
 // storageRejection returns the error for calls during a disk fault. In a cluster it

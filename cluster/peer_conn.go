@@ -47,15 +47,6 @@ func (p *peerConn) fail(err error) {
 	}
 }
 
-func (p *peerConn) isClosed() bool {
-	select {
-	case <-p.closed:
-		return true
-	default:
-		return false
-	}
-}
-
 func (p *peerConn) send(kind frameKind, body msgpMarshaler) error {
 	err := p.out.send(kind, body)
 	if err != nil {

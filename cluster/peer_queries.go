@@ -7,13 +7,15 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // peerQueryConn is an on-demand connection for queries to one peer, closed when
 // idle. It is separate from the one that forwards commands because a query can run
 // slow application code, such as a custom trigger.
 type peerQueryConn struct {
-	dialing chanLock
+	dialing chansync.Mutex
 	peer    *peerConn // guarded by dialing; nil before the first query
 }
 
@@ -56,7 +58,7 @@ func (n *Node) queryNode(ctx context.Context, id string, query []byte) ([]byte, 
 		switch {
 		case err == nil:
 			return reply.Response, nil
-		case retried || !peer.isClosed():
+		case retried || !chansync.IsClosed(peer.closed):
 			return nil, err
 		}
 	}
@@ -66,16 +68,16 @@ func (m *connManager) dialQueries(ctx context.Context, id string) (*peerConn, er
 	m.mu.Lock()
 	q := m.queries[id]
 	if q == nil {
-		q = &peerQueryConn{dialing: newChanLock()}
+		q = &peerQueryConn{dialing: chansync.NewMutex()}
 		m.queries[id] = q
 	}
 	m.mu.Unlock()
 
-	if err := q.dialing.lock(ctx); err != nil {
+	if err := q.dialing.Lock(ctx); err != nil {
 		return nil, err
 	}
-	defer q.dialing.unlock()
-	if q.peer != nil && !q.peer.isClosed() {
+	defer q.dialing.Unlock()
+	if q.peer != nil && !chansync.IsClosed(q.peer.closed) {
 		_ = q.peer.conn.SetReadDeadline(time.Now().Add(readTimeout)) // give the reply the full timeout
 		return q.peer, nil
 	}

@@ -55,7 +55,7 @@ func (n *Node) Ask(ctx context.Context, query []byte) (response []byte, err erro
 // retryOnLeader retries a read-only request on ErrNotLeader until ctx is done.
 func (n *Node) retryOnLeader(ctx context.Context, request func() error) error {
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		if err := n.stopErr(); err != nil {
 			return err
 		}
@@ -136,7 +136,7 @@ func (n *Node) awaitApplied(ctx context.Context, index uint64) error {
 	n.replica.watchers.Add(1)
 	defer n.replica.watchers.Add(-1)
 	for {
-		advanced := n.replica.advanced.wait()
+		advanced := n.replica.advanced.Next()
 		if n.Applied() >= index {
 			return nil
 		}

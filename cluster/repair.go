@@ -32,7 +32,7 @@ const (
 // [store.Run.PayloadLost]). If the search fails or the node has peers, the repair
 // fails instead, and a later read or flush retries it.
 func (n *Node) Repair(ctx context.Context, cause error) bool {
-	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.commitLock.lock(ctx) != nil {
+	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.commitLock.Lock(ctx) != nil {
 		return false
 	}
 	defer n.flusher.unlock()

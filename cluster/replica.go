@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -28,8 +29,8 @@ type replica struct {
 	level   atomic.Uint32 // active format level; written under mu
 	leading atomic.Bool   // between OnLead(true) and OnLead(false); written under mu
 
-	watchers atomic.Int64    // waiters on advanced, to skip needless broadcasts
-	advanced broadcastSignal // applied increased
+	watchers atomic.Int64       // waiters on advanced, to skip needless broadcasts
+	advanced chansync.Broadcast // applied increased
 
 	mu            sync.RWMutex
 	state         *store.State
@@ -201,7 +202,7 @@ func (r *replica) setApplied(index uint64) {
 	r.publishMetaLocked()
 	r.applied.Store(index)
 	if r.watchers.Load() > 0 {
-		r.advanced.send()
+		r.advanced.Send()
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -54,28 +55,16 @@ const rejectedBackoff = 10 * time.Millisecond
 
 // backOff pauses briefly, and returns false on shutdown. It prevents a busy loop
 // during a leadership transfer, when Raft immediately rejects each new entry.
-func (b *commandBatcher) backOff() bool {
-	timer := time.NewTimer(rejectedBackoff)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-		return true
-	case <-b.quit:
-		return false
-	}
-}
+func (b *commandBatcher) backOff() bool { return !chansync.Wait(b.quit, rejectedBackoff) }
 
 // nextBatch waits for queued commands and returns them as a batch, along with its
 // destination. That is the local Raft on the leader, and the connection to the
 // leader on a follower. A nil batch means that the sender must exit.
 func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
 	for {
-		select {
-		case <-s.retired:
-			b.wakeup.wake() // pass the signal on to the next pool
+		if chansync.IsClosed(s.retired) {
+			chansync.Notify(b.wakeup) // pass the signal on to the next pool
 			return nil, nil, nil
-		default:
 		}
 
 		if b.hasWork() {

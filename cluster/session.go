@@ -72,7 +72,7 @@ func (n *Node) Propose(ctx context.Context, cmd store.Command) (store.Result, er
 // until ctx is done and returns the same errors as Call.
 func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64, error) {
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 
 		// An abandoned attempt can arrive after its retry, so each attempt is
 		// conditional on there being no newer session.
@@ -135,7 +135,7 @@ func (n *Node) retry(ctx context.Context, attempt func() (store.Result, error)) 
 	var unknownErr error
 	leaderless := false // the last completed attempt found no leader
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		res, err := attempt()
 		if err == nil {
 			return res, nil

@@ -136,7 +136,7 @@ func (n *Node) Stalled() bool {
 // become a voter. It returns [ErrParked], [ErrClosed] or the error of ctx.
 func (n *Node) Ready(ctx context.Context) error {
 	for {
-		changed := n.changes.wait()
+		changed := n.changes.Next()
 		if err := n.stopErr(); err != nil {
 			return err
 		}

@@ -185,7 +185,7 @@ func (s *raftSupervisor) serve(inst *raftInstance) {
 			if observe := n.cfg.Observe.Leader; observe != nil {
 				observe(string(id), inst.raft.CurrentTerm())
 			}
-			n.changes.send()
+			n.changes.Send()
 		case <-inst.guard.faulted:
 			return
 		case <-n.haltState.halted:
@@ -235,7 +235,7 @@ func (s *raftSupervisor) establishLeadership(inst *raftInstance) bool {
 	}
 	n.batcher.lead(inst.raft)
 	n.log.Info("became leader", slog.Uint64(keyTerm, term), slog.Uint64(keyIndex, n.Applied()))
-	n.changes.send()
+	n.changes.Send()
 	n.workers.Go(func() { check.settleLeap(term) }) // exits by the end of the term
 	return true
 }

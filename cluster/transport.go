@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // raftTransport wraps Raft's transport to avoid known defects. Numbers refer to
@@ -127,14 +129,8 @@ func (t *raftTransport) awaitPeer(id raft.ServerID) {
 	t.mu.Lock()
 	reachable := t.unreachable[id]
 	t.mu.Unlock()
-	if reachable == nil {
-		return
-	}
-	timer := time.NewTimer(maxPeerWait)
-	defer timer.Stop()
-	select {
-	case <-reachable:
-	case <-timer.C:
+	if reachable != nil {
+		chansync.Wait(reachable, maxPeerWait)
 	}
 }
 

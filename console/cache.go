@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // A cachedValue holds one expensive value that all requests share. Concurrent requests
@@ -145,10 +146,8 @@ const maxCacheWait = 2 * time.Second
 
 // awaitRefresh reports whether a cache refresh finished within the request's wait limit.
 func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}) bool {
-	select {
-	case <-refreshDone:
+	if chansync.IsClosed(refreshDone) {
 		return true
-	default:
 	}
 	timeout := time.NewTimer(maxCacheWait - time.Since(q.started))
 	defer timeout.Stop()

@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -188,7 +189,7 @@ func (b *Box) Wake() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for r := range b.relays {
-		r.wake()
+		chansync.Notify(r.wakeCh)
 	}
 }
 

@@ -105,13 +105,6 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 	return nil
 }
 
-func (r *relay) wake() {
-	select {
-	case r.wakeCh <- struct{}{}:
-	default:
-	}
-}
-
 // now estimates the database's time, the only clock that all relays share.
 func (r *relay) now() time.Time { return r.dbTime.Add(time.Since(r.localTime)) }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -141,9 +142,7 @@ func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 		g.call.pool.slots.seats[g.call.Task()] = 0
 	}
 
-	select {
-	case <-g.full: // already closed
-	default:
+	if !chansync.IsClosed(g.full) {
 		close(g.full)
 	}
 }
@@ -171,12 +170,7 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In,
 
 func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 	b.takeSlot(g)
-	timer := time.NewTimer(b.wait)
-	defer timer.Stop()
-	select {
-	case <-g.full:
-	case <-timer.C:
-	}
+	chansync.Wait(g.full, b.wait)
 
 	in := b.begin(g)
 	if len(in) == 0 {

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -63,12 +63,7 @@ func (x *Execution) writeContext() (context.Context, func()) {
 	stop := context.AfterFunc(handler, func() { // returns when ctx is done at the latest
 		cause := context.Cause(handler) //nolint:contextcheck // inspects the handler's context
 		if !lostOwnership(cause) {
-			timer := time.NewTimer(x.pool.cfg.Grace)
-			defer timer.Stop()
-			select {
-			case <-timer.C:
-			case <-ctx.Done():
-			}
+			clock.Sleep(ctx, x.pool.cfg.Grace)
 		}
 		cancel(cause)
 	})

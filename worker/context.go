@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // handlerContext is an Execution viewed as its handler's context. Most handlers
@@ -92,12 +94,8 @@ func (x *Execution) end(cause error) {
 	if rank(cause) > rank(x.verdict) {
 		x.verdict = cause
 	}
-	if errors.Is(cause, ErrLeaseLost) {
-		select {
-		case <-x.goneLocked(): // already lost
-		default:
-			close(x.gone)
-		}
+	if errors.Is(cause, ErrLeaseLost) && !chansync.IsClosed(x.goneLocked()) {
+		close(x.gone)
 	}
 	in := x.endLocked(cause)
 	x.mu.Unlock()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -26,7 +27,7 @@ type executor struct {
 func (g *executor) wakeReporter(p *Pool) {
 	if g.reported {
 		g.reported = false
-		wake(p.reporter.wake)
+		chansync.Notify(p.reporter.wake)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -220,7 +221,7 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 	p.wakeGoroutineLocked(now.at)
 	if due, ok := p.delayed.next(); ok && due < p.timers.alarmAt {
 		p.timers.alarmAt = due
-		wake(p.wakeTimers)
+		chansync.Notify(p.wakeTimers)
 	}
 }
 

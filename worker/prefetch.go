@@ -1,6 +1,10 @@
 package worker
 
-import "time"
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+)
 
 // A prefetchEstimator computes how many attempts to request in advance, so that
 // slots stay busy while results are committed. It uses recent handler and commit durations.
@@ -117,6 +121,6 @@ func (p *Pool) offerLocked() {
 	if diff := c - f.offered; diff > f.offered/8 || -diff > f.offered/8 || f.away != away {
 		f.offered, f.away = c, away
 		p.timers.offer = true
-		wake(p.wakeTimers)
+		chansync.Notify(p.wakeTimers)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -41,7 +42,7 @@ func (r *resultReporter) pendingLocked() []store.Report { return slices.Concat(r
 
 func (r *resultReporter) sendLocked(rep store.Report) {
 	if r.gatherLocked(rep) {
-		wake(r.wake)
+		chansync.Notify(r.wake)
 	}
 }
 

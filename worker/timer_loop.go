@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -54,13 +55,6 @@ func (p *Pool) timerLoop() {
 
 func (p *Pool) until(at int64) time.Duration { return time.Duration(at) - time.Since(p.epoch) }
 
-func wake(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default: // already signaled
-	}
-}
-
 // fireTimers handles expired deadlines and returns the next attempt's due time.
 func (p *Pool) fireTimers() (due int64) {
 	now := p.now()
@@ -100,7 +94,7 @@ func (p *Pool) nextCheck() int64 {
 func (p *Pool) watchOverdueLocked(now int64) {
 	if p.timers.overdueAt == never {
 		p.timers.overdueAt, p.timers.mark = now+maxSlotWait, p.slots.started
-		wake(p.wakeTimers)
+		chansync.Notify(p.wakeTimers)
 	}
 }
 

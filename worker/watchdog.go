@@ -7,6 +7,8 @@ import (
 	"runtime"
 	"strconv"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // A stuckHandlerWatchdog detects handlers that ignore cancellation. The pool's mu guards it.
@@ -29,7 +31,7 @@ func (w *stuckHandlerWatchdog) expectReturn(x *Execution, now int64) {
 func (w *stuckHandlerWatchdog) checkBy(at int64) {
 	if at < w.checkAt {
 		w.checkAt = at
-		wake(w.wake)
+		chansync.Notify(w.wake)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // segmentPreallocator creates zero-filled segment files in the background. This
@@ -142,10 +144,7 @@ func (p *segmentPreallocator) take(need int64) (next *segment, skipped []*segmen
 
 // expedite makes the segment that is being preallocated finish without pauses.
 func (p *segmentPreallocator) expedite() {
-	select {
-	case p.urgent <- struct{}{}:
-	default:
-	}
+	chansync.Notify(p.urgent)
 }
 
 // create durably allocates a segment and adds it to the manifest.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
@@ -391,9 +392,4 @@ func (a *logArchiver) catchUpTo(ctx context.Context, t time.Time) error {
 	return fmt.Errorf("the log archive does not extend to the requested time: %w", err)
 }
 
-func (a *logArchiver) requestBackup() {
-	select {
-	case a.backupNeeded <- struct{}{}:
-	default:
-	}
-}
+func (a *logArchiver) requestBackup() { chansync.Notify(a.backupNeeded) }

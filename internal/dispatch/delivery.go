@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -58,10 +59,7 @@ func (q *deliveryQueue) reset() {
 
 func (q *deliveryQueue) push(x pendingRunDelivery) {
 	if q.pending = append(q.pending, x); len(q.pending) == 1 {
-		select {
-		case q.wake <- struct{}{}:
-		default:
-		}
+		chansync.Notify(q.wake)
 	}
 }
 

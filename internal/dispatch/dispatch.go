@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -231,12 +232,7 @@ func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	}
 }
 
-func (d *Dispatcher) wakeUp() {
-	select {
-	case d.wake <- struct{}{}:
-	default:
-	}
-}
+func (d *Dispatcher) wakeUp() { chansync.Notify(d.wake) }
 
 // wakeIfDueLocked wakes the loop if work is due before its timer fires. A needless
 // wake-up would compete with starting handlers for the CPU.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -159,11 +160,7 @@ func (a *alertQueue) close(ctx context.Context) error {
 
 	// Give the current callback time to react to cancellation.
 	a.cancel(worker.ErrShutdown)
-	timer := time.NewTimer(alertGrace)
-	defer timer.Stop()
-	select {
-	case <-a.done:
-	case <-timer.C:
+	if !chansync.Wait(a.done, alertGrace) {
 		a.log.Warn("alert callback did not return")
 	}
 	if n := int64(len(a.pending)) + a.dropped.Load(); n > 0 {

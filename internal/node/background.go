@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -59,7 +60,7 @@ func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 	b.mu.Lock()
 	b.failures = append(b.failures, fmt.Sprintf(message.BackgroundFailed, FirstLine(err.Error())))
 	b.mu.Unlock()
-	wake(b.failed)
+	chansync.Notify(b.failed)
 	return fmt.Errorf("background function: %w", err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -97,11 +98,7 @@ func (s *backupSource) awaitWriters() {
 		s.writing.Wait()
 		close(written)
 	}()
-	timer := time.NewTimer(time.Second)
-	defer timer.Stop()
-	select {
-	case <-written:
-	case <-timer.C:
+	if !chansync.Wait(written, time.Second) {
 		s.log.Warn("a backup is still being written; shutting down without waiting for it")
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -53,7 +54,7 @@ func (d *deadlockDetector) watch(ctx context.Context, w runWaitEdge) (_ context.
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.waits[&w] = cancel
-	wake(d.added)
+	chansync.Notify(d.added)
 
 	return ctx, func() {
 		d.mu.Lock()

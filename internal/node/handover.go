@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -17,12 +18,7 @@ const handoverTimeout = 5 * time.Second
 // other keeps a quorum; see [cluster.Config.Handover]. Call it after the worker has
 // drained, because removing a node ends its leases.
 func (n *Node) handOver(ctx context.Context) error {
-	if n.cfg.Cluster == nil || !n.cfg.Cluster.Handover {
-		return nil
-	}
-	select {
-	case <-n.lifecycle.ready:
-	default:
+	if n.cfg.Cluster == nil || !n.cfg.Cluster.Handover || !chansync.IsClosed(n.lifecycle.ready) {
 		return nil // startup failed, so the membership may be stale
 	}
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -141,11 +142,7 @@ func (n *Node) AddHealthCheck(f func() []string) (remove func()) {
 func (n *Node) lifecycleHealth() (h Health, available bool) {
 	phase, step := n.lifecycle.status()
 	id, raft := n.Replica.identity()
-	select {
-	case <-n.lifecycle.ready:
-		available = phase != stopped
-	default:
-	}
+	available = chansync.IsClosed(n.lifecycle.ready) && phase != stopped
 	if available || phase == idle || phase == stopped { // otherwise startup is still resolving it
 		h.Node = id
 	}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -86,7 +87,7 @@ func (c *workerLeaderConnector) setLeaderTerm(term uint64) {
 	c.wake()
 }
 
-func (c *workerLeaderConnector) wake() { wake(c.leaderChanged) }
+func (c *workerLeaderConnector) wake() { chansync.Notify(c.leaderChanged) }
 
 // serve handles another node's worker session.
 func (c *workerLeaderConnector) serve(ctx context.Context, conn net.Conn, from string) {

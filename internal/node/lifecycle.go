@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -41,9 +42,7 @@ func newLifecycle() *lifecycle {
 // Check returns an error unless the node accepts calls. Calls are still accepted
 // during shutdown, because draining handlers may depend on them.
 func (l *lifecycle) Check() error {
-	select {
-	case <-l.ready:
-	default:
+	if !chansync.IsClosed(l.ready) {
 		if phase, _ := l.status(); phase == starting {
 			return errStarting
 		}

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -50,7 +51,7 @@ func (p *concurrencyPermitTracker) notify(events []store.Event) {
 	for i := range events {
 		switch e := &events[i]; {
 		case e.Run != nil:
-			wake(p.byRun[e.Run.ID])
+			chansync.Notify(p.byRun[e.Run.ID])
 		case e.Kind == store.EventQueueSet, e.Kind == store.EventTenantSet:
 			p.wakeAllLocked()
 		}
@@ -66,15 +67,7 @@ func (p *concurrencyPermitTracker) wakeAll() {
 
 func (p *concurrencyPermitTracker) wakeAllLocked() {
 	for _, ch := range p.byRun {
-		wake(ch)
-	}
-}
-
-// wake signals a channel of capacity 1 without blocking. ch may be nil.
-func wake(ch chan struct{}) {
-	select {
-	case ch <- struct{}{}:
-	default:
+		chansync.Notify(ch)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -97,7 +98,7 @@ func (w *runWaiters) close() {
 }
 
 // wake rechecks awaited runs after a snapshot install, which emits no events.
-func (w *runWaiters) wake() { wake(w.rescan) }
+func (w *runWaiters) wake() { chansync.Notify(w.rescan) }
 
 // watch wakes the waiters of runs whose completion arrived in a Raft snapshot, which
 // emits no events. It checks all awaited runs after each w.wake, until ctx is done.

@@ -158,7 +158,7 @@ func (s *Store) quarantine(err error) error {
 
 // Close closes the store. Later reads and writes return [ErrClosed].
 func (s *Store) Close() error {
-	defer s.wake()
+	defer s.changed.Send()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true

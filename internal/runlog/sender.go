@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -16,8 +17,8 @@ type Sender struct {
 	put  func(ctx context.Context, chunks []Chunk) error
 	wake chan struct{} // capacity 1; signals buffered lines
 
-	sending ctxMutex // held during a flush
-	taken   []Chunk  // collected but not yet stored; guarded by sending
+	sending chansync.Mutex // held during a flush
+	taken   []Chunk        // collected but not yet stored; guarded by sending
 
 	mu       sync.Mutex
 	writers  []*Voice // writers with buffered lines
@@ -34,7 +35,7 @@ const (
 // NewSender returns a Sender that passes batches of log lines to put. A failed
 // batch is retried unchanged, so put must be idempotent.
 func NewSender(put func(ctx context.Context, chunks []Chunk) error) *Sender {
-	return &Sender{put: put, wake: make(chan struct{}, 1), sending: make(ctxMutex, 1)}
+	return &Sender{put: put, wake: make(chan struct{}, 1), sending: chansync.NewMutex()}
 }
 
 // Voice returns the log writer for an attempt.
@@ -47,7 +48,7 @@ func (s *Sender) add(v *Voice, l Line) {
 	defer s.mu.Unlock()
 	if len(v.lines) == 0 && v.droppedAt == 0 {
 		s.writers = append(s.writers, v)
-		s.notify()
+		chansync.Notify(s.wake)
 	}
 
 	// After one line is dropped, drop the rest until a gap line records the loss.
@@ -77,15 +78,8 @@ func (s *Sender) Run(ctx context.Context) {
 		pause = max(flushInterval, time.Duration(s.buffered)*time.Second/maxFlushRate)
 		s.mu.Unlock()
 		if s.Flush(ctx) != nil {
-			s.notify()
+			chansync.Notify(s.wake)
 		}
-	}
-}
-
-func (s *Sender) notify() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
 	}
 }
 
@@ -94,10 +88,10 @@ func (s *Sender) Flush(ctx context.Context) error {
 	if s.idle() {
 		return nil
 	}
-	if err := s.sending.lock(ctx); err != nil {
+	if err := s.sending.Lock(ctx); err != nil {
 		return err
 	}
-	defer s.sending.unlock()
+	defer s.sending.Unlock()
 
 	// Retry a failed batch first, unchanged, because part of it may be stored.
 	for last := false; !last; {
@@ -157,17 +151,3 @@ func (v *Voice) appendChunks(chunks []Chunk) []Chunk {
 	}
 	return chunks
 }
-
-// A ctxMutex is a mutex whose lock can be canceled. Its capacity must be 1.
-type ctxMutex chan struct{}
-
-func (l ctxMutex) lock(ctx context.Context) error {
-	select {
-	case l <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (l ctxMutex) unlock() { <-l }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,8 +28,7 @@ type Store struct {
 	closed  bool
 	failing bool // the last write failed
 
-	changedMu sync.Mutex    // guards changed
-	changed   chan struct{} // closed by the next write; nil without waiters
+	changed chansync.Broadcast // a write or Close
 }
 
 // Size limits. Of an attempt's log, only the first headBytes and last tailBytes are
@@ -84,28 +84,12 @@ func (s *Store) Put(chunks []Chunk) error {
 		return err
 	}
 
-	s.wake()
+	s.changed.Send()
 	return nil
 }
 
-func (s *Store) wake() {
-	s.changedMu.Lock()
-	defer s.changedMu.Unlock()
-	if s.changed != nil {
-		close(s.changed)
-		s.changed = nil
-	}
-}
-
 // Changed returns a channel that is closed by the next Put or Close.
-func (s *Store) Changed() <-chan struct{} {
-	s.changedMu.Lock()
-	defer s.changedMu.Unlock()
-	if s.changed == nil {
-		s.changed = make(chan struct{})
-	}
-	return s.changed
-}
+func (s *Store) Changed() <-chan struct{} { return s.changed.Next() }
 
 func remove(r kvTable, from, to []byte) error {
 	var keys [][]byte

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -209,12 +210,7 @@ func (c *Client) setDisconnected(since time.Time) {
 }
 
 // NotifyCapacity schedules a capacity update for the leader. It does not block.
-func (c *Client) NotifyCapacity() {
-	select {
-	case c.wake <- struct{}{}:
-	default: // an update is already pending
-	}
-}
+func (c *Client) NotifyCapacity() { chansync.Notify(c.wake) }
 
 // SetPaused stops or resumes assignments to this worker, which keeps its leases. It
 // does not block, so runs that the leader has already leased may still arrive.

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -190,10 +191,7 @@ func (k *clientConn) assign(f *RunAssignmentFrame) {
 	}
 	k.cfg.Pool.Assign(list)
 	if k.idle.Swap(false) { // the worker now holds leases, so failures must be detected quickly
-		select {
-		case k.pingNow <- struct{}{}:
-		default: // a ping is already pending
-		}
+		chansync.Notify(k.pingNow)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -94,10 +95,7 @@ func (l *serverConn) pushLocked(m queuedMessage) {
 
 	l.queue = append(l.queue, m)
 	if len(l.queue) == 1 {
-		select {
-		case l.wake <- struct{}{}:
-		default: // a wakeup is already pending
-		}
+		chansync.Notify(l.wake)
 	}
 }
 

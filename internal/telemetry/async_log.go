@@ -6,6 +6,8 @@ import (
 	"math"
 	"sync/atomic"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // An asyncLog calls the application's log handler on a dedicated goroutine, both to
@@ -46,7 +48,7 @@ func (l *asyncLog) logger() *slog.Logger { return slog.New(&logHandler{lines: l,
 
 func (l *asyncLog) enabled(level slog.Level) bool {
 	if l.levelState.Load() == levelStale && l.levelState.CompareAndSwap(levelStale, levelRefreshing) {
-		l.wake()
+		chansync.Notify(l.wakeup)
 	}
 	return int64(level) >= l.minLevel.Load()
 }

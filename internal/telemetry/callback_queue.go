@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // A callbackQueue passes values to application code, which may block, panic or call
@@ -44,14 +46,7 @@ func (q *callbackQueue[T]) put(values ...T) {
 
 	half := q.capacity / 2 // a half-full queue ends the batching delay
 	if before == 0 || before < half && before+accepted >= half {
-		q.wake()
-	}
-}
-
-func (q *callbackQueue[T]) wake() {
-	select {
-	case q.wakeup <- struct{}{}:
-	default: // already signaled
+		chansync.Notify(q.wakeup)
 	}
 }
 
@@ -99,14 +94,8 @@ func (q *callbackQueue[T]) deliverAll(rest *[]T) {
 // wait blocks until values are queued, and then briefly to let a batch form.
 func (q *callbackQueue[T]) wait() {
 	<-q.wakeup
-	if q.batchDelay == 0 {
-		return
-	}
-	timer := time.NewTimer(q.batchDelay)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-q.wakeup: // the batch is full, or the queue is closed
+	if q.batchDelay != 0 {
+		chansync.Wait(q.wakeup, q.batchDelay) // ends early if the batch is full or the queue is closed
 	}
 }
 
@@ -139,5 +128,5 @@ func (q *callbackQueue[T]) close() {
 	q.mu.Lock()
 	q.closing = true
 	q.mu.Unlock()
-	q.wake()
+	chansync.Notify(q.wakeup)
 }

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -105,12 +106,7 @@ func (t *processTree) awaitBackground(ctx context.Context, grace time.Duration) 
 
 	start := time.Now()
 	for wait := (pollBackoff{}); slices.ContainsFunc(t.pids(), inSession); wait.sleep() {
-		select {
-		case <-worker.Current(ctx).Lost():
-			return false
-		default:
-		}
-		if time.Since(start) >= stopGrace(ctx, grace) {
+		if chansync.IsClosed(worker.Current(ctx).Lost()) || time.Since(start) >= stopGrace(ctx, grace) {
 			return false
 		}
 	}
@@ -126,10 +122,8 @@ func (t *processTree) terminate(grace time.Duration, lost <-chan struct{}) {
 	t.signal(syscall.SIGTERM)
 	until := time.Now().Add(grace)
 	for wait := (pollBackoff{}); t.alive() && time.Now().Before(until); wait.sleep() {
-		select {
-		case <-lost:
+		if chansync.IsClosed(lost) {
 			return
-		default:
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -40,15 +41,6 @@ type triggerCall struct {
 	done    chan struct{} // closed once the fields below are set
 	result  dispatch.TriggerEvalResult
 	err     error
-}
-
-func (c *triggerCall) finished() bool {
-	select {
-	case <-c.done:
-		return true
-	default:
-		return false
-	}
 }
 
 // do calls f to answer the custom trigger query q. If an equivalent query is
@@ -105,7 +97,7 @@ func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	case <-timer.C:
 	case <-done:
 	}
-	return c.finished()
+	return chansync.IsClosed(c.done)
 }
 
 func (c *inFlightTriggerCalls) run(key triggerCallKey, call *triggerCall, f func() (dispatch.TriggerEvalResult, error)) {
@@ -136,7 +128,7 @@ func (c *inFlightTriggerCalls) busy(key triggerCallKey, q *dispatch.TriggerEvalR
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	call := c.running[key]
-	return call != nil && !call.finished() && !canReuseResult(call.query, q)
+	return call != nil && !chansync.IsClosed(call.done) && !canReuseResult(call.query, q)
 }
 
 // canReuseResult reports whether the result of trigger query a is also valid for the

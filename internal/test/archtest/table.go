@@ -99,6 +99,7 @@ var Escapement = ImportPolicy{
 		// Shared utilities.
 		{Path: "internal/disk"},
 		{Path: "internal/fastjson"},
+		{Path: "internal/chansync"},
 		{Path: "internal/clock"},
 		{Path: "internal/memlimit"},
 		{Path: "internal/stall"},
@@ -167,7 +168,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/textparse", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []RestrictedModule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

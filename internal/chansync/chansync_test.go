@@ -1,0 +1,40 @@
+package chansync_test
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
+)
+
+func TestMutex_LockCanBeCanceled(t *testing.T) {
+	m := chansync.NewMutex()
+	if err := m.Lock(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := m.Lock(ctx); !errors.Is(err, context.Canceled) {
+		t.Fatalf("Lock of a held mutex = %v, want context.Canceled", err)
+	}
+
+	m.Unlock()
+	if err := m.Lock(t.Context()); err != nil {
+		t.Errorf("Lock after Unlock = %v, want nil", err)
+	}
+}
+
+func TestBroadcast_WakesOnlyEarlierWaiters(t *testing.T) {
+	var b chansync.Broadcast
+	first, second := b.Next(), b.Next()
+	b.Send()
+
+	if !chansync.IsClosed(first) || !chansync.IsClosed(second) {
+		t.Error("Send did not wake every waiter")
+	}
+	if chansync.IsClosed(b.Next()) {
+		t.Error("Send woke a waiter that arrived after it")
+	}
+}
