@@ -38,13 +38,10 @@ var (
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	for flag, n := range map[*int]int{
-		live: program.Pick(p, 1_000_000, 2_000), ended: program.Pick(p, 10_000_000, 20_000), repeat: program.Pick(p, 100, 2), runs: program.Pick(p, 1_000_000, 2_000),
-	} {
-		if *flag == 0 {
-			*flag = n
-		}
-	}
+	*live = cmp.Or(*live, program.Pick(p, 1_000_000, 2_000))
+	*ended = cmp.Or(*ended, program.Pick(p, 10_000_000, 20_000))
+	*repeat = cmp.Or(*repeat, program.Pick(p, 100, 2))
+	*runs = cmp.Or(*runs, program.Pick(p, 1_000_000, 2_000))
 
 	node := cmp.Or(*keep, filepath.Join(p.Dir, "node"))
 	if _, err := os.Stat(node); err != nil {

@@ -158,7 +158,6 @@ func count(ctx context.Context, s *scheduler.Scheduler) (t tickOutcomeCounts, er
 type handlerStartEvent struct {
 	node string
 	at   time.Time
-	tick int64
 }
 
 type testCluster struct {
@@ -186,7 +185,7 @@ func (t *testCluster) handleEvent(id string, _ int, line []byte) {
 	case w.Leader != "":
 		t.leader[id] = w.Leader
 	case w.Ran != 0:
-		t.starts = append(t.starts, handlerStartEvent{id, time.Unix(0, w.Ran), w.Tick})
+		t.starts = append(t.starts, handlerStartEvent{id, time.Unix(0, w.Ran)})
 		t.ran[w.Tick]++
 	case w.Ledger != nil:
 		t.ledger = w.Ledger

@@ -5,10 +5,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -64,12 +64,7 @@ func (s *startTimeRecorder) started(_ context.Context, in pingInput) error {
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	dir, err := p.TempDir("raw")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	raw, err := rawlog.Open(dir, program.Nodes())
+	raw, err := rawlog.Open(p.Dir, program.Nodes())
 	if err != nil {
 		return err
 	}
@@ -86,10 +81,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 // idle measures Enqueue latency on an idle node. It interleaves raw log appends as
 // a baseline under the same disk conditions.
 func idle(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, raw *rawlog.RaftCluster, m *meter.RecordingProvider) error {
-	n := *number
-	if n == 0 {
-		n = program.Pick(p, 500, 50)
-	}
+	n := cmp.Or(*number, program.Pick(p, 500, 50))
 
 	const warm = 20
 	var bytes int
@@ -138,10 +130,7 @@ func idle(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Schedule
 // paced measures latency while enqueueing at a steady rate. Each call gets its own
 // goroutine, so a slow call cannot delay later ones and hide their latency.
 func paced(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, handlers *startTimeRecorder) error {
-	d := *length
-	if d == 0 {
-		d = program.Pick(p, 10*time.Second, time.Second)
-	}
+	d := cmp.Or(*length, program.Pick(p, 10*time.Second, time.Second))
 
 	n := int(d.Seconds() * float64(*rate))
 	handlers.reset(n)

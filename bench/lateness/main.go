@@ -5,11 +5,13 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,12 +36,8 @@ var task = scheduler.NewJob[int]("timed")
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	if *length == 0 {
-		*length = program.Pick(p, 30*time.Second, 2*time.Second)
-	}
-	if *burst == 0 {
-		*burst = program.Pick(p, 10_000, 1000)
-	}
+	*length = cmp.Or(*length, program.Pick(p, 30*time.Second, 2*time.Second))
+	*burst = cmp.Or(*burst, program.Pick(p, 10_000, 1000))
 	for mode := range strings.SplitSeq(*modes, ",") {
 		do, known := map[string]func(context.Context, *program.BenchmarkConfig) error{
 			"afterfunc": afterFunc, "at": at, "stream": stream, "every": every, "burst": together,
@@ -57,11 +55,10 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 }
 
 type startDelayRecorder struct {
-	total atomic.Int64
+	spread.Recorder
 
-	mu   sync.Mutex // guards all below
-	late []time.Duration
-	ran  []startDelaySample
+	mu  sync.Mutex // guards ran
+	ran []startDelaySample
 }
 
 type startDelaySample struct {
@@ -69,25 +66,16 @@ type startDelaySample struct {
 	at, due time.Time
 }
 
-func (r *startDelayRecorder) add(late time.Duration) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.late = append(r.late, late)
-	r.total.Add(1)
-}
-
 // handler records how long after its due time the run started. It uses the wall
 // clock, because due times have no monotonic clock reading.
 func (r *startDelayRecorder) handler(ctx context.Context, _ int) error {
 	now := time.Now().Round(0)
-	r.add(now.Sub(scheduler.Current(ctx).ScheduledAt()))
+	r.Add(now.Sub(scheduler.Current(ctx).ScheduledAt()))
 	return nil
 }
 
 func (r *startDelayRecorder) print(title string, want int) error {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	s := spread.Of(r.late)
+	s := r.Take()
 	fmt.Printf("\n%s\n  lateness: %v, early %d\n    first %s, p1 %s, p10 %s, p25 %s, p75 %s ms\n", title, s, s.Below(0),
 		spread.Ms(s.At(0)), spread.Ms(s.At(1)), spread.Ms(s.At(10)), spread.Ms(s.At(25)), spread.Ms(s.At(75)))
 	if len(s) != want {
@@ -116,7 +104,7 @@ func afterFunc(ctx context.Context, _ *program.BenchmarkConfig) error {
 	var r startDelayRecorder
 	times := dueTimes(time.Now().Add(time.Second).Round(0))
 	for _, due := range times {
-		time.AfterFunc(time.Until(due), func() { r.add(time.Now().Round(0).Sub(due)) })
+		time.AfterFunc(time.Until(due), func() { r.Add(time.Now().Round(0).Sub(due)) })
 	}
 	if err := program.Pause(ctx, time.Until(times[len(times)-1].Add(time.Second))); err != nil {
 		return err
@@ -133,18 +121,16 @@ func node(ctx context.Context, p *program.BenchmarkConfig, r *startDelayRecorder
 }
 
 func enqueue(ctx context.Context, s *scheduler.Scheduler, times []time.Time) error {
-	for len(times) > 0 {
-		batch := times[:min(1000, len(times))]
-		times = times[len(batch):]
-		calls := make([]scheduler.Call, len(batch))
-		for i, due := range batch {
-			calls[i] = task.With(i, scheduler.At(due))
-		}
-		if _, _, err := program.EnqueueMany(ctx, s, calls); err != nil {
-			return err
-		}
+	return program.EnqueueN(ctx, s, len(times), func(i int) scheduler.Call { return task.With(i%1000, scheduler.At(times[i])) })
+}
+
+// finishedAfter waits until the due time last, and then until all runs have finished.
+func finishedAfter(ctx context.Context, s *scheduler.Scheduler, last time.Time) error {
+	if err := program.Pause(ctx, time.Until(last)); err != nil {
+		return err
 	}
-	return nil
+	_, err := program.Finished(ctx, s)
+	return err
 }
 
 // at measures the start lateness of runs that are all enqueued in advance.
@@ -159,10 +145,7 @@ func at(ctx context.Context, p *program.BenchmarkConfig) error {
 		if ahead < time.Second {
 			return fmt.Errorf("enqueueing was too slow: only %v left until the first run is due", ahead)
 		}
-		if err := program.Pause(ctx, time.Until(times[len(times)-1])); err != nil {
-			return err
-		}
-		if _, err := program.Finished(ctx, s); err != nil {
+		if err := finishedAfter(ctx, s, times[len(times)-1]); err != nil {
 			return err
 		}
 		return r.print(fmt.Sprintf("runs with At: %d a second for %v, enqueued before", *rate, *length), len(times))
@@ -177,37 +160,25 @@ func stream(ctx context.Context, p *program.BenchmarkConfig) error {
 		times := dueTimes(time.Now().Add(1100 * time.Millisecond).Round(0))
 		var next atomic.Int64
 
-		errs := make(chan error, 16) // one per goroutine
-		for range cap(errs) {
-			go func() { // ends when the times are used up or a call fails, awaited below
-				for {
-					i := int(next.Add(1)) - 1
-					if i >= len(times) {
-						errs <- nil
-						return
-					}
-					err := program.Pause(ctx, time.Until(times[i].Add(-time.Second)))
-					if err == nil {
-						_, err = task.Enqueue(ctx, s, i, scheduler.At(times[i]))
-					}
-					if err != nil {
-						errs <- err
-						return
-					}
+		err := program.Concurrently(16, func(int) error {
+			for {
+				i := int(next.Add(1)) - 1
+				if i >= len(times) {
+					return nil
 				}
-			}()
-		}
-
-		for range cap(errs) {
-			if err := <-errs; err != nil {
-				return err
+				if err := program.Pause(ctx, time.Until(times[i].Add(-time.Second))); err != nil {
+					return err
+				}
+				if _, err := task.Enqueue(ctx, s, i, scheduler.At(times[i])); err != nil {
+					return err
+				}
 			}
-		}
-
-		if err := program.Pause(ctx, time.Until(times[len(times)-1])); err != nil {
+		})
+		if err != nil {
 			return err
 		}
-		if _, err := program.Finished(ctx, s); err != nil {
+
+		if err := finishedAfter(ctx, s, times[len(times)-1]); err != nil {
 			return err
 		}
 		return r.print(fmt.Sprintf("runs with At: %d a second for %v, each enqueued a second before", *rate, *length), len(times))
@@ -252,7 +223,7 @@ func every(ctx context.Context, p *program.BenchmarkConfig) error {
 		}
 		offset := run.Due.Sub(ran[len(ran)-1].due)
 		for i := range ran {
-			r.add(ran[i].at.Sub(ran[i].due.Add(offset)))
+			r.Add(ran[i].at.Sub(ran[i].due.Add(offset)))
 		}
 
 		return r.print(fmt.Sprintf("%d schedules with Every(1s) for %v (clocks %v apart)", *rate, *length, offset), len(ran))
@@ -282,20 +253,13 @@ func together(ctx context.Context, p *program.BenchmarkConfig) error {
 	var r startDelayRecorder
 	return node(ctx, p, &r, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(lead(*burst)).Round(0)
-		times := make([]time.Time, *burst)
-		for i := range times {
-			times[i] = due
-		}
-		if err := enqueue(ctx, s, times); err != nil {
+		if err := enqueue(ctx, s, slices.Repeat([]time.Time{due}, *burst)); err != nil {
 			return err
 		}
 		if ahead := time.Until(due); ahead < time.Second {
 			return fmt.Errorf("enqueueing was too slow: only %v left until the runs are due", ahead)
 		}
-		if err := program.Pause(ctx, time.Until(due)); err != nil {
-			return err
-		}
-		if _, err := program.Finished(ctx, s); err != nil {
+		if err := finishedAfter(ctx, s, due); err != nil {
 			return err
 		}
 		ended := time.Since(due)

@@ -5,6 +5,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -41,12 +42,8 @@ type benchmarkResult struct{ rate, cost float64 }
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	if *number == 0 {
-		*number = program.Pick(p, 30_000, 200)
-	}
-	if *rounds == 0 {
-		*rounds = program.Pick(p, 5, 1)
-	}
+	*number = cmp.Or(*number, program.Pick(p, 30_000, 200))
+	*rounds = cmp.Or(*rounds, program.Pick(p, 5, 1))
 
 	with, without, err := build(ctx, p.Dir)
 	if err != nil {

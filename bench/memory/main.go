@@ -14,8 +14,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"runtime/pprof"
+	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -175,19 +175,11 @@ func register(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingPro
 	watch, began := conditions.Begin(), time.Now()
 	from := began.UTC().AddDate(0, 6, 0)
 
-	errs := make([]error, registering)
-	var wg sync.WaitGroup
-	for c := range registering {
-		wg.Go(func() {
-			for i := c; i < *schedules && errs[c] == nil; i += registering {
-				expr := from.Add(time.Duration(i) * time.Second).Format("5 4 15 2 1 *") // second, minute, hour, day, month
-				errs[c] = s.Schedule(ctx, fmt.Sprintf("schedule-%07d", i), scheduler.Cron(expr), task.With(input))
-			}
-		})
-	}
-
-	wg.Wait()
-	if err := errors.Join(errs...); err != nil {
+	err := program.ForEach(registering, *schedules, func(i int) error {
+		expr := from.Add(time.Duration(i) * time.Second).Format("5 4 15 2 1 *") // second, minute, hour, day, month
+		return s.Schedule(ctx, fmt.Sprintf("schedule-%07d", i), scheduler.Cron(expr), task.With(input))
+	})
+	if err != nil {
 		return err
 	}
 
@@ -222,40 +214,21 @@ func fill(ctx context.Context, s *scheduler.Scheduler, m *meter.RecordingProvide
 // enqueue enqueues n runs in batches and returns the number of retried calls.
 func enqueue(ctx context.Context, s *scheduler.Scheduler, n int, opts ...scheduler.RunOption) (int64, error) {
 	var next, rejected atomic.Int64
-	errs := make(chan error, callers) // one per goroutine
-	var wg sync.WaitGroup
-
-	call := task.With(input, opts...)
-	for range callers {
-		wg.Go(func() {
-			for {
-				from := int(next.Add(perCall)) - perCall
-				if from >= n {
-					return
-				}
-
-				calls := make([]scheduler.Call, min(perCall, n-from))
-				for i := range calls {
-					calls[i] = call
-				}
-
-				_, again, err := program.EnqueueMany(ctx, s, calls)
-				rejected.Add(int64(again))
-				if err != nil {
-					errs <- err
-					return
-				}
+	call := []scheduler.Call{task.With(input, opts...)}
+	err := program.Concurrently(callers, func(int) error {
+		for {
+			from := int(next.Add(perCall)) - perCall
+			if from >= n {
+				return nil
 			}
-		})
-	}
-
-	wg.Wait()
-	select {
-	case err := <-errs:
-		return 0, err
-	default:
-		return rejected.Load(), nil
-	}
+			_, again, err := program.EnqueueMany(ctx, s, slices.Repeat(call, min(perCall, n-from)))
+			rejected.Add(int64(again))
+			if err != nil {
+				return err
+			}
+		}
+	})
+	return rejected.Load(), err
 }
 
 // settled prints memory use once all state is on disk and the node has been idle.

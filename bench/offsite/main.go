@@ -216,25 +216,11 @@ func steadyLoad(ctx context.Context, s *scheduler.Scheduler, d time.Duration, ob
 }
 
 func bulkLoad(ctx context.Context, s *scheduler.Scheduler, runs int, opts ...scheduler.RunOption) error {
-	for ; runs > 0; runs -= 1000 {
-		calls := make([]scheduler.Call, min(runs, 1000))
-		for i := range calls {
-			calls[i] = send.With(newInvoicePayload(), opts...)
-		}
-		if _, _, err := program.EnqueueMany(ctx, s, calls); err != nil {
-			return err
-		}
-	}
-	return nil
+	return program.EnqueueN(ctx, s, runs, func(int) scheduler.Call { return send.With(newInvoicePayload(), opts...) })
 }
 
 func awaitSnapshot(ctx context.Context, s *scheduler.Scheduler) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	for s.Health(ctx).Offsite.Synced.IsZero() {
-		if err := program.Pause(ctx, 5*time.Millisecond); err != nil {
-			return err
-		}
-	}
-	return nil
+	return program.Poll(ctx, 5*time.Millisecond, func() (bool, error) { return !s.Health(ctx).Offsite.Synced.IsZero(), nil })
 }

@@ -10,8 +10,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"runtime/pprof"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -75,11 +73,13 @@ func compare(ctx context.Context, p *program.BenchmarkConfig, name string, call 
 			if err := program.Pause(ctx, program.Pick(p, 2*time.Second, 200*time.Millisecond)); err != nil { // wait for the first backup
 				return err
 			}
-			stop, err := profile(with == 1 && i == 2**repeat-1 && n == *number)
-			if err != nil {
-				return err
+			if *file != "" && with == 1 && i == 2**repeat-1 && n == *number {
+				stop, err := program.ProfileCPU(*file)
+				if err != nil {
+					return err
+				}
+				defer stop()
 			}
-			defer stop()
 
 			watch := conditions.Begin()
 			if err := call(ctx, s, n); err != nil {
@@ -105,17 +105,6 @@ func compare(ctx context.Context, p *program.BenchmarkConfig, name string, call 
 	return nil
 }
 
-func profile(now bool) (stop func(), err error) {
-	if !now || *file == "" {
-		return func() {}, nil
-	}
-	f, err := os.Create(*file)
-	if err != nil {
-		return nil, err
-	}
-	return func() { pprof.StopCPUProfile(); f.Close() }, pprof.StartCPUProfile(f)
-}
-
 func many(ctx context.Context, s *scheduler.Scheduler, n int) error {
 	for n > 0 {
 		in := make([]string, min(n, 1000))
@@ -128,18 +117,9 @@ func many(ctx context.Context, s *scheduler.Scheduler, n int) error {
 }
 
 func single(ctx context.Context, s *scheduler.Scheduler, n int) error {
-	var wait sync.WaitGroup
-	errs := make([]error, 64)
-	for i := range errs {
-		wait.Go(func() {
-			for range n / len(errs) {
-				if _, err := work.Enqueue(ctx, s, ""); err != nil {
-					errs[i] = err
-					return
-				}
-			}
-		})
-	}
-	wait.Wait()
-	return errors.Join(errs...)
+	const callers = 64
+	return program.ForEach(callers, n/callers*callers, func(int) error {
+		_, err := work.Enqueue(ctx, s, "")
+		return err
+	})
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -14,36 +13,25 @@ import (
 
 var timed = scheduler.NewTask[time.Time, string]("timed")
 
-type startDelayRecorder struct {
-	mu   sync.Mutex
-	late []time.Duration // guarded by mu
-}
+type startDelayRecorder struct{ spread.Recorder }
 
 func (s *startDelayRecorder) handle(_ context.Context, due time.Time) (string, error) {
-	by := time.Since(due)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.late = append(s.late, by)
+	s.Add(time.Since(due))
 	return "", nil
 }
 
 // during calls do and returns how late runs start meanwhile. The runs that it
 // enqueues for this are due one millisecond apart, over the duration d.
 func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.SortedDurations, error) {
-	s.mu.Lock()
-	s.late = nil
-	s.mu.Unlock()
+	s.Take() // discard earlier samples
 
 	first, n := time.Now().Add(500*time.Millisecond), int(d/time.Millisecond)
-	for from := 0; from < n; from += 1000 {
-		calls := make([]scheduler.Call, min(1000, n-from))
-		for i := range calls {
-			due := first.Add(time.Duration(from+i) * time.Millisecond)
-			calls[i] = timed.With(due, scheduler.At(due))
-		}
-		if _, _, err := program.EnqueueMany(ctx, on, calls); err != nil {
-			return nil, err
-		}
+	err := program.EnqueueN(ctx, on, n, func(i int) scheduler.Call {
+		due := first.Add(time.Duration(i) * time.Millisecond)
+		return timed.With(due, scheduler.At(due))
+	})
+	if err != nil {
+		return nil, err
 	}
 
 	if err := program.Pause(ctx, time.Until(first)); err != nil {
@@ -56,9 +44,7 @@ func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler
 	if err := program.Pause(ctx, time.Until(end.Add(200*time.Millisecond))); err != nil {
 		return nil, err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return spread.Of(s.late), nil
+	return s.Take(), nil
 }
 
 // measureRecovery times point-in-time reads (At) and recovery (RestoreAt).

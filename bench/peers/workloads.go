@@ -233,15 +233,9 @@ func repeat(ctx context.Context, n int, d time.Duration, f func() error) error {
 	return g.Wait()
 }
 
+// poll calls done every 2 ms until it returns true or an error.
 func poll(ctx context.Context, done func() (bool, error)) error {
-	for {
-		if ok, err := done(); ok || err != nil {
-			return err
-		}
-		if err := program.Pause(ctx, 2*time.Millisecond); err != nil {
-			return err
-		}
-	}
+	return program.Poll(ctx, 2*time.Millisecond, done)
 }
 
 func ms(d time.Duration) float64 { return d.Seconds() * 1000 }

@@ -13,7 +13,7 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"runtime/pprof"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -102,7 +102,7 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 			defer w.Kill()
 
 			if last {
-				stop, err := profile(*profiles + ".node.pprof")
+				stop, err := program.ProfileCPU(*profiles + ".node.pprof")
 				if err != nil {
 					return err
 				}
@@ -132,24 +132,10 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-func profile(file string) (stop func(), err error) {
-	f, err := os.Create(file)
-	if err != nil {
-		return nil, err
-	}
-	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return func() { pprof.StopCPUProfile(); f.Close() }, nil
-}
-
 // pass executes n runs, prints the results, and returns the runs per second.
 // by labels the output. workerCPU reads the worker process's CPU time.
 func pass(ctx context.Context, s *scheduler.Scheduler, n int, by string, workerCPU func() (time.Duration, error)) (rate float64, err error) {
-	calls := make([]scheduler.Call, 1000)
-	for i := range calls {
-		calls[i] = nothing.With(strings.Repeat("x", 254))
-	}
+	calls := slices.Repeat([]scheduler.Call{nothing.With(strings.Repeat("x", 254))}, 1000)
 	before, err := workerCPU()
 	if err != nil {
 		return 0, err
@@ -310,7 +296,7 @@ func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 			names[i] = fmt.Sprintf("idle-%d", i)
 		}
 		if *profiles != "" {
-			stop, err := profile(*profiles + ".idle.pprof")
+			stop, err := program.ProfileCPU(*profiles + ".idle.pprof")
 			if err != nil {
 				return err
 			}

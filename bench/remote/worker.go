@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
+	"github.com/escapement-go/scheduler/bench/internal/program"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -96,14 +97,14 @@ func work(c *harness.ParentProcessConn) error {
 	}
 	c.Report(workerProcessEvent{Attached: true})
 
-	stop := func() {}
+	stop := func() error { return nil }
 	for o := (workerProfilingRequest{}); c.Receive(&o); o = (workerProfilingRequest{}) {
 		switch {
 		case o.End:
-			stop()
+			_ = stop()
 		case o.Profile != "":
 			var err error
-			if stop, err = profile(o.Profile); err != nil {
+			if stop, err = program.ProfileCPU(o.Profile); err != nil {
 				return err
 			}
 		default:

@@ -5,11 +5,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
-	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -27,29 +26,16 @@ var (
 
 var task = scheduler.NewJob[int]("tick")
 
-type startDelayRecorder struct {
-	mu   sync.Mutex // guards late
-	late []time.Duration
-}
-
-func (s *startDelayRecorder) handler(ctx context.Context, _ int) error {
-	now := time.Now().Round(0)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.late = append(s.late, now.Sub(scheduler.Current(ctx).ScheduledAt()))
-	return nil
-}
-
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	if *number == 0 {
-		*number = program.Pick(p, 10_000, 200)
+	*number = cmp.Or(*number, program.Pick(p, 10_000, 200))
+	*lead = cmp.Or(*lead, program.Pick(p, 5*time.Second, 2*time.Second)+time.Duration(*number)*2*time.Millisecond)
+	var starts spread.Recorder
+	handler := func(ctx context.Context, _ int) error {
+		starts.Add(time.Now().Round(0).Sub(scheduler.Current(ctx).ScheduledAt()))
+		return nil
 	}
-	if *lead == 0 {
-		*lead = program.Pick(p, 5*time.Second, 2*time.Second) + time.Duration(*number)*2*time.Millisecond
-	}
-	var handlers startDelayRecorder
 
 	return p.Node(ctx, func(s *scheduler.Scheduler) error {
 		due := time.Now().Add(*lead).Truncate(time.Second).UTC()
@@ -83,31 +69,22 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 		fmt.Printf("  until flushed: %.0f ticks/s, %.2f µs CPU per tick\n",
 			n/took.Seconds(), float64(watch.CPU().Microseconds())/n)
 
-		handlers.mu.Lock()
-		late := spread.Of(handlers.late)
-		handlers.mu.Unlock()
+		late := starts.Take()
 		fmt.Printf("  handler starts:        %v, early %d\n", late, late.Below(0))
 
 		if *noRows {
 			return nil
 		}
 		return outcomes(ctx, s, due, all)
-	}, scheduler.WithFunc(task, handlers.handler))
+	}, scheduler.WithFunc(task, handler))
 }
 
 func create(ctx context.Context, s *scheduler.Scheduler, expr string) (time.Duration, error) {
 	began := time.Now()
-	errs := make([]error, *callers)
-	var wg sync.WaitGroup
-	for c := range *callers {
-		wg.Go(func() {
-			for i := c; i < *number && errs[c] == nil; i += *callers {
-				errs[c] = s.Schedule(ctx, id(i), scheduler.Cron(expr), task.With(i))
-			}
-		})
-	}
-	wg.Wait()
-	return time.Since(began), errors.Join(errs...)
+	err := program.ForEach(*callers, *number, func(i int) error {
+		return s.Schedule(ctx, id(i), scheduler.Cron(expr), task.With(i))
+	})
+	return time.Since(began), err
 }
 
 func id(i int) string { return fmt.Sprintf("schedule-%06d", i) }
@@ -130,15 +107,10 @@ func waitFinished(ctx context.Context, s *scheduler.Scheduler, n int64) error {
 
 // waitFlushed waits until the scheduler has flushed all state changes to its database file.
 func waitFlushed(ctx context.Context, s *scheduler.Scheduler) error {
-	for {
+	return program.Poll(ctx, time.Millisecond, func() (bool, error) {
 		st, err := s.Stats(ctx)
-		if err != nil || st.Unflushed == 0 {
-			return err
-		}
-		if err := program.Pause(ctx, time.Millisecond); err != nil {
-			return err
-		}
-	}
+		return st.Unflushed == 0, err
+	})
 }
 
 // outcomes verifies that each schedule recorded exactly one tick for the time due,

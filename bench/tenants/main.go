@@ -5,10 +5,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,38 +38,21 @@ var (
 )
 
 type latencyRecorder struct {
-	mu  sync.Mutex // guards all
-	all []time.Duration
+	spread.Recorder
 
 	others atomic.Int64 // finished runs of the other tenant
 }
 
 func (w *latencyRecorder) started(_ context.Context, enqueued int64) error {
-	took := time.Duration(time.Now().UnixNano() - enqueued)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.all = append(w.all, took)
+	w.Add(time.Duration(time.Now().UnixNano() - enqueued))
 	return nil
-}
-
-func (w *latencyRecorder) take() spread.SortedDurations {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	all := w.all
-	w.all = nil
-	return spread.Of(all)
 }
 
 func main() { program.Main(run) }
 
 func run(ctx context.Context, p *program.BenchmarkConfig) error {
-	d, n := *length, *number
-	if d == 0 {
-		d = program.Pick(p, 3*time.Second, 50*time.Millisecond)
-	}
-	if n == 0 {
-		n = program.Pick(p, 1_000_000, 2_000)
-	}
+	d := cmp.Or(*length, program.Pick(p, 3*time.Second, 50*time.Millisecond))
+	n := cmp.Or(*number, program.Pick(p, 1_000_000, 2_000))
 
 	var w latencyRecorder
 	opts := []scheduler.Option{
@@ -86,10 +71,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 
 // fill pauses the tenant "other" and enqueues a backlog of n runs for it.
 func fill(ctx context.Context, s *scheduler.Scheduler, n int) error {
-	calls := make([]scheduler.Call, 1000)
-	for i := range calls {
-		calls[i] = work.With(0)
-	}
+	calls := slices.Repeat([]scheduler.Call{work.With(0)}, 1000)
 	if err := errors.Join(s.SetTenant(ctx, "other", scheduler.Tenant{}), s.PauseTenant(ctx, "other")); err != nil {
 		return err
 	}
@@ -169,5 +151,5 @@ func measure(ctx context.Context, s *scheduler.Scheduler, w *latencyRecorder, d 
 			return nil, err
 		}
 	}
-	return w.take(), nil
+	return w.Take(), nil
 }

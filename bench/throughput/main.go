@@ -11,7 +11,6 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"runtime/pprof"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -133,12 +132,7 @@ func (k *enqueueScenario) run(ctx context.Context, p *program.BenchmarkConfig, p
 }
 
 func (k *enqueueScenario) rawLog(p *program.BenchmarkConfig) (rate rawlog.Throughput, err error) {
-	dir, err := p.TempDir("raw")
-	if err != nil {
-		return rate, err
-	}
-	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	log, err := rawlog.Open(dir, program.Nodes())
+	log, err := rawlog.Open(p.Dir, program.Nodes())
 	if err != nil {
 		return rate, err
 	}
@@ -197,22 +191,15 @@ func (k *enqueueScenario) pass(ctx context.Context, p *program.BenchmarkConfig, 
 	}, k.options(&done)...)
 }
 
-func (k *enqueueScenario) profile(last bool) (stop func(), err error) {
+func (k *enqueueScenario) profile(last bool) (stop func() error, err error) {
 	if *profiles == "" || !last {
-		return func() {}, nil
+		return func() error { return nil }, nil
 	}
 	name := k.name
 	if k.limit.name != "" {
 		name += "." + k.limit.name
 	}
-	f, err := os.Create(*profiles + "." + name + ".pprof")
-	if err != nil {
-		return nil, err
-	}
-	if err := pprof.StartCPUProfile(f); err != nil {
-		return nil, errors.Join(err, f.Close())
-	}
-	return func() { pprof.StopCPUProfile(); f.Close() }, nil
+	return program.ProfileCPU(*profiles + "." + name + ".pprof")
 }
 
 func (k *enqueueScenario) options(done *cpuSampler) []scheduler.Option {
@@ -289,22 +276,18 @@ func (c *enqueueRecorder) verify(ctx context.Context, s *scheduler.Scheduler, ex
 }
 
 func (c *enqueueRecorder) callers(n int, call func(add func([]scheduler.RunID, time.Duration)) error) error {
-	errs := make([]error, n)
-	var wg sync.WaitGroup
-	for i := range n {
-		wg.Go(func() {
-			var took []time.Duration
-			var ids []scheduler.RunID
-			errs[i] = call(func(more []scheduler.RunID, d time.Duration) {
-				took, ids = append(took, d), append(ids, more...)
-			})
-			c.mu.Lock()
-			defer c.mu.Unlock()
-			c.took, c.ids = append(c.took, took...), append(c.ids, ids...)
+	return program.Concurrently(n, func(int) error {
+		var took []time.Duration
+		var ids []scheduler.RunID
+		err := call(func(more []scheduler.RunID, d time.Duration) {
+			took, ids = append(took, d), append(ids, more...)
 		})
-	}
-	wg.Wait()
-	return errors.Join(errs...)
+
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.took, c.ids = append(c.took, took...), append(c.ids, ids...)
+		return err
+	})
 }
 
 func many(ctx context.Context, s *scheduler.Scheduler, a *benchmarkStopCondition) (*enqueueRecorder, error) {

@@ -9,8 +9,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"os"
-	"runtime/pprof"
 	"slices"
 	"time"
 
@@ -53,15 +51,11 @@ func profiled(name string, do func() error) (err error) {
 	if *profiles == "" {
 		return do()
 	}
-	f, err := os.Create(*profiles + "." + name + ".pprof")
+	stop, err := program.ProfileCPU(*profiles + "." + name + ".pprof")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, f.Close()) }()
-	if err := pprof.StartCPUProfile(f); err != nil {
-		return err
-	}
-	defer pprof.StopCPUProfile()
+	defer func() { err = errors.Join(err, stop()) }()
 	return do()
 }
 

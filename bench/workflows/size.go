@@ -2,11 +2,8 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"runtime"
-	"runtime/metrics"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -22,13 +19,6 @@ func heap() int64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
 	return int64(m.HeapAlloc)
-}
-
-// live returns the live heap size as of the last collection, without forcing one.
-func live() int64 {
-	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(sample)
-	return int64(sample[0].Value.Uint64())
 }
 
 // wide measures the time and memory of one workflow with many parallel steps. As a
@@ -66,7 +56,7 @@ func wide(ctx context.Context, p *program.BenchmarkConfig) error {
 		go func() { // ended by stop, awaited below
 			defer close(over)
 			for program.Pause(sampling, 200*time.Millisecond) == nil {
-				peak.Store(max(peak.Load(), live()))
+				peak.Store(max(peak.Load(), int64(conditions.ReadMemory().Heap)))
 			}
 		}()
 		watch := conditions.Begin()
@@ -116,17 +106,10 @@ func signalWaits(ctx context.Context, p *program.BenchmarkConfig) error {
 
 		watch, began := conditions.Begin(), time.Now()
 		const people = 50
-		errs := make([]error, people)
-		var wg sync.WaitGroup
-		for i := range errs {
-			wg.Go(func() {
-				for at := i; at < len(ids) && errs[i] == nil; at += people {
-					errs[i] = answer.Send(ctx, s, ids[at], scheduler.Approval{Approved: true, By: "a person"})
-				}
-			})
-		}
-		wg.Wait()
-		if err := errors.Join(errs...); err != nil {
+		err = program.ForEach(people, len(ids), func(i int) error {
+			return answer.Send(ctx, s, ids[i], scheduler.Approval{Approved: true, By: "a person"})
+		})
+		if err != nil {
 			return err
 		}
 		if err := waitFinished(ctx, s, 2*flows); err != nil {
@@ -139,13 +122,8 @@ func signalWaits(ctx context.Context, p *program.BenchmarkConfig) error {
 
 // waiting blocks until at least n runs are unfinished.
 func waiting(ctx context.Context, s *scheduler.Scheduler, n int) error {
-	for {
+	return program.Poll(ctx, 10*time.Millisecond, func() (bool, error) {
 		st, err := s.Stats(ctx)
-		if err != nil || st.Live >= n {
-			return err
-		}
-		if err := program.Pause(ctx, 10*time.Millisecond); err != nil {
-			return err
-		}
-	}
+		return st.Live >= n, err
+	})
 }

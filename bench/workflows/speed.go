@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"runtime/pprof"
 	"slices"
 	"sync"
@@ -71,12 +70,7 @@ func fan(ctx context.Context, p *program.BenchmarkConfig) error {
 func chain(ctx context.Context, p *program.BenchmarkConfig) error {
 	const steps = 20
 	chains := program.Pick(p, 50, 5)
-	dir, err := p.TempDir("raw")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	raw, err := rawlog.Open(dir, program.Nodes())
+	raw, err := rawlog.Open(p.Dir, program.Nodes())
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@
 package conditions
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -18,8 +19,8 @@ const fsyncs = 200
 // Print writes to w the machine's hardware and load, and the fsync latency of dir.
 func Print(w io.Writer, dir string) error {
 	fmt.Fprintf(w, "conditions: %s %s/%s, %d cores (GOMAXPROCS %d), %s, kernel %s\n",
-		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), model(), kernel())
-	fmt.Fprintf(w, "            load %s at start, file system %s, GOGC %s\n", Load(), filesystem(dir), gogc())
+		runtime.Version(), runtime.GOOS, runtime.GOARCH, runtime.NumCPU(), runtime.GOMAXPROCS(0), model(), cmp.Or(strings.TrimSpace(read("/proc/sys/kernel/osrelease")), unknown))
+	fmt.Fprintf(w, "            load %s at start, file system %s, GOGC %s\n", Load(), filesystem(dir), cmp.Or(os.Getenv("GOGC"), "default"))
 	took, err := Fsync(dir, fsyncs)
 	if err != nil {
 		return err
@@ -62,20 +63,6 @@ func Load() string {
 }
 
 const unknown = "unknown"
-
-func gogc() string {
-	if v := os.Getenv("GOGC"); v != "" {
-		return v
-	}
-	return "default"
-}
-
-func kernel() string {
-	if v := strings.TrimSpace(read("/proc/sys/kernel/osrelease")); v != "" {
-		return v
-	}
-	return unknown
-}
 
 func model() string {
 	for line := range strings.Lines(read("/proc/cpuinfo")) {

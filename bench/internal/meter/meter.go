@@ -4,6 +4,7 @@ package meter
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,19 +17,16 @@ import (
 
 // Names of the scheduler's histogram metrics that benchmarks read.
 const (
-	EntryBytes   = "escapement.commit.entry_size"
-	Commands     = "escapement.commit.batch_size"
-	Commit       = "escapement.commit.duration"
-	FlushTime    = "escapement.flush.duration"
-	FlushRows    = "escapement.flush.rows"
-	StartLatency = "escapement.run.start_lateness"
+	EntryBytes = "escapement.commit.entry_size"
+	FlushTime  = "escapement.flush.duration"
+	FlushRows  = "escapement.flush.rows"
 )
 
 // A RecordingProvider keeps the scheduler's histogram values in memory for a
 // benchmark to read. Pass it to scheduler.WithMeterProvider.
 type RecordingProvider struct {
 	noop.MeterProvider
-	keep map[string]bool
+	keep []string
 
 	mu     sync.Mutex // guards values
 	values map[string][]float64
@@ -36,11 +34,7 @@ type RecordingProvider struct {
 
 // New returns a provider that records the named histograms.
 func New(keep ...string) *RecordingProvider {
-	m := &RecordingProvider{keep: make(map[string]bool), values: make(map[string][]float64)}
-	for _, name := range keep {
-		m.keep[name] = true
-	}
-	return m
+	return &RecordingProvider{keep: keep, values: make(map[string][]float64)}
 }
 
 // Meter implements [metric.MeterProvider].
@@ -80,14 +74,14 @@ type histogramFactory struct {
 }
 
 func (i histogramFactory) Float64Histogram(name string, _ ...metric.Float64HistogramOption) (metric.Float64Histogram, error) {
-	if !i.of.keep[name] {
+	if !slices.Contains(i.of.keep, name) {
 		return noop.Float64Histogram{}, nil
 	}
 	return floatHistogram{of: i.of, name: name}, nil
 }
 
 func (i histogramFactory) Int64Histogram(name string, _ ...metric.Int64HistogramOption) (metric.Int64Histogram, error) {
-	if !i.of.keep[name] {
+	if !slices.Contains(i.of.keep, name) {
 		return noop.Int64Histogram{}, nil
 	}
 	return intHistogram{of: i.of, name: name}, nil

@@ -12,6 +12,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"runtime"
+	"runtime/pprof"
 	"slices"
 	"sync"
 	"syscall"
@@ -247,4 +248,68 @@ func Finished(ctx context.Context, s *scheduler.Scheduler) (scheduler.Stats, err
 			return st, err
 		}
 	}
+}
+
+// Poll calls done every interval until it returns true or an error, or ctx is done.
+func Poll(ctx context.Context, interval time.Duration, done func() (bool, error)) error {
+	for {
+		if ok, err := done(); ok || err != nil {
+			return err
+		}
+		if err := Pause(ctx, interval); err != nil {
+			return err
+		}
+	}
+}
+
+// Concurrently calls f with 0 to n-1, each in its own goroutine, and joins the errors.
+func Concurrently(n int, f func(i int) error) error {
+	errs := make([]error, n)
+	var wg sync.WaitGroup
+	for i := range n {
+		wg.Go(func() { errs[i] = f(i) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// ForEach calls f with 0 to n-1 from the given number of goroutines, each of which
+// stops at its first error.
+func ForEach(goroutines, n int, f func(i int) error) error {
+	return Concurrently(goroutines, func(first int) (err error) {
+		for i := first; i < n && err == nil; i += goroutines {
+			err = f(i)
+		}
+		return err
+	})
+}
+
+// EnqueueN enqueues call(0) to call(n-1) in batches of 1,000, using [EnqueueMany].
+func EnqueueN(ctx context.Context, s *scheduler.Scheduler, n int, call func(i int) scheduler.Call) error {
+	const batchSize = 1000
+	for from := 0; from < n; from += batchSize {
+		calls := make([]scheduler.Call, min(batchSize, n-from))
+		for i := range calls {
+			calls[i] = call(from + i)
+		}
+		if _, _, err := EnqueueMany(ctx, s, calls); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// ProfileCPU writes a CPU profile to file until stop is called.
+func ProfileCPU(file string) (stop func() error, err error) {
+	f, err := os.Create(file)
+	if err != nil {
+		return nil, err
+	}
+	if err := pprof.StartCPUProfile(f); err != nil {
+		return nil, errors.Join(err, f.Close())
+	}
+	return func() error {
+		pprof.StopCPUProfile()
+		return f.Close()
+	}, nil
 }

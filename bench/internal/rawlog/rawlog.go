@@ -5,15 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"os"
 	"path/filepath"
 	"strconv"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 
-	"github.com/escapement-go/scheduler/bench/internal/spread"
+	"github.com/escapement-go/scheduler/bench/internal/program"
 	"github.com/escapement-go/scheduler/cluster/seglog"
 )
 
@@ -22,21 +23,26 @@ type RaftCluster struct {
 	leader *raft.Raft
 	nodes  []*raft.Raft
 	stores []*seglog.Log
+	dir    string
 }
 
 type noopFSM struct{ raft.FSM }
 
 func (noopFSM) Apply(*raft.Log) any { return nil }
 
-// Open starts a Raft cluster in an empty directory and waits for a leader. It uses
-// the same log store and unpipelined TCP transport as the scheduler.
-func Open(dir string, nodes int) (l *RaftCluster, err error) {
+// Open starts a Raft cluster in a new subdirectory of parent and waits for a leader.
+// It uses the same log store and unpipelined TCP transport as the scheduler.
+func Open(parent string, nodes int) (l *RaftCluster, err error) {
 	l = new(RaftCluster)
 	defer func() {
 		if err != nil {
 			err = errors.Join(fmt.Errorf("benchmark the raw Raft log: %w", err), l.Close())
 		}
 	}()
+
+	if l.dir, err = os.MkdirTemp(parent, "raw-"); err != nil {
+		return l, err
+	}
 
 	trans := make([]raft.Transport, nodes)
 	var members raft.Configuration
@@ -55,7 +61,7 @@ func Open(dir string, nodes int) (l *RaftCluster, err error) {
 	}
 
 	for i := range trans {
-		if err := l.add(dir, i, trans[i], members); err != nil {
+		if err := l.add(i, trans[i], members); err != nil {
 			return l, err
 		}
 	}
@@ -71,8 +77,8 @@ func Open(dir string, nodes int) (l *RaftCluster, err error) {
 	return l, nil
 }
 
-func (l *RaftCluster) add(dir string, i int, trans raft.Transport, members raft.Configuration) error {
-	store, err := seglog.Open(filepath.Join(dir, strconv.Itoa(i)))
+func (l *RaftCluster) add(i int, trans raft.Transport, members raft.Configuration) error {
+	store, err := seglog.Open(filepath.Join(l.dir, strconv.Itoa(i)))
 	if err != nil {
 		return err
 	}
@@ -96,7 +102,7 @@ func (l *RaftCluster) add(dir string, i int, trans raft.Transport, members raft.
 	return nil
 }
 
-// Close shuts Raft down and closes the files.
+// Close shuts Raft down and removes its files.
 func (l *RaftCluster) Close() error {
 	var errs []error
 	for _, r := range l.nodes {
@@ -105,7 +111,7 @@ func (l *RaftCluster) Close() error {
 	for _, s := range l.stores {
 		errs = append(errs, s.Close())
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, os.RemoveAll(l.dir))...)
 }
 
 // Append returns once data is durable and applied. It takes ownership of data.
@@ -120,33 +126,22 @@ func (l *RaftCluster) Append(data []byte) error {
 type Throughput struct {
 	Entries float64 // per second
 	Bytes   float64 // per second
-	Took    spread.SortedDurations
 }
 
 // Measure appends entries of size bytes for the duration d and returns the
 // throughput. The parameter appliers is the number of goroutines that append concurrently.
 func (l *RaftCluster) Measure(d time.Duration, appliers, size int) (Throughput, error) {
-	took := make([][]time.Duration, appliers)
-	errs := make([]error, appliers)
-	var wg sync.WaitGroup
+	var appended atomic.Int64
 	began := time.Now()
-	for i := range appliers {
-		wg.Go(func() {
-			for errs[i] == nil && time.Since(began) < d {
-				from := time.Now()
-				errs[i] = l.Append(noise(size, i))
-				took[i] = append(took[i], time.Since(from))
-			}
-		})
-	}
-	wg.Wait()
-	passed := time.Since(began).Seconds()
-	var all []time.Duration
-	for _, t := range took {
-		all = append(all, t...)
-	}
-	n := float64(len(all)) / passed
-	return Throughput{n, n * float64(size), spread.Of(all)}, errors.Join(errs...)
+	err := program.Concurrently(appliers, func(i int) (err error) {
+		for err == nil && time.Since(began) < d {
+			err = l.Append(noise(size, i))
+			appended.Add(1)
+		}
+		return err
+	})
+	n := float64(appended.Load()) / time.Since(began).Seconds()
+	return Throughput{n, n * float64(size)}, err
 }
 
 func noise(size, seed int) []byte {

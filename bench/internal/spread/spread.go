@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 )
 
@@ -51,4 +52,26 @@ func Median[T cmp.Ordered](values []T) T {
 	}
 	slices.Sort(values)
 	return values[(len(values)-1)/2]
+}
+
+// A Recorder collects durations. It is safe for concurrent use.
+type Recorder struct {
+	mu  sync.Mutex // guards all
+	all []time.Duration
+}
+
+// Add records d.
+func (r *Recorder) Add(d time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.all = append(r.all, d)
+}
+
+// Take returns and clears the recorded durations.
+func (r *Recorder) Take() SortedDurations {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	all := r.all
+	r.all = nil
+	return Of(all)
 }
