@@ -195,9 +195,7 @@ func (c *schedulerConfig) addError(err error) {
 
 func withOverrides(p bridge.TestOverrides) Option {
 	return optionFunc(func(c *schedulerConfig) {
-		if p.Clock != nil {
-			c.Clock = p.Clock
-		}
+		c.Clock = cmp.Or(p.Clock, c.Clock)
 		if p.Storage != nil {
 			c.OpenLog, c.Storage = func(string) (cluster.LogStore, error) { return p.OpenLog() }, p.Storage
 		}

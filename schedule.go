@@ -374,8 +374,6 @@ func (s *Scheduler) Schedules(ctx context.Context, ids ...string) iter.Seq2[Sche
 
 func publicTrigger(sc *store.Schedule) Trigger { return Trigger{data: sc.Trigger, id: sc.ID} }
 
-func scheduleZone(sc *store.Schedule) *time.Location { return loadZoneOrUTC(sc.Spec.Zone) }
-
 func loadZoneOrUTC(name string) *time.Location {
 	if name == "" {
 		return time.UTC
@@ -388,7 +386,7 @@ func loadZoneOrUTC(name string) *time.Location {
 }
 
 func publicSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
-	loc := scheduleZone(sc)
+	loc := loadZoneOrUTC(sc.Spec.Zone)
 	v := Schedule{
 		ID: sc.ID, Version: int(sc.Version), Task: sc.Spec.Task, Queue: sc.Spec.Queue, Tenant: sc.Spec.Tenant, Trigger: publicTrigger(sc),
 		Paused: sc.Paused, Live: runIDs(sc.Live), Waiting: len(sc.Waiting), Created: timeFromNanos(sc.CreatedAt), Changed: timeFromNanos(sc.ChangedAt),

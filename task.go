@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -182,10 +183,8 @@ func checkJSON(what string, t reflect.Type) error {
 		return nil
 	}
 
-	for _, f := range reflect.VisibleFields(elem) {
-		if f.IsExported() {
-			return nil
-		}
+	if slices.ContainsFunc(reflect.VisibleFields(elem), reflect.StructField.IsExported) {
+		return nil
 	}
 	return fmt.Errorf("%s of type %v has no exported fields to encode as JSON: %w", what, t, ErrInvalid)
 }

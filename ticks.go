@@ -277,7 +277,7 @@ func WithOnMissed(f func(ctx context.Context, schedule string, t Tick)) Option {
 			c.addError(fmt.Errorf("WithOnMissed: nil function: %w", ErrInvalid))
 		}
 		c.Missed = func(ctx context.Context, sc *store.Schedule, t *store.Tick) {
-			f(ctx, sc.ID, publicTick(t, scheduleZone(sc)))
+			f(ctx, sc.ID, publicTick(t, loadZoneOrUTC(sc.Spec.Zone)))
 		}
 	})
 }

@@ -68,9 +68,7 @@ func New(s *scheduler.Scheduler, c Config) (*Advisor, error) {
 	c.Every, c.Window = cmp.Or(c.Every, 10*time.Minute), cmp.Or(c.Window, 8192)
 	b.Rounds, b.Tokens, b.Time = cmp.Or(b.Rounds, 10), cmp.Or(b.Tokens, 60_000), cmp.Or(b.Time, 2*time.Minute)
 	b.Daily, b.AtOnce = cmp.Or(b.Daily, 1_000_000), cmp.Or(b.AtOnce, 2)
-	if c.Logger == nil {
-		c.Logger = slog.Default()
-	}
+	c.Logger = cmp.Or(c.Logger, slog.Default())
 	return assemble(s, &c), nil
 }
 

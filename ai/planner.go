@@ -2,6 +2,7 @@ package ai
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -87,9 +88,7 @@ func (pl *proposalPlanner) planChange(ctx context.Context, p *Proposal) error {
 	case !exists && !errors.Is(err, scheduler.ErrNotFound):
 		return err
 	case exists:
-		if p.Version == 0 {
-			p.Version = prev.Version
-		}
+		p.Version = cmp.Or(p.Version, prev.Version)
 		if _, findings, err = pl.sched.PreviewSchedule(ctx, p.Schedule, p.Version, json.RawMessage("{}")); err != nil {
 			return err
 		}

@@ -2,6 +2,7 @@ package ai
 
 import (
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode"
@@ -62,12 +63,8 @@ func escapeInvisible(text string) string {
 
 func isSecretField(name string) bool {
 	name = strings.ToLower(name)
-	for _, part := range []string{"password", "passwd", "secret", "token", "api_key", "apikey", "authorization", "credential"} {
-		if strings.Contains(name, part) {
-			return true
-		}
-	}
-	return false
+	words := []string{"password", "passwd", "secret", "token", "api_key", "apikey", "authorization", "credential"}
+	return slices.ContainsFunc(words, func(word string) bool { return strings.Contains(name, word) })
 }
 
 // cleanAll redacts every string in a decoded JSON value, in place.

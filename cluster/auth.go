@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/hmac"
@@ -240,9 +241,7 @@ func (m *connManager) serverTLS() *tls.Config {
 	}
 	t := m.cfg.TLS.Clone()
 	t.ClientAuth = tls.RequireAndVerifyClientCert
-	if t.ClientCAs == nil {
-		t.ClientCAs = t.RootCAs
-	}
+	t.ClientCAs = cmp.Or(t.ClientCAs, t.RootCAs)
 	return t
 }
 

@@ -202,7 +202,7 @@ func (a *raftAutopilot) checkClock(ctx context.Context, members raft.Configurati
 // Storage is failing. All writes go through the leader, so one bad disk would
 // otherwise block the whole cluster.
 func (a *raftAutopilot) checkDisk(ctx context.Context, members raft.Configuration) error {
-	if a.flusher.failure() == nil {
+	if a.flusher.fault.Load() == nil {
 		return nil
 	}
 

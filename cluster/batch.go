@@ -257,7 +257,7 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 // admit queues p and reports whether it is first in its queue. If overload is not
 // nil, admit fails with that error, unless this node will forward p to the leader.
 func (b *commandBatcher) admit(p *pendingProposal, forwarded bool, overload *OverloadedError) (first bool, err error) {
-	fault := b.node.flusher.failure()
+	fault := b.node.flusher.fault.Load()
 	b.mu.Lock()
 	defer b.mu.Unlock()
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -50,13 +51,10 @@ type connManager struct {
 func (n *Node) listen() error {
 	cfg := n.cfg.Cluster
 	m := &connManager{
-		node: n, cfg: cfg, network: cfg.Network, processID: uuid.NewString(),
+		node: n, cfg: cfg, network: cmp.Or[Network](cfg.Network, tcpNetwork{}), processID: uuid.NewString(),
 		advertised: make(map[string]string), failed: make(map[string]string), processes: make(map[string]peerIdentity), queries: make(map[string]*peerQueryConn),
 	}
 
-	if m.network == nil {
-		m.network = tcpNetwork{}
-	}
 	if cfg.TLS == nil {
 		cert, err := selfSignedCert()
 		if err != nil {

@@ -105,8 +105,6 @@ func (f *stateFlusher) rowThresholds() (urgent, lag int) {
 	return min(flushRows, limit/2), min(flushLag, limit/4*3)
 }
 
-func (f *stateFlusher) failure() *StorageError { return f.fault.Load() }
-
 // throttlesIntake reports whether new work, such as enqueues, must wait because too
 // much data is unflushed or the cluster's clock is being corrected. It is false
 // while Storage is failing, when calls are rejected rather than delayed.

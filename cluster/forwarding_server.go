@@ -15,7 +15,6 @@ import (
 type forwardingServer struct {
 	node *Node
 	from string // ID of the follower
-	conn net.Conn
 	out  *frameWriter
 
 	handlers  sync.WaitGroup
@@ -26,7 +25,7 @@ type forwardingServer struct {
 const maxConcurrentRequests = 8
 
 func (n *Node) serveCalls(conn net.Conn, from string) {
-	s := &forwardingServer{node: n, from: from, conn: conn, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}
+	s := &forwardingServer{node: n, from: from, out: newFrameWriter(conn), semaphore: make(chan struct{}, maxConcurrentRequests)}
 	for {
 		kind, body, err := receiveFrame(conn)
 		if err != nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // nodeHaltState records whether and why a node has halted permanently ("parked").
@@ -38,12 +40,10 @@ func (h *nodeHaltState) halt(cause error) error {
 }
 
 func (h *nodeHaltState) err() error {
-	select {
-	case <-h.halted:
-		h.mu.Lock()
-		defer h.mu.Unlock()
-		return h.reason
-	default:
+	if !chansync.IsClosed(h.halted) {
 		return nil
 	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.reason
 }

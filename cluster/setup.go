@@ -209,12 +209,8 @@ func (c Setup) withDefaults() (Setup, error) {
 	c.MaxWaiting = cmp.Or(c.MaxWaiting, DefaultMaxWaiting)
 	c.MaxUnflushed = cmp.Or(c.MaxUnflushed, DefaultMaxUnflushed)
 	c.TrailingBytes = cmp.Or(c.TrailingBytes, DefaultTrailingBytes)
-	if c.Clock == nil {
-		c.Clock = clock.System
-	}
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
+	c.Clock = cmp.Or[Clock](c.Clock, clock.System)
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 
 	var errs validationErrors
 	if c.Cluster != nil {

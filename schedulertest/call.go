@@ -1,6 +1,7 @@
 package schedulertest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,9 +46,7 @@ func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, e
 		tb.Fatal(err)
 	}
 	out, err := run.Wait(tb.Context())
-	if handlerErr != nil {
-		err = handlerErr
-	}
+	err = cmp.Or(handlerErr, err)
 	if errors.Is(err, scheduler.ErrUnknownTask) {
 		err = fmt.Errorf("%w; use Run to test a handler that needs other tasks", err)
 	}

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,9 +43,7 @@ func (x *Execution) Checkpoint(v any) error {
 		}
 	}
 
-	if cause := context.Cause(ctx); cause != nil {
-		err = cause
-	}
+	err = cmp.Or(context.Cause(ctx), err)
 	if errors.Is(err, ErrLeaseLost) && !errors.Is(err, errCutOff) {
 		x.end(ErrLeaseLost)
 		x.reportAnyway()

@@ -121,12 +121,8 @@ func (c Config) complete() (Config, error) {
 	}
 
 	c.Handlers = maps.Clone(c.Handlers)
-	if c.Logger == nil {
-		c.Logger = slog.New(slog.DiscardHandler)
-	}
-	if c.HandlerLogger == nil {
-		c.HandlerLogger = c.Logger
-	}
+	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	c.HandlerLogger = cmp.Or(c.HandlerLogger, c.Logger)
 
 	if c.Asleep == nil {
 		c.Asleep = clock.Asleep

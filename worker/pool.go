@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -232,9 +233,7 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 // [ErrPreempted] and [ErrShutdown] return it to the scheduler and [ErrLeaseLost]
 // sends no report.
 func (p *Pool) Cancel(run store.RunID, fence uint64, cause error) {
-	if cause == nil {
-		cause = ErrCanceled
-	}
+	cause = cmp.Or(cause, ErrCanceled)
 
 	now := p.now()
 	p.mu.Lock()

@@ -6,6 +6,7 @@ package openai
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -52,12 +53,8 @@ const (
 
 // New returns a model without contacting the server.
 func New(c Config) *Model {
-	if c.BaseURL == "" {
-		c.BaseURL = "https://api.openai.com/v1"
-	}
-	if c.Client == nil {
-		c.Client = http.DefaultClient
-	}
+	c.BaseURL = cmp.Or(c.BaseURL, "https://api.openai.com/v1")
+	c.Client = cmp.Or(c.Client, http.DefaultClient)
 	options := []option.RequestOption{
 		option.WithBaseURL(c.BaseURL), option.WithHTTPClient(c.Client), option.WithMaxRetries(2), option.WithMaxRetryDelay(10 * time.Second),
 	}

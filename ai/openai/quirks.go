@@ -1,6 +1,7 @@
 package openai
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -66,9 +67,7 @@ func parseServerError(status int, body []byte) *serverError {
 		Metadata             struct{ Raw string } // the provider's error, from OpenRouter
 	}
 	_ = json.Unmarshal(body, &fields) // fields of other types stay empty
-	if fields.Message == "" {
-		fields.Message = string(body)
-	}
+	fields.Message = cmp.Or(fields.Message, string(body))
 	return &serverError{status, fields.Code, strings.ToLower(fields.Param + " " + fields.Message + " " + fields.Metadata.Raw)}
 }
 

@@ -178,12 +178,8 @@ func mergeDelta(calls []ai.Call, chunk openai.ChatCompletionChunkChoiceDeltaTool
 		calls = append(calls, ai.Call{})
 	}
 	c := &calls[i]
-	if chunk.ID != "" {
-		c.ID = chunk.ID
-	}
-	if chunk.Function.Name != "" {
-		c.Tool = chunk.Function.Name
-	}
+	c.ID = cmp.Or(chunk.ID, c.ID)
+	c.Tool = cmp.Or(chunk.Function.Name, c.Tool)
 	c.Input = append(c.Input, chunk.Function.Arguments...)
 	if extra := extrasOf(chunk.RawJSON()); extra != nil {
 		c.Extra = extrasOf(string(c.Extra), string(extra))

@@ -85,9 +85,7 @@ func (c *apiClient) configure() error {
 			return exitErrorf(exitUsage, "--ca-file: %s contains no PEM certificate", file)
 		}
 	}
-	if c.transport = c.env.Transport; c.transport == nil {
-		c.transport = transport
-	}
+	c.transport = cmp.Or[http.RoundTripper](c.env.Transport, transport)
 	base.Path = strings.TrimSuffix(strings.TrimRight(base.Path, "/"), "/api/v1") + "/api/v1"
 	c.base = base
 	return nil

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -12,11 +13,7 @@ import (
 // return, since a disconnected worker will never report their return. It sets a
 // deadline for each worker session with such a handler; endRevoked enforces it.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
-	for session := range r.revoked {
-		if !st.HasRevoked(session) {
-			delete(r.revoked, session)
-		}
-	}
+	maps.DeleteFunc(r.revoked, func(session uint64, _ int64) bool { return !st.HasRevoked(session) })
 	for session := range st.RevokedSessions() {
 		ses, exists := st.Session(session)
 		gone := ses.Ended && !ses.Worker && restarted(st, &ses)

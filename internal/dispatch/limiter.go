@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -101,11 +102,7 @@ func (lim *rateAndConcurrencyLimiter) restoreRate(r *store.Rated) {
 
 // forgetIdle drops idle queues and tenants that have no configuration.
 func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
-	for name, q := range lim.queues {
-		if q.idle() {
-			delete(lim.queues, name)
-		}
-	}
+	maps.DeleteFunc(lim.queues, func(_ string, q *queueState) bool { return q.idle() })
 	for name, t := range lim.fair.tenants {
 		if t.own == (store.Queue{Name: t.own.Name}) && !t.inherited && t.unused() && t.next <= elapsed {
 			for _, s := range t.shares {

@@ -2,6 +2,7 @@ package fastjson
 
 import (
 	"bytes"
+	"cmp"
 	"encoding"
 	"encoding/json"
 	"reflect"
@@ -305,9 +306,7 @@ func fieldsOf(t reflect.Type, enclosing []reflect.Type) (fields []structField, o
 			continue
 		}
 		name, options, _ := strings.Cut(tag, ",")
-		if name == "" {
-			name = f.Name
-		}
+		name = cmp.Or(name, f.Name)
 		read := newDecoder(f.Type, enclosing)
 		if f.Anonymous || read == nil || seen[name] || !isSimpleFieldName(name) || strings.Contains(options, "string") {
 			return nil, false

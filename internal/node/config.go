@@ -93,12 +93,13 @@ type Storage interface {
 	Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error]
 }
 
-// author returns the application's name for the audit log.
-func (c *Config) author() string {
-	if c.App == "" {
+// AppAuthor returns the author that is recorded for an application's own changes,
+// or "" for an unnamed application.
+func AppAuthor(app string, generation uint64) string {
+	if app == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s/%d", c.App, c.Generation)
+	return fmt.Sprintf("%s/%d", app, generation)
 }
 
 func (c *Config) hasWorker() bool { return c.Slots > 0 && len(c.Handlers) > 0 }

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"iter"
@@ -81,9 +82,7 @@ func (s *pointInTimeStorage) finished(ctx context.Context, q *store.Query) iter.
 	}
 	finalQuery := *q
 	finalQuery.Retrying = false
-	if finalQuery.States &= store.Final; finalQuery.States == 0 {
-		finalQuery.States = store.Final
-	}
+	finalQuery.States = cmp.Or(q.States&store.Final, store.Final)
 	return filterRows(s.Storage.Runs(ctx, &finalQuery), s.hadFinished)
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strings"
 	"time"
 	"unicode"
 	"unicode/utf8"
@@ -27,12 +28,8 @@ func CheckName(what, name string) error {
 		return fmt.Errorf("%s of %d bytes is longer than %d: %w", what, len(name), maxName, store.ErrInvalid)
 	case !utf8.ValidString(name):
 		return fmt.Errorf("%s %q is not valid UTF-8: %w", what, name, store.ErrInvalid)
-	}
-
-	for _, r := range name {
-		if unicode.IsControl(r) {
-			return fmt.Errorf("%s %q has a control character: %w", what, name, store.ErrInvalid)
-		}
+	case strings.ContainsFunc(name, unicode.IsControl):
+		return fmt.Errorf("%s %q has a control character: %w", what, name, store.ErrInvalid)
 	}
 	return nil
 }

@@ -90,9 +90,7 @@ func NewClient(cfg ClientConfig) *Client {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
 	}
-	if cfg.Logger == nil {
-		cfg.Logger = slog.New(slog.DiscardHandler)
-	}
+	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
 
 	cfg.TTL = cmp.Or(cfg.TTL, defaultTTL)
 	cfg.PingInterval = cmp.Or(cfg.PingInterval, defaultPingInterval)

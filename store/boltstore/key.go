@@ -147,10 +147,8 @@ var lastRunKey = [16]byte(bytes.Repeat([]byte{0xff}, 16))
 func keyTime(key []byte) int64 { return int64(binary.BigEndian.Uint64(key) >> 16) }
 
 func displayKey(key []byte) string {
-	for _, b := range key {
-		if b < ' ' || b > '~' {
-			return hex.EncodeToString(key)
-		}
+	if slices.ContainsFunc(key, func(b byte) bool { return b < ' ' || b > '~' }) {
+		return hex.EncodeToString(key)
 	}
 	return string(key)
 }

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -48,10 +49,7 @@ func (c *commandRunner) run(ctx context.Context, in Args) (Exit, error) {
 	// execute handles cancellation, because os/exec would not kill descendants.
 	out, errs := newOutputWriters(ctx, secrets)
 	cmd := osexec.CommandContext(context.WithoutCancel(ctx), c.Path, args...)
-	cmd.Dir = dir
-	if c.Dir != "" {
-		cmd.Dir = c.Dir
-	}
+	cmd.Dir = cmp.Or(c.Dir, dir)
 	cmd.Env = append(append(c.path(), c.environment(ctx, in, secrets)...), "ESCAPEMENT_RESULT="+result)
 	cmd.Stdin = strings.NewReader(in.Stdin)
 	cmd.Stdout, cmd.Stderr = out, errs

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -58,9 +59,7 @@ func credential(name string) (*syscall.Credential, error) {
 		if _, numbers := strconv.ParseUint(uid, 10, 32); numbers != nil {
 			return nil, err
 		}
-		if gid == "" {
-			gid = uid
-		}
+		gid = cmp.Or(gid, uid)
 		u = &user.User{Uid: uid, Gid: gid}
 	}
 

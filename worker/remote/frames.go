@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/session"
@@ -130,9 +131,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 	}
 	if m := r.More; m != nil {
 		a.Schedule, a.Traceparent, a.Checkpoint = m.Schedule, m.Trace, m.Checkpoint
-		if m.Nominal != 0 {
-			a.ScheduledAt = m.Nominal
-		}
+		a.ScheduledAt = cmp.Or(m.Nominal, r.Due)
 		for _, p := range m.Meta {
 			if a.Meta == nil {
 				a.Meta = make(map[string]string, len(m.Meta))

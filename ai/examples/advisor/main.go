@@ -7,6 +7,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -39,10 +40,7 @@ func main() {
 	name := flag.String("model", "", "model name")
 	once := flag.Bool("once", false, "use a scripted model")
 	flag.Parse()
-	question := strings.Join(flag.Args(), " ")
-	if question == "" {
-		question = "What is wrong with the payments?"
-	}
+	question := cmp.Or(strings.Join(flag.Args(), " "), "What is wrong with the payments?")
 
 	var conf ai.Config
 	switch {

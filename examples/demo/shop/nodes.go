@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -159,10 +161,7 @@ func (dc *demoCluster) stop(id string) error {
 // would wait for a quorum that no longer exists.
 func (dc *demoCluster) close() error {
 	dc.mu.Lock()
-	var names []string
-	for id := range dc.nodes {
-		names = append(names, id)
-	}
+	names := slices.Collect(maps.Keys(dc.nodes))
 	dc.mu.Unlock()
 	var stopping sync.WaitGroup
 	for _, id := range names {

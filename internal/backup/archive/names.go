@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,13 +65,8 @@ func List(dir, suffix string) (files []File, err error) {
 }
 
 // OfNode returns the files written by a node.
-func OfNode(node string, files []File) (own []File) {
-	for _, f := range files {
-		if f.Node == node {
-			own = append(own, f)
-		}
-	}
-	return own
+func OfNode(node string, files []File) []File {
+	return slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.Node != node })
 }
 
 // NextName returns a name that sorts after the node's existing files, even if the

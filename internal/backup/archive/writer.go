@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -142,9 +143,7 @@ func (w *Writer) MatchesLast(e store.Entry) bool {
 
 func (w *Writer) advance(e store.Entry) {
 	w.last = e.Index
-	if wall := e.Wall(); wall != 0 {
-		w.wall = wall
-	}
+	w.wall = cmp.Or(e.Wall(), w.wall)
 }
 
 func (w *Writer) truncateTorn() error {

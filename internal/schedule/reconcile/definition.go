@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -138,12 +139,7 @@ type TaskDefaults struct {
 
 // Author returns the default author of schedule changes: c.App and c.Generation, as in
 // "billing/3". It returns "" if c.App is empty.
-func (c *Config) Author() string {
-	if c.App == "" {
-		return ""
-	}
-	return fmt.Sprintf("%s/%d", c.App, c.Generation)
-}
+func (c *Config) Author() string { return node.AppAuthor(c.App, c.Generation) }
 
 // Finalize applies the default time zone to d and checks its payload size.
 func (c *Config) Finalize(d *ScheduleDefinition) error {

@@ -1,6 +1,9 @@
 package archtest
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // An ImportPolicy defines the allowed imports. Paths are relative to the module:
 // "." is the root, and "x/..." matches x and its subpackages.
@@ -236,10 +239,5 @@ func match(pattern, rel string) bool {
 }
 
 func matchAny(patterns []string, rel string) bool {
-	for _, p := range patterns {
-		if match(p, rel) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(patterns, func(p string) bool { return match(p, rel) })
 }

@@ -5,6 +5,7 @@ package harness
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -89,9 +90,7 @@ func Spawn(program, role string, args any, onReport func(line []byte)) (*Process
 	}
 
 	p := &Process{log: new(tailBuffer), done: make(chan struct{})}
-	if program == "" {
-		program = os.Args[0]
-	}
+	program = cmp.Or(program, os.Args[0])
 	p.cmd = exec.Command(program) //nolint:noctx // stopped by Kill
 	p.cmd.Env = append(os.Environ(), roleVar+"="+role, roleVar+"_ARGS="+string(line))
 	p.cmd.ExtraFiles = []*os.File{w}
