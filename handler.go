@@ -160,9 +160,18 @@ func resolveInput(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		return input, nil
 	}
 
-	text := bytes.TrimSuffix(r.Input[len(resultRefPrefix):], []byte(`"}`))
+	input, err := referencedResult(ctx, x.Host().(Client), r.Input)
+	if err != nil {
+		return nil, fmt.Errorf("scheduler: input of step %q: %w", r.Step.Name, err)
+	}
+	return input, nil
+}
+
+// referencedResult returns the decoded result that ref, an input that starts with
+// resultRefPrefix, refers to.
+func referencedResult(ctx context.Context, client Client, ref []byte) ([]byte, error) {
+	text := bytes.TrimSuffix(ref[len(resultRefPrefix):], []byte(`"}`))
 	sourceID, err := store.ParseRunID(string(text))
-	client := x.Host().(Client)
 	run, known := findFinishedRun(client, RunID(sourceID))
 	if err == nil && !known {
 		run, err = awaitExisting(ctx, client, RunID(sourceID))
@@ -170,11 +179,7 @@ func resolveInput(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	if err == nil {
 		run, err = run.withDecodedResult(ctx, client)
 	}
-
-	if err != nil {
-		return nil, fmt.Errorf("scheduler: input of step %q: %w", r.Step.Name, err)
-	}
-	return run.Result, nil
+	return run.Result, err
 }
 
 // An Execution is a handler's view of the current attempt; see [Current]. It is

@@ -88,8 +88,9 @@ func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Wh
 // releasing a lock. [Scheduler.RetryNow] therefore repeats those dependencies. It
 // also repeats the steps that depend on them, with the original idempotency keys,
 // and logs a warning for any that had succeeded. A repeated child workflow keeps
-// the failures that it handled and the winners of its races. [KeepDependents] and
-// [RepeatWithNeeds] change which steps are repeated.
+// the failures that it handled, the winners of its races and the results of its
+// [AtMostOnce] steps. If its input is unchanged, it also keeps the signals that it
+// received. [KeepDependents] and [RepeatWithNeeds] change which steps are repeated.
 //
 // Like an Undo step, it waits for running handlers to stop, and is skipped if a
 // dependency has not succeeded. When the workflow fails or is canceled, a dependency

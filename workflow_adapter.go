@@ -84,6 +84,34 @@ func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}
 }
 
+//nolint:contextcheck // detached is canceled with ctx
+func (f *workflowAttempt) SameInput(ctx context.Context, execution store.RunID) (bool, error) {
+	// With the handler's context, the client would call back into the locked tracker.
+	detached, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	defer context.AfterFunc(ctx, cancel)()
+
+	var earlier, current []byte
+	run, err := f.client.Get(Linearizable(detached), RunID(execution))
+	switch {
+	case err != nil:
+	case bytes.Equal(run.Input, f.attempt.Run().Input):
+		return true, nil
+	case bytes.HasPrefix(run.Input, []byte(resultRefPrefix)):
+		earlier, err = referencedResult(detached, f.client, run.Input)
+	default:
+		earlier, err = worker.Open(ctx, f.client.Codec(), run, run.Input)
+	}
+	if err == nil {
+		current, err = resolveInput(detached, f.attempt)
+	}
+	if err != nil {
+		// The cause is not wrapped, so that it always aborts the attempt.
+		return false, fmt.Errorf("scheduler: read input of earlier execution %v: %v", execution, err)
+	}
+	return bytes.Equal(earlier, current), nil
+}
+
 func (*workflowAttempt) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)

@@ -15,13 +15,13 @@ func (s *Step) skipsExecution() bool { return s.Kind != StepValue && s.Inherited
 
 // validInheritance reports whether the step can finish with its inherited outcome, if any.
 func (s *Step) validInheritance() bool {
-	return !s.skipsExecution() || s.When == StepNow && s.Inherited().State.Final() && s.Inherited().State != Succeeded
+	return !s.skipsExecution() || s.When == StepNow && s.Inherited().State.Final()
 }
 
 // finishInheritedSteps finishes the new steps that inherit an outcome. It runs after
 // all steps of a command exist, so that the outcomes reach their dependents.
 //
-// A step fails or expires only after its dependencies have succeeded, and the handler
+// A step succeeds, fails or expires only after its dependencies have succeeded, and the handler
 // may rely on that, so such a step still waits for them.
 func (h *stepCommandHandler) finishInheritedSteps(steps []NewStep) {
 	for i := range steps {
@@ -41,6 +41,10 @@ func (f *runFinalizer) finishInherited(r *Run) {
 	n.State, n.More.Error, n.More.TimedOut = outcome.State, outcome.Error, outcome.TimedOut
 	if outcome.Crash != nil {
 		n.More.Attempts = []Attempt{*outcome.Crash}
+	}
+	n.More.Result = nilIfEmpty(outcome.Result)
+	if outcome.Signal != nil {
+		n.editSteps().Signals = []Signal{*outcome.Signal}
 	}
 	f.finish(r, &n, 0)
 }

@@ -85,6 +85,9 @@ func (h *stepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable ma
 
 // updateWaits records in st which step outcomes and signals the handler has consumed.
 func (st *Steps) updateWaits(u *WaitUpdate) {
+	if len(u.Unread) > 0 {
+		st.Signals = slices.Concat(u.Unread, st.Signals)
+	}
 	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits
 		return

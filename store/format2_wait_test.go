@@ -40,6 +40,8 @@ func TestFormat2_WaitRecordsMatchGoldens(t *testing.T) {
 		"wait-inherited": &store.StepMore{Inherited: &store.InheritedOutcome{
 			State: store.Failed, Error: "declined", TimedOut: true, Crash: &store.Attempt{Number: 1, Outcome: store.OutcomeCrashed},
 		}},
+		"wait-inherited-signal": &store.InheritedOutcome{State: store.Succeeded, Result: []byte("1"), Signal: &store.Signal{Name: "paid", By: "ann"}},
+		"wait-unread":           &store.WaitUpdate{Unread: []store.Signal{{Name: "paid", Value: []byte("1")}}},
 		"wait-held": &store.Steps{
 			Signals:       []store.Signal{{Name: "paid", Value: []byte("1"), CheckedFor: id(1)}},
 			FailedCleanup: []store.FailedCleanup{{Run: id(2), Late: true}},

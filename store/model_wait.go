@@ -59,6 +59,11 @@ type WaitUpdate struct {
 	Guard   *WaitGuard     `msg:"g,omitempty"`
 	Verdict *SignalVerdict `msg:"v,omitempty"`
 	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
+
+	// Unread holds the signals that a child workflow had not read before it
+	// restarted. They are buffered ahead of newer signals. Only the command that
+	// adds the run's first steps sets it, so that it is applied once.
+	Unread []Signal `msg:"u,omitempty"`
 }
 
 // A SignalGuard specifies how an incoming signal is validated, so that an
@@ -148,10 +153,13 @@ type StepMore struct {
 // workflow. The new step ends the same way instead of starting. The outcome is
 // empty for a [StepValue], which is created finished.
 type InheritedOutcome struct {
-	State    RunState `msg:"s,omitempty"` // final, and not Succeeded
+	State    RunState `msg:"s,omitempty"` // final
 	Error    string   `msg:"e,omitempty"`
 	TimedOut bool     `msg:"t,omitempty"` // see [RunMore]
 	Crash    *Attempt `msg:"c,omitempty"` // the last attempt, if it lost its worker
+
+	Result []byte  `msg:"v,omitempty"` // if State is Succeeded
+	Signal *Signal `msg:"g,omitempty"` // that a [StepSignal] received; see [Run.Answer]
 }
 
 // Clone returns a shallow copy of m, or an empty StepMore if m is nil.

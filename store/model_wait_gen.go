@@ -203,8 +203,8 @@ func (z *HeldSignal) Msgsize() (s int) {
 func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(4)
-	var zb0001Mask uint8 /* 4 bits */
+	zb0001Len := uint32(6)
+	var zb0001Mask uint8 /* 6 bits */
 	_ = zb0001Mask
 	if z.Error == "" {
 		zb0001Len--
@@ -217,6 +217,14 @@ func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Crash == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8
+	}
+	if z.Result == nil {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	if z.Signal == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -249,6 +257,24 @@ func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Crash.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Crash")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "v"
+			o = append(o, 0xa1, 0x76)
+			o = msgp.AppendBytes(o, z.Result)
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			if z.Signal == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Signal.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Signal")
 					return
 				}
 			}
@@ -310,6 +336,29 @@ func (z *InheritedOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "v":
+			z.Result, bts, err = msgp.ReadBytesBytes(bts, z.Result)
+			if err != nil {
+				err = msgp.WrapError(err, "Result")
+				return
+			}
+		case "g":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Signal = nil
+			} else {
+				if z.Signal == nil {
+					z.Signal = new(Signal)
+				}
+				bts, err = z.Signal.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Signal")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -329,6 +378,12 @@ func (z *InheritedOutcome) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Crash.Msgsize()
+	}
+	s += 2 + msgp.BytesPrefixSize + len(z.Result) + 2
+	if z.Signal == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Signal.Msgsize()
 	}
 	return
 }
@@ -870,8 +925,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -908,6 +963,10 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Inline == false {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1036,6 +1095,18 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			o = msgp.AppendBool(o, z.Inline)
+		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "u"
+			o = append(o, 0xa1, 0x75)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
+			for za0006 := range z.Unread {
+				o, err = z.Unread[za0006].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Unread", za0006)
+					return
+				}
+			}
 		}
 	}
 	return
@@ -1273,6 +1344,25 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
+		case "u":
+			var zb0010 uint32
+			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unread")
+				return
+			}
+			if cap(z.Unread) >= int(zb0010) {
+				z.Unread = (z.Unread)[:zb0010]
+			} else {
+				z.Unread = make([]Signal, zb0010)
+			}
+			for za0006 := range z.Unread {
+				bts, err = z.Unread[za0006].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Unread", za0006)
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1321,7 +1411,10 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
 	}
-	s += 2 + msgp.BoolSize
+	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	for za0006 := range z.Unread {
+		s += z.Unread[za0006].Msgsize()
+	}
 	return
 }
 

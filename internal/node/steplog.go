@@ -87,6 +87,11 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 			return false, err
 		}
 	}
+	if steps.Before == 0 && len(steps.Steps) > 0 && steps.Waits != nil {
+		if steps, err = s.withUnreadSignals(ctx, steps); err != nil {
+			return false, err
+		}
+	}
 	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)
@@ -101,6 +106,25 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	default:
 		return false, fmt.Errorf("steps of run %v: %w", s.run, ResultError(res))
 	}
+}
+
+// withUnreadSignals returns add, which holds the workflow's first steps, with any
+// signals that the workflow had not read before it restarted.
+func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
+	if run := s.runs.inMemory(s.run); run != nil && (run.Step == nil || run.Step.First.IsZero()) {
+		return add, nil
+	}
+	if err := s.CatchUp(ctx); err != nil {
+		return nil, err
+	}
+	unread, err := workflow.FindUnreadSignals(s.runs.Find, s.run)
+	if err != nil || len(unread) == 0 {
+		return add, err
+	}
+	add = new(*add)
+	add.Waits = new(*add.Waits)
+	add.Waits.Unread = unread
+	return add, nil
 }
 
 // withWorkflowRecord returns add with the workflow's stored record attached if the

@@ -27,6 +27,7 @@ type stepHistory struct {
 	policies map[string]StepRerunPolicy // by step name
 
 	inherited lazySet[store.RunID] // steps whose outcomes the handler acted on before the run restarted
+	sameInput map[store.RunID]bool // by earlier execution: whether it had the run's input
 
 	replayProgress
 }
@@ -82,7 +83,7 @@ func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, ord
 		h.stale.add(latest.ID) // dependents are always declared later
 	}
 	if generation == h.generation || !h.repeats(latest) {
-		if latest.Step.Inherited() != nil {
+		if outcome := latest.Step.Inherited(); outcome != nil && outcome.State != store.Succeeded {
 			h.inherited.add(latest.ID)
 		}
 		return stepLookupResult{id: latest.ID, record: latest}, nil

@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -12,8 +13,10 @@ import (
 // A child workflow that restarts with its original idempotency key repeats its
 // successful work, which is safe only if it takes the same branches: a card that was
 // declined must not be charged after the wallet has paid. It therefore inherits the
-// outcomes that resuming it would have kept: handled failures, and markers such as
-// race winners. Each becomes a step of the new execution, where replays find it.
+// outcomes that resuming it would have kept: handled failures, markers such as race
+// winners, and signals, which a service that deduplicates by key does not send again.
+// Each becomes a step of the new execution, where replays find it. So does the result
+// of an at-most-once step, which must not be repeated.
 
 // FindInherited returns the record of the named step in an earlier execution of the
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
@@ -35,9 +38,8 @@ func FindInherited(find FindFunc, upgrade func(*store.Run) (*store.Run, error), 
 
 	switch {
 	case r.State == store.Succeeded:
-		// Format level 1 identifies markers only by name.
-		if r.Step.Kind != store.StepValue || !r.Step.Marker && !strings.HasPrefix(name, "$") {
-			return nil, store.ErrNotFound
+		if kept, err := keepsSuccess(find, owner, r); !kept {
+			return nil, cmp.Or(err, store.ErrNotFound)
 		}
 	case r.Step.Inherited() == nil:
 		if owner, err = upgrade(owner); err != nil {
@@ -61,6 +63,67 @@ func FindInherited(find FindFunc, upgrade func(*store.Run) (*store.Run, error), 
 		return nil, store.ErrNotFound
 	}
 	return r, nil
+}
+
+// keepsSuccess reports whether the result of owner's successful step r still stands
+// when that workflow restarts.
+func keepsSuccess(find FindFunc, owner, r *store.Run) (bool, error) {
+	tidied := owner.Steps().Tidied
+	switch {
+	case r.Step.Kind == store.StepValue:
+		return isMarker(r.Step), nil
+	case r.Step.Kind == store.StepTask:
+		return r.Spec.AtMostOnce && !slices.Contains(tidied, r.ID), nil
+	case r.Step.Kind != store.StepSignal:
+		return false, nil
+	}
+
+	// A signal that follows cleaned-up work is sent again when that work is redone.
+	var seen lazySet[store.RunID]
+	for queue := []store.RunID{r.ID}; len(tidied) > 0 && len(queue) > 0; queue = queue[1:] {
+		if slices.Contains(tidied, queue[0]) {
+			return false, nil
+		}
+		step, err := find(queue[0])
+		if errors.Is(err, store.ErrNotFound) || err == nil && (step.Step == nil || step.Step.Parent != owner.ID) {
+			continue // a run outside the workflow
+		}
+		if err != nil {
+			return false, err
+		}
+		for _, need := range step.Step.Needs {
+			if !seen[need] {
+				seen.add(need)
+				queue = append(queue, need)
+			}
+		}
+	}
+	return true, nil
+}
+
+// isMarker reports whether a [store.StepValue] is a marker rather than an inline step.
+// Format level 1 identifies markers only by name.
+func isMarker(step *store.Step) bool { return step.Marker || strings.HasPrefix(step.Name, "$") }
+
+// FindUnreadSignals returns the signals that run id had not read before it restarted,
+// oldest first. It returns nil unless the run is a restarted child workflow.
+func FindUnreadSignals(find FindFunc, id store.RunID) (unread []store.Signal, _ error) {
+	run, err := find(id)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	executions, err := earlierExecutions(find, run)
+	for _, earlier := range executions {
+		if st := earlier.Steps(); st != nil {
+			if unread = slices.Concat(st.Signals, unread); st.Added > 0 {
+				break // it took over the older signals with its first steps
+			}
+		}
+	}
+	return unread, err
 }
 
 // latestOutcome returns the latest record of the named step in the given executions of
@@ -129,9 +192,26 @@ func (t *StepTracker) findInheritedLocked(ctx context.Context, name string, foun
 	return r, err
 }
 
-// inheritFailureLocked makes a new task, timer or signal step end without starting,
-// if the workflow handled its failure before restarting.
-func (t *StepTracker) inheritFailureLocked(ctx context.Context, step *store.Step, spec *store.Spec, found stepLookupResult) error {
+// sameInputLocked reports whether an earlier execution of the restarted workflow had
+// the same input. If not, it worked on something else, such as a deleted machine.
+func (t *StepTracker) sameInputLocked(ctx context.Context, execution store.RunID) (bool, error) {
+	if same, known := t.history.sameInput[execution]; known {
+		return same, nil
+	}
+	same, err := t.host.SameInput(ctx, execution)
+	if err != nil {
+		return false, err
+	}
+	if t.history.sameInput == nil {
+		t.history.sameInput = make(map[store.RunID]bool)
+	}
+	t.history.sameInput[execution] = same
+	return same, nil
+}
+
+// inheritOutcomeLocked makes a new task, timer or signal step end without starting,
+// if its outcome from before the workflow restarted still stands.
+func (t *StepTracker) inheritOutcomeLocked(ctx context.Context, step *store.Step, spec *store.Spec, found stepLookupResult) error {
 	if step.When != store.StepNow {
 		return nil
 	}
@@ -140,13 +220,27 @@ func (t *StepTracker) inheritFailureLocked(ctx context.Context, step *store.Step
 		return err
 	}
 
-	outcome := &store.InheritedOutcome{State: r.State, Error: r.More.Error, TimedOut: r.More.TimedOut}
-	if attempts := r.More.Attempts; len(attempts) > 0 && attempts[len(attempts)-1].Outcome == store.OutcomeCrashed {
-		outcome.Crash = new(attempts[len(attempts)-1])
+	outcome := &store.InheritedOutcome{State: r.State}
+	switch {
+	case r.State != store.Succeeded:
+		outcome.Error, outcome.TimedOut = r.More.Error, r.More.TimedOut
+		if attempts := r.More.Attempts; len(attempts) > 0 && attempts[len(attempts)-1].Outcome == store.OutcomeCrashed {
+			outcome.Crash = new(attempts[len(attempts)-1])
+		}
+		t.history.inherited.add(found.id)
+	case r.Answer() != nil:
+		if same, err := t.sameInputLocked(ctx, r.Step.Parent); !same {
+			return err
+		}
+		// If r replaced this step, the step must not pass the signal to a newer wait,
+		// or its own replacement would inherit the signal a second time.
+		outcome.Result, outcome.Signal = r.More.Result, new(*r.Answer())
+		outcome.Signal.Direct = outcome.Signal.Direct || r.Step.Name != step.Name
+	case r.More != nil:
+		outcome.Result = r.More.Result
 	}
 	step.More = step.More.Clone()
 	step.More.Inherited = outcome
-	t.history.inherited.add(found.id)
 	return nil
 }
 

@@ -26,7 +26,7 @@ func (f *fixture) runUnderLock(depth int, payment func(context.Context) (string,
 			_, err = step(ctx, "ship")
 		}
 		return method, err
-	}, f.idempotentHandler(), scheduler.WithHandler(child, func(ctx context.Context, levels string) (string, error) {
+	}, f.idempotentHandler(), f.bankHandler(), scheduler.WithHandler(child, func(ctx context.Context, levels string) (string, error) {
 		switch levels {
 		case "": // a card payment that hangs if it is declined
 			if _, err := pay(ctx, "card").Wait(ctx); err != nil {

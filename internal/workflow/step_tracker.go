@@ -133,7 +133,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		if n.Step.First, err = t.idempotencyKeyLocked(ctx, &n.Step, found); err != nil {
 			return found, err
 		}
-		if err := t.inheritFailureLocked(ctx, &n.Step, spec, found); err != nil {
+		if err := t.inheritOutcomeLocked(ctx, &n.Step, spec, found); err != nil {
 			return found, err
 		}
 		t.addLocked(n, spec)

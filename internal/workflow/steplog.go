@@ -53,6 +53,9 @@ type PublicAPIAdapter interface {
 	Failure(step *store.Run) error
 	// FailureWithCause is Failure with the given reason.
 	FailureWithCause(step *store.Run, cause error) error
+	// SameInput reports whether an earlier execution of the restarted child workflow
+	// had the same input as this one.
+	SameInput(ctx context.Context, execution store.RunID) (bool, error)
 	// AttemptError converts err to the attempt's result; overload becomes a snooze.
 	AttemptError(err error) error
 	// ValueSpec returns the run options of steps that only store a value, such as inline

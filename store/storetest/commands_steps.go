@@ -35,7 +35,7 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 	for range 1 + g.rng.IntN(5) {
 		n := g.newStep(id, known)
 		if s.AtLevel(store.Level2) && n.Step.When == store.StepNow && g.oneIn(8) {
-			states := [...]store.RunState{store.Failed, store.Expired, store.Canceled, store.Skipped}
+			states := [...]store.RunState{store.Succeeded, store.Failed, store.Expired, store.Canceled, store.Skipped}
 			n.Step.More = &store.StepMore{Inherited: &store.InheritedOutcome{State: states[g.rng.IntN(len(states))], Error: "declined"}}
 		}
 		a.Steps = append(a.Steps, n)

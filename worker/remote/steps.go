@@ -282,7 +282,11 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		n.Error, n.Skipped = worker.CutError(n.Error), worker.CutError(n.Skipped)
+		result := n.Result
 		if outcome := n.Step.Inherited(); outcome != nil {
+			if n.Step.Kind != store.StepValue {
+				result = outcome.Result
+			}
 			if outcome.Error = worker.CutError(outcome.Error); outcome.Crash != nil {
 				outcome.Crash.Error = worker.CutError(outcome.Crash.Error)
 			}
@@ -290,10 +294,10 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		if err := errors.Join(runspec.CheckName("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), runspec.CheckPayload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
 			return nil, err
 		}
-		if limit := w.node.RemoteWorkers.MaxPayload(); len(n.Result) > limit {
-			return nil, runspec.PayloadTooLarge("result", len(n.Result), limit)
+		if limit := w.node.RemoteWorkers.MaxPayload(); len(result) > limit {
+			return nil, runspec.PayloadTooLarge("result", len(result), limit)
 		}
-		for _, value := range [][]byte{n.Run.Input, n.Result} {
+		for _, value := range [][]byte{n.Run.Input, result} {
 			if len(value) > 0 && !json.Valid(value) {
 				return invalid(fmt.Errorf("step %q has an input or a result that is not JSON", n.Step.Name))
 			}
@@ -327,6 +331,9 @@ func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	if u == nil {
 		return nil
+	}
+	if len(u.Unread) > 0 {
+		return fmt.Errorf("only a node can add the unread signals of a restarted workflow: %w", scheduler.ErrInvalid)
 	}
 	var values [][]byte
 	if u.Next != nil {

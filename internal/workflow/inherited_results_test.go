@@ -1,0 +1,170 @@
+package workflow_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// bankHandler makes the task bank send its workflow one signal per idempotency
+// key, like a bank that confirms each transfer with a webhook.
+func (f *fixture) bankHandler() scheduler.Option {
+	var last atomic.Value
+	return scheduler.WithHandler(bank, func(ctx context.Context, _ string) (string, error) {
+		x := scheduler.Current(ctx)
+		if last.Swap(x.IdempotencyKey()) == x.IdempotencyKey() {
+			return "", nil
+		}
+		_, _ = f.do(ctx, "transfer")
+		return "", reply.Send(ctx, x.Client(), x.Run().Parent, "confirmed")
+	})
+}
+
+var bank = scheduler.NewTask[string, string]("bank")
+
+func TestRestartedChild_KeepsSignals(t *testing.T) {
+	for name, payment := range map[string]func(context.Context) (string, error){
+		"received": func(ctx context.Context) (string, error) {
+			return reply.Next(ctx).Wait(ctx)
+		},
+		"inside inline step": func(ctx context.Context) (string, error) {
+			return scheduler.Step(ctx, "wait", func(ctx context.Context) (string, error) { return reply.Next(ctx).Wait(ctx) })
+		},
+		"needed by step": func(ctx context.Context) (string, error) {
+			return effect.From(ctx, "receipt", reply.Receive(ctx, "confirm")).Wait(ctx)
+		},
+		"blocked": func(ctx context.Context) (string, error) {
+			return reply.Receive(ctx, "confirm", scheduler.Needs(effect.Step(ctx, "check", "check", scheduler.In(long)))).Wait(ctx)
+		},
+		"race winner": func(ctx context.Context) (string, error) {
+			confirmed := reply.Receive(ctx, "confirm")
+			if first, err := scheduler.WaitAny(ctx, "race", confirmed, scheduler.Timer(ctx, "timer", long)); first != 0 {
+				return "timer", err
+			}
+			return confirmed.Wait(ctx)
+		},
+		"unread": func(ctx context.Context) (string, error) {
+			if _, err := step(ctx, "book"); err != nil {
+				return "", err
+			}
+			return reply.Next(ctx).Wait(ctx)
+		},
+	} {
+		for depth := 1; depth <= 2; depth++ {
+			t.Run(fmt.Sprint(name, "/", depth), func(t *testing.T) {
+				onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+					f.onDisk()
+					f.failSteps("book", "ship")
+					f.runUnderLock(depth, func(ctx context.Context) (string, error) {
+						if _, err := bank.Step(ctx, "transfer", "").Wait(ctx); err != nil {
+							return "", err
+						}
+						status, err := payment(ctx)
+						if err != nil {
+							return "", err
+						}
+						if extra, err := reply.Receive(ctx, "extra", scheduler.ExpireAfter(time.Second)).Wait(ctx); err == nil {
+							return "received twice: " + extra, nil
+						}
+						return status, nil
+					})
+					f.retry(scheduler.Failed, "book", "check", "ship")
+					f.retry(scheduler.Failed, "ship")
+					f.wantState(scheduler.Failed)
+					f.restart()
+					f.retry(scheduler.Failed)
+					f.wantResult("confirmed")
+					f.ignoreEffects("lock", "unlock", "book", "check", "confirmed")
+					f.wantEffects("transfer", "ship")
+				})
+			})
+		}
+	}
+}
+
+// A signal that lost a race and was awaited later reaches that wait only.
+func TestRestartedChild_KeepsSignalOfReopenedWait(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			confirmed := reply.Receive(ctx, "confirm")
+			_, _ = waitBriefly(ctx, confirmed)
+			_, _ = reply.Receive(ctx, "other", scheduler.ExpireAfter(time.Second)).Wait(ctx)
+			_, _ = bank.Step(ctx, "transfer", "").Wait(ctx)
+			status, err := confirmed.Wait(ctx)
+			if _, err := f.do(ctx, "ship"); err == nil { // only after the retry
+				extra, _ := reply.Receive(ctx, "extra", scheduler.ExpireAfter(time.Second)).Wait(ctx)
+				status += extra
+			}
+			return status, err
+		})
+		f.retry(scheduler.Failed)
+		f.wantResult("confirmed")
+	})
+}
+
+func TestRestartedChild_AwaitsNewSignal(t *testing.T) {
+	for _, reason := range []string{"cleaned-up dependency", "RepeatWithNeeds"} {
+		t.Run(reason, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				var boots atomic.Int32
+				f.failSteps("ship")
+				f.runUnderLock(1, func(ctx context.Context) (string, error) {
+					created := scheduler.Needs(effect.Step(ctx, "create", "create"))
+					effect.Step(ctx, "delete", "delete", created, scheduler.Finally())
+					opt := scheduler.Needs(effect.Step(ctx, "boot", "boot", created))
+					if reason == "RepeatWithNeeds" {
+						opt = scheduler.RepeatWithNeeds()
+					}
+					_, _ = scheduler.Step(ctx, "notify", func(ctx context.Context) (int, error) {
+						return 0, reply.Send(ctx, f.s, scheduler.Current(ctx).ID(), fmt.Sprint("boot ", boots.Add(1)))
+					})
+					return reply.Receive(ctx, "ready", opt).Wait(ctx)
+				})
+				f.retry(scheduler.Failed)
+				f.wantResult("boot 2")
+			})
+		})
+	}
+}
+
+func TestRestartedChild_DoesNotRepeatAtMostOnceStep(t *testing.T) {
+	for depth := 1; depth <= 2; depth++ {
+		t.Run(fmt.Sprint(depth), func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.onDisk()
+				f.codec = flakyCodec{}
+				f.failSteps("ship")
+				f.runUnderLock(depth, func(ctx context.Context) (string, error) {
+					session := scheduler.Needs(effect.Step(ctx, "session", "session", scheduler.In(long)))
+					return effect.Step(ctx, "wire", "wire", session, scheduler.AtMostOnce()).Wait(ctx)
+				})
+				f.retry(scheduler.Failed, "session")
+				f.retry(scheduler.Failed)
+				time.Sleep(time.Second)
+				f.restart()
+				f.wantResult("wire")
+				f.wantEffects(strings.Fields("lock session wire unlock lock unlock lock session ship unlock")...)
+			})
+		})
+	}
+}
+
+func TestRestartedChild_RepeatsCleanedUpAtMostOnceStep(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			created := effect.Step(ctx, "create", "create", scheduler.AtMostOnce())
+			effect.Step(ctx, "delete", "delete", scheduler.Needs(created), scheduler.Finally())
+			return created.Wait(ctx)
+		})
+		f.retry(scheduler.Failed)
+		f.wantResult("create")
+		f.wantEffects(strings.Fields("lock create delete unlock lock create delete ship unlock")...)
+	})
+}
