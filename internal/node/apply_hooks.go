@@ -40,7 +40,11 @@ type eventRecorder struct {
 
 func (rec *eventRecorder) record(st *store.State, events []store.Event) {
 	for i := range events {
-		switch e := &events[i]; e.Kind {
+		e := &events[i]
+		if e.Run != nil && e.Run.Step != nil && e.Run.Step.Inherited() != nil {
+			continue // the step is not executed, and its outcome was already reported
+		}
+		switch e.Kind {
 		case store.EventEnqueued:
 			rec.tel.Enqueued(e.Run.Spec.Task, 1)
 		case store.EventLeased:

@@ -168,3 +168,32 @@ func TestRestartedChild_RepeatsCleanedUpAtMostOnceStep(t *testing.T) {
 		f.wantEffects(strings.Fields("lock create delete unlock lock create delete ship unlock")...)
 	})
 }
+
+func TestRestartedChild_ReportsInheritedFailureOnce(t *testing.T) {
+	for _, kind := range []string{"task", "inline"} {
+		t.Run(kind, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				var reports atomic.Int32
+				f.node = append(f.node, scheduler.WithOnFailed(func(_ context.Context, r scheduler.Run) {
+					if r.Step == "card" {
+						reports.Add(1)
+					}
+				}))
+				f.failSteps("card", "ship")
+				f.runUnderLock(1, func(ctx context.Context) (string, error) {
+					if kind == "task" {
+						return cardOrWallet(ctx)
+					}
+					_, err := f.inline(ctx, "card")
+					return orWallet(ctx, err, nil)
+				})
+				f.retry(scheduler.Failed)
+				f.wantResult("wallet")
+				time.Sleep(time.Second)
+				if got := reports.Load(); got != 1 {
+					t.Errorf("WithOnFailed was called %d times for the card, want 1", got)
+				}
+			})
+		})
+	}
+}
