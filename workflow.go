@@ -143,6 +143,10 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // returns. If the process dies earlier, f is called again. Outside of a handler,
 // Step just calls f.
 //
+// A child workflow that restarts because a dependency was cleaned up (see [Finally])
+// calls f again. If f succeeds and the child's input is unchanged, Step still returns
+// the first result.
+//
 // If f fails and the handler returns an error before its next step or wait, the
 // next attempt calls f again. Otherwise f's error is recorded, and a replay gets
 // a reconstructed error with the same message:

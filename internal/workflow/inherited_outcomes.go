@@ -20,7 +20,7 @@ import (
 
 // FindInherited returns the record of the named step in an earlier execution of the
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
-// if the step must be executed again. upgrade adds the handled failures to the record
+// if its outcome no longer stands. upgrade adds the handled failures to the record
 // of a workflow that ran at format level 1.
 func FindInherited(find FindFunc, upgrade func(*store.Run) (*store.Run, error), id store.RunID, name string) (*store.Run, error) {
 	run, err := find(id)
@@ -71,7 +71,7 @@ func keepsSuccess(find FindFunc, owner, r *store.Run) (bool, error) {
 	tidied := owner.Steps().Tidied
 	switch {
 	case r.Step.Kind == store.StepValue:
-		return isMarker(r.Step), nil
+		return true, nil
 	case r.Step.Kind == store.StepTask:
 		return r.Spec.AtMostOnce && !slices.Contains(tidied, r.ID), nil
 	case r.Step.Kind != store.StepSignal:
@@ -252,7 +252,7 @@ func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found 
 	}
 	if !t.history.inherited[found.id] {
 		r, err := t.findInheritedLocked(ctx, name, found)
-		if r == nil || r.Step.Kind != store.StepValue || r.State != state {
+		if r == nil || r.Step.Kind != store.StepValue || r.State != state || state == store.Succeeded && !isMarker(r.Step) {
 			return nil, err
 		}
 		n := store.NewStep{Run: store.NewRun{ID: found.id}}
@@ -270,6 +270,23 @@ func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found 
 		return nil, err
 	}
 	return t.log.Step(ctx, found.id)
+}
+
+// inheritedResultLocked returns the result that the named inline step had before the
+// workflow restarted, or nil if the step is to use its new result.
+//
+// The step's function is called again either way, because its effect may have been
+// lost with the cleaned-up dependency. But the handler has acted on the first result,
+// which may be a generated payment ID or a reading that chose a branch.
+func (t *StepTracker) inheritedResultLocked(ctx context.Context, name string, found stepLookupResult) ([]byte, error) {
+	r, err := t.findInheritedLocked(ctx, name, found)
+	if r == nil || r.Step.Kind != store.StepValue || r.State != store.Succeeded || isMarker(r.Step) {
+		return nil, err
+	}
+	if same, err := t.sameInputLocked(ctx, r.Step.Parent); !same {
+		return nil, err
+	}
+	return t.host.Result(ctx, r)
 }
 
 // inheritedWinnerLocked returns the index in ids of the step that won the named race
