@@ -36,10 +36,14 @@ type execution struct {
 	*program
 	batch *batch
 
-	repaired atomic.Bool
-	flaked   sync.Map // keyed by *op
-	inDoubt  sync.Map // keyed by idempotency key
-	sent     int      // messages accepted
+	repaired   atomic.Bool
+	flaked     sync.Map // keyed by *op
+	inDoubt    sync.Map // keyed by idempotency key
+	usedKeys   sync.Map // idempotency keys that have had an effect
+	confirmed  sync.Map // idempotency keys whose signal was sent
+	results    sync.Map // of inline steps, by the workflow's idempotency key and the step's name
+	lastResult atomic.Int64
+	sent       int // messages accepted
 
 	mu    sync.Mutex
 	trace []string

@@ -12,6 +12,9 @@ import (
 // attempts is the retry budget of every task. It is also the crash budget.
 const attempts = 3
 
+// sameKey marks an effect that is repeated with its original idempotency key.
+const sameKey = " with the same key"
+
 // A ref is the input of every task.
 type ref struct {
 	Seed   uint64
@@ -46,6 +49,13 @@ func (b *batch) handlers() []scheduler.Option {
 			switch {
 			case r.Effect == o.cleanupName():
 				o = &op{takes: time.Duration(o.variant) * time.Second, broken: o.cleanupBroken}
+			case o.kind == opConfirm:
+				if _, sent := x.confirmed.Load(attempt.IdempotencyKey()); !sent {
+					if err := lateSignal(o).Send(context.WithoutCancel(ctx), attempt.Client(), attempt.Run().Parent, 1); err != nil {
+						return 0, err
+					}
+					x.confirmed.Store(attempt.IdempotencyKey(), true)
+				}
 			case o.kind == opDeadline:
 				_ = lateSignal(o).Send(ctx, attempt.Client(), attempt.Run().Parent, 1) // fails if the parent was interrupted
 			}
@@ -85,8 +95,11 @@ func (x *execution) statement(ctx context.Context, o *op, tasks declaredTasks) (
 	case opTask:
 		return x.task(ctx, o, tasks)
 	case opInline:
-		x.declareCleanup(ctx, o)
-		_, err = scheduler.Step(ctx, o.name(), func(ctx context.Context) (int, error) { return 0, x.perform(ctx, o, o.name()) })
+		return x.inline(ctx, o)
+	case opConfirm:
+		if _, err = x.declare(ctx, o, o.name()).Wait(ctx); err == nil {
+			_, err = lateSignal(o).Next(ctx).Wait(ctx)
+		}
 	case opSleep:
 		return scheduler.Sleep(ctx, o.name(), 2*o.takes)
 	case opReceive:
@@ -127,6 +140,21 @@ func (x *execution) task(ctx context.Context, o *op, tasks declaredTasks) error 
 	}
 	_, err := step.Wait(ctx)
 	return err
+}
+
+// inline runs a function that returns a new result each time, like an ID generator.
+func (x *execution) inline(ctx context.Context, o *op) error {
+	x.declareCleanup(ctx, o)
+	result, err := scheduler.Step(ctx, o.name(), func(ctx context.Context) (int64, error) {
+		return x.lastResult.Add(1), x.perform(ctx, o, o.name())
+	})
+	if err != nil {
+		return err
+	}
+	if first, _ := x.results.LoadOrStore(scheduler.Current(ctx).IdempotencyKey().String()+o.name(), result); first != result {
+		x.emit(o.name() + " changed its result")
+	}
+	return nil
 }
 
 func (x *execution) receive(ctx context.Context, o *op) (err error) {
@@ -171,7 +199,8 @@ func (x *execution) deadline(ctx context.Context, o *op) (err error) {
 
 // perform has an external effect halfway through the duration of o. Like a
 // payment service, it deduplicates by idempotency key, but only after an attempt
-// that was cut short: any other repetition shows in the trace.
+// that was cut short: any other repetition shows in the trace, with a suffix if it
+// reuses the key.
 func (x *execution) perform(ctx context.Context, o *op, effect string) error {
 	crashes := x.batch.crashes.Load()
 	crashed := func() bool {
@@ -198,10 +227,14 @@ func (x *execution) perform(ctx context.Context, o *op, effect string) error {
 	}
 
 	key := scheduler.Current(ctx).IdempotencyKey().String() + effect
-	if o.needs != nil && !o.needs.keepDependents && x.repaired.Load() {
+	original := key
+	if o.redone && x.repaired.Load() {
 		key += " after cleanup" // the earlier effect was lost with the resource
 	}
 	if _, repeated := x.inDoubt.LoadOrStore(key, true); !repeated {
+		if _, used := x.usedKeys.LoadOrStore(original, true); used {
+			effect += sameKey
+		}
 		x.emit(effect)
 	}
 	if pause() {

@@ -28,12 +28,37 @@ type interpreter struct {
 // A frame is what a workflow retains when it is retried.
 type frame struct {
 	outcomes map[*op]outcome // successes and handled failures
+	usedKeys map[*op]bool    // statements that have had an effect with their current idempotency key
 	children map[*op]*frame
 	pending  []*op // cleanup, in order of declaration
 	undone   bool
 }
 
-func newFrame() *frame { return &frame{outcomes: map[*op]outcome{}, children: map[*op]*frame{}} }
+func newFrame() *frame {
+	return &frame{outcomes: map[*op]outcome{}, usedKeys: map[*op]bool{}, children: map[*op]*frame{}}
+}
+
+// cleanUp makes a retry repeat the task o with a new key, along with its dependents.
+func (f *frame) cleanUp(o *op) {
+	delete(f.outcomes, o)
+	maps.DeleteFunc(f.outcomes, func(other *op, end outcome) bool {
+		return other.needs == o && (other.repeatWithNeeds || !o.keepDependents) && end == succeeded
+	})
+	maps.DeleteFunc(f.usedKeys, func(other *op, _ bool) bool { return other == o || other.needs == o && other.repeatWithNeeds })
+	for other, child := range f.children {
+		if other.needs == o && !o.keepDependents {
+			child.restart()
+		}
+	}
+}
+
+// restart makes a child repeat its successful statements with their original keys.
+func (f *frame) restart() {
+	maps.DeleteFunc(f.outcomes, func(_ *op, end outcome) bool { return end == succeeded })
+	for _, child := range f.children {
+		child.restart()
+	}
+}
 
 // allowedTraces returns the uninterrupted trace of p and, if p is canceled or
 // has a timeout, the trace for each point at which that can happen.
@@ -89,10 +114,7 @@ func (in *interpreter) workflow(f *frame, body []*op) outcome {
 		case o.cleanup == undo:
 			f.undone = true
 		case o.kind == opTask:
-			delete(f.outcomes, o) // a retry repeats what Finally has cleaned up
-			maps.DeleteFunc(f.outcomes, func(other *op, end outcome) bool {
-				return other.needs == o && (other.repeatWithNeeds || !o.keepDependents) && end == succeeded
-			})
+			f.cleanUp(o)
 		}
 		if o.cleanupBroken && !in.repaired {
 			in.failedCleanup = append(in.failedCleanup, o)
@@ -139,11 +161,16 @@ func (in *interpreter) block(f *frame, ops []*op) outcome {
 
 func (in *interpreter) statement(f *frame, o *op) outcome {
 	switch o.kind {
-	case opTask, opInline, opRace, opDeadline:
+	case opTask, opInline, opRace, opDeadline, opConfirm:
 		if o.broken && !in.repaired {
 			return failed
 		}
-		in.emit(o.name())
+		if f.usedKeys[o] {
+			in.emit(o.name() + sameKey)
+		} else {
+			in.emit(o.name())
+		}
+		f.usedKeys[o] = true
 	case opReceive:
 		in.received++
 		in.emit(fmt.Sprint(o.name(), "=", in.received))

@@ -44,6 +44,7 @@ const (
 	opReceive  opKind = "receive"  // waits for a message and reports its value
 	opDeadline opKind = "deadline" // gives up on a signal, which then arrives late
 	opRace     opKind = "race"     // a task wins against a timer and a signal
+	opConfirm  opKind = "confirm"  // waits for a signal that a task sends once per idempotency key
 	opChild    opKind = "child"
 )
 
@@ -74,6 +75,7 @@ type op struct {
 	needs           *op
 	repeatWithNeeds bool
 	keepDependents  bool
+	redone          bool // it or an enclosing child needs such a task, without KeepDependents
 
 	body           []*op // set for a child workflow
 	undoWithParent bool
@@ -99,6 +101,7 @@ func generate(seed uint64, f features) *program {
 		g.features &^= cleanups
 	}
 	g.body = g.block(2+g.rng.IntN(4), 0)
+	markRedone(g.body, false)
 
 	switch {
 	case g.chance(interrupts, 3):
@@ -110,6 +113,14 @@ func generate(seed uint64, f features) *program {
 		g.signalGaps = append(g.signalGaps, 0)
 	}
 	return g.program
+}
+
+func markRedone(ops []*op, enclosed bool) {
+	for _, o := range ops {
+		o.redone = enclosed || o.needs != nil && !o.needs.keepDependents
+		markRedone(o.body, o.redone)
+		markRedone(o.fallback, enclosed)
+	}
 }
 
 // randomInstant returns an offset within the duration of a typical program.
@@ -141,7 +152,11 @@ func (g generator) block(n, depth int) (ops []*op) {
 		case g.has(failures) && g.chance(cleanups, 8): // a charge under a lock
 			lock := g.newOp(opTask)
 			lock.cleanup = finally
-			ops = append(ops, lock, g.newOp(opTask))
+			if ops = append(ops, lock); depth < 2 && g.rng.IntN(2) == 0 {
+				ops = append(ops, g.child(depth))
+			} else {
+				ops = append(ops, g.newOp(opTask))
+			}
 		case depth == 0 && g.chance(signals, 5):
 			ops = append(ops, g.newOp(opReceive))
 			g.signalGaps = append(g.signalGaps, randomInstant(g.rng)/4)
@@ -149,12 +164,12 @@ func (g generator) block(n, depth int) (ops []*op) {
 			ops = append(ops, g.newOp(opDeadline))
 		case g.chance(level2, 14):
 			ops = append(ops, g.newOp(opRace))
+		case depth > 0 && g.has(level2) && g.chance(signals, 6):
+			ops = append(ops, g.newOp(opConfirm))
 		case g.rng.IntN(8) == 0:
 			ops = append(ops, g.newOp(opSleep))
 		case depth < 2 && g.rng.IntN(5) == 0:
-			o := g.newOp(opChild)
-			o.body, o.undoWithParent = g.block(1+g.rng.IntN(3), depth+1), g.chance(level2, 2)
-			ops = append(ops, g.maybeHandled(o, depth))
+			ops = append(ops, g.child(depth))
 		default:
 			ops = append(ops, g.work(depth))
 		}
@@ -168,10 +183,15 @@ func (g generator) maybeDepend(o *op, earlier []*op) {
 	for _, need := range earlier {
 		if (o.kind == opTask || o.kind == opChild) && need.kind == opTask && need.cleanup == finally && !need.handled {
 			o.needs, o.repeatWithNeeds = need, o.kind == opTask && g.chance(level2, 3)
-			// The interpreter does not model a child that starts over with its old keys.
-			need.keepDependents = need.keepDependents || o.kind == opChild || need.variant == 1
+			need.keepDependents = need.variant == 1
 		}
 	}
+}
+
+func (g generator) child(depth int) *op {
+	o := g.newOp(opChild)
+	o.body, o.undoWithParent = g.block(1+g.rng.IntN(3), depth+1), g.chance(level2, 2)
+	return g.maybeHandled(o, depth)
 }
 
 func (g generator) work(depth int) *op {
