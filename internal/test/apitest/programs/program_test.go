@@ -100,7 +100,11 @@ func generate(seed uint64, f features) *program {
 	if f == everything && g.rng.IntN(3) == 0 { // a compensated run cannot be resumed
 		g.features &^= cleanups
 	}
-	g.body = g.block(2+g.rng.IntN(4), 0)
+	if f == everything && g.rng.IntN(6) == 0 {
+		g.body = g.restartedChild()
+	} else {
+		g.body = g.block(2+g.rng.IntN(4), 0)
+	}
 	markRedone(g.body, false)
 
 	switch {
@@ -186,6 +190,15 @@ func (g generator) maybeDepend(o *op, earlier []*op) {
 			need.keepDependents = need.variant == 1
 		}
 	}
+}
+
+// restartedChild generates a child under a lock and then a failure, so that the retry
+// restarts the child. Few other programs get that far without being compensated.
+func (g generator) restartedChild() []*op {
+	lock, child, last := g.newOp(opTask), g.newOp(opChild), g.newOp(opTask)
+	lock.cleanup, child.needs, last.broken = finally, lock, true
+	child.body = g.block(2+g.rng.IntN(3), 1)
+	return []*op{lock, child, last}
 }
 
 func (g generator) child(depth int) *op {
