@@ -50,9 +50,19 @@ func (s *stepIndex) hasCleanup(id RunID) bool {
 }
 
 // mayDeclareCleanup reports whether workflow r could still add cleanup steps after
-// being canceled. It could if its handler uses inline steps and has not returned.
+// being canceled. It could if [Run.AwaitsHandler] holds and its handler has not returned.
 func (s *stepIndex) mayDeclareCleanup(r *Run) bool {
-	return r.Waits().Inline && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
+	return r.AwaitsHandler() && (r.State == Running || s.Revoked(RevokedLease{r.ID, r.Fence, r.Session}))
+}
+
+// AwaitsHandler reports whether the run, if canceled at [Level2], stays unfinished
+// until its handler returns, so that the handler can still declare cleanup steps.
+func (r *Run) AwaitsHandler() bool { return r.Waits().Inline || r.hasSteps() && r.MayBlockOthers() }
+
+// MayBlockOthers reports whether other runs may have to wait for r to finish, because
+// it is a step, is scheduled, or has a concurrency key or unique key.
+func (r *Run) MayBlockOthers() bool {
+	return r.Step != nil || r.Key != "" || r.More != nil && (r.More.Unique != "" || r.More.Schedule != "")
 }
 
 // Unresolved reports whether the cleanup step still counts as failed, meaning that

@@ -221,7 +221,7 @@ func (f *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	}
 
 	group := f.stepIndex.byParent[r.ID]
-	awaitsHandler = awaitsHandler || r.Waits().Inline && len(f.revokedBy(r, outcome)) > 0
+	awaitsHandler = awaitsHandler || r.AwaitsHandler() && len(f.revokedBy(r, outcome)) > 0
 	if group == nil || group.live+group.liveCleanup == 0 && !awaitsHandler && (n.Steps() == nil || n.Steps().Follow.IsZero()) {
 		return false
 	}

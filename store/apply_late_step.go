@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// A canceled run can finish before its handler returns: at once if it has neither
-// pending cleanup nor inline steps, and otherwise after [StopTimeout]. Steps that
+// A canceled run can finish before its handler returns: after [StopTimeout] if it
+// has pending cleanup or [Run.AwaitsHandler] holds, and otherwise at once. Steps that
 // the handler records later amend the finished run, and execute like retried
 // cleanup steps.
 //

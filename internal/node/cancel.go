@@ -37,8 +37,8 @@ const canceledHandlerWait = 2 * time.Second
 // of Cancel expect the run to be finished and its unique key to be free.
 //
 // Only some runs stay unfinished until their handler returns: debounced runs, keyed
-// runs in an ordered queue, and workflows with inline steps. It does not wait for a
-// workflow that has cleanup steps.
+// runs in an ordered queue, and some workflows (see [store.Run.AwaitsHandler]). It does
+// not wait for a workflow that has cleanup steps.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	stopping := false
 	r.replica.View(func(st *store.State) {
@@ -49,7 +49,7 @@ func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 		if run.ID != id && run.Step.When != store.StepNow {
 			return // cleanup steps keep the run live anyway
 		}
-		stopping = stopping || run.Waits().Inline
+		stopping = stopping || run.AwaitsHandler()
 	}
 	if stopping {
 		timer := time.NewTimer(canceledHandlerWait)

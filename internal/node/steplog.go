@@ -136,6 +136,11 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 		return nil, worker.ErrLeaseLost
 	}
 	if err == nil && run.State.Final() {
+		// No step ran, so there is nothing to clean up, and the cleanup could revert
+		// the work of a run that has since taken this one's place.
+		if run.MayBlockOthers() && !run.AwaitsHandler() {
+			return nil, worker.ErrLeaseLost
+		}
 		late, err = s.runs.finishedRunCommand(ctx, s.run)
 	}
 	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention

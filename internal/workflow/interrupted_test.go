@@ -254,3 +254,47 @@ func TestCancel_FinishesRunWithInlineSteps(t *testing.T) {
 		}
 	})
 }
+
+// The first run is canceled just before it declares its Undo, which must not refund
+// the charge of the run that replaces it.
+func TestUndo_DeclaredAfterCancelNeverFollowsNextRun(t *testing.T) {
+	for _, before := range []string{"no step", "task step"} {
+		for _, where := range []string{"root", "child"} {
+			t.Run(before+"/"+where, func(t *testing.T) {
+				onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+					order := func(ctx context.Context, run string) (string, error) {
+						if before == "task step" {
+							_, _ = step(ctx, "check")
+						}
+						if run == "first" {
+							time.Sleep(10 * time.Second)
+						}
+						effect.Step(ctx, "refund", "refund", scheduler.Undo())
+						return step(ctx, "charge")
+					}
+					handler := order
+					if where == "child" {
+						handler = func(ctx context.Context, run string) (string, error) { return child.Step(ctx, "order", run).Wait(ctx) }
+					}
+					f.serve(handler, scheduler.WithHandler(child, order))
+
+					id := apitest.Enqueue(t, f.s, parent, "first", scheduler.Unique("k")).ID()
+					time.Sleep(time.Second)
+					f.must(f.s.Cancel(t.Context(), id))
+					for range 30 {
+						if next, err := f.s.Enqueue(t.Context(), parent.With("second", scheduler.Unique("k"))); err == nil && next != id {
+							break
+						}
+						time.Sleep(time.Second)
+					}
+					time.Sleep(30 * time.Second)
+					if before == "task step" {
+						f.wantEffects("check", "refund", "check", "charge")
+					} else {
+						f.wantEffects("charge")
+					}
+				})
+			})
+		}
+	}
+}
