@@ -53,8 +53,9 @@ func (f *frame) cleanUp(o *op) {
 }
 
 // restart makes a child repeat its successful statements with their original keys.
+// RepeatWithNeeds also repeats a handled failure there.
 func (f *frame) restart() {
-	maps.DeleteFunc(f.outcomes, func(_ *op, end outcome) bool { return end == succeeded })
+	maps.DeleteFunc(f.outcomes, func(o *op, end outcome) bool { return end == succeeded || o.repeatWithNeeds })
 	for _, child := range f.children {
 		child.restart()
 	}
