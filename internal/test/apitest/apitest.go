@@ -104,6 +104,14 @@ func Enqueue[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.T
 	return f
 }
 
+// Wait waits for a run and fails the test unless it succeeds.
+func Wait[Out any](t *testing.T, f scheduler.Future[Out]) {
+	t.Helper()
+	if _, err := f.Wait(t.Context()); err != nil {
+		t.Fatalf("Wait: %v", err)
+	}
+}
+
 // Get returns a run and fails the test on error.
 func Get(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) scheduler.Run {
 	t.Helper()
@@ -166,14 +174,20 @@ func Collect[T any](t *testing.T, seq iter.Seq2[T, error]) []T {
 	return all
 }
 
-// Live returns the number of unfinished runs.
-func Live(t *testing.T, s *scheduler.Scheduler) int {
+// Stats returns the scheduler's statistics and fails the test on error.
+func Stats(t *testing.T, s *scheduler.Scheduler) scheduler.Stats {
 	t.Helper()
 	stats, err := s.Stats(t.Context())
 	if err != nil {
 		t.Fatalf("Stats: %v", err)
 	}
-	return stats.Live
+	return stats
+}
+
+// Live returns the number of unfinished runs.
+func Live(t *testing.T, s *scheduler.Scheduler) int {
+	t.Helper()
+	return Stats(t, s).Live
 }
 
 // A LineRecorder records lines in order. It is safe for concurrent use.
@@ -197,12 +211,18 @@ func (r *LineRecorder) Take() []string {
 	return lines
 }
 
+// WantEqual fails the test with a diff unless got equals want.
+func WantEqual[T any](t *testing.T, what string, got, want T, opts ...cmp.Option) {
+	t.Helper()
+	if diff := cmp.Diff(want, got, opts...); diff != "" {
+		t.Errorf("%s (-want +got):\n%s", what, diff)
+	}
+}
+
 // WantLines fails the test unless got equals want.
 func WantLines(t *testing.T, what string, got []string, want ...string) {
 	t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", what, diff)
-	}
+	WantEqual(t, what, got, want, cmpopts.EquateEmpty())
 }
 
 // ExactBackoff disables jitter so that retry times are predictable.

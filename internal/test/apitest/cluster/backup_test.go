@@ -117,9 +117,7 @@ func TestWithBackups_KeepsNewest(t *testing.T) {
 		var last scheduler.RunID
 		for range 5 {
 			f := apitest.Enqueue(t, s, apitest.Echo, "x")
-			if _, err := f.Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, f)
 			last = f.ID()
 			time.Sleep(time.Hour)
 		}
@@ -177,9 +175,7 @@ func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 			t.Errorf("before the new node covers the retention period: %v", err)
 		}
 		time.Sleep(3 * time.Hour)
-		if _, err := os.Stat(before); !errors.Is(err, os.ErrNotExist) {
-			t.Errorf("after the new node covers the retention period: %v", err)
-		}
+		apitest.WantErr(t, "after the new node covers the retention period", apitest.ErrOf(os.Stat(before)), os.ErrNotExist)
 	})
 }
 

@@ -305,9 +305,7 @@ func TestWithCluster_InvalidConfigWritesNothing(t *testing.T) {
 		"timers":                          {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Heartbeat: 100 * time.Millisecond},
 		"peers and join":                  {ID: "a", Bind: "127.0.0.1:0", Secret: apitest.Secret, Peers: peers, Join: []string{"127.0.0.1:2"}},
 	} {
-		if _, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithCluster(c)); !errors.Is(err, scheduler.ErrInvalid) {
-			t.Errorf("%s: got %v, want %v", name, err, scheduler.ErrInvalid)
-		}
+		apitest.WantErr(t, name, apitest.ErrOf(scheduler.New(scheduler.WithDataDir(dir), scheduler.WithCluster(c))), scheduler.ErrInvalid)
 	}
 	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
 		t.Errorf("directory contains %v, %v, want it empty", files, err)
@@ -326,9 +324,7 @@ func TestStart_ShutdownInterruptsBootstrap(t *testing.T) {
 	if err := s.Shutdown(apitest.Context(t)); err != nil {
 		t.Errorf("shutdown: %v", err)
 	}
-	if err := <-started; !errors.Is(err, scheduler.ErrClosed) {
-		t.Errorf("start: %v, want %v", err, scheduler.ErrClosed)
-	}
+	apitest.WantErr(t, "Start", <-started, scheduler.ErrClosed)
 }
 
 func TestStart_ReportsMissingPeers(t *testing.T) {
@@ -377,9 +373,7 @@ func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 			}
 			time.Sleep(time.Millisecond)
 		}
-		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
-			t.Errorf("second RemoveNode = %v, want ErrNotFound", err)
-		}
+		apitest.WantErr(t, "second RemoveNode", c.Nodes[c.Leader()].RemoveNode(ctx, id), scheduler.ErrNotFound)
 		c.Stop(id)
 		again := c.NewNode(id)
 		if err := again.Start(ctx); !errors.Is(err, cluster.ErrNotMember) || errors.Is(err, scheduler.ErrCorrupt) || !strings.Contains(err.Error(), "with an empty data directory") {
@@ -428,9 +422,7 @@ func TestCluster_NoLeaderWithoutQuorum(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 		defer cancel()
-		if _, err := s.Stats(scheduler.Linearizable(ctx)); !errors.Is(err, scheduler.ErrNoLeader) {
-			t.Errorf("linearizable read: %v, want ErrNoLeader", err)
-		}
+		apitest.WantErr(t, "linearizable read", apitest.ErrOf(s.Stats(scheduler.Linearizable(ctx))), scheduler.ErrNoLeader)
 		if _, err := s.Stats(t.Context()); err != nil {
 			t.Errorf("local read: %v", err)
 		}

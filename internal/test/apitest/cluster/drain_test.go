@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"context"
-	"errors"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -115,8 +114,6 @@ func TestShutdown_GivesUpWithoutQuorum(t *testing.T) {
 		c.Stop("c")
 		delete(c.Nodes, "a")
 		close(end)
-		if err := last.Shutdown(context.WithoutCancel(t.Context())); !errors.Is(err, worker.ErrNotDrained) {
-			t.Errorf("shutdown: got %v, want %v", err, worker.ErrNotDrained)
-		}
+		apitest.WantErr(t, "Shutdown", last.Shutdown(context.WithoutCancel(t.Context())), worker.ErrNotDrained)
 	})
 }

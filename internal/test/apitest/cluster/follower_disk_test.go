@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -226,9 +225,7 @@ func TestStalledFollower_LockRequestDoesNotBlockOthers(t *testing.T) {
 			}
 			return err
 		}
-		if err := lock(c.Nodes[c.follower], time.Second); !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("stalled follower: got %v, want %v", err, context.DeadlineExceeded)
-		}
+		apitest.WantErr(t, "stalled follower", lock(c.Nodes[c.follower], time.Second), context.DeadlineExceeded)
 		if err := lock(c.leader, time.Second); err != nil {
 			t.Errorf("leader: %v", err)
 		}

@@ -58,9 +58,7 @@ func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
 			t.Fatal(err)
 		}
-		if err := <-ended; !errors.Is(err, scheduler.ErrParked) {
-			t.Errorf("Run: got %v, want %v", err, scheduler.ErrParked)
-		}
+		apitest.WantErr(t, "Run", <-ended, scheduler.ErrParked)
 	})
 }
 

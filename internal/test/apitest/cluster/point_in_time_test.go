@@ -49,10 +49,7 @@ func dumpState(t *testing.T, s *scheduler.Scheduler) (lines []string) {
 	for _, c := range counts {
 		add("count %v %d", c.State, c.N)
 	}
-	stats, err := s.Stats(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	stats := apitest.Stats(t, s)
 	add("%d live, %d ended, %d schedules, queues %v", stats.Live, stats.History, stats.Schedules, stats.Queues)
 	return lines
 }
@@ -222,9 +219,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		ran := 0
 		run := func(s *scheduler.Scheduler, n int) {
 			for range n {
-				if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "x"))
 				ran++
 			}
 		}
@@ -295,9 +290,7 @@ func TestRestoreAt_AnyTime(t *testing.T) {
 		var ids []scheduler.RunID
 		for range 10 {
 			f := apitest.Enqueue(t, s, apitest.Echo, "x")
-			if _, err := f.Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, f)
 			times, ids = append(times, time.Now()), append(ids, f.ID())
 			time.Sleep(25 * time.Minute)
 		}
@@ -470,9 +463,7 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 				scheduler.WithBackups(backups, time.Hour, 5))
 			for range runs {
-				if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "x"))
 				time.Sleep(time.Second)
 			}
 			time.Sleep(2 * time.Second) // let the archiver poll
@@ -515,9 +506,7 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithBackups(backups, time.Hour, 5))
 		}
 		run := func(s *scheduler.Scheduler, in string) {
-			if _, err := apitest.Enqueue(t, s, apitest.Echo, in).Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, in))
 			time.Sleep(time.Minute)
 		}
 		inputs := func(s *scheduler.Scheduler) string {

@@ -105,10 +105,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 	apitest.RunSimCluster(t, squares, func(w *apitest.SimCluster) {
 		t := w.T
 		id := w.Followers()[0]
-		f, err := square.Enqueue(t.Context(), w.Nodes[id], 3, scheduler.In(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, w.Nodes[id], square, 3, scheduler.In(time.Hour))
 		waited := make(chan error, 1)
 		go func() {
 			_, err := f.Wait(w.Timeout(time.Minute))
@@ -117,9 +114,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
 			t.Fatal(err)
 		}
-		if err := <-waited; !errors.Is(err, scheduler.ErrParked) {
-			t.Errorf("wait: got %v, want %v", err, scheduler.ErrParked)
-		}
+		apitest.WantErr(t, "Wait", <-waited, scheduler.ErrParked)
 	})
 }
 

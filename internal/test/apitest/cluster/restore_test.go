@@ -47,9 +47,7 @@ func (f *fenceRecorder) takeRange() (lowest, highest uint64) {
 func runTen(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
 	for range 10 {
-		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, ""))
 	}
 }
 
@@ -107,9 +105,7 @@ func TestRestore_ReleasesPermits(t *testing.T) {
 		wants := []scheduler.RunOption{scheduler.InQueue("narrow"), scheduler.Key("a"), scheduler.ForTenant("acme")}
 		s = apitest.Start(t, append(opts, scheduler.WithDataDir(t.TempDir()))...)
 		first := apitest.Enqueue(t, s, apitest.Echo, "back up", wants...)
-		if _, err := first.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, first)
 
 		s = apitest.Start(t, append(opts, scheduler.WithDataDir(restoreToTempDir(t, backup.Bytes(), "")))...)
 		for _, run := range []scheduler.Future[string]{apitest.Enqueue(t, s, apitest.Echo, "after it", wants...), apitest.Echo.Future(s, first.ID())} {
@@ -169,9 +165,7 @@ func TestRestore_CreatesNewCluster(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("old"), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		f := apitest.Enqueue(t, s, apitest.Echo, "kept")
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 		var backup bytes.Buffer
 		if err := s.Backup(t.Context(), &backup); err != nil {
 			t.Fatal(err)
@@ -213,9 +207,7 @@ func TestRestore_CreatesNewCluster(t *testing.T) {
 
 func TestRestore_RejectsInvalidNodeID(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "restored")
-	if err := scheduler.Restore(dir, strings.NewReader(""), "a\nb"); !errors.Is(err, scheduler.ErrInvalid) {
-		t.Errorf("got %v, want %v", err, scheduler.ErrInvalid)
-	}
+	apitest.WantErr(t, "Restore", scheduler.Restore(dir, strings.NewReader(""), "a\nb"), scheduler.ErrInvalid)
 }
 
 // A returning former member would bring back the abandoned timeline.

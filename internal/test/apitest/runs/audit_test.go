@@ -54,9 +54,7 @@ func TestAudit_RecordsAuthorAndAction(t *testing.T) {
 func TestEvents_FiltersByKind(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
-		if _, err := apitest.Enqueue(t, s, apitest.Echo, "x").Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "x"))
 		got := apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"finished"}}))
 		if len(got) != 1 || got[0].Kind != "finished" {
 			t.Errorf("got %+v, want one finished event", got)

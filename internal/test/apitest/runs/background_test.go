@@ -21,9 +21,7 @@ func TestEvents_Follow(t *testing.T) {
 		wait := func(in string) scheduler.RunID {
 			t.Helper()
 			run := apitest.Enqueue(t, s, apitest.Echo, in)
-			if _, err := run.Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, run)
 			return run.ID()
 		}
 		wait("before")
@@ -85,9 +83,7 @@ func TestEvents_FollowDrainsWhenCanceledMidLoop(t *testing.T) {
 		defer cancel()
 		events := s.Events(ctx, scheduler.EventFilter{Follow: true, Kinds: []string{"finished"}})
 		for range 3 {
-			if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, ""))
 		}
 
 		n := 0

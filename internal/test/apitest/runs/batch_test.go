@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -48,9 +46,7 @@ func (b *batchRecorder) want(t *testing.T, want ...string) {
 	t.Helper()
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if diff := cmp.Diff(want, b.calls); diff != "" {
-		t.Errorf("calls (-want +got):\n%s", diff)
-	}
+	apitest.WantEqual(t, "calls", b.calls, want)
 }
 
 func enqueueEmbeds(t *testing.T, s *scheduler.Scheduler, in ...int) []scheduler.Future[int] {

@@ -47,9 +47,7 @@ func TestBreaker_PreservesAttemptsDuringOutage(t *testing.T) {
 		down.Store(false)
 		time.Sleep(11 * time.Minute)
 		for _, run := range runs {
-			if _, err := run.Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, run)
 		}
 		if h := s.Health(t.Context()); !h.OK || strings.Contains(strings.Join(h.Reasons, ""), "partner") {
 			t.Errorf("Health reasons after the outage = %q, want no tripped breaker", h.Reasons)

@@ -31,9 +31,7 @@ func startMixed(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	}))...)
 	for round := range 3 {
 		for n := range 20 {
-			if _, err := charge.Enqueue(t.Context(), s, n); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(t, s, charge, n)
 		}
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour))
 		apitest.Enqueue(t, s, apitest.Echo, "")
@@ -154,10 +152,7 @@ func TestCount_RelaxedSkipsFlush(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			stats, err := s.Stats(t.Context())
-			if err != nil {
-				t.Fatal(err)
-			}
+			stats := apitest.Stats(t, s)
 			for _, c := range counts {
 				n += c.N
 			}

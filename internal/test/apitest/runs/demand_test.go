@@ -44,9 +44,7 @@ func TestDemand(t *testing.T) {
 			{Queue: "narrow", Running: 2, Ready: 1, Held: 7, Oldest: 10 * time.Second, Work: 8 * time.Minute},
 			{Queue: "paused", Held: 4, Oldest: 10 * time.Second},
 		}
-		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("demand (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "demand", got, want)
 		if n := got[0].Slots(time.Minute); n != 3 {
 			t.Errorf("Slots = %d, want 3", n)
 		}

@@ -185,9 +185,7 @@ func TestRun_StepNumber(t *testing.T) {
 			return "", nil
 		}))
 		run := apitest.Enqueue(t, s, fan, 20)
-		if _, err := run.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, run)
 		steps := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Parent: run.ID()}))
 		if len(steps) != 20 {
 			t.Errorf("got %d steps, want 20", len(steps))
@@ -221,9 +219,7 @@ func TestRunAgain_RestartsCompensatedWorkflow(t *testing.T) {
 
 		id := scheduler.NewRunID()
 		for _, want := range []error{nil, scheduler.ErrConflict} { // the second call is a duplicate
-			if _, err := s.RunAgain(t.Context(), undone.ID(), scheduler.WithID(id)); !errors.Is(err, want) {
-				t.Errorf("RunAgain: got %v, want %v", err, want)
-			}
+			apitest.WantErr(t, "RunAgain", apitest.ErrOf(s.RunAgain(t.Context(), undone.ID(), scheduler.WithID(id))), want)
 		}
 		if got, err := order.Future(s, id).Wait(t.Context()); got != "parcel with 2 shoes" || err != nil {
 			t.Errorf("new order: got %q, %v; want a parcel with 2 shoes", got, err)

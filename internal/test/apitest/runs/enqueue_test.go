@@ -85,9 +85,7 @@ func TestEnqueue(t *testing.T) {
 				Due: apitest.Epoch.Add(time.Minute), Created: apitest.Epoch, UniqueKey: "k", Meta: map[string]string{"a": "1", "b": "3"},
 				Input: []byte(`"in"`),
 			}
-			if diff := cmp.Diff(want, got, cmp.AllowUnexported(scheduler.Run{})); diff != "" {
-				t.Errorf("run (-want +got):\n%s", diff)
-			}
+			apitest.WantEqual(t, "run", got, want, cmp.AllowUnexported(scheduler.Run{}))
 		})
 	})
 	t.Run("call options override task options", func(t *testing.T) {
@@ -127,9 +125,7 @@ func TestEnqueue_WithID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		first := apitest.Enqueue(t, s, apitest.Echo, "a")
-		if _, err := first.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, first)
 		for _, age := range []time.Duration{0, time.Hour} { // in memory, and in the history
 			time.Sleep(age)
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", scheduler.WithID(first.ID()))
@@ -437,9 +433,7 @@ func TestEnqueue_Unique(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			opts := []scheduler.RunOption{scheduler.Unique("k"), scheduler.UniqueFor(time.Hour)}
-			if _, err := apitest.Enqueue(t, s, apitest.Echo, "a", opts...).Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "a", opts...))
 			time.Sleep(time.Hour - time.Millisecond)
 			_, err := apitest.Echo.Enqueue(t.Context(), s, "b", opts...)
 			apitest.WantErr(t, "within the window", err, scheduler.ErrConflict)

@@ -19,9 +19,7 @@ func TestForTenant_FairUnderRateLimit(t *testing.T) {
 				s := apitest.Start(t, scheduler.WithQueue("mail", scheduler.Queue{Limit: 5, Rate: scheduler.Rate{N: 10, Per: time.Second}}),
 					scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithFunc(mail, func(context.Context, string) error { time.Sleep(runTime); return nil }))
 				// The tenant first occupies every slot with short runs.
-				if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, ""))
 				if _, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, 100), scheduler.ForTenant("acme")); err != nil {
 					t.Fatal(err)
 				}
@@ -32,13 +30,8 @@ func TestForTenant_FairUnderRateLimit(t *testing.T) {
 
 				for _, opts := range [][]scheduler.RunOption{nil, {scheduler.Priority(scheduler.High)}} {
 					began := time.Now()
-					id, err := mail.Enqueue(t.Context(), s, "", opts...)
-					if err != nil {
-						t.Fatal(err)
-					}
-					if _, err := id.Wait(t.Context()); err != nil {
-						t.Fatal(err)
-					}
+					id := apitest.Enqueue(t, s, mail, "", opts...)
+					apitest.Wait(t, id)
 					if waited := time.Since(began) - runTime; waited > time.Second {
 						t.Errorf("run waited %v, want at most 1s", waited)
 					}

@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
@@ -190,8 +188,6 @@ func TestFieldBug21_SpecialNames(t *testing.T) {
 				apitest.WantErr(t, fmt.Sprintf("%s %.20q", what, name), err, scheduler.ErrInvalid)
 			}
 		}
-		if diff := cmp.Diff(0, apitest.Live(t, s)); diff != "" {
-			t.Errorf("live runs (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "live runs", apitest.Live(t, s), 0)
 	})
 }

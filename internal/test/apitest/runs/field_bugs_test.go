@@ -119,9 +119,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 			work := scheduler.NewTask[string, string]("work", scheduler.Unique("K"), scheduler.UniqueFor(time.Hour))
 			opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(work, apitest.Echoes)}
 			s := apitest.Start(t, opts...)
-			if _, err := apitest.Enqueue(t, s, work, "").Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, s, work, ""))
 			apitest.Shutdown(t, s)
 			time.Sleep(59 * time.Minute)
 			s = apitest.Start(t, opts...)
@@ -172,9 +170,7 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 					return "", errors.New("no")
 				}))
 				f := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Retry(b))
-				if _, err := f.Wait(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Wait(t, f)
 				for i := 1; i < len(starts); i++ {
 					minDelay := max(time.Duration(float64(b.Initial)*(1-b.Jitter)), time.Millisecond)
 					if wait := starts[i] - starts[i-1]; wait < minDelay || wait > b.Max {

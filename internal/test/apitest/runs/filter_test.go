@@ -151,9 +151,7 @@ func TestCancelMany(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		ended := apitest.Enqueue(t, s, apitest.Echo, "ended")
-		if _, err := ended.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, ended)
 		calls := make([]string, 600) // more than one batch
 		if _, err := apitest.Echo.EnqueueMany(t.Context(), s, calls, scheduler.In(time.Hour), scheduler.ForTenant("acme")); err != nil {
 			t.Fatal(err)

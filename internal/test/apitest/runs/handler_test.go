@@ -14,8 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -37,9 +35,7 @@ func TestHandler_Error(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		run, starts, err := runAttempts(t, func(_ context.Context, n int) error { return fmt.Errorf("failure %d", n) },
 			scheduler.Retry(scheduler.Backoff{Initial: time.Second, Max: 3 * time.Second, Factor: 2, Jitter: scheduler.NoJitter, Attempts: 4}))
-		if diff := cmp.Diff([]time.Duration{0, time.Second, 3 * time.Second, 6 * time.Second}, starts); diff != "" {
-			t.Errorf("attempts (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "attempts", starts, []time.Duration{0, time.Second, 3 * time.Second, 6 * time.Second})
 		if run.State != scheduler.Failed || run.Failures != 4 || run.Attempt != 4 || run.Error != "failure 4" || run.Panicked {
 			t.Errorf("run = %+v, want failed after 4 attempts", run)
 		}
@@ -61,9 +57,7 @@ func TestWithID_RejectsCallersOwnID(t *testing.T) {
 		_, _, err := runAttempts(t, func(ctx context.Context, _ int) error {
 			run := scheduler.Current(ctx)
 			for name, id := range map[string]scheduler.RunID{"run ID": run.ID(), "idempotency key": run.IdempotencyKey()} {
-				if _, err := apitest.Echo.Enqueue(ctx, run.Client(), "", scheduler.WithID(id)); !errors.Is(err, scheduler.ErrInvalid) {
-					t.Errorf("%s: got %v, want ErrInvalid", name, err)
-				}
+				apitest.WantErr(t, name, apitest.ErrOf(apitest.Echo.Enqueue(ctx, run.Client(), "", scheduler.WithID(id))), scheduler.ErrInvalid)
 			}
 			return nil
 		})
@@ -122,9 +116,7 @@ func TestHandler_RetryAfter(t *testing.T) {
 		run, starts, _ := runAttempts(t, func(context.Context, int) error {
 			return scheduler.RetryAfter(errors.New("busy"), 42*time.Minute)
 		}, scheduler.Retry(scheduler.Backoff{Attempts: 2}))
-		if diff := cmp.Diff([]time.Duration{0, 42 * time.Minute}, starts); diff != "" {
-			t.Errorf("attempts (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "attempts", starts, []time.Duration{0, 42 * time.Minute})
 		if run.State != scheduler.Failed || run.Error != "busy" || run.Attempts[0].Outcome != "retry_after" {
 			t.Errorf("run = %+v, want failed after a retry_after outcome", run)
 		}
@@ -167,9 +159,7 @@ func TestHandler_Panic(t *testing.T) {
 					}
 					return errors.New("an ordinary error")
 				}, apitest.ExactBackoff(time.Minute, 2))
-				if diff := cmp.Diff([]time.Duration{0, time.Minute}, starts); diff != "" {
-					t.Errorf("attempts (-want +got):\n%s", diff)
-				}
+				apitest.WantEqual(t, "attempts", starts, []time.Duration{0, time.Minute})
 				got := run.Attempts[0]
 				if got.Outcome != "failed" || !strings.Contains(got.Error, c.text) {
 					t.Errorf("first attempt: %+v, want a failure containing %q", got, c.text)
@@ -372,9 +362,7 @@ func TestHandler_Timeout(t *testing.T) {
 			causes = append(causes, context.Cause(ctx))
 			return ctx.Err()
 		}, scheduler.Timeout(time.Minute), apitest.ExactBackoff(time.Second, 2))
-		if diff := cmp.Diff([]time.Duration{0, 61 * time.Second}, starts); diff != "" {
-			t.Errorf("attempts (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "attempts", starts, []time.Duration{0, 61 * time.Second})
 		for _, cause := range causes {
 			apitest.WantErr(t, "cause", cause, scheduler.ErrTimeout)
 		}

@@ -2,7 +2,6 @@ package runs_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -43,9 +42,7 @@ func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 		if h.OK || h.Role != "stopped" || h.Leader != "" || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], "disk is unresponsive") {
 			t.Errorf("Health = %+v, want stopped with an unresponsive disk", h)
 		}
-		if _, err := later.Enqueue(t.Context(), s, 2); !errors.Is(err, scheduler.ErrStorage) {
-			t.Errorf("enqueue: got %v, want %v", err, scheduler.ErrStorage)
-		}
+		apitest.WantErr(t, "Enqueue", apitest.ErrOf(later.Enqueue(t.Context(), s, 2)), scheduler.ErrStorage)
 
 		disk.Hang(false)
 		if err := <-blocked; err != nil {

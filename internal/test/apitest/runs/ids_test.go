@@ -55,9 +55,7 @@ func TestWithID_ConflictsOnLaggingNode(t *testing.T) {
 		const rounds = 50
 		for range rounds {
 			id := scheduler.NewRunID()
-			if _, err := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)))
 			_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(id))
 			apitest.WantErr(t, "ID of a finished run", err, scheduler.ErrConflict)
 		}
@@ -69,9 +67,7 @@ func TestWithID_ConflictsWithGeneratedID(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.leader, apitest.Echo, "")
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 		_, err := apitest.Echo.Enqueue(t.Context(), c.slow, "", scheduler.WithID(f.ID()))
 		apitest.WantErr(t, "previously generated ID", err, scheduler.ErrConflict)
 		c.wantExecutions(1)
@@ -110,9 +106,7 @@ func TestWithID_ConflictRejectsWholeBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCountingCluster(t)
 		f := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(scheduler.NewRunID()))
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 		_, err := c.slow.EnqueueMany(t.Context(), []scheduler.Call{apitest.Echo.With(""), apitest.Echo.With("", scheduler.WithID(f.ID()))})
 		apitest.WantErr(t, "batch with a duplicate ID", err, scheduler.ErrConflict)
 		c.wantExecutions(1)
@@ -138,9 +132,7 @@ func TestWithID_SurvivesRestart(t *testing.T) {
 			late <- err
 		}()
 		time.Sleep(time.Millisecond) // let the local duplicate check pass
-		if _, err := apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)).Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, apitest.Enqueue(t, c.leader, apitest.Echo, "", scheduler.WithID(id)))
 		for node := range c.Dirs {
 			if node == c.slowNode {
 				continue

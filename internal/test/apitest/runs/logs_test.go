@@ -49,9 +49,7 @@ func TestLogs_CapturesLoggerAndOutput(t *testing.T) {
 			}
 		}))))
 		f := apitest.Enqueue(t, s, apitest.Echo, "", apitest.ExactBackoff(time.Minute, 2))
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 
 		second := []string{
 			`2.1 log INFO reads file="a b" size.rows=3 size.of.table=t size.at=2000-01-01T00:00:00Z`,
@@ -120,9 +118,7 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 
 		// Shutdown flushes the last lines.
 		short := apitest.Enqueue(t, s, apitest.Echo, "short")
-		if _, err := short.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, short)
 		apitest.Shutdown(t, s)
 		for _, err := range s.Logs(t.Context(), short.ID(), scheduler.LogFilter{}) {
 			apitest.WantErr(t, "Logs after Shutdown", err, scheduler.ErrClosed)

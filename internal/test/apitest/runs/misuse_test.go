@@ -168,9 +168,7 @@ func invalidOptions() []misuse {
 func enqueueAndWait(t *testing.T, s *scheduler.Scheduler) scheduler.RunID {
 	t.Helper()
 	f := apitest.Enqueue(t, s, apitest.Echo, "x")
-	if _, err := f.Wait(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	apitest.Wait(t, f)
 	return f.ID()
 }
 

@@ -9,8 +9,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
@@ -42,9 +40,7 @@ func TestUses_AssignsDistinctUnits(t *testing.T) {
 			got = append(got, units)
 		}
 		slices.SortFunc(got, slices.Compare)
-		if diff := cmp.Diff([][]int{{0, 1}, {0, 1}, {2, 3}, {2, 3}}, got); diff != "" {
-			t.Errorf("units (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "units", got, [][]int{{0, 1}, {0, 1}, {2, 3}, {2, 3}})
 		if elapsed := time.Since(began); elapsed < 2*time.Second {
 			t.Errorf("runs took %v, want at least 2s", elapsed)
 		}
@@ -165,9 +161,7 @@ func TestPreemptible_YieldsAndResumesFromCheckpoint(t *testing.T) {
 		long := apitest.Enqueue(t, s, render, 60)
 		time.Sleep(20 * time.Second)
 		enqueuedAt := time.Now()
-		if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Priority(scheduler.Critical)).Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Priority(scheduler.Critical)))
 		if elapsed := time.Since(enqueuedAt); elapsed > time.Second {
 			t.Errorf("urgent run took %v, want at most 1s", elapsed)
 		}

@@ -65,9 +65,7 @@ func TestRuns(t *testing.T) {
 				}
 				got = append(got, name)
 			}
-			if diff := cmp.Diff(strings.Fields(c.want), got, cmpopts.EquateEmpty()); diff != "" {
-				t.Errorf("%s (-want +got):\n%s", c.name, diff)
-			}
+			apitest.WantEqual(t, c.name, got, strings.Fields(c.want), cmpopts.EquateEmpty())
 		}
 		for _, err := range s.Runs(t.Context(), scheduler.RunFilter{}) {
 			if err != nil {
@@ -84,18 +82,14 @@ func TestGet_FromMemoryAndHistory(t *testing.T) {
 		opts := []scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 		s := apitest.Start(t, opts...)
 		f := apitest.Enqueue(t, s, apitest.Echo, "x", scheduler.Meta("k", "v"))
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 		want := apitest.Get(t, s, f.ID())
 		if string(want.Result) != `"x"` || want.Meta["k"] != "v" || !want.Finished.Equal(apitest.Epoch) || !want.Started.Equal(apitest.Epoch) {
 			t.Errorf("finished run = %+v, want its result, meta and times set", want)
 		}
 		wantUnchanged := func(where string) {
 			t.Helper()
-			if diff := cmp.Diff(want, apitest.Get(t, s, f.ID()), cmp.AllowUnexported(scheduler.Run{})); diff != "" {
-				t.Errorf("%s (-want +got):\n%s", where, diff)
-			}
+			apitest.WantEqual(t, where, apitest.Get(t, s, f.ID()), want, cmp.AllowUnexported(scheduler.Run{}))
 		}
 		time.Sleep(time.Hour)
 		wantUnchanged("in the history")
@@ -291,9 +285,7 @@ func TestBackup(t *testing.T) {
 		if err := s.Backup(t.Context(), &complete); err != nil || complete.Len() == 0 {
 			t.Errorf("Backup: %d bytes, %v; want a non-empty backup", complete.Len(), err)
 		}
-		if err := s.Backup(t.Context(), &failingWriter{w: &truncated, remaining: complete.Len() / 2}); !errors.Is(err, errFull) {
-			t.Errorf("Backup to a failing writer = %v, want errFull", err)
-		}
+		apitest.WantErr(t, "Backup to a failing writer", s.Backup(t.Context(), &failingWriter{w: &truncated, remaining: complete.Len() / 2}), errFull)
 		if _, err := apitest.Enqueue(t, s, apitest.Echo, "").Wait(t.Context()); err != nil {
 			t.Errorf("after a failed backup: %v", err)
 		}

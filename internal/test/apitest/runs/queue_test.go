@@ -2,7 +2,6 @@ package runs_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"runtime"
@@ -20,10 +19,7 @@ import (
 // queueStats returns the counts of one queue.
 func queueStats(t *testing.T, s *scheduler.Scheduler, name string) scheduler.QueueStats {
 	t.Helper()
-	stats, err := s.Stats(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
+	stats := apitest.Stats(t, s)
 	for _, q := range stats.Queues {
 		if q.Name == name {
 			return q
@@ -45,9 +41,7 @@ func TestQueueLimit(t *testing.T) {
 		other := apitest.Enqueue(t, s, apitest.Block, 9)
 		synctest.Wait()
 		want := scheduler.QueueStats{Name: "narrow", Limit: 2, Waiting: 3, Leased: 2}
-		if diff := cmp.Diff(want, queueStats(t, s, "narrow")); diff != "" {
-			t.Errorf("queue (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "queue", queueStats(t, s, "narrow"), want)
 		apitest.WantState(t, s, other.ID(), scheduler.Running)
 		e, err := s.Explain(t.Context(), futures[4].ID())
 		if err != nil || apitest.ClosedGate(e).Name != "queue_limit" || e.Reason != `queue "narrow" is at its concurrency limit of 2 (2 running)` || e.Ahead != 2 {
@@ -192,9 +186,7 @@ func TestWithQueue_AfterRestart(t *testing.T) {
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts(4)...)
 		want := scheduler.QueueStats{Name: "q", Limit: 4, Paused: true}
-		if diff := cmp.Diff(want, queueStats(t, s, "q")); diff != "" {
-			t.Errorf("queue after a restart with a new limit (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "queue after a restart with a new limit", queueStats(t, s, "q"), want)
 
 		if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: 9}); err != nil {
 			t.Fatal(err)
@@ -271,9 +263,7 @@ func TestWithConcurrency_ExcludesCriticalReserve(t *testing.T) {
 func TestPauseQueue_DoesNotCreateUnknownQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t)
-		if err := s.PauseQueue(t.Context(), "mial"); !errors.Is(err, scheduler.ErrNotFound) {
-			t.Errorf("got %v, want ErrNotFound", err)
-		}
+		apitest.WantErr(t, "PauseQueue", s.PauseQueue(t.Context(), "mial"), scheduler.ErrNotFound)
 		if stats, err := s.Stats(t.Context()); err != nil || len(stats.Queues) > 0 {
 			t.Errorf("queues = %+v, %v; want none", stats.Queues, err)
 		}

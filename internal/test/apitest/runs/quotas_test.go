@@ -326,9 +326,7 @@ func TestCalls_RefillWhileIdle(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithTenant("acme", scheduler.Tenant{Calls: scheduler.Rate{N: 1, Per: time.Minute}}))
 		for range 3 {
-			if _, err := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")).Wait(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")))
 			time.Sleep(2 * time.Minute)
 		}
 	})
@@ -357,9 +355,7 @@ func TestOverloaded_SnoozesHandler(t *testing.T) {
 				return err
 			}))
 		f := apitest.Enqueue(t, s, spread, 0)
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Wait(t, f)
 		if r := apitest.Get(t, s, f.ID()); r.Snoozes != 1 || r.Finished.Sub(apitest.Epoch) < time.Minute {
 			t.Errorf("got %d snoozes and finish time %v, want one snooze of at least 1m", r.Snoozes, r.Finished)
 		}

@@ -6,20 +6,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
-
-func tenantStats(t *testing.T, s *scheduler.Scheduler) []scheduler.TenantStats {
-	t.Helper()
-	stats, err := s.Stats(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return stats.Tenants
-}
 
 // Changes to a tier apply immediately to the tenants that inherit from it.
 func TestTenants_InheritSettings(t *testing.T) {
@@ -41,9 +30,7 @@ func TestTenants_InheritSettings(t *testing.T) {
 			{Name: "other", Weight: 1, Limit: 1, Waiting: 4, Leased: 1},
 			{Name: "pro", Weight: 4, Limit: 2},
 		}
-		if diff := cmp.Diff(want, tenantStats(t, s)); diff != "" {
-			t.Errorf("tenants (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "tenants", apitest.Stats(t, s).Tenants, want)
 
 		if err := s.SetTenant(t.Context(), "pro", scheduler.Tenant{Limit: 4}); err != nil {
 			t.Fatal(err)
@@ -52,7 +39,7 @@ func TestTenants_InheritSettings(t *testing.T) {
 			t.Fatal(err)
 		}
 		synctest.Wait()
-		for _, got := range tenantStats(t, s) {
+		for _, got := range apitest.Stats(t, s).Tenants {
 			if want := map[string]int{"acme": 4, "other": 5}[got.Name]; got.Leased != want {
 				t.Errorf("tenant %s: Leased = %d, want %d", got.Name, got.Leased, want)
 			}
@@ -79,7 +66,7 @@ func TestTenants_InheritThroughChangedTier(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Block, 0, scheduler.ForTenant("acme"))
 		}
 		synctest.Wait()
-		for _, got := range tenantStats(t, s) {
+		for _, got := range apitest.Stats(t, s).Tenants {
 			if got.Name == "acme" && (got.Leased != 2 || got.Limit != 2) {
 				t.Errorf("got %+v, want Leased and Limit of 2", got)
 			}

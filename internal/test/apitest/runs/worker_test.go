@@ -11,13 +11,8 @@ import (
 func TestRun_RecordsWorker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithNodeID("berlin"))
-		f, err := apitest.Echo.Enqueue(t.Context(), s, "hello")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := f.Wait(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, s, apitest.Echo, "hello")
+		apitest.Wait(t, f)
 		if r, err := s.Get(t.Context(), f.ID()); err != nil || r.Worker != "berlin" {
 			t.Errorf("Get: %q, %v; want berlin", r.Worker, err)
 		}

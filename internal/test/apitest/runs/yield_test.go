@@ -2,7 +2,6 @@ package runs_test
 
 import (
 	"context"
-	"errors"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -241,9 +240,7 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		if err := s.Cancel(t.Context(), next.ID()); err != nil {
 			t.Fatal(err)
 		}
-		if err := <-errs; !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("Wait: %v", err)
-		}
+		apitest.WantErr(t, "Wait", <-errs, context.DeadlineExceeded)
 		synctest.Wait()
 		apitest.WantState(t, s, parent.ID(), scheduler.Failed)
 		if q := queueStats(t, s, "narrow"); q.Leased != 1 || q.Waiting != 0 {

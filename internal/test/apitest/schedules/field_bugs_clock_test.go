@@ -10,8 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -194,9 +192,7 @@ func TestFieldBug04_ClockJumpsForward(t *testing.T) {
 						got = append(got, (<-ran).Sub(jumped))
 					}
 					slices.Sort(got) // overlapping catch-up runs start in any order
-					if diff := cmp.Diff(c.wantTicks, got); diff != "" {
-						t.Errorf("ticks that ran (-want +got):\n%s", diff)
-					}
+					apitest.WantEqual(t, "ticks that ran", got, c.wantTicks)
 					if n := s.Health(t.Context()).Applied - before; n > 20+3*uint64(c.policy.MaxCount) {
 						t.Errorf("got %d log entries, want at most 20 plus 3 per catch-up run", n)
 					}
@@ -299,9 +295,7 @@ func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 				t.Fatalf("tick %d: got %+v, want %v", i, tick, want)
 			}
 		}
-		if diff := cmp.Diff(map[scheduler.TickOutcome]int{scheduler.TickRan: 4, scheduler.TickPaused: 119}, counts); diff != "" {
-			t.Errorf("ledger (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "ledger", counts, map[scheduler.TickOutcome]int{scheduler.TickRan: 4, scheduler.TickPaused: 119})
 	})
 }
 
@@ -408,9 +402,7 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 					outcomes[tick.Outcome]++
 				}
 				n := len(c.madeUp)
-				if diff := cmp.Diff(map[scheduler.TickOutcome]int{scheduler.TickPaused: 36*60 - n, scheduler.TickRan: 2 + n}, outcomes); diff != "" {
-					t.Errorf("ledger (-want +got):\n%s", diff)
-				}
+				apitest.WantEqual(t, "ledger", outcomes, map[scheduler.TickOutcome]int{scheduler.TickPaused: 36*60 - n, scheduler.TickRan: 2 + n})
 			})
 		})
 	}

@@ -116,9 +116,7 @@ func TestSchedule_RunsUseCallOptions(t *testing.T) {
 			Schedule: "s", Nominal: nominal, Meta: map[string]string{"k": "v"}, Input: []byte(`"x"`),
 			Options: map[string]any{"expire_after": "1m0s"},
 		}
-		if diff := cmp.Diff(want, r, cmp.AllowUnexported(scheduler.Run{})); diff != "" {
-			t.Errorf("run (-want +got):\n%s", diff)
-		}
+		apitest.WantEqual(t, "run", r, want, cmp.AllowUnexported(scheduler.Run{}))
 		time.Sleep(30 * time.Second)
 		apitest.WantState(t, s, r.ID, scheduler.Ready)
 		time.Sleep(31 * time.Second)

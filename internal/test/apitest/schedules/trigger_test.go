@@ -38,9 +38,7 @@ func TestAfter(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		time.Sleep(time.Minute + 5*time.Second)
 		apitest.WantLines(t, "starts", journal.Take(), "12m0s", "12m15s", "12m55s")
-		if _, err := s.RunNow(t.Context(), "s"); !errors.Is(err, scheduler.ErrConflict) {
-			t.Errorf("RunNow during a run = %v, want ErrConflict", err)
-		}
+		apitest.WantErr(t, "RunNow during a run", apitest.ErrOf(s.RunNow(t.Context(), "s")), scheduler.ErrConflict)
 	})
 }
 
