@@ -27,18 +27,12 @@ func TestEntries_RetainedUntilArchived(t *testing.T) {
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	openSession(t, n)
-	for i := range 3000 {
-		if _, err := n.Propose(t.Context(), enqueue(i, 200)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, 3000, 200)
 	// Flush and truncate, then return the log's first index.
 	begins := func() uint64 {
 		t.Helper()
 		for range 5 { // each flush truncates one step
-			if _, err := n.Propose(t.Context(), noopCommand(10)); err != nil {
-				t.Fatal(err)
-			}
+			propose(t, n, noopCommand(10))
 			if err := n.Flush(t.Context()); err != nil {
 				t.Fatal(err)
 			}

@@ -46,6 +46,13 @@ func (c *testCluster) address(id string) string {
 	return fmt.Sprintf("%s:%d", id, c.ports)
 }
 
+// addPeers adds initial members at unused addresses without starting them.
+func (c *testCluster) addPeers(ids ...string) {
+	for _, id := range ids {
+		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
+	}
+}
+
 // config adds the network and short timeouts. Real ports use the defaults, since
 // handshakes can take seconds under the race detector.
 func (c *testCluster) config(id string, cfg cluster.Config) *cluster.Config {
@@ -59,9 +66,7 @@ func (c *testCluster) config(id string, cfg cluster.Config) *cluster.Config {
 func bootstrapCluster(t *testing.T, ids ...string) *testCluster {
 	t.Helper()
 	c := newTestCluster(t)
-	for _, id := range ids {
-		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
-	}
+	c.addPeers(ids...)
 	for _, p := range c.peers {
 		c.start(p.ID, cluster.Config{Bind: p.Address, Peers: c.peers})
 	}
@@ -98,9 +103,7 @@ func (c *testCluster) leader() *cluster.Node {
 				return n
 			}
 		}
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			c.t.Fatal("no leader elected")
 		}
 	}
@@ -135,9 +138,7 @@ func (c *testCluster) awaitConvergence(runs int) {
 		if all && len(sums) == 1 {
 			return
 		}
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			for id, n := range c.nodes {
 				c.t.Errorf("node %s: %d runs, digest %x, %+v", id, liveRuns(n), digest(n), n.Status())
 			}
@@ -282,9 +283,7 @@ func (c *testCluster) awaitVoters(want int) {
 		if got == want && len(list) == want {
 			return
 		}
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			c.t.Fatalf("want %d voters, have %+v", want, list)
 		}
 	}
@@ -339,23 +338,6 @@ func TestCluster_DoesNotMergeWithAnother(t *testing.T) {
 	})
 }
 
-func waitCluster(t *testing.T, n *cluster.Node) {
-	t.Helper()
-	ctx := deadline(t)
-	for {
-		id := ""
-		n.View(func(st *store.State) { m := st.Meta(); id = m.Cluster })
-		if id != "" {
-			return
-		}
-		select {
-		case <-tick():
-		case <-ctx.Done():
-			t.Fatal("the cluster has no ID")
-		}
-	}
-}
-
 // clusterWithLaggingNode stops one node and compacts the other logs past it. begin
 // starts a node, and replaced is called when one installs a snapshot.
 func clusterWithLaggingNode(t *testing.T, replaced func(id string)) (c *testCluster, absent cluster.Peer, begin func(p cluster.Peer)) {
@@ -372,9 +354,7 @@ func clusterWithLaggingNode(t *testing.T, replaced func(id string)) (c *testClus
 			OpenLog: func(string) (cluster.LogStore, error) { return log, nil }, OnReplace: func() { replaced(p.ID) },
 		})
 	}
-	for _, id := range []string{"a", "b", "c"} {
-		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
-	}
+	c.addPeers("a", "b", "c")
 	for _, p := range c.peers {
 		begin(p)
 	}

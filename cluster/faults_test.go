@@ -142,9 +142,7 @@ func TestPropose_CancelWhileQueuedHasNoEffect(t *testing.T) {
 	if err := <-first; err != nil {
 		t.Errorf("first propose: %v", err)
 	}
-	if _, err := n.Propose(t.Context(), enqueue(3, 10)); err != nil {
-		t.Fatal(err)
-	}
+	propose(t, n, enqueue(3, 10))
 	if got := liveRuns(n); got != 2 {
 		t.Errorf("live runs: got %d, want 2: the withdrawn one must not appear", got)
 	}
@@ -322,11 +320,7 @@ func TestNode_ParksOnUnreadableEntry(t *testing.T) {
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	openSession(t, n)
-	for i := range 10 {
-		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, 10, 10)
 	badIndex := n.Status().Applied - 3
 	shutdown(t, n)
 

@@ -60,9 +60,7 @@ func TestFlush_FailureRejectsCallsUntilRecovery(t *testing.T) {
 		failed = f
 		return errFull
 	})
-	if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
-		t.Fatal(err)
-	}
+	propose(t, n, enqueue(1, 10))
 	if err := n.Flush(deadline(t)); !errors.Is(err, cluster.ErrStorage) || !errors.Is(err, errFull) {
 		t.Errorf("flush: got %v, want %v and %v", err, cluster.ErrStorage, errFull)
 	}
@@ -101,9 +99,7 @@ func TestFlush_HonorsContext(t *testing.T) {
 			t.Fatal(err)
 		}
 		release := s.hang()
-		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, enqueue(1, 10))
 		started := time.Now()
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond) // before the background flush
 		defer cancel()
@@ -146,9 +142,7 @@ func TestShutdown_ClosesStorageAfterLastCommit(t *testing.T) {
 			}
 			return commit()
 		})
-		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, enqueue(1, 10))
 		ctx, cancel := context.WithTimeout(t.Context(), 500*time.Millisecond)
 		defer cancel()
 		if err := n.Flush(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -187,9 +181,7 @@ func TestFlush_LagAppliesBackpressure(t *testing.T) {
 		}
 		release := s.hang()
 		for i := 0; n.Status().Unflushed < 50; i++ {
-			if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-				t.Fatal(err)
-			}
+			propose(t, n, enqueue(i, 10))
 		}
 		responses := make(chan error, 2)
 		for i := range 2 {
@@ -244,9 +236,7 @@ func TestFlush_FailureRejectsThrottledCalls(t *testing.T) {
 			return errFull
 		})
 		for i := 0; n.Status().Unflushed < 10; i++ {
-			if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-				t.Fatal(err)
-			}
+			propose(t, n, enqueue(i, 10))
 		}
 		response := make(chan error)
 		go func() {
@@ -297,9 +287,7 @@ func TestFlush_Pacing(t *testing.T) {
 			return commit()
 		})
 		for i := range 70 { // a change every 100 ms
-			if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-				t.Fatal(err)
-			}
+			propose(t, n, enqueue(i, 10))
 			time.Sleep(100 * time.Millisecond)
 		}
 		mu.Lock()
@@ -342,9 +330,7 @@ func TestFlush_FollowsUpOnChangesDuringFailure(t *testing.T) {
 	s := newFaultyStorage()
 	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
-		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, enqueue(1, 10))
 		s.onCommit(func(*store.Flush, func() error) error {
 			s.commit.Store(nil)
 			if _, err := n.Propose(t.Context(), enqueue(2, 10)); err != nil {
@@ -368,9 +354,7 @@ func TestFlush_RetriesWithBackoff(t *testing.T) {
 			tries.Add(1)
 			return errFull
 		})
-		if _, err := n.Propose(t.Context(), enqueue(1, 10)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, enqueue(1, 10))
 		time.Sleep(time.Minute)
 		if got := tries.Load(); got < 10 || got > 25 {
 			t.Errorf("attempts in a minute = %d, want 10 to 25", got)
@@ -389,17 +373,11 @@ func TestFlush_TruncatesLog(t *testing.T) {
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	openSession(t, n)
-	for i := range 3000 {
-		if _, err := n.Propose(t.Context(), enqueue(i, 200)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, 3000, 200)
 	first := uint64(1)
 	for end := n.Status().Applied - 1500; first < end; {
 		<-tick()
-		if _, err := n.Propose(t.Context(), noopCommand(10)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, noopCommand(10))
 		var err error
 		if first, err = log.FirstIndex(); err != nil {
 			t.Fatal(err)
@@ -419,11 +397,7 @@ func TestFlush_TruncatesLog(t *testing.T) {
 func TestSnapshot_FlushesStorage(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	openSession(t, n)
-	for i := range 20 {
-		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, 20, 10)
 	if err := n.Raft().Barrier(0).Error(); err != nil { // an entry without commands
 		t.Fatal(err)
 	}

@@ -45,13 +45,20 @@ func open(tb testing.TB, cfg cluster.Setup) *cluster.Node {
 	if err := n.Ready(deadline(tb)); err != nil {
 		tb.Fatalf("Ready: %v", err)
 	}
+	waitCluster(tb, n)
+	return n
+}
+
+// waitCluster waits until n has a cluster ID.
+func waitCluster(tb testing.TB, n *cluster.Node) {
+	tb.Helper()
+	ctx := deadline(tb)
 	for named := false; !named; {
 		n.View(func(st *store.State) { named = st.Meta().Cluster != "" })
-		if !named {
-			<-tick()
+		if !named && !nextPoll(ctx) {
+			tb.Fatal("the cluster has no ID")
 		}
 	}
-	return n
 }
 
 // reopen opens a node and returns its digest before any new entry, such as one that
@@ -157,6 +164,22 @@ func enqueueMany(n, runs, bytes int) store.Command {
 	return cmd
 }
 
+// propose commits a command and ignores its result.
+func propose(tb testing.TB, n *cluster.Node, cmd store.Command) {
+	tb.Helper()
+	if _, err := n.Propose(tb.Context(), cmd); err != nil {
+		tb.Fatalf("propose: %v", err)
+	}
+}
+
+// proposeRuns enqueues runs 0 to runs-1, each in its own entry.
+func proposeRuns(tb testing.TB, n *cluster.Node, runs, bytes int) {
+	tb.Helper()
+	for i := range runs {
+		propose(tb, n, enqueue(i, bytes))
+	}
+}
+
 func digest(n *cluster.Node) (sum uint64) {
 	n.View(func(st *store.State) { sum = st.Digest() })
 	return sum
@@ -169,3 +192,13 @@ func liveRuns(n *cluster.Node) (runs int) {
 
 // tick paces polling loops.
 func tick() <-chan time.Time { return time.After(time.Millisecond) }
+
+// nextPoll waits for a tick. It returns false if ctx is done first.
+func nextPoll(ctx context.Context) bool {
+	select {
+	case <-tick():
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}

@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -109,13 +110,8 @@ func TestOnLead_BracketsPrepare(t *testing.T) {
 		}
 	}
 	want := []string{"lead", "prepare", "rest", "lead", "prepare", "rest"}
-	if len(got) != len(want) {
+	if !slices.Equal(got, want) {
 		t.Fatalf("hooks: got %v, want %v", got, want)
-	}
-	for i := range want {
-		if got[i] != want[i] {
-			t.Fatalf("hooks: got %v, want %v", got, want)
-		}
 	}
 }
 
@@ -131,9 +127,7 @@ func TestNode_StampsWallAndElapsedTime(t *testing.T) {
 	const year = 365 * 24 * time.Hour
 	propose := func(n *cluster.Node) store.Meta {
 		t.Helper()
-		if _, err := n.Propose(t.Context(), noopCommand(1)); err != nil {
-			t.Fatal(err)
-		}
+		propose(t, n, noopCommand(1))
 		var last store.Meta
 		n.View(func(*store.State) { last = stamps[len(stamps)-1] })
 		return last
@@ -237,13 +231,8 @@ func TestPropose_LargeCallGetsOwnEntry(t *testing.T) {
 		got = append(got, e.commands)
 	}
 	want := []int{1, 2, 1, 1}
-	if len(got) != len(want) {
+	if !slices.Equal(got, want) {
 		t.Fatalf("commands of the entries: got %v, want %v", got, want)
-	}
-	for i := range want {
-		if got[i] != want[i] {
-			t.Fatalf("commands of the entries: got %v, want %v", got, want)
-		}
 	}
 }
 

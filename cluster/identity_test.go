@@ -40,9 +40,7 @@ func awaitWaitReason(t *testing.T, n *cluster.Node, samples ...string) {
 		case s.Role != cluster.Down:
 			t.Fatalf("node started unexpectedly: %+v", s)
 		}
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			t.Fatalf("Waits = %q, want %q", s.Waits, samples)
 		}
 	}
@@ -53,9 +51,7 @@ func awaitParked(t *testing.T, n *cluster.Node, want ...error) {
 	t.Helper()
 	ctx := deadline(t)
 	for n.Status().Parked == nil {
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			t.Fatalf("the node is not parked: %+v", n.Status())
 		}
 	}
@@ -257,9 +253,7 @@ func TestBootstrap_ResumesAfterCrash(t *testing.T) {
 func TestFollower_RecoversFromLogFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestCluster(t)
-		for _, id := range []string{"a", "b", "c"} {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
-		}
+		c.addPeers("a", "b", "c")
 		logs := make(map[string]*logFaults)
 		for _, p := range c.peers {
 			c.dirs[p.ID] = t.TempDir()
@@ -281,9 +275,7 @@ func TestFollower_RecoversFromLogFailure(t *testing.T) {
 		c.call(lead, enqueue(1, 10))
 		ctx := deadline(t)
 		for c.nodes[id].Status().Fault == nil {
-			select {
-			case <-tick():
-			case <-ctx.Done():
+			if !nextPoll(ctx) {
 				t.Fatal("the log did not fail")
 			}
 		}
@@ -305,9 +297,7 @@ func TestFollower_RecoversFromLogFailure(t *testing.T) {
 func TestFollower_ForwardsCallsNearSizeLimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newTestCluster(t)
-		for _, id := range []string{"a", "b", "c"} {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
-		}
+		c.addPeers("a", "b", "c")
 		for _, p := range c.peers {
 			c.dirs[p.ID] = t.TempDir()
 			const late = 3 * time.Second // such entries take over a second under the race detector
@@ -357,9 +347,7 @@ func TestObserver_NeverVotes(t *testing.T) {
 					t.Fatalf("the observer became %+v", m)
 				}
 			}
-			select {
-			case <-tick():
-			case <-ctx.Done():
+			if !nextPoll(ctx) {
 				t.Fatalf("%d voters", voters)
 			}
 		}

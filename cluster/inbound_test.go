@@ -51,11 +51,7 @@ func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing
 			t.Fatal(err)
 		}
 		openSession(t, f.Node)
-		for i := range n {
-			if _, err := f.Propose(t.Context(), enqueue(i, 10)); err != nil {
-				t.Fatal(err)
-			}
-		}
+		proposeRuns(t, f.Node, n, 10)
 		if err := f.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -149,9 +145,7 @@ func TestSnapshot_StaleIsIgnored(t *testing.T) {
 		t.Helper()
 		meta, body := snapshot(t, f.Node)
 		for i := range 10 {
-			if _, err := f.Propose(t.Context(), enqueue(100+i, 10)); err != nil {
-				t.Fatal(err)
-			}
+			propose(t, f.Node, enqueue(100+i, 10))
 		}
 		before, last := digest(f.Node), f.lastIndex()
 		f.term++

@@ -18,11 +18,7 @@ import (
 func TestSnapshot_InstallsOnAnotherNode(t *testing.T) {
 	from := open(t, cluster.Setup{})
 	openSession(t, from)
-	for i := range 50 {
-		if _, err := from.Propose(t.Context(), enqueue(i, 10)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, from, 50, 10)
 	if err := from.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -63,11 +59,7 @@ func TestSnapshot_InstallationClearsStorageFault(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		from := open(t, cluster.Setup{})
 		openSession(t, from)
-		for i := range 50 {
-			if _, err := from.Propose(t.Context(), enqueue(i, 10)); err != nil {
-				t.Fatal(err)
-			}
-		}
+		proposeRuns(t, from, 50, 10)
 		if err := from.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -14,9 +14,7 @@ func TestLevel_SingleNodeFollowsBuild(t *testing.T) {
 	ctx := deadline(t)
 	for level := uint16(0); level != store.FormatLevel; {
 		n.View(func(st *store.State) { level = st.Meta().Level })
-		select {
-		case <-tick():
-		case <-ctx.Done():
+		if !nextPoll(ctx) {
 			t.Fatalf("level %d, want %d", level, store.FormatLevel)
 		}
 	}

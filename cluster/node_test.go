@@ -56,11 +56,7 @@ func TestNode_RestartSkipsFlushedEntries(t *testing.T) {
 	cfg := cluster.Setup{Dir: t.TempDir()}
 	n := open(t, cfg)
 	openSession(t, n)
-	for i := range 100 {
-		if _, err := n.Propose(t.Context(), enqueue(i, 50)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, 100, 50)
 	shutdown(t, n)
 	before, last := digest(n), n.Status().Applied
 

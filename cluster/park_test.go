@@ -111,11 +111,7 @@ func preloaded(t *testing.T, storage cluster.Storage, runs int) cluster.LogStore
 	cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 	n := open(t, cfg)
 	openSession(t, n)
-	for i := range runs {
-		if _, err := n.Propose(t.Context(), enqueue(i, 10)); err != nil {
-			t.Fatal(err)
-		}
-	}
+	proposeRuns(t, n, runs, 10)
 	shutdown(t, n)
 	return log
 }

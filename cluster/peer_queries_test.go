@@ -19,9 +19,7 @@ func TestNode_AskNode(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
 		ids := []string{"a", "b", "c"}
 		var queried atomic.Int32
-		for _, id := range ids {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
-		}
+		c.peers = simPeers(ids...)
 		for _, id := range ids {
 			cfg := cluster.Config{Peers: c.peers, Bind: id + ":1", Network: c.net.Host(id)}
 			c.nodes[id] = start(t, cluster.Setup{

@@ -40,9 +40,7 @@ func runSimulatedWith(t *testing.T, conf func(c *simCluster, id string) cluster.
 			testCluster: newTestCluster(t),
 			logs:        make(map[string]*logFaults), storages: make(map[string]*faultyStorage),
 		}
-		for _, id := range ids {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
-		}
+		c.peers = simPeers(ids...)
 		for _, id := range ids {
 			c.start(id, conf(c, id))
 		}
@@ -53,6 +51,14 @@ func runSimulatedWith(t *testing.T, conf func(c *simCluster, id string) cluster.
 			c.stop(id)
 		}
 	})
+}
+
+// simPeers returns the nodes at the addresses that simCluster.start binds.
+func simPeers(ids ...string) (peers []cluster.Peer) {
+	for _, id := range ids {
+		peers = append(peers, cluster.Peer{ID: id, Address: id + ":1"})
+	}
+	return peers
 }
 
 func (c *simCluster) start(id string, cfg cluster.Config) *cluster.Node {
@@ -73,6 +79,14 @@ func (c *simCluster) startOn(id string, cfg cluster.Config, clock cluster.Clock)
 	return n
 }
 
+// openSessions opens a session on each initial member.
+func (c *simCluster) openSessions() {
+	c.t.Helper()
+	for _, p := range c.peers {
+		openSessionOn(c.testCluster, p.ID)
+	}
+}
+
 // partition isolates a node or reconnects it.
 func (c *simCluster) partition(id string, cut bool) {
 	for other := range c.nodes {
@@ -83,15 +97,7 @@ func (c *simCluster) partition(id string, cut bool) {
 	}
 }
 
-func (c *simCluster) followers() (ids []string) {
-	lead := c.leader().Status().ID
-	for _, p := range c.peers {
-		if p.ID != lead {
-			ids = append(ids, p.ID)
-		}
-	}
-	return ids
-}
+func (c *simCluster) followers() []string { return c.followersOf(c.leader().Status().ID) }
 
 // stopsWithin shuts a node down and fails if that exceeds limit in virtual time.
 func (c *simCluster) stopsWithin(id string, limit time.Duration) {
@@ -127,9 +133,7 @@ func TestShutdown_DuringBootstrap(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c := &simCluster{testCluster: newTestCluster(t)}
-				for _, id := range []string{"a", "b", "c"} {
-					c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
-				}
+				c.peers = simPeers("a", "b", "c")
 				for _, p := range c.peers[1:] {
 					if responses {
 						defer c.listenSilently(p.ID)()
@@ -213,9 +217,7 @@ func TestStepAside_NotBlockedByFrozenFollower(t *testing.T) {
 		t.Helper()
 		lead := c.leader()
 		frozen := c.followers()[0]
-		for _, p := range c.peers {
-			openSessionOn(c.testCluster, p.ID)
-		}
+		c.openSessions()
 		c.partition(frozen, true)
 		c.call(lead, enqueue(1, 10)) // sends the frozen node a commit notice
 		started := time.Now()
@@ -333,9 +335,7 @@ func TestConfirmed_FailsOnDeposedLeader(t *testing.T) {
 		t.Helper()
 		old := c.leader()
 		id := old.Status().ID
-		for _, p := range c.peers {
-			openSessionOn(c.testCluster, p.ID)
-		}
+		c.openSessions()
 		c.partition(id, true)
 		other := c.nodes[c.followersOf(id)[0]]
 		c.call(other, enqueue(1, 10)) // waits for the new leader
@@ -403,9 +403,7 @@ func (s skewedClock) Now() time.Time { return time.Now().Add(s.by) }
 func TestClockSkew_TransfersLeadership(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
-		for _, id := range []string{"a", "b", "c"} {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
-		}
+		c.peers = simPeers("a", "b", "c")
 		for i, p := range c.peers {
 			c.startOn(p.ID, cluster.Config{Peers: c.peers}, skewedClock{time.Duration(i/2) * 3 * time.Second}) // c is ahead
 		}
@@ -438,9 +436,7 @@ func TestClockSkew_TransfersLeadership(t *testing.T) {
 func TestRemoveDead_RemovesAndParksNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &simCluster{testCluster: newTestCluster(t)}
-		for _, id := range []string{"a", "b", "c"} {
-			c.peers = append(c.peers, cluster.Peer{ID: id, Address: id + ":1"})
-		}
+		c.peers = simPeers("a", "b", "c")
 		for _, p := range c.peers {
 			c.start(p.ID, cluster.Config{Peers: c.peers, RemoveDead: 20 * time.Second})
 		}
@@ -498,9 +494,7 @@ func TestRemove_PreservesQuorum(t *testing.T) {
 func TestStepAside_LosesNoCallsUnderLoad(t *testing.T) {
 	runSimulated(t, func(t *testing.T, c *simCluster) {
 		t.Helper()
-		for _, p := range c.peers {
-			openSessionOn(c.testCluster, p.ID)
-		}
+		c.openSessions()
 		const each = 60
 		var calls sync.WaitGroup
 		for i, p := range c.peers {

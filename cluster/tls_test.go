@@ -89,9 +89,7 @@ func TestTLS_ClusterReplicates(t *testing.T) {
 	t.Parallel()
 	ca := newAuthority(t)
 	c := newTestCluster(t)
-	for _, id := range []string{"a", "b", "c"} {
-		c.peers = append(c.peers, cluster.Peer{ID: id, Address: c.address(id)})
-	}
+	c.addPeers("a", "b", "c")
 	for _, p := range c.peers {
 		c.start(p.ID, cluster.Config{Bind: p.Address, Peers: c.peers, TLS: ca.config()})
 	}
@@ -178,9 +176,7 @@ func TestTLS_RejectsUntrustedPeers(t *testing.T) {
 			joiner := c.start("b", cluster.Config{Bind: c.address("b"), Join: []string{address}, TLS: cfg})
 			ctx := deadline(t)
 			for joiner.Status().Waits == "" {
-				select {
-				case <-tick():
-				case <-ctx.Done():
+				if !nextPoll(ctx) {
 					t.Fatalf("%s: Waits is empty", name)
 				}
 			}

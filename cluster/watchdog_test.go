@@ -113,9 +113,7 @@ func TestLeader_ForwardsCallsWhenLogFails(t *testing.T) {
 				t.Helper()
 				old := c.leader()
 				id := old.Status().ID
-				for _, p := range c.peers {
-					openSessionOn(c.testCluster, p.ID)
-				}
+				c.openSessions()
 				heal := inject(c.logs[id])
 				for i := range 3 { // more calls than senders, one of which is stuck
 					go func() {
@@ -162,9 +160,7 @@ func TestLeader_TransfersLeadershipWhenStorageFails(t *testing.T) {
 		t.Helper()
 		old := c.leader()
 		id := old.Status().ID
-		for _, p := range c.peers {
-			openSessionOn(c.testCluster, p.ID)
-		}
+		c.openSessions()
 		c.storages[id].onCommit(func(*store.Flush, func() error) error { return errFull })
 		c.call(old, enqueue(0, 10))
 		time.Sleep(5 * time.Second)

@@ -1,6 +1,7 @@
 package seglog_test
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -151,7 +152,7 @@ func BenchmarkDisk(b *testing.B) {
 		case "fallocated":
 			err = unix.Fallocate(int(f.Fd()), 0, 0, size)
 		}
-		if err := firstError(err, f.Sync()); err != nil {
+		if err := cmp.Or(err, f.Sync()); err != nil {
 			b.Skip("unsupported by the file system:", err)
 		}
 	}
@@ -159,7 +160,7 @@ func BenchmarkDisk(b *testing.B) {
 		for i, f := range files {
 			begin := time.Now()
 			_, err := f.WriteAt(page, off)
-			if err := firstError(err, unix.Fdatasync(int(f.Fd()))); err != nil {
+			if err := cmp.Or(err, unix.Fdatasync(int(f.Fd()))); err != nil {
 				b.Fatal(err)
 			}
 			recorders[i].latencies = append(recorders[i].latencies, time.Since(begin))
@@ -169,13 +170,4 @@ func BenchmarkDisk(b *testing.B) {
 		slices.Sort(m.latencies)
 		b.ReportMetric(float64(m.latencies[len(m.latencies)/2])/1e3, kinds[i]+"-p50-us")
 	}
-}
-
-func firstError(errs ...error) error {
-	for _, err := range errs {
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
