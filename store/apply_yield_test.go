@@ -17,10 +17,7 @@ func TestYield_RespectsLimitsAndResumesPromptly(t *testing.T) {
 		apply := func(cmds ...store.Command) {
 			index := uint64(len(log) + 1)
 			b := &store.Batch{Level: 1, Wall: int64(index), Elapsed: int64(index), Commands: cmds}
-			data, err := store.EncodeBatch(nil, b)
-			if err != nil {
-				t.Fatal(err)
-			}
+			data := encodeBatch(t, b)
 			log = append(log, data)
 			_, events := kept.s.Apply(index, 1, decode(t, data))
 			for _, e := range events {

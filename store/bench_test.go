@@ -34,11 +34,7 @@ func entriesOf(tb testing.TB, first uint64, n int, fence uint64) [3][]byte {
 			c.Session, c.Seq = 1, first*4+uint64(i)+1
 			c.Ack = c.Seq
 		}
-		data, err := store.EncodeBatch(nil, &store.Batch{Level: 1, Wall: epoch, Elapsed: epoch, Commands: []store.Command{c}})
-		if err != nil {
-			tb.Fatal(err)
-		}
-		out[i] = data
+		out[i] = encodeBatch(tb, &store.Batch{Level: 1, Wall: epoch, Elapsed: epoch, Commands: []store.Command{c}})
 	}
 	return out
 }

@@ -13,11 +13,7 @@ func FuzzDecodeBatch(f *testing.F) {
 	for _, data := range entries(f, 4, 60) {
 		f.Add(data)
 	}
-	golden, err := store.EncodeBatch(nil, goldenBatch())
-	if err != nil {
-		f.Fatal(err)
-	}
-	f.Add(golden)
+	f.Add(encodeBatch(f, goldenBatch()))
 	f.Fuzz(func(t *testing.T, data []byte) {
 		b, err := store.DecodeBatch(data)
 		if err != nil {

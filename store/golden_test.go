@@ -274,10 +274,7 @@ func TestFormat2_BatchHasEveryCommand(t *testing.T) {
 		}
 	}
 	next.Kind = store.Kind(len(b.Commands) + 1)
-	data, err := store.EncodeBatch(nil, &store.Batch{Level: 1, Commands: []store.Command{next}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	data := encodeBatch(t, &store.Batch{Level: 1, Commands: []store.Command{next}})
 	if _, err := store.DecodeBatch(data); err == nil {
 		t.Error("the golden batch lacks a command kind")
 	}

@@ -41,10 +41,7 @@ func TestRate_SurvivesRestartAndResetsOnChangeAtLevel1(t *testing.T) {
 	now := int64(time.Hour)
 	apply := func(cmd store.Command) store.Result {
 		b := &store.Batch{Level: store.FormatLevel, Wall: now, Elapsed: now, Commands: []store.Command{cmd}}
-		data, err := store.EncodeBatch(nil, b)
-		if err != nil {
-			t.Fatal(err)
-		}
+		data := encodeBatch(t, b)
 		log = append(log, data)
 		return s.apply(t, uint64(len(log)), data)[0]
 	}
@@ -148,14 +145,7 @@ func TestRate_SurvivesRestartDuringLeap(t *testing.T) {
 		flush() // the rate limiter has refilled
 
 		if restarts {
-			img, err := kept.Image()
-			if err != nil {
-				t.Fatal(err)
-			}
-			m.s = store.NewState()
-			if err := m.s.Load(img); err != nil {
-				t.Fatal(err)
-			}
+			m.s = loadState(t, kept)
 		}
 		leap(store.Batch{Leap: store.LeapSettled, False: 180 * minute})
 		return m.s.Digest()

@@ -22,15 +22,20 @@ func entries(tb testing.TB, seed uint64, n int) [][]byte {
 	log := make([][]byte, 0, n)
 	for index := uint64(1); index <= uint64(n); index++ {
 		b := g.Next(s)
-		data, err := store.EncodeBatch(nil, b)
-		if err != nil {
-			tb.Fatal(err)
-		}
-		log = append(log, data)
+		log = append(log, encodeBatch(tb, b))
 		_, events := s.Apply(index, 1, b)
 		g.Observe(index, events)
 	}
 	return log
+}
+
+func encodeBatch(tb testing.TB, b *store.Batch) []byte {
+	tb.Helper()
+	data, err := store.EncodeBatch(nil, b)
+	if err != nil {
+		tb.Fatal(err)
+	}
+	return data
 }
 
 func decode(tb testing.TB, data []byte) *store.Batch {
@@ -109,14 +114,7 @@ func (r *replica) apply(t *testing.T, index uint64, data []byte) []store.Result 
 // already covers must have no effect.
 func (r *replica) restart(t *testing.T, log [][]byte) {
 	t.Helper()
-	img, err := r.backend.Image()
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.s = store.NewState()
-	if err := r.s.Load(img); err != nil {
-		t.Fatal(err)
-	}
+	r.s = loadState(t, r.backend)
 	from := r.s.Meta().Index
 	for i, data := range log {
 		results, events := r.s.Apply(uint64(i+1), 1, decode(t, data))
@@ -208,10 +206,7 @@ func TestState_DoesNotAliasEntryBuffer(t *testing.T) {
 	m := newMachine(t)
 	apply := func(cmds ...store.Command) {
 		t.Helper()
-		data, err := store.EncodeBatch(nil, &store.Batch{Level: 1, Wall: m.wall, Elapsed: m.elapsed, Commands: cmds})
-		if err != nil {
-			t.Fatal(err)
-		}
+		data := encodeBatch(t, &store.Batch{Level: 1, Wall: m.wall, Elapsed: m.elapsed, Commands: cmds})
 		m.index++
 		results, _ := m.s.Apply(m.index, 1, decode(t, data))
 		for _, res := range results {
@@ -235,4 +230,18 @@ func TestState_DoesNotAliasEntryBuffer(t *testing.T) {
 	if got := string(r.Input) + " " + string(r.More.Result) + " " + r.More.Unique + " " + r.More.Trace + " " + r.More.Meta[0].Value; got != "input result key trace v" {
 		t.Errorf("finished: got %q", got)
 	}
+}
+
+// loadState returns the state that a node would restart with.
+func loadState(t *testing.T, backend *memstore.Store) *store.State {
+	t.Helper()
+	img, err := backend.Image()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := store.NewState()
+	if err := s.Load(img); err != nil {
+		t.Fatal(err)
+	}
+	return s
 }

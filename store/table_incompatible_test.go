@@ -29,14 +29,7 @@ func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 			t.Fatal(err)
 		}
 		m.s.Flushed(f)
-		img, err := kept.Image()
-		if err != nil {
-			t.Fatal(err)
-		}
-		loaded := store.NewState()
-		if err := loaded.Load(img); err != nil {
-			t.Fatal(err)
-		}
+		loaded := loadState(t, kept)
 
 		for name, s := range map[string]*store.State{"": m.s, ", after a restart": loaded} {
 			var ids []store.RunID

@@ -79,14 +79,7 @@ func TestPacking_PreservesDeclaredFlag(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.s.Flushed(f)
-	img, err := kept.Image()
-	if err != nil {
-		t.Fatal(err)
-	}
-	loaded := store.NewState()
-	if err := loaded.Load(img); err != nil {
-		t.Fatal(err)
-	}
+	loaded := loadState(t, kept)
 	for where, s := range map[string]*store.State{"after a flush": m.s, "after a restart": loaded} {
 		for p := range s.Schedules() {
 			if id := p.Schedule().ID; p.Declared() != (id == "declared") {
@@ -176,14 +169,7 @@ func TestPacking_MatchesAfterLoad(t *testing.T) {
 	f.Rest()
 	m.s.Flushed(f)
 
-	img, err := kept.Image()
-	if err != nil {
-		t.Fatal(err)
-	}
-	loaded := store.NewState()
-	if err := loaded.Load(img); err != nil {
-		t.Fatal(err)
-	}
+	loaded := loadState(t, kept)
 	if got, want := loaded.Digest(), m.s.Digest(); got != want {
 		t.Errorf("digest: got %x, want %x", got, want)
 	}

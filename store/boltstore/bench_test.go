@@ -209,13 +209,6 @@ func openBench(b *testing.B, dir string) *boltstore.Store {
 	return s
 }
 
-func mustCommit(tb testing.TB, s *boltstore.Store, f *store.Flush) {
-	tb.Helper()
-	if err := s.Commit(f, nil); err != nil {
-		tb.Fatal(err)
-	}
-}
-
 // BenchmarkStore_CommitScattered inserts 1,000 finished runs per flush at random
 // positions among 200,000, as happens with delayed runs.
 func BenchmarkStore_CommitScattered(b *testing.B) {

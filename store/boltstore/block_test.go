@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"testing"
-	"time"
 
 	"go.etcd.io/bbolt"
 
@@ -33,18 +32,11 @@ func finals(t *testing.T, dir string, n, step uint64) []store.RunID {
 // blocks calls fn with the history's bucket of one segment.
 func blocks(t *testing.T, dir string, fn func(b *bbolt.Bucket) error) {
 	t.Helper()
-	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{Timeout: time.Second})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = db.Update(func(tx *bbolt.Tx) error {
+	editDatabase(t, dir, func(tx *bbolt.Tx) error {
 		history := tx.Bucket([]byte("history"))
 		name, _ := history.Cursor().First()
 		return fn(history.Bucket(name))
 	})
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
 }
 
 // corruptBlock changes a byte of a block or its key, and returns the half-open

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"iter"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"testing"
@@ -27,9 +28,7 @@ func populatedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, n
 	// Make the last two commits distinguishable.
 	f := emptyFlush(1_000)
 	f.Queues = map[string]*store.Queue{"last": {Name: "last", Limit: 1}}
-	if err := s.Commit(f, nil); err != nil {
-		t.Fatal(err)
-	}
+	mustCommit(t, s, f)
 	now = readAll(t, s, ids)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -78,7 +77,7 @@ func flipBits(t *testing.T, seed uint64) {
 			continue
 		}
 		switch got := readAll(t, s, ids); {
-		case equal(got, now):
+		case maps.Equal(got, now):
 			unseen++
 		case got.within(now):
 			partly++
@@ -191,15 +190,6 @@ func listErrors[T any](list iter.Seq2[T, error]) (err error) {
 // flipsPerPage is the average number of single-bit trials per page.
 const flipsPerPage = 2
 
-func equal(a, b content) bool {
-	for part := range a {
-		if a[part] != b[part] {
-			return false
-		}
-	}
-	return true
-}
-
 func TestOpen_RejectsTruncatedFile(t *testing.T) {
 	dir, ids, now, _ := populatedStore(t, 21)
 	whole := mustRead(t, stateFile(dir))
@@ -209,7 +199,7 @@ func TestOpen_RejectsTruncatedFile(t *testing.T) {
 		writeFile(t, stateFile(dir), whole[:size], int64(size))
 		s, err := boltstore.Open(dir, boltstore.Options{})
 		if err == nil {
-			if got := readAll(t, s, ids); size < inUse-pageSize || !equal(got, now) {
+			if got := readAll(t, s, ids); size < inUse-pageSize || !maps.Equal(got, now) {
 				t.Errorf("cut at %d of %d: opened with %v", size, inUse, got)
 			}
 			_ = s.Close()

@@ -114,9 +114,7 @@ func TestOpen_RemovesTemporaryFiles(t *testing.T) {
 	s := mustOpen(t, dir)
 	f := emptyFlush(5)
 	addLive(f, benchRun(1, benchSpec, nil, false))
-	if err := s.Commit(f, nil); err != nil {
-		t.Fatal(err)
-	}
+	mustCommit(t, s, f)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}

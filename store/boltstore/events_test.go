@@ -20,9 +20,7 @@ func TestEvents_ReportsRowsTrimmedDuringRead(t *testing.T) {
 		for _, index := range indexes {
 			f.Events = append(f.Events, store.PackedEvents{Index: index, Data: make([]byte, size)})
 		}
-		if err := s.Commit(f, nil); err != nil {
-			t.Fatal(err)
-		}
+		mustCommit(t, s, f)
 	}
 	var many []uint64
 	for index := range uint64(2000) { // more than one chunk

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"testing"
@@ -57,20 +58,13 @@ func TestOpen_CreatesDirectory(t *testing.T) {
 // breakRow overwrites a row of the meta bucket with a valid checksum.
 func breakRow(t *testing.T, dir, key string, version byte, body []byte) {
 	t.Helper()
-	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{Timeout: time.Second})
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = db.Update(func(tx *bbolt.Tx) error {
+	editDatabase(t, dir, func(tx *bbolt.Tx) error {
 		row := append([]byte{0, 0, 0, 0, version}, body...)
 		sum := crc32.New(crc32.MakeTable(crc32.Castagnoli))
 		_, _ = sum.Write(append([]byte(key), row[4:]...))
 		binary.LittleEndian.PutUint32(row, sum.Sum32())
 		return tx.Bucket([]byte("meta")).Put([]byte(key), row)
 	})
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
 }
 
 func TestOpen_RejectsNewerFormat(t *testing.T) {
@@ -130,7 +124,7 @@ func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 		if !errors.As(err, &commit) || commit.Index != f.Meta.Index || !errors.Is(err, os.ErrClosed) {
 			t.Fatalf("Commit to a broken file: %v, want a CommitError that wraps the cause", err)
 		}
-		if got := readAll(t, s, nil); !equal(got, was) {
+		if got := readAll(t, s, nil); !maps.Equal(got, was) {
 			t.Errorf("after the failure: %v, want %v", got, was)
 		}
 		if err := s.Commit(f, []byte("two")); err != nil {
@@ -144,7 +138,7 @@ func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := readAll(t, mustOpen(t, dir), nil); !equal(got, was) {
+	if got := readAll(t, mustOpen(t, dir), nil); !maps.Equal(got, was) {
 		t.Errorf("after a restart: %v, want %v", got, was)
 	}
 }
@@ -153,9 +147,7 @@ func TestCommit_CanBeRetriedAfterFullDisk(t *testing.T) {
 	dir := smallDisk(t)
 	s := mustOpen(t, dir)
 	defer s.Close()
-	if err := s.Commit(flushOf(1, 1, 100, 100), nil); err != nil {
-		t.Fatal(err)
-	}
+	mustCommit(t, s, flushOf(1, 1, 100, 100))
 	filler := filepath.Join(dir, "filler")
 	writeFile(t, filler, make([]byte, 3<<20), 3<<20)
 	was := readAll(t, s, nil)
@@ -164,7 +156,7 @@ func TestCommit_CanBeRetriedAfterFullDisk(t *testing.T) {
 		if err := s.Commit(f, nil); !errors.Is(err, errNoSpace) {
 			t.Fatalf("Commit to a full disk: %v, want ENOSPC in it", err)
 		}
-		if got := readAll(t, s, nil); !equal(got, was) {
+		if got := readAll(t, s, nil); !maps.Equal(got, was) {
 			t.Errorf("after the failure: %v, want %v", got, was)
 		}
 	}
@@ -196,7 +188,7 @@ func TestRestore_FailureKeepsDatabase(t *testing.T) {
 	if !errors.Is(err, failing) {
 		t.Errorf("Restore: %v, want the reader's error", err)
 	}
-	if got := readAll(t, s, nil); !equal(got, was) {
+	if got := readAll(t, s, nil); !maps.Equal(got, was) {
 		t.Errorf("after failed Restore: %v, want %v", got, was)
 	}
 	if err := s.Commit(flushOf(2, 200, 1, 1), nil); err != nil {
@@ -217,7 +209,7 @@ func TestRestore_WithoutRenamingOpenFiles(t *testing.T) {
 	if err := s.Restore(&backup); err != nil {
 		t.Fatal(err)
 	}
-	if got, want := readAll(t, s, nil), readAll(t, source, nil); !equal(got, want) {
+	if got, want := readAll(t, s, nil), readAll(t, source, nil); !maps.Equal(got, want) {
 		t.Errorf("after Restore: %v, want %v", got, want)
 	}
 	if err := s.Commit(flushOf(2, 200, 1, 1), nil); err != nil {
@@ -249,7 +241,7 @@ func TestBackup_OpensAsDatabase(t *testing.T) {
 	dir := t.TempDir()
 	writeFile(t, stateFile(dir), copied.Bytes(), int64(copied.Len()))
 	opened := mustOpen(t, dir)
-	if got, want := readAll(t, opened, ids), readAll(t, s, ids); !equal(got, want) {
+	if got, want := readAll(t, opened, ids), readAll(t, s, ids); !maps.Equal(got, want) {
 		t.Errorf("backup content = %v, want %v", got, want)
 	}
 	if err := opened.Commit(flushOf(10_000, 1, 50, 10), nil); err != nil {

@@ -109,9 +109,7 @@ func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 		addLive(f, r)
 		put[r.ID] = r
 	}
-	if err := s.Commit(f, nil); err != nil {
-		t.Fatal(err)
-	}
+	mustCommit(t, s, f)
 	img, err := s.Image()
 	if err != nil {
 		t.Fatal(err)

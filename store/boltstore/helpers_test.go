@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
+
+	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -16,6 +19,13 @@ import (
 )
 
 func stateFile(dir string) string { return filepath.Join(dir, "state.db") }
+
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
 
 func mustOpen(tb testing.TB, dir string) *boltstore.Store {
 	tb.Helper()
@@ -25,6 +35,13 @@ func mustOpen(tb testing.TB, dir string) *boltstore.Store {
 	}
 	tb.Cleanup(func() { _ = s.Close() })
 	return s
+}
+
+func mustCommit(tb testing.TB, s *boltstore.Store, f *store.Flush) {
+	tb.Helper()
+	if err := s.Commit(f, nil); err != nil {
+		tb.Fatal(err)
+	}
 }
 
 // populate applies generated entries, committing every few and then calling after.
@@ -195,4 +212,12 @@ func writeFile(tb testing.TB, path string, b []byte, size int64) {
 	if err := os.Truncate(path, size); err != nil {
 		tb.Fatal(err)
 	}
+}
+
+// editDatabase changes the database of a closed store in one transaction.
+func editDatabase(t *testing.T, dir string, edit func(*bbolt.Tx) error) {
+	t.Helper()
+	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{Timeout: time.Second, NoFreelistSync: true})
+	noError(t, err)
+	noError(t, errors.Join(db.Update(edit), db.Close()))
 }

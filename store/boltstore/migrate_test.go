@@ -23,13 +23,6 @@ const legacyHistory = "testdata/a39920b/history.zip"
 
 var legacyHistories = flag.String("legacy", legacyHistory, "glob of archives written by testdata/a39920b/generate.go")
 
-func noError(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 func legacyFile(t *testing.T, archive, name string) []byte {
 	t.Helper()
 	z, err := zip.OpenReader(archive)
@@ -179,13 +172,6 @@ func TestMigration_RestoresLegacyBackup(t *testing.T) {
 	if diff := cmp.Diff(readAll(t, mustOpen(t, dirWith(t, db)), nil), readAll(t, s, nil)); diff != "" {
 		t.Errorf("-opened +restored:\n%s", diff)
 	}
-}
-
-func editDatabase(t *testing.T, dir string, edit func(*bbolt.Tx) error) {
-	t.Helper()
-	db, err := bbolt.Open(stateFile(dir), 0o600, &bbolt.Options{NoFreelistSync: true})
-	noError(t, err)
-	noError(t, errors.Join(db.Update(edit), db.Close()))
 }
 
 func TestMigration_RejectsCorruptRowsAndKeepsFile(t *testing.T) {
