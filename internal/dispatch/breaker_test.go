@@ -38,9 +38,7 @@ func TestBreaker(t *testing.T) {
 	// Only this queue is blocked.
 	first, second2 := w.enqueue(partner, 0), w.enqueue(partner, 0)
 	w.wantGranted()
-	if got := w.blockingGate(first); got != "breaker" {
-		t.Errorf("blocking gate = %q, want breaker", got)
-	}
+	w.wantGate(first, "breaker")
 	w.wantGranted(w.enqueue(spec(), 0))
 
 	// After the pause a single probe starts. Its failure doubles the pause.
@@ -48,9 +46,7 @@ func TestBreaker(t *testing.T) {
 	g := w.wantGranted(first)
 	w.pass(9 * time.Second)
 	w.wantGranted()
-	if got := w.blockingGate(second2); got != "breaker" {
-		t.Errorf("blocking gate during the probe = %q, want breaker", got)
-	}
+	w.wantGate(second2, "breaker")
 	w.complete(g[0], store.OutcomeFailed)
 	if got := shut(); got.Pause != 20*second || got.Until != w.elapsed+20*second {
 		t.Errorf("after the run has failed: got %+v, want 20 s", got)

@@ -240,12 +240,6 @@ func (w *calendarFixture) prepared(kind store.Kind) *store.Batch {
 	return b
 }
 
-func (w *calendarFixture) apply(b *store.Batch) {
-	w.index++
-	res, ev := w.st.Apply(w.index, 1, b)
-	w.d.Applied(w.st, b, res, ev)
-}
-
 // wantFirst checks that the first ledger row is a tick that ran at the given time.
 func (w *calendarFixture) wantFirst(at int64) {
 	w.t.Helper()

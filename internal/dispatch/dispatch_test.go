@@ -76,9 +76,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "m", Tasks: []string{"elsewhere"}}})
 		id := w.enqueue(spec(func(s *store.Spec) { s.Task = "elsewhere" }), 0)
 		w.wantGranted()
-		if got := w.blockingGate(id); got != "handler" {
-			t.Errorf("the gate that holds it: got %q, want handler", got)
-		}
+		w.wantGate(id, "handler")
 	})
 	t.Run("a run that was canceled while it waited is not granted", func(t *testing.T) {
 		w := newFixture(t, 0)
@@ -114,9 +112,7 @@ func TestDispatcher_Grant(t *testing.T) {
 		w := newFixture(t, 10) // capacity 10, one slot
 		first, second := w.enqueue(spec(once), 0), w.enqueue(spec(once), 0)
 		g := w.wantGranted(first)
-		if got := w.blockingGate(second); got != "worker" {
-			t.Errorf("the gate that holds it: got %q, want worker", got)
-		}
+		w.wantGate(second, "worker")
 		w.complete(g[0], store.OutcomeSucceeded)
 		g = w.wantGranted(second)
 		w.complete(g[0], store.OutcomeSucceeded)
@@ -184,9 +180,7 @@ func TestDispatcher_Queue(t *testing.T) {
 		limit(w, 2, false)
 		a, b, c := w.enqueue(spec(), 0), w.enqueue(spec(), 0), w.enqueue(spec(), 0)
 		g := w.wantGranted(a, b)
-		if got := w.blockingGate(c); got != "queue_limit" {
-			t.Errorf("the gate that holds it: got %q, want queue_limit", got)
-		}
+		w.wantGate(c, "queue_limit")
 		w.complete(g[0], store.OutcomeSucceeded)
 		w.wantGranted(c)
 	})
@@ -195,9 +189,7 @@ func TestDispatcher_Queue(t *testing.T) {
 		limit(w, 0, true)
 		a := w.enqueue(spec(), 0)
 		w.wantGranted()
-		if got := w.blockingGate(a); got != "paused" {
-			t.Errorf("the gate that holds it: got %q, want paused", got)
-		}
+		w.wantGate(a, "paused")
 		limit(w, 0, false)
 		w.batch()
 		w.wantGranted(a)
@@ -239,9 +231,7 @@ func TestDispatcher_Retry(t *testing.T) {
 			t.Fatalf("state before the bound: got %v, want %v", got, want)
 		}
 		w.pass(time.Second)
-		if got, want := w.st.LiveRun(id).Crashes, uint32(1); got != want {
-			t.Errorf("crashes: got %d, want %d", got, want)
-		}
+		w.wantCrashes(id, 1)
 	})
 	t.Run("in-flight lease of a lost worker is revoked", func(t *testing.T) {
 		w := newFixture(t, 1)
@@ -251,13 +241,9 @@ func TestDispatcher_Retry(t *testing.T) {
 		}}}
 		w.d.Prepare(b, w.st)
 		w.d.Detach(w.session)
-		w.index++
-		res, ev := w.st.Apply(w.index, 1, b)
-		w.d.Applied(w.st, b, res, ev)
+		w.apply(b)
 		w.pass(10 * time.Second)
-		if got, want := w.st.LiveRun(id).Crashes, uint32(1); got != want {
-			t.Errorf("crashes: got %d, want %d", got, want)
-		}
+		w.wantCrashes(id, 1)
 	})
 	t.Run("a new session of the node ends the old one's leases at once", func(t *testing.T) {
 		w := newFixture(t, 1)
@@ -266,9 +252,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		w.d.Detach(w.session)
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}}})
 		w.batch()
-		if got, want := w.st.LiveRun(id).Crashes, uint32(1); got != want {
-			t.Errorf("crashes: got %d, want %d", got, want)
-		}
+		w.wantCrashes(id, 1)
 	})
 	t.Run("new session evicts the old session's worker", func(t *testing.T) {
 		w := newFixture(t, 2)
@@ -276,9 +260,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		w.take()
 		w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n", Tasks: []string{"work"}}})
 		w.batch()
-		if got, want := w.st.LiveRun(id).Crashes, uint32(1); got != want {
-			t.Errorf("crashes: got %d, want %d", got, want)
-		}
+		w.wantCrashes(id, 1)
 		w.enqueue(spec(), 0)
 		w.wantGranted()
 	})
@@ -291,9 +273,7 @@ func TestDispatcher_Retry(t *testing.T) {
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}
 		w.d.Prepare(b, w.st)
 		w.d.Attach(w.session, &w.worker, []string{"work"}, 1)
-		w.index++
-		res, ev := w.st.Apply(w.index, 1, b)
-		w.d.Applied(w.st, b, res, ev)
+		w.apply(b)
 		if got := w.worker.canceled; len(got) != 1 || got[0] != id {
 			t.Errorf("canceled: got %v, want [%v]", got, id)
 		}
@@ -370,9 +350,7 @@ func TestDispatcher_DeliversLeaseAppliedBetweenTerms(t *testing.T) {
 	}}}
 	w.d.Prepare(b, w.st)
 	w.d.Lead(w.st, false)
-	w.index++
-	res, ev := w.st.Apply(w.index, 1, b)
-	w.d.Applied(w.st, b, res, ev)
+	w.apply(b)
 	w.wantGranted()
 	w.d.Lead(w.st, true)
 	w.wantGranted(id)
@@ -407,17 +385,13 @@ func TestDispatcher_RejectedLeaseWakesLoop(t *testing.T) {
 		cancel := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed, Commands: []store.Command{
 			{Kind: store.KindCancel, Run: &store.RunCommand{ID: gone}},
 		}}
-		w.index++
-		res, ev := w.st.Apply(w.index, 1, cancel) // ordered before the lease
-		w.d.Applied(w.st, cancel, res, ev)
+		w.apply(cancel) // ordered before the lease
 		var loop sync.WaitGroup
 		ctx, stop := context.WithCancel(t.Context())
 		loop.Go(func() { w.d.Run(ctx) })
 		synctest.Wait()
 		w.kicked = 0
-		w.index++
-		res, ev = w.st.Apply(w.index, 1, lease)
-		w.d.Applied(w.st, lease, res, ev)
+		w.apply(lease)
 		synctest.Wait()
 		stop()
 		loop.Wait()

@@ -250,18 +250,14 @@ func TestTenant_LimitAndPauseSpanQueues(t *testing.T) {
 	first := w.wantGranted(of("a", "acme"))
 	second, other := of("b", "acme"), of("b", "")
 	w.wantGranted(other)
-	if got := w.blockingGate(second); got != "tenant_limit" {
-		t.Errorf("the second run of the tenant is held by %q, want its limit", got)
-	}
+	w.wantGate(second, "tenant_limit")
 	w.complete(first[0], store.OutcomeSucceeded)
 	w.wantGranted(second)
 
 	set(0, true)
 	third := of("a", "acme")
 	w.wantGranted()
-	if got := w.blockingGate(third); got != "tenant_paused" {
-		t.Errorf("a run of a paused tenant is held by %q", got)
-	}
+	w.wantGate(third, "tenant_paused")
 	set(0, false)
 	w.batch()
 	w.wantGranted(third)

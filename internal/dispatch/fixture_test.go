@@ -187,6 +187,20 @@ func (w *fixture) blockingGate(id store.RunID) string {
 	return ""
 }
 
+func (w *fixture) wantGate(id store.RunID, want string) {
+	w.t.Helper()
+	if got := w.blockingGate(id); got != want {
+		w.t.Errorf("blocking gate of run %v: got %q, want %q", id, got, want)
+	}
+}
+
+func (w *fixture) wantCrashes(id store.RunID, want uint32) {
+	w.t.Helper()
+	if got := w.st.LiveRun(id).Crashes; got != want {
+		w.t.Errorf("crashes: got %d, want %d", got, want)
+	}
+}
+
 // take returns the grants made since the last call.
 func (w *fixture) take() []dispatch.LeaseGrant {
 	g := w.worker.grants

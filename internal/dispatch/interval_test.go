@@ -25,9 +25,7 @@ func TestTick_IntervalKeepsPhaseAcrossPause(t *testing.T) {
 		cmd := &store.PauseSchedule{ID: "s", Paused: paused}
 		b := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}
 		b.Commands = []store.Command{{Kind: store.KindPauseSchedule, Pause: cmd}}
-		w.index++
-		results, events := w.st.Apply(w.index, 1, b) // the leader then fails
-		w.d.Applied(w.st, b, results, events)
+		w.apply(b) // the leader then fails
 	}
 	wait := func(d time.Duration) { w.wall, w.elapsed = w.wall+int64(d), w.elapsed+int64(d) }
 	wait(150 * time.Second)

@@ -91,9 +91,7 @@ func TestKeyLimit_AppliesToQueuedRuns(t *testing.T) {
 	w.pass(0)
 	g := w.wantGranted(call.Runs[0].ID, call.Runs[3].ID)
 	for _, next := range call.Runs[1:3] {
-		if got := w.blockingGate(next.ID); got != "key_limit" {
-			t.Errorf("run %v is held by %q, want key_limit", next.ID, got)
-		}
+		w.wantGate(next.ID, "key_limit")
 		w.complete(g[0], store.OutcomeSucceeded)
 		g = []dispatch.LeaseGrant{w.wantGranted(next.ID)[0]}
 	}

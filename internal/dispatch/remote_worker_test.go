@@ -40,9 +40,7 @@ func TestDispatcher_RemoteWorkers(t *testing.T) {
 				t.Fatalf("state before the hour is over: got %v, want %v", got, want)
 			}
 			w.pass(time.Second)
-			if got, want := w.st.LiveRun(id).Crashes, uint32(1); got != want {
-				t.Errorf("crashes after the hour: got %d, want %d", got, want)
-			}
+			w.wantCrashes(id, 1)
 		}
 	})
 	t.Run("worker may share a node's name", func(t *testing.T) {

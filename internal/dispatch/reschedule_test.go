@@ -25,9 +25,7 @@ func TestReschedule_LeaseInFlightCountsInNewQueue(t *testing.T) {
 	w.wantGranted(id)
 
 	w.wantGranted(w.enqueue(spec(), 0))
-	if got := w.blockingGate(w.enqueue(spec(func(s *store.Spec) { s.Queue = "other" }), 0)); got != "queue_limit" {
-		t.Errorf("gate in the new queue = %q, want queue_limit", got)
-	}
+	w.wantGate(w.enqueue(spec(func(s *store.Spec) { s.Queue = "other" }), 0), "queue_limit")
 }
 
 func TestDebounce_CallInvalidatesLeaseInFlight(t *testing.T) {

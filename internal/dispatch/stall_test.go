@@ -127,9 +127,7 @@ func TestSchedule_KeepsTicking(t *testing.T) {
 		step := &store.Batch{Level: store.FormatLevel, Wall: w.wall, Elapsed: w.elapsed}
 		w.d.Prepare(step, w.st)
 		for _, entry := range []*store.Batch{tick, step} {
-			w.index++
-			res, ev := w.st.Apply(w.index, 1, entry)
-			w.d.Applied(w.st, entry, res, ev)
+			w.apply(entry)
 		}
 		for range 10 {
 			w.pass(time.Minute)

@@ -77,9 +77,7 @@ func TestDispatcher_Tick(t *testing.T) {
 			Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{Schedule: edited, Next: w.elapsed + minute},
 		}}}
 		for _, entry := range []*store.Batch{edit, b} {
-			w.index++
-			res, ev := w.st.Apply(w.index, 1, entry)
-			w.d.Applied(w.st, entry, res, ev)
+			w.apply(entry)
 		}
 		w.batch()
 		rows := w.ticks()

@@ -21,16 +21,11 @@ func TestDispatcher_PacesQueuedStarts(t *testing.T) {
 		w.d.Prepare(b, w.st)
 		return b
 	}
-	apply := func(b *store.Batch) {
-		w.index++
-		results, events := w.st.Apply(w.index, 1, b)
-		w.d.Applied(w.st, b, results, events)
-	}
 	one, other := prepare(backfill(0, noon-20*minute)), prepare(backfill(1, noon-10*minute))
-	apply(one)
+	w.apply(one)
 	start := prepare()
-	apply(other)
-	apply(start)
+	w.apply(other)
+	w.apply(start)
 	w.batch()
 	if got := len(w.ticks()); got != 1 {
 		t.Fatalf("at once: got %d starts, want 1", got)
