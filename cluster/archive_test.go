@@ -33,9 +33,7 @@ func TestEntries_RetainedUntilArchived(t *testing.T) {
 		t.Helper()
 		for range 5 { // each flush truncates one step
 			propose(t, n, noopCommand(10))
-			if err := n.Flush(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, n.Flush(t.Context()))
 		}
 		first, err := log.FirstIndex()
 		if err != nil {
@@ -57,9 +55,7 @@ func TestEntries_RetainedUntilArchived(t *testing.T) {
 			if e.Index != last+1 {
 				t.Fatalf("entry %d follows %d", e.Index, last)
 			}
-			if err := state.Replay(e); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, state.Replay(e))
 			last = e.Index
 		}
 	}

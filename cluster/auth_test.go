@@ -187,9 +187,7 @@ func TestAuth_IdleConnectionsDoNotBlockPeers(t *testing.T) {
 		if _, err := member.Dial(t.Context(), "a:1", 'P'); err != nil || time.Since(started) > 2*time.Second {
 			t.Errorf("legitimate dial took %v: %v", time.Since(started), err)
 		}
-		if err := silent[99].SetReadDeadline(time.Now().Add(time.Minute)); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, silent[99].SetReadDeadline(time.Now().Add(time.Minute)))
 		if _, err := silent[99].Read(make([]byte, 1)); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("newest connection did not time out: %v", err)
 		}
@@ -263,9 +261,7 @@ func TestAuth_FollowsLeaderThatJoinedDuringPartition(t *testing.T) {
 			if c.nodes["d"].Leading() {
 				break
 			}
-			if err := lead.RawTransport().TimeoutNow("d", "d", &raft.TimeoutNowRequest{RPCHeader: header("d")}, new(raft.TimeoutNowResponse)); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, lead.RawTransport().TimeoutNow("d", "d", &raft.TimeoutNowRequest{RPCHeader: header("d")}, new(raft.TimeoutNowResponse)))
 		}
 		if !c.nodes["d"].Leading() {
 			t.Fatal("the new node was not elected")

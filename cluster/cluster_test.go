@@ -161,9 +161,7 @@ func TestCluster_AcceptsCallsOnEveryNode(t *testing.T) {
 		openSessionOn(c, id)
 		for j := range 50 {
 			c.call(c.nodes[id], enqueue(100*i+j, 10))
-			if err := c.nodes[id].Promised(deadline(t)); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, c.nodes[id].Promised(deadline(t)))
 			if got := liveRuns(c.nodes[id]); got != 50*i+j+1 {
 				t.Fatalf("node %s has %d runs, want %d", id, got, 50*i+j+1)
 			}
@@ -329,9 +327,7 @@ func TestCluster_DoesNotMergeWithAnother(t *testing.T) {
 		n := start(t, cluster.Setup{ID: "b", Dir: other.dirs["b"], Cluster: c.config("b", cluster.Config{
 			Bind: c.address("b"), Peers: []cluster.Peer{{ID: "b", Address: "b:1000"}, c.peers[0]},
 		})})
-		if err := n.Ready(deadline(t)); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Ready(deadline(t)))
 		if got := len(n.Members()); got != 1 {
 			t.Errorf("got %d members, want 1", got)
 		}
@@ -377,9 +373,7 @@ func clusterWithLaggingNode(t *testing.T, replaced func(id string)) (c *testClus
 		t.Fatal(err)
 	}
 	for id, n := range c.nodes {
-		if err := n.Flush(deadline(t)); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Flush(deadline(t)))
 		for first := uint64(0); first <= end; <-tick() {
 			if first, err = logs[id].FirstIndex(); err != nil {
 				t.Fatal(err)

@@ -95,9 +95,7 @@ func TestFlush_HonorsContext(t *testing.T) {
 	s := newFaultyStorage()
 	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
-		if err := n.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Flush(t.Context()))
 		release := s.hang()
 		propose(t, n, enqueue(1, 10))
 		started := time.Now()
@@ -176,9 +174,7 @@ func TestFlush_LagAppliesBackpressure(t *testing.T) {
 	s := newFaultyStorage()
 	runVirtual(t, cluster.Setup{Storage: s, MaxUnflushed: 50, MaxWaiting: 3}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
-		if err := n.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Flush(t.Context()))
 		release := s.hang()
 		for i := 0; n.Status().Unflushed < 50; i++ {
 			propose(t, n, enqueue(i, 10))
@@ -227,9 +223,7 @@ func TestFlush_FailureRejectsThrottledCalls(t *testing.T) {
 	s := newFaultyStorage()
 	runVirtual(t, cluster.Setup{Storage: s, MaxUnflushed: 10}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
-		if err := n.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Flush(t.Context()))
 		fail := make(chan struct{})
 		s.onCommit(func(*store.Flush, func() error) error {
 			<-fail
@@ -272,9 +266,7 @@ func TestFlush_Pacing(t *testing.T) {
 	s := newFaultyStorage()
 	runVirtual(t, cluster.Setup{Storage: s}, func(t *testing.T, n *cluster.Node) {
 		t.Helper()
-		if err := n.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, n.Flush(t.Context()))
 		time.Sleep(time.Second)
 		var mu sync.Mutex
 		var at []time.Duration
@@ -398,9 +390,7 @@ func TestSnapshot_FlushesStorage(t *testing.T) {
 	n := open(t, cluster.Setup{})
 	openSession(t, n)
 	proposeRuns(t, n, 20, 10)
-	if err := n.Raft().Barrier(0).Error(); err != nil { // an entry without commands
-		t.Fatal(err)
-	}
+	noError(t, n.Raft().Barrier(0).Error()) // an entry without commands
 	if err := n.Raft().Snapshot().Error(); err != nil {
 		t.Fatalf("snapshot: %v", err)
 	}
@@ -424,17 +414,13 @@ func TestSnapshot_FlushesStorage(t *testing.T) {
 		t.Fatalf("body: %d bytes, %v, want %d", len(data), err, meta.Size)
 	}
 	snapshot := memstore.New(memstore.Options{})
-	if err := snapshot.Restore(bytes.NewReader(data)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, snapshot.Restore(bytes.NewReader(data)))
 	img, err := snapshot.Image()
 	if err != nil {
 		t.Fatal(err)
 	}
 	state := store.NewState()
-	if err := state.Load(img); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, state.Load(img))
 	if got, want := state.Digest(), digest(n); got != want {
 		t.Errorf("snapshot digest = %x, want %x", got, want)
 	}

@@ -24,9 +24,7 @@ func TestNode_SurvivesFullDisk(t *testing.T) {
 		}
 	})
 	ballast := filepath.Join(dir, "ballast")
-	if err := os.WriteFile(ballast, make([]byte, 48<<20), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, os.WriteFile(ballast, make([]byte, 48<<20), 0o600))
 	cfg := cluster.Setup{Dir: filepath.Join(dir, "node")}
 	n := open(t, cfg)
 	openSession(t, n)
@@ -45,9 +43,7 @@ func TestNode_SurvivesFullDisk(t *testing.T) {
 	if fault := n.Status().Fault; !errors.Is(fault, syscall.ENOSPC) {
 		t.Errorf("fault: got %v, want %v", fault, syscall.ENOSPC)
 	}
-	if err := os.Remove(ballast); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, os.Remove(ballast))
 	for {
 		if _, err := n.Call(deadline(t), enqueue(10_000, 10)); err == nil {
 			break

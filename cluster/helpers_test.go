@@ -31,6 +31,13 @@ func deadline(tb testing.TB) context.Context {
 	return ctx
 }
 
+func noError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 func logger() *slog.Logger {
 	if os.Getenv("CLUSTER_LOG") == "" {
 		return nil

@@ -322,9 +322,7 @@ func TestOnApply_EntryIsIncludedInFlushAndRead(t *testing.T) {
 				},
 			})
 			openSession(t, n)
-			if err := n.Flush(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, n.Flush(t.Context()))
 			var proposing sync.WaitGroup
 			defer proposing.Wait()
 			defer close(release)

@@ -159,9 +159,7 @@ func TestRemove_Leader(t *testing.T) {
 		c := bootstrapCluster(t, "a", "b", "c")
 		lead := c.leader()
 		id := lead.Status().ID
-		if err := lead.Remove(deadline(t), id); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, lead.Remove(deadline(t), id))
 		awaitParked(t, lead, cluster.ErrNotMember)
 		c.stop(id)
 		c.awaitVoters(2)

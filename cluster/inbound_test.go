@@ -47,14 +47,10 @@ func runFollowerWith(t *testing.T, cfg cluster.Setup, n int, run func(t *testing
 			return &faultyLog{l, f.logFaults}
 		})
 		f.Node = start(t, f.cfg)
-		if err := f.Ready(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, f.Ready(t.Context()))
 		openSession(t, f.Node)
 		proposeRuns(t, f.Node, n, 10)
-		if err := f.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, f.Flush(t.Context()))
 		f.term = f.Status().Term
 		run(t, f)
 		shutdown(t, f.Node)

@@ -19,9 +19,7 @@ func TestSnapshot_InstallsOnAnotherNode(t *testing.T) {
 	from := open(t, cluster.Setup{})
 	openSession(t, from)
 	proposeRuns(t, from, 50, 10)
-	if err := from.Flush(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, from.Flush(t.Context()))
 	list, err := from.Snapshots().List()
 	if err != nil {
 		t.Fatal(err)
@@ -60,9 +58,7 @@ func TestSnapshot_InstallationClearsStorageFault(t *testing.T) {
 		from := open(t, cluster.Setup{})
 		openSession(t, from)
 		proposeRuns(t, from, 50, 10)
-		if err := from.Flush(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, from.Flush(t.Context()))
 		meta, body, err := from.Snapshots().Open("")
 		if err != nil {
 			t.Fatal(err)
@@ -102,7 +98,5 @@ func install(t *testing.T, n *cluster.Node, meta *raft.SnapshotMeta, body io.Rea
 	if got.Index != meta.Index || got.Term != meta.Term || got.Size != meta.Size {
 		t.Errorf("received: got %+v, want %+v", got, meta)
 	}
-	if err := n.Install(received); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, n.Install(received))
 }

@@ -54,9 +54,7 @@ func TestJoin_WithoutConfiguredSecret(t *testing.T) {
 
 			switchUser()
 			first := start("a", test.first)
-			if err := first.Ready(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, first.Ready(t.Context()))
 			if test.otherUser {
 				switchUser()
 			}

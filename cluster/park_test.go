@@ -87,9 +87,7 @@ func TestNode_ParksOnPanicInApply(t *testing.T) {
 		},
 	})
 	openSession(t, n)
-	if err := n.Flush(deadline(t)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, n.Flush(deadline(t)))
 	flushed := n.Status().Flushed
 	n.View(func(*store.State) { armed = true })
 	_, err := n.Propose(t.Context(), enqueue(1, 1))
@@ -159,9 +157,7 @@ func TestOpen_RejectsLogInconsistentWithStorage(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := reusableStorage{memstore.New(memstore.Options{})}
 			log := preloaded(t, s, 3)
-			if err := corrupt(log, at(s)); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, corrupt(log, at(s)))
 			cfg := cluster.Setup{ID: "one", Storage: s}
 			cluster.WrapLog(&cfg, func(cluster.LogStore) cluster.LogStore { return log })
 			if n, err := cluster.Open(t.Context(), cfg); !errors.Is(err, cluster.ErrDamaged) {

@@ -64,9 +64,7 @@ func TestMemLog_CanBeEmptied(t *testing.T) {
 	log := cluster.NewMemLog()
 	fill := func(from, to uint64) {
 		for i := from; i <= to; i++ {
-			if err := log.StoreLog(&raft.Log{Index: i, Term: 1}); err != nil {
-				t.Fatal(err)
-			}
+			noError(t, log.StoreLog(&raft.Log{Index: i, Term: 1}))
 		}
 	}
 	check := func(what string, first, last uint64) {
@@ -85,9 +83,7 @@ func TestMemLog_CanBeEmptied(t *testing.T) {
 		}
 	}
 	remove := func(lo, hi uint64) {
-		if err := log.DeleteRange(lo, hi); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, log.DeleteRange(lo, hi))
 	}
 	check("new", 0, 0)
 	fill(1, 10)

@@ -70,9 +70,7 @@ func runRandomFaults(t *testing.T, seed uint64) {
 	}
 	log.heal()
 	storage.commit.Store(nil)
-	if err := n.Ready(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, n.Ready(t.Context()))
 	shutdown(t, n)
 	before := digest(n)
 	n, got := reopen(t, cfg)

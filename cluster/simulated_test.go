@@ -360,9 +360,7 @@ func TestConfirmed_IgnoresObservers(t *testing.T) {
 			c.ready(id)
 		}
 		lead := c.leader()
-		if err := lead.Confirmed(deadline(t)); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, lead.Confirmed(deadline(t)))
 		id := lead.Status().ID
 		cut := func(cut bool) {
 			for _, other := range c.followersOf(id) {
@@ -484,9 +482,7 @@ func TestRemove_PreservesQuorum(t *testing.T) {
 		if err := c.leader().Remove(ctx, others[1]); err == nil {
 			t.Fatal("removed a live node while another was down")
 		}
-		if err := c.leader().Remove(deadline(t), others[0]); err != nil { // removing the dead node is safe
-			t.Fatal(err)
-		}
+		noError(t, c.leader().Remove(deadline(t), others[0])) // removing the dead node is safe
 		c.awaitVoters(2)
 	}, "a", "b", "c")
 }
@@ -543,9 +539,7 @@ func TestMembership_ChangesUnderLoad(t *testing.T) {
 			c.ready(id)
 		}
 		c.awaitVoters(5)
-		if err := c.nodes["d"].Remove(deadline(t), "e"); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, c.nodes["d"].Remove(deadline(t), "e"))
 		c.awaitVoters(4)
 		awaitParked(t, c.nodes["e"], cluster.ErrNotMember)
 		c.stop("e")
@@ -569,9 +563,7 @@ func TestPromised_FollowerReadsOwnWrites(t *testing.T) {
 			for j := range 20 {
 				c.call(c.nodes[id], enqueue(100*i+j, 10))
 				started := time.Now()
-				if err := c.nodes[id].Promised(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				noError(t, c.nodes[id].Promised(t.Context()))
 				if got := liveRuns(c.nodes[id]); got != 20*i+j+1 {
 					t.Fatalf("node %s has %d runs, want %d", id, got, 20*i+j+1)
 				}

@@ -90,9 +90,7 @@ func TestTerms_RejectsImplausibleRPCs(t *testing.T) {
 func TestOpen_RejectsImplausibleStoredTerm(t *testing.T) {
 	log := cluster.NewMemLog()
 	cfg := cluster.Setup{ID: "one", Storage: storage(t, ""), OpenLog: func(string) (cluster.LogStore, error) { return log, nil }}
-	if err := log.SetUint64([]byte("CurrentTerm"), 1<<60); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, log.SetUint64([]byte("CurrentTerm"), 1<<60))
 	if _, err := cluster.Open(t.Context(), cfg); !errors.Is(err, cluster.ErrDamaged) {
 		t.Errorf("got %v, want %v", err, cluster.ErrDamaged)
 	}

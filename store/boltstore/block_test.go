@@ -23,9 +23,7 @@ func finals(t *testing.T, dir string, n, step uint64) []store.RunID {
 		ids = append(ids, r.ID)
 	}
 	mustCommit(t, s, f)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	return ids
 }
 
@@ -175,9 +173,7 @@ func TestBlocks_AreFilledAndSplit(t *testing.T) {
 		}
 		mustCommit(t, s, f)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	got := sizes(t, dir)
 	for i, size := range got {
 		if size > 4_100 || size < 2_000 && i < len(got)-1 {
@@ -193,9 +189,7 @@ func TestBlocks_AreFilledAndSplit(t *testing.T) {
 	if got, want := s.Stats().FinalRuns, int64(n/2+n/40); got != want {
 		t.Errorf("%d final runs, want %d", got, want)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	before := len(got)
 	got = sizes(t, dir)
 	for i, size := range got {

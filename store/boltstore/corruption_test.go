@@ -30,9 +30,7 @@ func populatedStore(t *testing.T, seed uint64) (dir string, ids []store.RunID, n
 	f.Queues = map[string]*store.Queue{"last": {Name: "last", Limit: 1}}
 	mustCommit(t, s, f)
 	now = readAll(t, s, ids)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	return dir, ids, now, before
 }
 
@@ -110,9 +108,7 @@ func TestCorruption_DetectsKeyMovedOutOfRange(t *testing.T) {
 		f.Versions[store.VersionKey{Number: schedule, Version: uint64(1000 + n)}] = &store.ScheduleVersion{Number: schedule, Version: uint64(1000 + n)}
 		f.Events = append(f.Events, store.PackedEvents{Index: uint64(1000 + 10*n), Data: []byte("x")})
 	}
-	if err := errors.Join(s.Commit(f, nil), s.Close()); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, errors.Join(s.Commit(f, nil), s.Close()))
 	whole := mustRead(t, stateFile(dir))
 
 	tick := func(n uint64) []byte {
@@ -237,9 +233,7 @@ func TestStore_SurvivesTruncationWhileOpen(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	ids := populate(t, s, 5, 200, func(uint64) {})
-	if err := os.Truncate(stateFile(dir), 2*pageSize); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, os.Truncate(stateFile(dir), 2*pageSize))
 	if got := readAll(t, s, ids); got["final"] != "corrupt" || got["lookups"] != "corrupt" {
 		t.Errorf("read %v, want corruption", got)
 	}

@@ -115,9 +115,7 @@ func TestOpen_RemovesTemporaryFiles(t *testing.T) {
 	f := emptyFlush(5)
 	addLive(f, benchRun(1, benchSpec, nil, false))
 	mustCommit(t, s, f)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	left := dir + "/state.new-123"
 	writeFile(t, left, []byte("half"), 4)
 	if got := mustOpen(t, dir).Stats(); got.Index != 5 || got.LiveRuns != 1 {

@@ -29,9 +29,7 @@ func TestImage_LoadsEvictingState(t *testing.T) {
 		}
 		f.Runs = append(f.Runs, store.ChangedRun{ID: r.ID, Run: r})
 	}
-	if err := db.Commit(f, nil); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, db.Commit(f, nil))
 
 	img, err := db.Image()
 	if err != nil {
@@ -39,9 +37,7 @@ func TestImage_LoadsEvictingState(t *testing.T) {
 	}
 	eviction := &store.Eviction{CacheBytes: 64 << 10, Source: db}
 	plain, evicting := store.NewState(), store.NewEvictingState(eviction)
-	if err := errors.Join(plain.Load(img), evicting.Load(img)); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, errors.Join(plain.Load(img), evicting.Load(img)))
 	if plain.Digest() != evicting.Digest() || !evicting.LiveRun(f.Runs[599].ID).Evicted() {
 		t.Error("want equal digests, with the last run evicted")
 	}

@@ -36,9 +36,7 @@ func TestOpen_RejectsLockedDirectory(t *testing.T) {
 	if err := s.Commit(flushOf(1, 1, 3, 10), nil); err != nil {
 		t.Errorf("the first store: %v", err)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	if got := mustOpen(t, dir).Stats().LiveRuns; got != 3 {
 		t.Errorf("%d live runs, want 3", got)
 	}
@@ -80,9 +78,7 @@ func TestOpen_RejectsNewerFormat(t *testing.T) {
 		{"format level", "state", 1, state},
 	} {
 		dir := t.TempDir()
-		if err := mustOpen(t, dir).Close(); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, mustOpen(t, dir).Close())
 		breakRow(t, dir, c.key, c.version, c.body)
 		_, err := boltstore.Open(dir, boltstore.Options{})
 		if !errors.Is(err, boltstore.ErrNewer) || errors.Is(err, boltstore.ErrCorrupt) {
@@ -112,9 +108,7 @@ func TestOpen_RejectsForeignBoltFile(t *testing.T) {
 func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	if err := s.Commit(flushOf(1, 1, 100, 100), []byte("one")); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Commit(flushOf(1, 1, 100, 100), []byte("one")))
 	was := readAll(t, s, nil)
 	for round := range uint64(3) {
 		s.BreakFile()
@@ -135,9 +129,7 @@ func TestCommit_CanBeRetriedAfterWriteError(t *testing.T) {
 		}
 		was = readAll(t, s, nil)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	if got := readAll(t, mustOpen(t, dir), nil); !maps.Equal(got, was) {
 		t.Errorf("after a restart: %v, want %v", got, was)
 	}
@@ -160,18 +152,14 @@ func TestCommit_CanBeRetriedAfterFullDisk(t *testing.T) {
 			t.Errorf("after the failure: %v, want %v", got, was)
 		}
 	}
-	if err := os.Remove(filler); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, os.Remove(filler))
 	if err := s.Commit(f, nil); err != nil {
 		t.Fatalf("Commit after freeing space: %v", err)
 	}
 	if got := s.Stats().LiveRuns; got != 1_300 {
 		t.Errorf("%d live runs, want 1300", got)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
 	if got := mustOpen(t, dir).Stats().LiveRuns; got != 1_300 {
 		t.Errorf("after a restart: %d live runs, want 1300", got)
 	}
@@ -179,9 +167,7 @@ func TestCommit_CanBeRetriedAfterFullDisk(t *testing.T) {
 
 func TestRestore_FailureKeepsDatabase(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	if err := s.Commit(flushOf(1, 1, 100, 100), []byte("config")); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Commit(flushOf(1, 1, 100, 100), []byte("config")))
 	was := readAll(t, s, nil)
 	failing := errors.New("connection lost")
 	err := s.Restore(&failingReader{data: make([]byte, 50_000), err: failing})
@@ -199,16 +185,12 @@ func TestRestore_FailureKeepsDatabase(t *testing.T) {
 func TestRestore_WithoutRenamingOpenFiles(t *testing.T) {
 	boltstore.RenameLikeWindows(t)
 	source, s := mustOpen(t, t.TempDir()), mustOpen(t, t.TempDir())
-	if err := source.Commit(flushOf(1, 1, 100, 100), []byte("config")); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, source.Commit(flushOf(1, 1, 100, 100), []byte("config")))
 	var backup bytes.Buffer
 	if _, _, err := source.Backup(&backup); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Restore(&backup); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Restore(&backup))
 	if got, want := readAll(t, s, nil), readAll(t, source, nil); !maps.Equal(got, want) {
 		t.Errorf("after Restore: %v, want %v", got, want)
 	}
@@ -276,9 +258,7 @@ func TestBackup_ReservesDiskSpace(t *testing.T) {
 	if _, _, err := s.Backup(io.Discard); !errors.Is(err, errNoSpace) {
 		t.Errorf("backup: got %v, want %v", err, errNoSpace)
 	}
-	if err := ballast.Truncate(0); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, ballast.Truncate(0))
 	if _, _, err := s.Backup(io.Discard); err != nil {
 		t.Errorf("Backup after freeing space: %v", err)
 	}

@@ -35,9 +35,7 @@ func checkGolden(t *testing.T, golden string) {
 	dir := t.TempDir()
 	unzip(t, filepath.Join(golden, "state.db.gz"), stateFile(dir))
 	var want content
-	if err := json.Unmarshal(mustRead(t, filepath.Join(golden, "content.json")), &want); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, json.Unmarshal(mustRead(t, filepath.Join(golden, "content.json")), &want))
 	s := mustOpen(t, dir)
 	if diff := cmp.Diff(want, readAll(t, s, nil)); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
@@ -56,12 +54,8 @@ func writeGolden(t *testing.T, golden string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.WriteFile(filepath.Join(golden, "content.json"), append(text, '\n'), 0o644); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Close())
+	noError(t, os.WriteFile(filepath.Join(golden, "content.json"), append(text, '\n'), 0o644))
 	f, err := os.Create(filepath.Join(golden, "state.db.gz"))
 	if err != nil {
 		t.Fatal(err)
@@ -70,12 +64,8 @@ func writeGolden(t *testing.T, golden string) {
 	if _, err := w.Write(trimZeroPages(mustRead(t, stateFile(dir)))); err != nil {
 		t.Fatal(err)
 	}
-	if err := w.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := f.Close(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, w.Close())
+	noError(t, f.Close())
 }
 
 func unzip(t *testing.T, from, to string) {

@@ -91,9 +91,7 @@ func TestCount_AfterRestore(t *testing.T) {
 		for range i + 1 {
 			addLive(f, d.run(time.Hour, store.Scheduled))
 		}
-		if err := s.Commit(f, nil); err != nil {
-			t.Fatal(err)
-		}
+		noError(t, s.Commit(f, nil))
 	}
 	if n := d.count(s, store.Query{}); n != 1 {
 		t.Fatalf("counted %d runs, want 1", n)
@@ -103,9 +101,7 @@ func TestCount_AfterRestore(t *testing.T) {
 	if _, _, err := other.Backup(&backup); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Restore(&backup); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.Restore(&backup))
 	if n := d.count(s, store.Query{}); n != 2 {
 		t.Errorf("counted %d runs, want 2", n)
 	}

@@ -37,9 +37,7 @@ func TestTallies_SurviveRestart(t *testing.T) {
 	defer s.Close()
 
 	// Any scan of the runs now fails.
-	if err := s.BreakHistory(); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, s.BreakHistory())
 	if n := d.count(s, store.Query{}); n != 9 {
 		t.Errorf("counted %d runs, want 9", n)
 	}

@@ -150,6 +150,14 @@ func ClosedGate(e scheduler.Explanation) scheduler.Gate {
 	return scheduler.Gate{}
 }
 
+// NoError stops the test if err is not nil.
+func NoError(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // WantErr fails the test unless errors.Is(err, target).
 func WantErr(t *testing.T, what string, err, target error) {
 	t.Helper()

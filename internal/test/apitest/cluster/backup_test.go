@@ -110,9 +110,7 @@ func TestWithBackups_KeepsNewest(t *testing.T) {
 			scheduler.WithBackups(dir, time.Hour, 3))
 		time.Sleep(time.Minute)
 		for _, name := range append(foreign, orphaned, "a.unfinished") { // the last is left over from a crash
-			if err := os.WriteFile(filepath.Join(clusterDir(t, dir), name), []byte("old"), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.WriteFile(filepath.Join(clusterDir(t, dir), name), []byte("old"), 0o600))
 		}
 		var last scheduler.RunID
 		for range 5 {
@@ -140,9 +138,7 @@ func TestWithBackups_KeepsNewest(t *testing.T) {
 		}
 		defer file.Close()
 		again := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.Restore(again, file, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.Restore(again, file, ""))
 		if r := apitest.Get(t, apitest.Start(t, scheduler.WithDataDir(again)), last); r.State != scheduler.Succeeded {
 			t.Errorf("last run before the newest backup is %v, want succeeded", r.State)
 		}
@@ -166,9 +162,7 @@ func TestWithBackups_NewNodeKeepsPredecessorsBackups(t *testing.T) {
 		apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithBackups(dir, time.Hour, 3))
 		time.Sleep(time.Minute)
 		before := filepath.Join(clusterDir(t, dir), "19991231T230000Z-1-b.backup")
-		if err := os.WriteFile(before, nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.WriteFile(before, nil, 0o600))
 
 		time.Sleep(time.Hour) // another backup is written
 		if _, err := os.Stat(before); err != nil {
@@ -225,9 +219,7 @@ func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := filepath.Join(t.TempDir(), "backups")
-		if err := os.WriteFile(dir, nil, 0o600); err != nil { // a file is in the way
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.WriteFile(dir, nil, 0o600)) // a file is in the way
 		var log apitest.LogBuffer
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithNodeID("a"), scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 			scheduler.WithBackups(dir, time.Hour, 1), log.Capture(slog.LevelWarn))
@@ -242,9 +234,7 @@ func TestWithBackups_BadDirectoryDoesNotAffectRuns(t *testing.T) {
 			t.Errorf("logged %d times, want 1", n)
 		}
 
-		if err := os.Remove(dir); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Remove(dir))
 		time.Sleep(6 * time.Minute)
 		if h := s.Health(t.Context()); h.Backup.Error != "" || h.Backup.File == "" || len(backupsIn(t, dir)) != 1 {
 			t.Errorf("Health() after fixing the directory = %+v, want a backup", h)

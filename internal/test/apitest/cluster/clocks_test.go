@@ -151,14 +151,10 @@ func TestClockSkew_AtBoot(t *testing.T) {
 				c.SetSynchronised(tt.synchronized)
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}
 				s := apitest.NewScheduler(t, opts...)
-				if err := s.Start(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Start(t.Context()))
 				finished := apitest.Enqueue(t, s, apitest.Echo, "ended", scheduler.Unique("key"), scheduler.UniqueFor(24*time.Hour))
 				time.Sleep(time.Minute)
-				if err := s.PauseQueue(t.Context(), "default"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.PauseQueue(t.Context(), "default"))
 				pending := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(24*time.Hour))
 				far := apitest.Enqueue(t, s, apitest.Echo, "far", scheduler.In(9*24*time.Hour))
 				due := apitest.Get(t, s, far.ID()).Due
@@ -166,9 +162,7 @@ func TestClockSkew_AtBoot(t *testing.T) {
 
 				c.Step(away)
 				s = apitest.Start(t, opts...)
-				if err := s.ResumeQueue(t.Context(), "default"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.ResumeQueue(t.Context(), "default"))
 				time.Sleep(time.Minute)
 				wantDropped := func(when string, want bool) {
 					t.Helper()
@@ -244,9 +238,7 @@ func TestClockSkew_AtShutdown(t *testing.T) {
 				c.Step(-behind)
 				c.SetSynchronised(false)
 				s = apitest.Start(t, opts...)
-				if err := s.PauseQueue(t.Context(), "default"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.PauseQueue(t.Context(), "default"))
 				pending := apitest.Enqueue(t, s, apitest.Echo, "waits", scheduler.ExpireAfter(3*time.Hour))
 				time.Sleep(time.Minute)
 				apitest.Shutdown(t, s)

@@ -161,9 +161,7 @@ func TestCluster_OneOutcomePerTickAcrossFailover(t *testing.T) {
 			c.Nodes[id] = c.Start(id)
 		}
 		s := c.Nodes[c.Leader()]
-		if err := s.PauseSchedule(ctx, "each"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(ctx, "each"))
 		for {
 			st, err := s.Stats(scheduler.Linearizable(ctx))
 			if err != nil {
@@ -243,14 +241,10 @@ func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 			t.Fatal(err)
 		}
 		var backup bytes.Buffer
-		if err := c.Nodes["b"].Backup(ctx, &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, c.Nodes["b"].Backup(ctx, &backup))
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.Restore(dir, &backup, "first"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.Restore(dir, &backup, "first"))
 		start := func(dir, name string, join ...string) *scheduler.Scheduler {
 			s, err := scheduler.New(apitest.Quiet, scheduler.WithDataDir(dir),
 				scheduler.WithCluster(cluster.Config{ID: name, Bind: name + ":1", Network: c.Net.Host(name), Secret: apitest.Secret, Join: join}),
@@ -258,9 +252,7 @@ func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := s.Start(ctx); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Start(ctx))
 			t.Cleanup(func() { _ = s.Shutdown(context.WithoutCancel(ctx)) })
 			return s
 		}
@@ -273,9 +265,7 @@ func TestCluster_GrowsFromRestoredBackup(t *testing.T) {
 		if run, err := second.Get(scheduler.Linearizable(ctx), done.ID()); err != nil || run.State != scheduler.Succeeded {
 			t.Errorf("finished run: %+v, %v; want succeeded", run, err)
 		}
-		if err := second.RetryNow(ctx, later.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, second.RetryNow(ctx, later.ID()))
 		if got, err := square.Future(second, later.ID()).Wait(ctx); got != 64 || err != nil {
 			t.Errorf("pending run: got %d, %v; want 64", got, err)
 		}
@@ -357,9 +347,7 @@ func TestRemoveNode_RejoinsWithEmptyDataDir(t *testing.T) {
 		if c.Leader() == id {
 			id = "b"
 		}
-		if err := c.Nodes[c.Leader()].RemoveNode(ctx, id); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, c.Nodes[c.Leader()].RemoveNode(ctx, id))
 		for { // until the node learns of its removal
 			_, err := square.Enqueue(ctx, c.Nodes[id], 1)
 			if errors.Is(err, scheduler.ErrParked) {

@@ -56,9 +56,7 @@ func TestHealth_FollowerCannotDialLeader(t *testing.T) {
 		w.Stop(id)
 		network := &firewall{Network: w.Net.Host(id)}
 		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Network: network})
-		if err := s.Start(w.Timeout(time.Minute)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(w.Timeout(time.Minute)))
 		network.block(leader + ":1")
 		time.Sleep(10 * time.Second)
 		if h := s.Health(t.Context()); h.OK || h.Leader != leader || !strings.Contains(strings.Join(h.Reasons, "; "), "no route to host") {

@@ -21,9 +21,7 @@ func TestWithApp_OlderGenerationDoesNotRevertQueues(t *testing.T) {
 		t := w.T
 		restart := func(id string) {
 			w.Stop(id)
-			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
 		}
 		release["a"] = 1
 		restart("a")
@@ -62,9 +60,7 @@ func TestWithSchedule_MissedTickUsesNewDeclaration(t *testing.T) {
 			go func() { started <- s.Start(w.Timeout(time.Minute)) }()
 		}
 		for range w.IDs {
-			if err := <-started; err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, <-started)
 		}
 		time.Sleep(10 * time.Second)
 		apitest.WantLines(t, "runs", recorded.Take(), "right for 1h0m0s")

@@ -81,9 +81,7 @@ func TestShutdown_KillDuringDrainCostsNoAttempt(t *testing.T) {
 				go func() { _ = s.Shutdown(context.WithoutCancel(t.Context())) }() // returns when the node is killed
 				time.Sleep(3 * time.Second)
 				w.Kill("b")
-				if err := w.NewNode("b", cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, w.NewNode("b", cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
 			}
 			wantInterrupts(t, w.Nodes["a"], id, times)
 		})

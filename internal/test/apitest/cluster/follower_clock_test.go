@@ -29,9 +29,7 @@ func TestFollower_ComputesTicksWithLeaderClock(t *testing.T) {
 			id := w.Followers()[0]
 			clocks[id].Step(off)
 			time.Sleep(10 * time.Second) // let the follower measure its offset
-			if err := w.Nodes[id].Schedule(t.Context(), "hourly", scheduler.Custom("hourly", nil), square.With(2)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, w.Nodes[id].Schedule(t.Context(), "hourly", scheduler.Custom("hourly", nil), square.With(2)))
 			for sc, err := range w.Nodes[w.Leader()].Schedules(scheduler.Linearizable(t.Context())) {
 				if want := apitest.Epoch.Add(time.Hour); err != nil || !sc.Next.Equal(want) {
 					t.Errorf("clock off by %v: first tick = %v, %v, want %v", off, sc.Next, err, want)

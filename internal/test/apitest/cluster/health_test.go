@@ -55,9 +55,7 @@ func TestRun_ReturnsWhenNodeIsRemoved(t *testing.T) {
 		go func() { ended <- s.Run(t.Context()) }()
 		<-s.Ready()
 		time.Sleep(3 * time.Second) // let all nodes connect
-		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, w.Nodes[w.Leader()].RemoveNode(t.Context(), id))
 		apitest.WantErr(t, "Run", <-ended, scheduler.ErrParked)
 	})
 }
@@ -95,9 +93,7 @@ func TestRestore_WorksWithOriginalConfig(t *testing.T) {
 			t.Fatal(err)
 		}
 		var backup bytes.Buffer
-		if err := c.Nodes["a"].Backup(ctx, &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, c.Nodes["a"].Backup(ctx, &backup))
 
 		// Only the backup survives.
 		for _, p := range c.Peers {

@@ -80,9 +80,7 @@ func TestAt_MatchesEarlierQueries(t *testing.T) {
 			case 4:
 				apitest.MustSchedule(t, s, "hourly", scheduler.Cron("30 * * * *"))
 			case 8:
-				if err := s.DeleteSchedule(t.Context(), "hourly"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.DeleteSchedule(t.Context(), "hourly"))
 			}
 			time.Sleep(17 * time.Minute)
 			synctest.Wait()
@@ -234,13 +232,9 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		if len(segments) != 1 {
 			t.Fatalf("segments = %q, want one", segments)
 		}
-		if err := os.Link(segments[0], strings.TrimSuffix(segments[0], "a.log")+"lost.log"); err != nil { // a former member's segment must not hide the gap
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Link(segments[0], strings.TrimSuffix(segments[0], "a.log")+"lost.log")) // a former member's segment must not hide the gap
 
-		if err := errors.Join(os.Rename(backups, movedDir), os.WriteFile(backups, nil, 0o600)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, errors.Join(os.Rename(backups, movedDir), os.WriteFile(backups, nil, 0o600)))
 		s = start(func(l cluster.LogStore) cluster.LogStore { return oversizedLog{l} })
 		run(s, 1200)
 		time.Sleep(time.Second)
@@ -254,9 +248,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 			t.Errorf("health without the disk = %q, want an archiving failure", got)
 		}
 
-		if err := errors.Join(os.Remove(backups), os.Rename(movedDir, backups)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, errors.Join(os.Remove(backups), os.Rename(movedDir, backups)))
 		remountedAt := time.Now()
 		time.Sleep(5 * time.Minute)
 		if got := reasons(s); !strings.Contains(got, "the log archive has a gap from") || strings.Contains(got, "not archived") {
@@ -272,9 +264,7 @@ func TestWithBackups_ArchiveGap(t *testing.T) {
 		apitest.Shutdown(t, s)
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.RestoreAt(dir, backups, time.Time{}, ""))
 		if got := len(apitest.Collect(t, apitest.Start(t, scheduler.WithDataDir(dir)).Runs(t.Context(), scheduler.RunFilter{}))); got != ran {
 			t.Errorf("restored %d runs, want %d", got, ran)
 		}
@@ -337,16 +327,12 @@ func TestRestoreAt_SegmentStartsAheadOfArchiver(t *testing.T) {
 		for range runs {
 			apitest.Enqueue(t, s, apitest.Echo, large, scheduler.In(time.Hour))
 		}
-		if err := s.Backup(t.Context(), io.Discard); err != nil { // flushes everything to storage
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Backup(t.Context(), io.Discard)) // flushes everything to storage
 		time.Sleep(5 * time.Second)
 		apitest.Shutdown(t, s)
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.RestoreAt(dir, backups, time.Time{}, ""))
 		recovered := apitest.Start(t, scheduler.WithDataDir(dir))
 		if got := len(apitest.Collect(t, recovered.Runs(t.Context(), scheduler.RunFilter{}))); got != runs {
 			t.Errorf("restored %d runs, want %d", got, runs)
@@ -372,9 +358,7 @@ func TestRestoreAt_UpToCorruption(t *testing.T) {
 			}
 			time.Sleep(time.Microsecond) // distinct timestamps, all before the next poll
 		}
-		if err := s.Backup(t.Context(), io.Discard); err != nil { // flushes everything, so the next segment starts after these runs
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Backup(t.Context(), io.Discard)) // flushes everything, so the next segment starts after these runs
 		time.Sleep(5 * time.Second)
 		apitest.Shutdown(t, s)
 
@@ -473,9 +457,7 @@ func TestWithBackups_SkipsRolledBackDataDir(t *testing.T) {
 		}
 
 		runNode(dir, 1)
-		if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.CopyFS(copied, os.DirFS(dir)))
 		const warning = "data directory was rolled back manually"
 		if got := runNode(dir, 3); strings.Contains(got, warning) {
 			t.Errorf("health after a restart = %s, want no rollback warning", got)
@@ -528,9 +510,7 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 		time.Sleep(time.Hour)
 
 		dir := filepath.Join(t.TempDir(), "restored")
-		if err := scheduler.RestoreAt(dir, backups, restorePoint, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.RestoreAt(dir, backups, restorePoint, ""))
 		s = start(dir)
 		run(s, "after")
 		for _, test := range []struct {
@@ -560,9 +540,7 @@ func TestAt_OpensAbandonedTimeline(t *testing.T) {
 		if strings.Count(early.Error(), " to 2000-") != 2 {
 			t.Errorf("error does not name the ranges of both timelines: %v", early)
 		}
-		if err := scheduler.RestoreAt(again, backups, time.Time{}, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.RestoreAt(again, backups, time.Time{}, ""))
 		if got, want := inputs(start(again)), `"kept" "after"`; got != want {
 			t.Errorf("latest state = %s, want %s", got, want)
 		}
@@ -580,9 +558,7 @@ func TestRestoreAt_ClockBehind(t *testing.T) {
 		_, highest := issued.takeRange()
 		for range 3 { // each restore continues from the end of the previous archive
 			dir := filepath.Join(t.TempDir(), "restored")
-			if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, scheduler.RestoreAt(dir, backups, time.Time{}, ""))
 			s := apitest.Start(t, scheduler.WithDataDir(dir), issued.handler(), scheduler.WithBackups(backups, time.Hour, 5))
 			runTen(t, s)
 			lowest, last := issued.takeRange()
@@ -611,12 +587,8 @@ func TestRestoreAt_IgnoresLostAndFound(t *testing.T) {
 		// Files recovered by fsck are not an archive, even when running as root
 		// makes them readable.
 		found := os.DirFS(filepath.Join(backups, all[0].Name()))
-		if err := errors.Join(os.CopyFS(filepath.Join(backups, "lost+found"), found), os.Mkdir(filepath.Join(dir, "lost+found"), 0o700)); err != nil {
-			t.Fatal(err)
-		}
-		if err := scheduler.RestoreAt(dir, backups, time.Time{}, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, errors.Join(os.CopyFS(filepath.Join(backups, "lost+found"), found), os.Mkdir(filepath.Join(dir, "lost+found"), 0o700)))
+		apitest.NoError(t, scheduler.RestoreAt(dir, backups, time.Time{}, ""))
 		apitest.Start(t, scheduler.WithDataDir(dir))
 	})
 }

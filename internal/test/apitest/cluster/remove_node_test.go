@@ -81,9 +81,7 @@ func TestRemoveNode_AuditedFromAnyNode(t *testing.T) {
 				time.Sleep(3 * time.Second) // let all nodes connect
 				ids := append([]string{w.Leader()}, w.Followers()...)
 				ctx := scheduler.By(w.Timeout(time.Minute), "operator", "disk replaced")
-				if err := w.Nodes[ids[caller]].RemoveNode(ctx, ids[removed]); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, w.Nodes[ids[caller]].RemoveNode(ctx, ids[removed]))
 
 				var got []string
 				filter := scheduler.EventFilter{Kinds: []string{"changed"}}
@@ -111,9 +109,7 @@ func TestRemoveNode_FailsWaitingCallers(t *testing.T) {
 			_, err := f.Wait(w.Timeout(time.Minute))
 			waited <- err
 		}()
-		if err := w.Nodes[w.Leader()].RemoveNode(t.Context(), id); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, w.Nodes[w.Leader()].RemoveNode(t.Context(), id))
 		apitest.WantErr(t, "Wait", <-waited, scheduler.ErrParked)
 	})
 }
@@ -145,9 +141,7 @@ func TestRemoveNode_LeaderCancelsItsHandlers(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Second) // until each node executes one run
-		if err := w.Nodes[leader].RemoveNode(t.Context(), leader); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, w.Nodes[leader].RemoveNode(t.Context(), leader))
 		time.Sleep(10 * time.Second)
 		select {
 		case cause := <-causes[leader]:

@@ -85,9 +85,7 @@ func TestReplace_LeaderBeforePromotionReachesFollower(t *testing.T) {
 		awaitHealthy(w, s)
 
 		w.Kill(leader)
-		if err := w.NewNode(lagging, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
-			w.T.Fatal(err)
-		}
+		apitest.NoError(w.T, w.NewNode(lagging, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
 		awaitHealthy(w, startEmpty(w, leader))
 	})
 }

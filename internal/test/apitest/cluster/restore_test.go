@@ -54,9 +54,7 @@ func runTen(t *testing.T, s *scheduler.Scheduler) {
 func restoreToTempDir(t *testing.T, backup []byte, nodeID string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "restored")
-	if err := scheduler.Restore(dir, bytes.NewReader(backup), nodeID); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, scheduler.Restore(dir, bytes.NewReader(backup), nodeID))
 	return dir
 }
 
@@ -68,9 +66,7 @@ func TestRestore_FencesKeepIncreasing(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), issued.handler())
 		runTen(t, s)
 		var backup bytes.Buffer
-		if err := s.Backup(t.Context(), &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Backup(t.Context(), &backup))
 		runTen(t, s)
 		_, highest := issued.takeRange()
 
@@ -167,9 +163,7 @@ func TestRestore_CreatesNewCluster(t *testing.T) {
 		f := apitest.Enqueue(t, s, apitest.Echo, "kept")
 		apitest.Wait(t, f)
 		var backup bytes.Buffer
-		if err := s.Backup(t.Context(), &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Backup(t.Context(), &backup))
 		original := meta(s)
 		if original.Cluster == "" || original.Origin != nil {
 			t.Errorf("original cluster: ID %q, origin %v; want an ID and no origin", original.Cluster, original.Origin)
@@ -216,9 +210,7 @@ func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return nil })
 		ctx := apitest.Context(t)
 		var backup bytes.Buffer
-		if err := c.Nodes["a"].Backup(ctx, &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, c.Nodes["a"].Backup(ctx, &backup))
 		nodes, err := c.Nodes["a"].Nodes(ctx)
 		if err != nil {
 			t.Fatal(err)
@@ -236,9 +228,7 @@ func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Start(ctx); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(ctx))
 		defer func() { _ = s.Shutdown(context.WithoutCancel(ctx)) }()
 		if got, err := s.Nodes(ctx); err != nil || len(got) != 1 || !got[0].Leader {
 			t.Errorf("nodes of the restored cluster: %+v, %v; want only itself", got, err)
@@ -256,9 +246,7 @@ func TestRestore_IsolatedFromOldMembers(t *testing.T) {
 func TestRestore_IncompleteDirectoryCannotBeOpened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
-		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup))
 		dir, data := t.TempDir(), backup.Bytes()
 		apitest.WantErr(t, "restore from a truncated backup", scheduler.Restore(dir, bytes.NewReader(data[:len(data)/2]), ""), scheduler.ErrCorrupt)
 		apitest.WantErr(t, "start", apitest.NewScheduler(t, scheduler.WithDataDir(dir)).Start(t.Context()), scheduler.ErrCorrupt)
@@ -281,31 +269,23 @@ func (f hookReader) Read([]byte) (int, error) {
 func TestRestore_RetryRemovesOnlyItsOwnFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var backup bytes.Buffer
-		if err := apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, apitest.Start(t, scheduler.WithDataDir(t.TempDir())).Backup(t.Context(), &backup))
 		dir, data := t.TempDir(), backup.Bytes()
 		again := func() error { return scheduler.Restore(dir, bytes.NewReader(data), "") }
 
 		var second error
 		first := io.MultiReader(hookReader(func() { second = again() }), bytes.NewReader(data))
-		if err := scheduler.Restore(dir, first, ""); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, scheduler.Restore(dir, first, ""))
 		apitest.WantErr(t, "concurrent restore", second, scheduler.ErrInUse)
 
 		// Simulate a restore interrupted just before it finished.
 		copies := filepath.Join(dir, "copies")
-		if err := errors.Join(os.WriteFile(filepath.Join(dir, "restoring"), nil, 0o600), os.Mkdir(copies, 0o700)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, errors.Join(os.WriteFile(filepath.Join(dir, "restoring"), nil, 0o600), os.Mkdir(copies, 0o700)))
 		apitest.WantErr(t, "restore into a directory with other files", again(), scheduler.ErrConflict)
 		if err := os.Remove(copies); err != nil {
 			t.Fatalf("remove the other files: %v", err)
 		}
-		if err := again(); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, again())
 		apitest.Start(t, scheduler.WithDataDir(dir))
 	})
 }

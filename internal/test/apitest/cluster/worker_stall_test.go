@@ -56,16 +56,12 @@ func TestHealth_ReportsUnstoredRunLogs(t *testing.T) {
 			return "", nil
 		}))
 		obstacle := filepath.Join(dir, "logs.db") // created on first use
-		if err := os.Mkdir(obstacle, 0o700); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Mkdir(obstacle, 0o700))
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		time.Sleep(15 * time.Second)
 		wantHealthReason(t, s, "worker is stalled: storing run logs", true)
 
-		if err := os.Remove(obstacle); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Remove(obstacle))
 		time.Sleep(time.Minute)
 		wantHealthReason(t, s, "stalled", false)
 	})
@@ -93,9 +89,7 @@ func TestHealth_ReportsWorkerWithoutSession(t *testing.T) {
 		w.Stop(id)
 		firewall := &egressFirewall{Network: w.Net.Host(id)}
 		s := w.NewNode(id, cluster.Config{Peers: w.Peers(), Network: firewall})
-		if err := s.Start(w.T.Context()); err != nil {
-			w.T.Fatal(err)
-		}
+		apitest.NoError(w.T, s.Start(w.T.Context()))
 
 		time.Sleep(time.Second) // virtual time; a dial in flight would escape both firewall and reset
 		firewall.blocking.Store(true)

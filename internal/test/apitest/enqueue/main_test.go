@@ -48,9 +48,7 @@ func (f *fixture) handle(ctx context.Context, in string) error {
 
 func (f *fixture) must(err error) {
 	f.t.Helper()
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	apitest.NoError(f.t, err)
 }
 
 func (f *fixture) enqueue(in string, opts ...scheduler.RunOption) scheduler.RunID {

@@ -77,9 +77,7 @@ func (f *fixture) handle(ctx context.Context, in string) (string, error) {
 
 func (f *fixture) must(err error) {
 	f.t.Helper()
-	if err != nil {
-		f.t.Fatal(err)
-	}
+	apitest.NoError(f.t, err)
 }
 
 func (f *fixture) setQueue(q scheduler.Queue) {

@@ -112,9 +112,7 @@ func TestBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
 			}
 		}
 
-		if err := c.NewNode(victim, cluster.Config{Peers: c.Peers()}).Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, c.NewNode(victim, cluster.Config{Peers: c.Peers()}).Start(t.Context()))
 		if err := s.RetryNow(t.Context(), failing.ID()); err != nil {
 			t.Error(err)
 		}
@@ -185,9 +183,7 @@ func TestBroadcast_IsAvailableInScheduleDefinitions(t *testing.T) {
 			{`{"broadcast": null}`, `"0/1"`},
 			{`{"steps": [{"name": "all", "task": "work", "broadcast": "fail_if_lost"}]}`, joined},
 		} {
-			if err := s.DefineSchedule(t.Context(), "nightly", 0, []byte(tc.patch)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DefineSchedule(t.Context(), "nightly", 0, []byte(tc.patch)))
 			id, err := s.RunNow(t.Context(), "nightly")
 			if err != nil {
 				t.Fatal(err)
@@ -264,9 +260,7 @@ func TestBroadcast_CombinesWithDebounceRescheduleAndCancel(t *testing.T) {
 		startNow := func(d time.Duration) scheduler.Future[shardResults] {
 			apitest.Enqueue(t, s, work, time.Hour, opts...) // replaced by the next call
 			f := apitest.Enqueue(t, s, all, d, opts...)
-			if err := s.Reschedule(t.Context(), f.ID(), scheduler.In(0)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Reschedule(t.Context(), f.ID(), scheduler.In(0)))
 			time.Sleep(time.Second)
 			return f
 		}
@@ -275,9 +269,7 @@ func TestBroadcast_CombinesWithDebounceRescheduleAndCancel(t *testing.T) {
 		if r := apitest.Get(t, s, followUp.ID()); r.Steps != 0 {
 			t.Errorf("follow-up has %d steps before its predecessor finished", r.Steps)
 		}
-		if err := first.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, first.Cancel(t.Context()))
 		wantValues(t, followUp, "0/1")
 	})
 }

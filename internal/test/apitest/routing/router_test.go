@@ -119,9 +119,7 @@ func TestRouter_IsIgnoredOnFollowers(t *testing.T) {
 		c.Stop(follower)
 		extra = append(extra, scheduler.WithRouter(preferLast))
 		s := c.NewNode(follower, cluster.Config{Peers: c.Peers()})
-		if err := s.Start(c.T.Context()); err != nil {
-			c.T.Fatal(err)
-		}
+		apitest.NoError(c.T, s.Start(c.T.Context()))
 		time.Sleep(2 * time.Second)
 		wantPlacement(c.T, s, "abc")
 	})

@@ -32,9 +32,7 @@ func TestAttempts_WorkerAndFailuresSurviveRetryAndRestart(t *testing.T) {
 				if r, err := s.Await(ctx, id); err != nil || r.State != scheduler.Failed {
 					t.Fatalf("Await = %v, %v, want failed", r.State, err)
 				}
-				if err := s.RetryNow(ctx, id); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.RetryNow(ctx, id))
 				before, err := s.Await(ctx, id)
 				if err != nil || before.State != scheduler.Succeeded || before.Worker == "" {
 					t.Fatalf("Await = %+v, %v, want a success with a worker", before, err)

@@ -23,9 +23,7 @@ func TestAudit_RecordsAuthorAndAction(t *testing.T) {
 		dir := scheduler.WithDataDir(t.TempDir())
 		opts := []scheduler.Option{dir, scheduler.WithApp("shop", 7), scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("mail", scheduler.Queue{Limit: 3})}
 		s := apitest.NewScheduler(t, opts...)
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 
 		operator := scheduler.By(t.Context(), "operator", "the bank is down")
 		run := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour)) // not audited

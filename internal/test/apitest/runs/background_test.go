@@ -151,9 +151,7 @@ func TestWithBackground_RecoversPanic(t *testing.T) {
 func TestWithBackground_HealthReportsError(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.NewScheduler(t, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return errors.New("no database") }))
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		synctest.Wait()
 		const want = "a WithBackground function failed: no database"
 		if h := s.Health(t.Context()); !h.OK || !slices.Contains(h.Reasons, want) {

@@ -223,9 +223,7 @@ func TestBatch_Drain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var b batchRecorder
 		s := apitest.NewScheduler(t, scheduler.WithBatch(embed, 2, time.Minute, b.square))
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		fs := enqueueEmbeds(t, s, 1, 2)
 		synctest.Wait() // keep run 3 out of the first batch
 		fs = append(fs, enqueueEmbeds(t, s, 3)...)

@@ -46,16 +46,12 @@ func runInState(t *testing.T, state string) (*scheduler.Scheduler, scheduler.Fut
 		f = apitest.Enqueue(t, s, work, "fail", apitest.ExactBackoff(time.Second, 1))
 	case "canceled":
 		f = apitest.Enqueue(t, s, work, "", scheduler.In(time.Hour))
-		if err := f.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, f.Cancel(t.Context()))
 	case "expired":
 		busy := apitest.Enqueue(t, s, work, "busy")
 		f = apitest.Enqueue(t, s, work, "", scheduler.ExpireAfter(time.Minute))
 		time.Sleep(2 * time.Minute)
-		if err := busy.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, busy.Cancel(t.Context()))
 	}
 	synctest.Wait()
 	want := state
@@ -114,9 +110,7 @@ func TestCancel_FreesTheSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, f := runInState(t, "running")
 		next := apitest.Enqueue(t, s, scheduler.NewTask[string, string]("work"), "")
-		if err := f.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, f.Cancel(t.Context()))
 		if got, err := next.Wait(t.Context()); got != "ok" || err != nil {
 			t.Errorf("next run: got %q, %v; want ok", got, err)
 		}
@@ -135,9 +129,7 @@ func TestCancel_IgnoredByHandler(t *testing.T) {
 		}))
 		long := apitest.Enqueue(t, s, apitest.Echo, "long")
 		time.Sleep(time.Second)
-		if err := long.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, long.Cancel(t.Context()))
 		next := apitest.Enqueue(t, s, apitest.Echo, "next")
 		time.Sleep(time.Minute)
 		if r := apitest.Get(t, s, next.ID()); r.State != scheduler.Ready || r.Fence > 2 { // one lease may precede the pool's report
@@ -216,9 +208,7 @@ func TestRetryNow_FromTheHistory(t *testing.T) {
 		s = apitest.Start(t, opts...)
 		apitest.WantState(t, s, f.ID(), scheduler.Failed)
 		ok = true
-		if err := s.RetryNow(t.Context(), f.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.RetryNow(t.Context(), f.ID()))
 		if got, err := apitest.Echo.Future(s, f.ID()).Wait(t.Context()); got != "x" || err != nil {
 			t.Errorf("Wait: got %q, %v; want x", got, err)
 		}
@@ -237,21 +227,15 @@ func TestRetryNow_UniqueKeyConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		first := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Unique("k"))
-		if err := first.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, first.Cancel(t.Context()))
 		second := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.Unique("k"))
 		var ue *scheduler.UniqueError
 		if err := s.RetryNow(t.Context(), first.ID()); !errors.As(err, &ue) || ue.Holder != second.ID() {
 			t.Errorf("RetryNow = %v, want a UniqueError that names the second run", err)
 		}
 		apitest.WantState(t, s, first.ID(), scheduler.Canceled)
-		if err := second.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.RetryNow(t.Context(), first.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, second.Cancel(t.Context()))
+		apitest.NoError(t, s.RetryNow(t.Context(), first.ID()))
 		_, err := apitest.Echo.Enqueue(t.Context(), s, "", scheduler.Unique("k"))
 		apitest.WantErr(t, "unique key reacquired by the retry", err, scheduler.ErrConflict)
 	})
@@ -265,12 +249,8 @@ func TestRetryNow_WhileTheCanceledHandlerStillRuns(t *testing.T) {
 		}))
 		f := apitest.Enqueue(t, s, apitest.Echo, "")
 		synctest.Wait()
-		if err := f.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.RetryNow(t.Context(), f.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, f.Cancel(t.Context()))
+		apitest.NoError(t, s.RetryNow(t.Context(), f.ID()))
 		synctest.Wait()
 		release <- "from the canceled attempt" // receivers are served in order
 		synctest.Wait()
@@ -296,9 +276,7 @@ func TestSchedule_OverlapCountsRetriedRun(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(90 * time.Second)
 		runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))
-		if err := s.RetryNow(t.Context(), runs[0].ID); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.RetryNow(t.Context(), runs[0].ID))
 		time.Sleep(60 * time.Second)
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran", "2m0s skipped: an earlier run has not ended")
 	})

@@ -78,9 +78,7 @@ func TestWithCodec_StoresNoPlaintext(t *testing.T) {
 			t.Errorf("owner = %q, want outer/acme/buyer", owner)
 		}
 		time.Sleep(time.Minute)
-		if err := answer.Send(t.Context(), s, f.ID(), secret{"plugh"}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, answer.Send(t.Context(), s, f.ID(), secret{"plugh"}))
 		if out, err := f.Wait(t.Context()); out.Word != word+" plugh" || err != nil {
 			t.Errorf("got %q, %v; want %q", out.Word, err, word+" plugh")
 		}
@@ -165,9 +163,7 @@ func TestWithCodec_MissingCodecLeavesRunPending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		withCodec := apitest.NewScheduler(t, scheduler.WithDataDir(dir), scheduler.WithCodec(reverseCodec{}), scheduler.WithTasks("echo"))
-		if err := withCodec.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, withCodec.Start(t.Context()))
 		f := apitest.Enqueue(t, withCodec, apitest.Echo, "hello")
 		apitest.Shutdown(t, withCodec)
 

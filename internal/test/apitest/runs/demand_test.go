@@ -26,9 +26,7 @@ func TestDemand(t *testing.T) {
 			}))
 		apitest.Enqueue(t, s, minute, 0) // seed the duration estimate
 		time.Sleep(time.Minute)
-		if err := s.PauseQueue(t.Context(), "paused"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseQueue(t.Context(), "paused"))
 		for queue, n := range map[string]int{"narrow": 10, "paused": 4} {
 			if _, err := minute.EnqueueMany(t.Context(), s, make([]int, n), scheduler.InQueue(queue)); err != nil {
 				t.Fatal(err)

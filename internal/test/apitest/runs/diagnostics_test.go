@@ -27,9 +27,7 @@ func TestSignal_ExplainReportsMisspelledName(t *testing.T) {
 
 		// A later step may consume the signal, so it is accepted but reported.
 		operator := scheduler.Approval{Approved: true, By: "operator"}
-		if err := aprove.Send(t.Context(), s, run.ID(), operator); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, aprove.Send(t.Context(), s, run.ID(), operator))
 		const unconsumed = `; signal "aprove" was received, but no step is waiting for it`
 		wantExplanation(t, s, run.ID(), unconsumed)
 		wantExplanation(t, s, step, `waiting for signal "approve"`+unconsumed)
@@ -41,9 +39,7 @@ func TestSignal_ExplainReportsMisspelledName(t *testing.T) {
 		if !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), `is waiting for signal "approve"`) {
 			t.Errorf("sent to the step: got %v, want ErrInvalid and the right name", err)
 		}
-		if err := approve.Send(t.Context(), s, step, operator); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, approve.Send(t.Context(), s, step, operator))
 		if got, err := run.Wait(t.Context()); got != "operator" || err != nil {
 			t.Errorf("got %q, %v; want operator", got, err)
 		}
@@ -153,18 +149,14 @@ func TestExplain_IdentifiesSignalStep(t *testing.T) {
 		}
 
 		first := signalStep()
-		if err := approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}))
 		second := signalStep()
 		apitest.WantErr(t, "duplicate approval", approve.Send(t.Context(), s, first, scheduler.Approval{By: "operator"}), scheduler.ErrConflict)
 		if again := signalStep(); again != second || second == first {
 			t.Errorf("second Question = %v, then %v; want one stable ID other than %v", second, again, first)
 		}
 
-		if err := approve.Send(t.Context(), s, second, scheduler.Approval{By: "reviewer"}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, approve.Send(t.Context(), s, second, scheduler.Approval{By: "reviewer"}))
 		if got, err := run.Wait(t.Context()); got != "operator and reviewer" || err != nil {
 			t.Errorf("got %q, %v; want %q", got, err, "operator and reviewer")
 		}
@@ -298,9 +290,7 @@ func TestWithOnRecovered(t *testing.T) {
 		apitest.WantLines(t, "alerts", received.Take(), "sync has failed 1 times", "sync has failed 30 times", "sync is succeeded after 59 failures")
 
 		// Editing the schedule triggers no new alert.
-		if err := s.DefineSchedule(t.Context(), "sync", 0, []byte(`{"cron": "*/5 * * * *"}`)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DefineSchedule(t.Context(), "sync", 0, []byte(`{"cron": "*/5 * * * *"}`)))
 		time.Sleep(time.Hour)
 		apitest.WantLines(t, "alerts", received.Take())
 	})

@@ -46,9 +46,7 @@ func TestNew_DefaultLoggerReportsFailures(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		f := apitest.Enqueue(t, s, charge, "the secret input")
 		_, err = f.Wait(t.Context())
 		if err == nil {
@@ -233,9 +231,7 @@ func TestShutdown_WaitsForOnFailedUntilDeadline(t *testing.T) {
 						}
 						_, call = s.Get(context.WithoutCancel(ctx), r.ID)
 					}))
-				if err := s.Start(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Start(t.Context()))
 				_, _ = apitest.Enqueue(t, s, charge, "").Wait(t.Context())
 
 				began := time.Now()

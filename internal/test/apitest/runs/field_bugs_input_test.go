@@ -22,9 +22,7 @@ func setUnknownZone(t *testing.T, s *scheduler.Scheduler, id string) {
 	put := new(store.PutSchedule)
 	apitest.Root.Node(s).Replica.View(func(st *store.State) { put.Schedule = *st.Schedule(id) })
 	put.Schedule.Trigger.Zone, put.Next = "Mars/Olympus_Mons", put.Schedule.Next
-	if err := apitest.Root.Node(s).Replica.Call(t.Context(), store.Command{Kind: store.KindPutSchedule, Schedule: put}); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, apitest.Root.Node(s).Replica.Call(t.Context(), store.Command{Kind: store.KindPutSchedule, Schedule: put}))
 }
 
 // Time zones are embedded. A stored schedule with an unknown zone stalls and is

@@ -42,9 +42,7 @@ func TestFieldBug13_CancelOverridesHandlerResult(t *testing.T) {
 				}))
 				f := apitest.Enqueue(t, s, apitest.Echo, "x", apitest.ExactBackoff(time.Second, 5))
 				synctest.Wait()
-				if err := f.Cancel(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, f.Cancel(t.Context()))
 				time.Sleep(time.Hour)
 				synctest.Wait()
 				r := apitest.Get(t, s, f.ID())
@@ -89,9 +87,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 				if strings.HasPrefix(name, "canceled") {
 					_, err := work.Enqueue(t.Context(), s, "too early")
 					apitest.WantErr(t, "key held by the first run", err, scheduler.ErrConflict)
-					if err := first.Cancel(t.Context()); err != nil {
-						t.Fatal(err)
-					}
+					apitest.NoError(t, first.Cancel(t.Context()))
 				}
 				if name == "expired" {
 					time.Sleep(2 * time.Minute)
@@ -104,9 +100,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 				s = apitest.Start(t, opts...)
 				_, err := work.Enqueue(t.Context(), s, "third")
 				apitest.WantErr(t, "key held by the second run after a restart", err, scheduler.ErrConflict)
-				if err := s.Cancel(t.Context(), second.ID()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Cancel(t.Context(), second.ID()))
 				apitest.Shutdown(t, s)
 				s = apitest.Start(t, opts...)
 				apitest.Enqueue(t, s, work, "fourth")
@@ -139,9 +133,7 @@ func TestFieldBug14_UniqueKeyWithoutHolder(t *testing.T) {
 			s = apitest.Start(t, scheduler.WithDataDir(crashedDir), scheduler.WithTasks("work"))
 			_, err := work.Enqueue(t.Context(), s, "")
 			apitest.WantErr(t, "after the kill", err, scheduler.ErrConflict)
-			if err := s.Cancel(t.Context(), f.ID()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Cancel(t.Context(), f.ID()))
 			crashedDir = apitest.CrashCopy(t, crashedDir)
 			s = apitest.Start(t, scheduler.WithDataDir(crashedDir), scheduler.WithTasks("work"))
 			apitest.Enqueue(t, s, work, "")
@@ -192,9 +184,7 @@ func TestFieldBug15_BackoffThatOverflows(t *testing.T) {
 				if r.State != scheduler.Scheduled || r.Failures != i+1 || r.Due.Before(time.Now().Add(time.Second)) {
 					t.Fatalf("after %d failures: %v, due %v; want scheduled at least 1s ahead", r.Failures, r.State, r.Due)
 				}
-				if err := s.RetryNow(t.Context(), f.ID()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.RetryNow(t.Context(), f.ID()))
 			}
 		})
 	})
@@ -298,9 +288,7 @@ func TestFieldBug18_PanicUnderOverlapGuard(t *testing.T) {
 						return "", nil
 					}))
 				call := apitest.Echo.With("", apitest.ExactBackoff(time.Second, 1), scheduler.InQueue("q"))
-				if err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * * *"), call); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("* * * * * *"), call))
 				time.Sleep(5 * time.Second)
 				synctest.Wait()
 				if runs != 5 {

@@ -26,9 +26,7 @@ func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		later := scheduler.NewTask[int, int]("later")
 
 		disk.Hang(true)

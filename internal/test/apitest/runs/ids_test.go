@@ -173,9 +173,7 @@ func TestEnqueue_RetriesStaleRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		late.AsOf = 1
-		if err := internals.Runs.Enqueue(t.Context(), "echo", late); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, internals.Runs.Enqueue(t.Context(), "echo", late))
 		if got := apitest.Live(t, s); got != runs+1 {
 			t.Errorf("runs: got %d, want %d", got, runs+1)
 		}

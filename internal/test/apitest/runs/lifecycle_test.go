@@ -201,9 +201,7 @@ func TestScheduler_Closed(t *testing.T) {
 		for name, call := range everyCall(t.Context(), s) {
 			apitest.WantErr(t, name+" before Start", call(), scheduler.ErrClosed)
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		apitest.Shutdown(t, s)
 		apitest.Shutdown(t, s) // idempotent
 		for name, call := range everyCall(t.Context(), s) {
@@ -239,9 +237,7 @@ func TestStart_Ready(t *testing.T) {
 			t.Error("ready before Start")
 		default:
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		<-s.Ready()
 		apitest.Shutdown(t, s)
 	})
@@ -285,9 +281,7 @@ func TestStart_DataDir(t *testing.T) {
 	t.Run("is a file", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "file")
-			if err := os.WriteFile(path, nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.WriteFile(path, nil, 0o600))
 			s := apitest.NewScheduler(t, scheduler.WithDataDir(path))
 			var pathErr *os.PathError
 			if err := s.Start(t.Context()); !errors.As(err, &pathErr) {
@@ -301,9 +295,7 @@ func TestStart_DataDir(t *testing.T) {
 		}
 		synctest.Test(t, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.Chmod(dir, 0o500); err != nil { //nolint:gosec // intentionally read-only
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.Chmod(dir, 0o500)) //nolint:gosec // intentionally read-only
 			s := apitest.NewScheduler(t, scheduler.WithDataDir(filepath.Join(dir, "data")))
 			apitest.WantErr(t, "Start", s.Start(t.Context()), os.ErrPermission)
 		})
@@ -319,9 +311,7 @@ func TestStart_DataDir(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if err := os.WriteFile(path, data[:len(data)/2], 0o600); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.WriteFile(path, data[:len(data)/2], 0o600))
 			s = apitest.NewScheduler(t, scheduler.WithDataDir(dir))
 			apitest.WantErr(t, "Start", s.Start(t.Context()), scheduler.ErrCorrupt)
 		})

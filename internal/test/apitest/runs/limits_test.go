@@ -37,9 +37,7 @@ func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 			t.Errorf("gate has %d of %d permits held by %v, want 1 of 1 held by %v", g.Have, g.Most, g.By, first)
 		}
 
-		if err := s.Cancel(t.Context(), first); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Cancel(t.Context(), first))
 		synctest.Wait()
 		apitest.WantState(t, s, second, scheduler.Running)
 		close(release)
@@ -61,9 +59,7 @@ func TestKeyLimit_AppliesToExistingRuns(t *testing.T) {
 			{scheduler.Queue{KeyLimit: 1}, []scheduler.RunState{scheduler.Running, scheduler.Ready, scheduler.Running, scheduler.Ready}},
 			{scheduler.Queue{}, []scheduler.RunState{scheduler.Running, scheduler.Running, scheduler.Running, scheduler.Running}},
 		} {
-			if err := s.SetQueue(t.Context(), "sync", c.queue); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.SetQueue(t.Context(), "sync", c.queue))
 			synctest.Wait()
 			for i, want := range c.at {
 				apitest.WantState(t, s, runs[i], want)

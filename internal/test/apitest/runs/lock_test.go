@@ -140,15 +140,11 @@ func TestLock_IsARun(t *testing.T) {
 		if want := `lock "reindex" is held by run ` + all[1].ID.String(); err != nil || explanation.Reason != want {
 			t.Errorf("Explain = %q, %v; want %q", explanation.Reason, err, want)
 		}
-		if err := s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetQueue(t.Context(), all[0].Queue, scheduler.Queue{KeyLimit: 5}))
 		synctest.Wait()
 		apitest.WantState(t, s, all[0].ID, scheduler.Ready) // KeyLimit cannot admit a second holder
 
-		if err := s.Cancel(t.Context(), all[0].ID); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Cancel(t.Context(), all[0].ID))
 		apitest.WantErr(t, "waiter", <-rejected, scheduler.ErrCanceled)
 		lock.Unlock()
 	})
@@ -173,9 +169,7 @@ func TestLock_HeldUntilUnlockAfterCancel(t *testing.T) {
 		}()
 		synctest.Wait()
 
-		if err := s.Cancel(t.Context(), held); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Cancel(t.Context(), held))
 		<-lock.Context().Done()
 		apitest.WantErr(t, "holder", context.Cause(lock.Context()), scheduler.ErrCanceled)
 		time.Sleep(time.Minute)

@@ -117,9 +117,7 @@ func TestScheduler_ToleratesBlockedTelemetry(t *testing.T) {
 			blocker.lock()
 			release := sync.OnceFunc(blocker.unlock)
 			defer release()
-			if err := s.Start(apitest.Context(t)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Start(apitest.Context(t)))
 			mustFail(t, s)
 			release() // else Shutdown waits a second
 			apitest.Shutdown(t, s)
@@ -173,9 +171,7 @@ func TestWithLogger_MayCallTheScheduler(t *testing.T) {
 				}
 			}))),
 		)
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		apitest.Enqueue(t, s, failingTask, "")
 		time.Sleep(time.Minute)
 		synctest.Wait()

@@ -109,9 +109,7 @@ func TestLogs_SurviveRestartAndCrash(t *testing.T) {
 			return in, err
 		})}
 		s := apitest.NewScheduler(t, opts...)
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		long := apitest.Enqueue(t, s, apitest.Echo, "long")
 		time.Sleep(time.Second)
 		killed := apitest.CrashCopy(t, dir)
@@ -147,9 +145,7 @@ func testLogsExpire(t *testing.T, others scheduler.Option) {
 	dir := t.TempDir()
 	s := apitest.NewScheduler(t, scheduler.WithRetention(scheduler.Retention{MaxAge: 24 * time.Hour}), scheduler.WithDataDir(dir),
 		scheduler.WithHandler(apitest.Echo, loggingHandler), others)
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, s.Start(t.Context()))
 	f := apitest.Enqueue(t, s, apitest.Echo, "")
 	time.Sleep(20 * time.Hour)
 	if lines := runLogs(t, s, f.ID(), scheduler.LogFilter{}); len(lines) != 10 {

@@ -200,9 +200,7 @@ func TestMisuse(t *testing.T) {
 			scheduler.WithQueue("mail", scheduler.Queue{}))
 		call := func() error { _, err := apitest.Echo.Enqueue(t.Context(), s, ""); return err }
 		check(misuse{"a call before Start", call, scheduler.ErrClosed})
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		for _, m := range misuses(t, s) {
 			check(m)
 		}

@@ -44,9 +44,7 @@ func TestFieldBug12_PermitsReleasedOnEveryOutcome(t *testing.T) {
 			}
 			synctest.Wait()
 			if outcome == "cancel" {
-				if err := first.Cancel(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, first.Cancel(t.Context()))
 			}
 
 			waitCtx, cancel := context.WithTimeout(t.Context(), 30*time.Second)

@@ -79,9 +79,7 @@ func TestUses_HeldUntilCanceledHandlerReturns(t *testing.T) {
 		}))
 		first := apitest.Enqueue(t, s, page, 10*time.Second)
 		synctest.Wait()
-		if err := first.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, first.Cancel(t.Context()))
 		if _, err := apitest.Enqueue(t, s, page, time.Second).Wait(t.Context()); err != nil {
 			t.Error(err)
 		}

@@ -32,9 +32,7 @@ func TestRuns(t *testing.T) {
 		time.Sleep(time.Hour) // flush to disk
 		note("failed", apitest.Enqueue(t, s, fails, "").ID())
 		time.Sleep(time.Minute)
-		if err := s.Schedule(t.Context(), "sched", scheduler.Times(time.Now().Add(time.Second)), apitest.Echo.With("")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "sched", scheduler.Times(time.Now().Add(time.Second)), apitest.Echo.With("")))
 		time.Sleep(time.Second + time.Millisecond) // the scheduled run has an ID of its nominal time
 		note("recent", apitest.Enqueue(t, s, apitest.Echo, "").ID())
 		synctest.Wait() // finished but not yet flushed
@@ -233,9 +231,7 @@ func TestStats(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithDataDir(t.TempDir()), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.Enqueue(t, s, apitest.Echo, "")
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.In(time.Hour), scheduler.InQueue("q"))
-		if err := s.Schedule(t.Context(), "s", scheduler.Every(24*time.Hour), apitest.Echo.With("")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Every(24*time.Hour), apitest.Echo.With("")))
 		time.Sleep(time.Minute)
 		got, err := s.Stats(t.Context())
 		want := scheduler.Stats{
@@ -262,13 +258,9 @@ func TestStats_RetriedRunLeavesHistory(t *testing.T) {
 		}
 		for range 3 {
 			want(1, 0)
-			if err := f.Cancel(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, f.Cancel(t.Context()))
 			want(0, 1)
-			if err := s.RetryNow(t.Context(), f.ID()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.RetryNow(t.Context(), f.ID()))
 		}
 		want(1, 0)
 		apitest.Shutdown(t, s)
@@ -313,9 +305,7 @@ func TestHealth(t *testing.T) {
 		if h := s.Health(t.Context()); h.OK || h.Role != "stopped" || h.Node != "one" || len(h.Reasons) != 1 {
 			t.Errorf("Health before Start = %+v, want stopped with one reason", h)
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		h := s.Health(t.Context())
 		if !h.OK || h.Role != "leader" || h.Leader != "one" || !h.Volatile || h.Applied == 0 || len(h.Reasons) != 0 {
 			t.Errorf("Health while running = %+v, want a healthy in-memory leader", h)
@@ -343,9 +333,7 @@ func TestRuns_RetriedRunShadowsHistoryRow(t *testing.T) {
 			t.Fatalf("failed runs: got %d, want 1", len(got))
 		}
 		broken = false
-		if err := s.RetryNow(t.Context(), f.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.RetryNow(t.Context(), f.ID()))
 		synctest.Wait()
 		if got := apitest.Collect(t, s.Runs(t.Context(), failed)); len(got) != 0 {
 			t.Errorf("failed runs after a successful retry = %+v, want none", got)

@@ -81,9 +81,7 @@ func TestPauseQueue(t *testing.T) {
 		delayed := apitest.Enqueue(t, s, apitest.Block, 2, scheduler.InQueue("q"), scheduler.In(time.Minute))
 		synctest.Wait()
 		for range 2 { // idempotent
-			if err := s.PauseQueue(t.Context(), "q"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseQueue(t.Context(), "q"))
 		}
 		second := apitest.Enqueue(t, s, apitest.Block, 3, scheduler.InQueue("q"))
 		time.Sleep(time.Hour)
@@ -93,9 +91,7 @@ func TestPauseQueue(t *testing.T) {
 		if e, err := s.Explain(t.Context(), second.ID()); err != nil || apitest.ClosedGate(e).Name != "paused" || e.Reason != `queue "q" is paused` {
 			t.Errorf("Explain: got %+v, %v; want the paused gate", e, err)
 		}
-		if err := s.ResumeQueue(t.Context(), "q"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeQueue(t.Context(), "q"))
 		synctest.Wait()
 		for _, f := range []scheduler.Future[int]{second, delayed} {
 			apitest.WantState(t, s, f.ID(), scheduler.Running)
@@ -127,9 +123,7 @@ func TestPriority(t *testing.T) {
 				recorded.Add("%s", in)
 				return "", nil
 			}))
-			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseQueue(t.Context(), scheduler.DefaultQueue))
 			classes := []scheduler.PriorityClass{scheduler.Normal, scheduler.Low, scheduler.Critical, scheduler.High}
 			for round := range 2 {
 				for _, class := range classes {
@@ -137,9 +131,7 @@ func TestPriority(t *testing.T) {
 				}
 				time.Sleep(time.Second)
 			}
-			if err := s.ResumeQueue(t.Context(), scheduler.DefaultQueue); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.ResumeQueue(t.Context(), scheduler.DefaultQueue))
 			time.Sleep(time.Second)
 			apitest.WantLines(t, "order", recorded.Take(), "3.0", "3.1", "2.0", "2.1", "1.0", "1.1", "0.0", "0.1")
 		})
@@ -180,17 +172,13 @@ func TestWithQueue_AfterRestart(t *testing.T) {
 			}
 		}
 		s := apitest.Start(t, opts(3)...)
-		if err := s.PauseQueue(t.Context(), "q"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseQueue(t.Context(), "q"))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts(4)...)
 		want := scheduler.QueueStats{Name: "q", Limit: 4, Paused: true}
 		apitest.WantEqual(t, "queue after a restart with a new limit", queueStats(t, s, "q"), want)
 
-		if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: 9}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: 9}))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts(4)...)
 		if got := queueStats(t, s, "q"); got.Limit != 9 {
@@ -209,9 +197,7 @@ func TestSetQueue(t *testing.T) {
 
 		// Changes apply immediately, but a lower limit does not interrupt runs.
 		for _, c := range []struct{ limit, running int }{{1, 1}, {3, 3}, {2, 3}, {0, 5}} {
-			if err := s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: c.limit}); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.SetQueue(t.Context(), "q", scheduler.Queue{Limit: c.limit}))
 			synctest.Wait()
 			if got := queueStats(t, s, "q"); got.Limit != c.limit || got.Leased != c.running {
 				t.Errorf("limit %d: got %+v, want %d leased", c.limit, got, c.running)

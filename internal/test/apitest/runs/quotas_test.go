@@ -34,9 +34,7 @@ func TestMaxWaiting_RejectsExcessRuns(t *testing.T) {
 		}
 		acme, small := scheduler.ForTenant("acme"), scheduler.InQueue("small")
 		for _, n := range []int{1, 2, 1} { // the first one runs
-			if err := enqueue(n, acme); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, enqueue(n, acme))
 		}
 		overloaded := wantOverloaded(t, "over the tenant quota", enqueue(1, acme))
 		if overloaded.Tenant != "acme" || overloaded.What != `tenant "acme" has 3 pending runs, the limit is 3` || overloaded.RetryAfter < 800*time.Millisecond || overloaded.RetryAfter > 1200*time.Millisecond {
@@ -67,14 +65,10 @@ func TestMaxWaiting_BlocksTicks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
 			scheduler.WithSchedule("hourly", scheduler.Every(time.Hour), apitest.Echo.With("", scheduler.ForTenant("acme"))))
-		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseTenant(t.Context(), "acme"))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
 		time.Sleep(90 * time.Minute)
-		if err := s.ResumeTenant(t.Context(), "acme"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeTenant(t.Context(), "acme"))
 		time.Sleep(time.Hour)
 		var got []string
 		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "hourly", apitest.Epoch, time.Now())) {
@@ -92,9 +86,7 @@ func TestMaxWaiting_QueuesCatchUpTick(t *testing.T) {
 			scheduler.WithSchedule("payroll", scheduler.Cron("0 2 * * *"), apitest.Echo.With("", scheduler.InQueue("bank"))),
 		}
 		s := apitest.Start(t, opts...)
-		if err := s.PauseQueue(t.Context(), "bank"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseQueue(t.Context(), "bank"))
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("bank"))
 		apitest.Shutdown(t, s)
 		time.Sleep(3 * time.Hour)
@@ -106,9 +98,7 @@ func TestMaxWaiting_QueuesCatchUpTick(t *testing.T) {
 		if want := "tick is queued: the queue or tenant is at its MaxWaiting limit"; err != nil || !strings.HasPrefix(tick.Reason, want) {
 			t.Errorf("got %q, %v, want %q", tick.Reason, err, want)
 		}
-		if err := s.ResumeQueue(t.Context(), "bank"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeQueue(t.Context(), "bank"))
 		time.Sleep(time.Minute)
 		if tick, err = s.ExplainTick(t.Context(), "payroll", two); err != nil || tick.Outcome != scheduler.TickRan {
 			t.Errorf("with free capacity: %+v, %v; want TickRan", tick, err)
@@ -120,9 +110,7 @@ func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 1}),
 			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme"))))
-		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseTenant(t.Context(), "acme"))
 		from := time.Now().Add(time.Second)
 		apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme"))
 		time.Sleep(3*time.Hour + time.Minute)
@@ -139,9 +127,7 @@ func TestMaxWaiting_RejectsRunNowAndQueuesBackfill(t *testing.T) {
 			t.Errorf("live runs at the quota = %d, %v; want 1", stats.Live, err)
 		}
 
-		if err := s.ResumeTenant(t.Context(), "acme"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeTenant(t.Context(), "acme"))
 		time.Sleep(time.Minute)
 		var ran int
 		for _, tick := range apitest.Collect(t, s.Ticks(t.Context(), "hourly", from, time.Now())) {
@@ -160,18 +146,14 @@ func TestMaxWaiting_LimitsOverlappingBackfill(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithTenant("acme", scheduler.Tenant{MaxWaiting: 2}),
 			scheduler.WithSchedule("hourly", scheduler.Cron("0 * * * *"), apitest.Echo.With("", scheduler.ForTenant("acme")),
 				scheduler.Overlap(scheduler.OverlapAllow)))
-		if err := s.PauseTenant(t.Context(), "acme"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseTenant(t.Context(), "acme"))
 		from := time.Now().Add(time.Second)
 		early := []scheduler.Future[string]{
 			apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")), apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ForTenant("acme")),
 		}
 		time.Sleep(5*time.Hour + time.Minute)
 		for _, run := range early {
-			if err := run.Cancel(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, run.Cancel(t.Context()))
 		}
 
 		if n, err := s.Backfill(t.Context(), "hourly", from, time.Now(), 0); n != 5 || err != nil {
@@ -187,16 +169,12 @@ func TestMaxWaiting_LimitsOverlappingBackfill(t *testing.T) {
 func TestMaxWaiting_ReservesCapacityForHigherPriorities(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithQueue("small", scheduler.Queue{MaxWaiting: 10}))
-		if err := s.PauseQueue(t.Context(), "small"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseQueue(t.Context(), "small"))
 		enqueue := func(n int, class scheduler.PriorityClass) error {
 			_, err := apitest.Echo.EnqueueMany(t.Context(), s, make([]string, n), scheduler.InQueue("small"), scheduler.Priority(class))
 			return err
 		}
-		if err := enqueue(7, scheduler.Low); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, enqueue(7, scheduler.Low))
 		wantOverloaded(t, "eighth Low run", enqueue(1, scheduler.Low))
 		apitest.WantErr(t, "batch larger than the Low capacity", enqueue(8, scheduler.Low), scheduler.ErrInvalid)
 		if err := enqueue(3, scheduler.Normal); err != nil {
@@ -222,15 +200,11 @@ func TestTenant_CallsAndMaxSchedules(t *testing.T) {
 		hourly := func(id string) error {
 			return s.Schedule(t.Context(), id, scheduler.Every(time.Hour), apitest.Echo.With("", acme))
 		}
-		if err := hourly("first"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, hourly("first"))
 		if overloaded := wantOverloaded(t, "over the schedule quota", hourly("second")); overloaded.RetryAfter != 0 {
 			t.Errorf("got %+v, want zero RetryAfter", overloaded)
 		}
-		if err := s.DeleteSchedule(t.Context(), "first"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "first"))
 		time.Sleep(time.Second)
 		if err := hourly("second"); err != nil {
 			t.Errorf("Schedule after delete: %v", err)
@@ -279,9 +253,7 @@ func TestCalls_CountsScheduleOperations(t *testing.T) {
 		set := func(input string) error {
 			return s.Schedule(t.Context(), "a", scheduler.Every(time.Hour), apitest.Echo.With(input))
 		}
-		if err := set("one"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, set("one"))
 		if overloaded := wantOverloaded(t, "second change", set("two")); overloaded.RetryAfter != time.Hour {
 			t.Errorf("got %+v, want RetryAfter 1h", overloaded)
 		}
@@ -310,9 +282,7 @@ func TestMaxSchedules_DoesNotFailStart(t *testing.T) {
 		if h := s.Health(t.Context()); !h.OK || len(h.Reasons) != 1 || !strings.Contains(h.Reasons[0], `"second"`) {
 			t.Errorf("Health = %+v, want the inactive schedule reported", h)
 		}
-		if err := s.SetTenant(t.Context(), "", scheduler.Tenant{MaxSchedules: scheduler.Unlimited}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetTenant(t.Context(), "", scheduler.Tenant{MaxSchedules: scheduler.Unlimited}))
 		time.Sleep(time.Minute)
 		if h := s.Health(t.Context()); len(h.Reasons) > 0 {
 			t.Errorf("reasons after raising the quota = %q", h.Reasons)

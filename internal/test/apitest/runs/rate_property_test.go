@@ -60,9 +60,7 @@ func (f *rateFixture) interrupt() {
 }
 
 func (f *rateFixture) setRate(perMinute, burst int) {
-	if err := f.setter(f.t.Context(), f.s, scheduler.Rate{N: perMinute, Per: time.Minute, Burst: burst}); err != nil {
-		f.t.Fatal(err)
-	}
+	apitest.NoError(f.t, f.setter(f.t.Context(), f.s, scheduler.Rate{N: perMinute, Per: time.Minute, Burst: burst}))
 }
 
 func (f *rateFixture) enqueue(n int) {

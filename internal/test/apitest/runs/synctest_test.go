@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // Applications can test in virtual time without any fixture.
@@ -24,9 +25,7 @@ func TestScheduler_WorksWithSynctest(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		time.Sleep(9*time.Hour - time.Minute) // a bubble begins on a Saturday, 2000-01-01
 		synctest.Wait()
 		if len(paid) != 0 {

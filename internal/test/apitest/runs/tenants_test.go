@@ -32,12 +32,8 @@ func TestTenants_InheritSettings(t *testing.T) {
 		}
 		apitest.WantEqual(t, "tenants", apitest.Stats(t, s).Tenants, want)
 
-		if err := s.SetTenant(t.Context(), "pro", scheduler.Tenant{Limit: 4}); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.SetTenant(t.Context(), "other", scheduler.Tenant{Limit: scheduler.Unlimited}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetTenant(t.Context(), "pro", scheduler.Tenant{Limit: 4}))
+		apitest.NoError(t, s.SetTenant(t.Context(), "other", scheduler.Tenant{Limit: scheduler.Unlimited}))
 		synctest.Wait()
 		for _, got := range apitest.Stats(t, s).Tenants {
 			if want := map[string]int{"acme": 4, "other": 5}[got.Name]; got.Leased != want {
@@ -59,9 +55,7 @@ func TestTenants_InheritThroughChangedTier(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle), scheduler.WithTenant("large", scheduler.Tenant{Limit: 2}),
 			scheduler.WithTenant("pro", scheduler.Tenant{Limit: 1}), scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"}))
-		if err := s.SetTenant(t.Context(), "pro", scheduler.Tenant{Like: "large"}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetTenant(t.Context(), "pro", scheduler.Tenant{Like: "large"}))
 		for range 5 {
 			apitest.Enqueue(t, s, apitest.Block, 0, scheduler.ForTenant("acme"))
 		}

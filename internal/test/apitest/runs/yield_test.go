@@ -169,9 +169,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s, parent := start(t, scheduler.WithConcurrency(2))
 			time.Sleep(10 * time.Second)
-			if err := s.SetQueue(t.Context(), "narrow", scheduler.Queue{Limit: 1}); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.SetQueue(t.Context(), "narrow", scheduler.Queue{Limit: 1}))
 			time.Sleep(time.Hour)
 			apitest.WantState(t, s, parent.ID(), scheduler.Succeeded)
 			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
@@ -193,9 +191,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 			explain(parent.ID(), "", `; handler is waiting and has released its concurrency permit in queue "narrow"`)
 			slow := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
 			next := apitest.Enqueue(t, s, slow, "")
-			if err := s.PauseQueue(t.Context(), "narrow"); err != nil { // does not block resuming
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseQueue(t.Context(), "narrow")) // does not block resuming
 			time.Sleep(time.Minute)
 			apitest.WantState(t, s, next.ID(), scheduler.Ready)
 			if n := eventCounts(t, s, parent.ID()); n["yielded"] != 1 || n["resumed"] != 1 {
@@ -237,9 +233,7 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 			!strings.HasSuffix(e.Reason, "(1 running); runs waiting to resume (1) take priority over new runs") {
 			t.Errorf("Explain: got %+v, %v; want resuming runs to take priority", e, err)
 		}
-		if err := s.Cancel(t.Context(), next.ID()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Cancel(t.Context(), next.ID()))
 		apitest.WantErr(t, "Wait", <-errs, context.DeadlineExceeded)
 		synctest.Wait()
 		apitest.WantState(t, s, parent.ID(), scheduler.Failed)

@@ -66,9 +66,7 @@ func TestLint_ReportsMissingAfterAllDependency(t *testing.T) {
 		apitest.WantLines(t, "both dependencies exist", findings(t, s, ""))
 		apitest.WantLines(t, "Health with both dependencies", s.Health(t.Context()).Reasons)
 
-		if err := s.DeleteSchedule(t.Context(), "rates"); err != nil { // as a rename would
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "rates")) // as a rename would
 		apitest.WantLines(t, "Health with a missing dependency", s.Health(t.Context()).Reasons, `schedule "report" cannot fire: it depends on schedule "rates", which does not exist`)
 	})
 }

@@ -28,9 +28,7 @@ func TestBlockedTick_ShowsInHealthAndWritesNothing(t *testing.T) {
 				}
 				apitest.WantLines(t, "Health", h.Reasons, `schedule "daily" cannot start an overdue tick: `+full+" has reached MaxWaiting (1)")
 
-				if err := s.Cancel(t.Context(), filler.ID()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Cancel(t.Context(), filler.ID()))
 				s.Advance(11 * time.Second)
 				apitest.WantLines(t, "Health", s.Health(t.Context()).Reasons)
 				if runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Succeeded}})); len(runs) != 1 {

@@ -15,9 +15,7 @@ func TestCalendar_ReturnsOriginalICSFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := scheduler.Calendars(scheduler.Days("2031-01-01"), scheduler.ICS([]byte(file)))
 		s := apitest.Start(t, apitest.WithMaxLevel(1), scheduler.WithCalendar("declared", c))
-		if err := s.SetCalendar(t.Context(), "set", c); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetCalendar(t.Context(), "set", c))
 		for _, name := range []string{"declared", "set"} {
 			stored, err := s.Calendar(t.Context(), name)
 			if err != nil {
@@ -41,9 +39,7 @@ func TestDefineSchedule_ReturnsOriginalICSFile(t *testing.T) {
 		s := apitest.Start(t, apitest.WithMaxLevel(1), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		definition := []byte(fields)
 		for range 2 { // the second pass sends back what the first one read
-			if err := s.DefineSchedule(t.Context(), "count", 0, definition); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DefineSchedule(t.Context(), "count", 0, definition))
 			for sc, err := range s.Schedules(t.Context(), "count") {
 				if definition = sc.Definition(); err != nil || sc.Version != 1 || !bytes.Contains(definition, []byte(file)) {
 					t.Errorf("got version %d, %s, %v; want version 1 with the original file", sc.Version, definition, err)

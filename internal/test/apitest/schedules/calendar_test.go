@@ -40,9 +40,7 @@ func TestWithCalendar(t *testing.T) {
 		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-01 09:00:00" {
 			t.Errorf("Next = %s, want 2000-01-01 09:00:00", got)
 		}
-		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-01")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-01")))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)
 		if got := getSchedule(t, s, "s").Next.Format(time.DateTime); got != "2000-01-02 09:00:00" {
@@ -87,9 +85,7 @@ func TestSetCalendar_DoesNotReviveExhaustedSchedule(t *testing.T) {
 		}
 		s := start()
 		time.Sleep(2 * time.Hour)
-		if err := s.SetCalendar(t.Context(), "h", scheduler.Days("2032-01-01")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetCalendar(t.Context(), "h", scheduler.Days("2032-01-01")))
 		time.Sleep(2 * time.Hour)
 		apitest.Shutdown(t, s)
 		s = start()

@@ -226,13 +226,9 @@ func TestCustom_ChangedDuringEvaluation(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Custom("moody", nil), scheduler.CatchUp{Policy: scheduler.CatchUpNone})
 		m.set(func() { time.Sleep(4 * time.Second) })
 		time.Sleep(61 * time.Second) // 2m is armed and being evaluated
-		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 		time.Sleep(5 * time.Minute)
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		time.Sleep(70 * time.Second)
 		if got := journal.Take(); len(got) != 2 { // 1m and 7m
 			t.Errorf("starts: %v, want 2", got)
@@ -326,9 +322,7 @@ func TestCustom_FollowerSeesItsCalendarWrite(t *testing.T) {
 				continue
 			}
 			name := "holidays of " + id
-			if err := s.SetCalendar(t.Context(), name, scheduler.Days("2100-01-01")); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.SetCalendar(t.Context(), name, scheduler.Days("2100-01-01")))
 			apitest.MustSchedule(t, s, id, scheduler.Custom("each", map[string]any{"Every": time.Minute}, scheduler.Except(scheduler.NamedCalendar(name))))
 		}
 	})

@@ -138,9 +138,7 @@ func TestWithScheduleFile_AppliesDeclarationOnce(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		writeFile(t, path, dailyA)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path))
-		if err := s.Schedule(t.Context(), "a", scheduler.Every(time.Hour), apitest.Echo.With("")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "a", scheduler.Every(time.Hour), apitest.Echo.With("")))
 		writeFile(t, path, dailyA+hourlyB)
 		time.Sleep(3 * time.Second)
 		if a, b := getSchedule(t, s, "a"), getSchedule(t, s, "b"); a.Version != 2 || b.Version != 1 {
@@ -174,9 +172,7 @@ func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 		}
 		startCanary := func(input string) {
 			t.Helper()
-			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@daily"), apitest.Echo.With(input), trial); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@daily"), apitest.Echo.With(input), trial))
 		}
 		boot("new", "a", 1, 0)
 		boot("canary", "b", 1, 2, trial)
@@ -190,13 +186,9 @@ func TestWithSchedule_CanaryEndsWithDeclaration(t *testing.T) {
 		boot("without a canary", "b", 6, 0)
 		boot("finished canary", "b", 6, 0, trial)
 		startCanary("d")
-		if err := s.PromoteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PromoteSchedule(t.Context(), "s"))
 		boot("promoted manually", "b", 7, 0, trial)
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		boot("deleted", "b", 8, 0, trial)
 	})
 }
@@ -209,9 +201,7 @@ func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 			scheduler.WithSchedule("s", scheduler.Every(time.Hour), apitest.Echo.With("")),
 		}
 		s := apitest.Start(t, opts...)
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		apitest.MustSchedule(t, s, "s", scheduler.Every(2*time.Hour))
 		apitest.Shutdown(t, s)
 		s = apitest.Start(t, opts...)

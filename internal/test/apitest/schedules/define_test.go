@@ -105,9 +105,7 @@ func TestDefinition_RoundTrips(t *testing.T) {
 			if v := getSchedule(t, s, id).Version; v != 1 {
 				t.Fatalf("%s created version %d", first, v)
 			}
-			if err := s.DeleteSchedule(t.Context(), id); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DeleteSchedule(t.Context(), id))
 			define(t, s, id, string(first))
 			if diff := cmp.Diff(string(first), string(getSchedule(t, s, id).Definition())); diff != "" {
 				t.Fatalf("recreated (-first +second):\n%s", diff)
@@ -120,9 +118,7 @@ func TestDefinition_RoundTrips(t *testing.T) {
 			}
 
 			var fields map[string]json.RawMessage
-			if err := json.Unmarshal(first, &fields); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, json.Unmarshal(first, &fields))
 			uncovered = slices.DeleteFunc(uncovered, func(name string) bool { return fields[name] != nil })
 		}
 
@@ -144,9 +140,7 @@ func schemaFields(t *testing.T) (names []string) {
 			Schedule struct{ Properties map[string]any }
 		} `json:"$defs"`
 	}
-	if err := json.Unmarshal(data, &schema); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, json.Unmarshal(data, &schema))
 	for name := range schema.Defs.Schedule.Properties {
 		names = append(names, name)
 	}

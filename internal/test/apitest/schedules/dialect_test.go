@@ -116,9 +116,7 @@ func TestDialect_SchemaMatchesParser(t *testing.T) {
 			}
 		} `json:"$defs"`
 	}
-	if err := json.Unmarshal(data, &schema); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, json.Unmarshal(data, &schema))
 	pattern := regexp.MustCompile(schema.Defs.Schedule.Properties.Dialect.Pattern)
 	_, all, _ := strings.Cut((cron.Quartz | 1<<11 - 1).String(), " ") // every flag
 	for _, text := range []string{all, "plain", "aws", "standard | year?", "quartz|and", "", "Quartz", "standard|", "v1 plain", "quartz,and"} {

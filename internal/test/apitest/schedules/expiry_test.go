@@ -28,9 +28,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 				var journal apitest.LineRecorder
 				opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), recordStarts(&journal)}
 				s := apitest.Start(t, opts...)
-				if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.CatchUp{Policy: c.policy}); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.CatchUp{Policy: c.policy}))
 				apitest.Shutdown(t, s)
 				time.Sleep(3*time.Hour + c.restartAt)
 				s = apitest.Start(t, opts...)
@@ -51,9 +49,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo")}
 			s := apitest.Start(t, opts...)
-			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime))
 			apitest.Shutdown(t, s)
 			time.Sleep(67 * time.Minute)
 			s = apitest.Start(t, opts...)
@@ -64,9 +60,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			}
 			time.Sleep(2 * time.Minute)
 			apitest.WantState(t, s, run.ID, scheduler.Expired)
-			if err := s.RetryNow(t.Context(), run.ID); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.RetryNow(t.Context(), run.ID))
 			time.Sleep(9 * time.Minute)
 			apitest.WantState(t, s, run.ID, scheduler.Ready)
 			time.Sleep(2 * time.Minute)
@@ -81,12 +75,8 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 			run := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.ExpireAfter(10*time.Minute), apitest.ExactBackoff(time.Hour, 2))
 			time.Sleep(2 * time.Hour)
 			apitest.WantState(t, s, run.ID(), scheduler.Failed) // started runs do not expire
-			if err := s.PauseQueue(t.Context(), scheduler.DefaultQueue); err != nil {
-				t.Fatal(err)
-			}
-			if err := s.RetryNow(t.Context(), run.ID()); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseQueue(t.Context(), scheduler.DefaultQueue))
+			apitest.NoError(t, s.RetryNow(t.Context(), run.ID()))
 			time.Sleep(9 * time.Minute)
 			apitest.WantState(t, s, run.ID(), scheduler.Ready)
 			time.Sleep(2 * time.Minute)
@@ -103,9 +93,7 @@ func TestExpireAfter_MeasuredFromNominalTime(t *testing.T) {
 				}
 				return "", nil
 			}))
-			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.Overlap(scheduler.OverlapQueue(5))); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), inTime, scheduler.Overlap(scheduler.OverlapQueue(5))))
 			time.Sleep(61 * time.Minute)
 			id, err := s.RunNow(t.Context(), "s")
 			if err != nil {

@@ -18,9 +18,7 @@ func TestExplainTick(t *testing.T) {
 		s := apitest.Start(t, opts...)
 		set := func(id string, trigger scheduler.Trigger, more ...scheduler.ScheduleOption) {
 			t.Helper()
-			if err := s.Schedule(t.Context(), id, trigger, apitest.Block.With(1), more...); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), id, trigger, apitest.Block.With(1), more...))
 		}
 		explain := func(id string, at time.Duration, want string) {
 			t.Helper()
@@ -40,9 +38,7 @@ func TestExplainTick(t *testing.T) {
 		set("delay", scheduler.After(90*time.Minute))
 		set("late", scheduler.Cron("0 * * * *"))
 		set("gone", scheduler.Cron("0 * * * *"))
-		if err := s.DeleteSchedule(t.Context(), "gone"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "gone"))
 		explain("skips", two, "tick is due in 30m0s")
 		explain("interval", two, "no tick at this time: the next one is at 2000-01-01 03:00:00 UTC")
 		explain("interval", 9*time.Hour, "tick is due in 7h30m0s")

@@ -279,14 +279,10 @@ func TestFieldBug03_ClockSetBackAndPaused(t *testing.T) {
 		time.Sleep(150 * time.Second) // 12:02:40
 		c.Step(-time.Hour)
 		time.Sleep(time.Minute) // 11:03:40
-		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 		c.Step(2 * time.Hour) // 13:03:40
 		time.Sleep(time.Minute)
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		time.Sleep(time.Minute)
 		counts := make(map[scheduler.TickOutcome]int)
 		for i, tick := range apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(24*time.Hour))) {
@@ -388,13 +384,9 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 				s := apitest.Start(t, apitest.WithClock(clk), recordTicks(&journal, clk))
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(30 * time.Second)
-				if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 				advanceClock(clk, apitest.Epoch.Add(36*time.Hour), 10*time.Minute)
-				if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 				time.Sleep(2*time.Minute + time.Second)
 				apitest.WantLines(t, "firings", journal.Take(), append(c.madeUp, "s 2000-01-02T12:01:00Z", "s 2000-01-02T12:02:00Z")...)
 				outcomes := make(map[scheduler.TickOutcome]int)
@@ -466,9 +458,7 @@ func TestFieldBug23_ScheduleEdited(t *testing.T) {
 		expect("reverted", next.Add(11*time.Hour+30*time.Minute))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("30 11 * * 5"))
 		expect("unchanged", next.Add(11*time.Hour+30*time.Minute))
-		if err := s.Schedule(t.Context(), "s", scheduler.Cron("30 11 * * 5"), apitest.Echo.With("other")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("30 11 * * 5"), apitest.Echo.With("other")))
 		expect("another input", next.Add(11*time.Hour+30*time.Minute))
 		advanceClock(c, next.Add(12*time.Hour), time.Hour)
 		apitest.WantLines(t, "firings", journal.Take(), "other 2024-05-17T11:30:00Z")
@@ -484,13 +474,9 @@ func TestFieldBug23_RetryOfAnOldRun(t *testing.T) {
 			return "", fmt.Errorf("no")
 		}))
 		hourly := scheduler.Cron("@hourly")
-		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("old", apitest.ExactBackoff(20*time.Minute, 2))); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("old", apitest.ExactBackoff(20*time.Minute, 2))))
 		time.Sleep(70 * time.Minute)
-		if err := s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("new", apitest.ExactBackoff(20*time.Minute, 1))); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", hourly, apitest.Echo.With("new", apitest.ExactBackoff(20*time.Minute, 1))))
 		time.Sleep(60 * time.Minute)
 		apitest.WantLines(t, "attempts", journal.Take(), "1h0m0s old", "1h20m0s old", "2h0m0s new")
 	})
@@ -504,9 +490,7 @@ func TestFieldBug23_SavedWhileTheTickIsReleased(t *testing.T) {
 		for i := range 60 {
 			trigger := scheduler.Cron("*/10 * * * * *")
 			apitest.MustSchedule(t, s, "s", trigger)
-			if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With(fmt.Sprint(i))); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", trigger, apitest.Echo.With(fmt.Sprint(i))))
 			time.Sleep(time.Second - time.Duration(i)*time.Millisecond)
 		}
 		synctest.Wait()

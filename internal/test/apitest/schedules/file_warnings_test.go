@@ -16,9 +16,7 @@ func TestLint_ReportsWarningsOfAppliedFiles(t *testing.T) {
 		path := filepath.Join(t.TempDir(), "schedules.yaml")
 		write := func(attempts string) {
 			text := "schedules: [{id: a, task: " + apitest.Echo.Name() + ", every: 1h, attempts: " + attempts + "}]"
-			if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.WriteFile(path, []byte(text), 0o600))
 		}
 		write("0")
 		s := apitest.Start(t, scheduler.WithScheduleFile(path), scheduler.WithHandler(apitest.Echo, apitest.Echoes))

@@ -62,9 +62,7 @@ func TestForecast_IncludesUnappliedDeclarations(t *testing.T) {
 			count(when, "01:00: 1")
 			count(when+", with a declaration", "01:00: 2, 01:30: 1", busier)
 			if when == "before Start" {
-				if err := s.Start(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Start(t.Context()))
 			}
 		}
 		apitest.Shutdown(t, s)

@@ -72,9 +72,7 @@ func TestSchedule_HashesConsistently(t *testing.T) {
 		if got := versions(t, s, own); !strings.Contains(got[1], "trigger: at 02:30 every day (America/New_York) → at 02:45 every day (America/New_York)") {
 			t.Errorf("versions: %q, want a change from 02:30 to 02:45", got)
 		}
-		if err := s.RollbackSchedule(t.Context(), own, 1); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.RollbackSchedule(t.Context(), own, 1))
 		if got := getSchedule(t, s, own).Next.Format("15:04"); got != "02:30" {
 			t.Errorf("Next after rollback = %s, want 02:30", got)
 		}

@@ -48,9 +48,7 @@ func TestRunNow(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				handle, release := apitest.Blocker()
 				s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
-				if err := s.Schedule(t.Context(), "s", scheduler.Cron("@yearly"), apitest.Block.With(1), scheduler.Overlap(c.policy)); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@yearly"), apitest.Block.With(1), scheduler.Overlap(c.policy)))
 				var ids []scheduler.RunID
 				for range 3 {
 					id, err := s.RunNow(t.Context(), "s")
@@ -169,19 +167,13 @@ func TestBackfill(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordInputs(&journal))
-			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), apitest.Echo.With("slow")); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), apitest.Echo.With("slow")))
 			time.Sleep(time.Hour)
 			backfill(t, s, -3*time.Hour, 0, time.Hour, 3)
 			time.Sleep(80 * minute)
-			if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 			time.Sleep(time.Hour)
-			if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 			time.Sleep(30 * minute)
 			apitest.WantLines(t, "starts", journal.Take(), "slow for 1h0m0s", "slow for -3h0m0s", "slow for 2h0m0s", "slow for -2h0m0s",
 				"slow for 3h0m0s", "slow for -1h0m0s")
@@ -195,19 +187,13 @@ func TestBackfill(t *testing.T) {
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 			backfill(t, s, -3*time.Hour, 0, minute, 3)
 			time.Sleep(10 * time.Second)
-			if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 			time.Sleep(10 * minute)
 			wantStarts(t, journal.Take(), "0s for -3h0m0s")
-			if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 			time.Sleep(10 * time.Second)
 			wantStarts(t, journal.Take(), "10m10s for -2h0m0s")
-			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 			apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 			time.Sleep(10 * minute)
 			apitest.WantLines(t, "starts", journal.Take())
@@ -241,15 +227,11 @@ func TestSchedule_ChangedWhileTicksWait(t *testing.T) {
 	for name, change := range map[string]func(t *testing.T, s *scheduler.Scheduler){
 		"the trigger was changed": func(t *testing.T, s *scheduler.Scheduler) {
 			t.Helper()
-			if err := s.Schedule(t.Context(), "s", scheduler.Cron("@yearly"), apitest.Block.With(1)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@yearly"), apitest.Block.With(1)))
 		},
 		"the schedule was deleted": func(t *testing.T, s *scheduler.Scheduler) {
 			t.Helper()
-			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

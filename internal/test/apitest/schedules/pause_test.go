@@ -25,9 +25,7 @@ func TestSchedule_PauseAndDeleteWaitForReleasedTick(t *testing.T) {
 					at, returnsAt time.Duration
 				}{{"early", 30 * time.Second, 30 * time.Second}, {"right before", time.Minute - 50*time.Millisecond, time.Minute}} {
 					time.Sleep(time.Until(apitest.Epoch.Add(c.at)))
-					if err := stop(s, t.Context(), c.id); err != nil {
-						t.Fatal(err)
-					}
+					apitest.NoError(t, stop(s, t.Context(), c.id))
 					if now := time.Since(apitest.Epoch); now != c.returnsAt {
 						t.Errorf("%s: call returned at %v, want %v", c.id, now, c.returnsAt)
 					}

@@ -149,17 +149,13 @@ func TestSince_CatchUpDoesNotRepeatManualRun(t *testing.T) {
 		}))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("@hourly"))
 		time.Sleep(90 * time.Minute)
-		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 		time.Sleep(time.Hour)
 		if _, err := s.RunNow(t.Context(), "s"); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(10 * time.Minute)
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		time.Sleep(time.Hour)
 		apitest.WantLines(t, "periods", journal.Take(), "0s to 1h0m0s", "1h0m0s to 2h30m0s", "2h0m0s to 2h0m0s", "2h30m0s to 3h0m0s")
 	})

@@ -40,9 +40,7 @@ func TestWithPrune(t *testing.T) {
 		}
 		s := release(1, daily("daily-invoices"), daily("paused"))
 		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@daily"))
-		if err := s.PauseSchedule(t.Context(), "paused"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "paused"))
 		apitest.Shutdown(t, s)
 
 		s = release(2, daily("invoices-daily"))
@@ -116,9 +114,7 @@ func TestWithPrune_WaitsForOlderNodes(t *testing.T) {
 		generation = 2
 		for i, id := range w.IDs {
 			w.Stop(id)
-			if err := w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, w.NewNode(id, cluster.Config{Peers: w.Peers()}).Start(w.Timeout(time.Minute)))
 			time.Sleep(time.Minute)
 			want := []string{"of 1", "of 2"}
 			if i == len(w.IDs)-1 {

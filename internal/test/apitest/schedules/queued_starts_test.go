@@ -66,9 +66,7 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 	set := func(trigger scheduler.Trigger, opts ...scheduler.ScheduleOption) func(*testing.T, *scheduler.Scheduler, ...scheduler.Option) *scheduler.Scheduler {
 		return func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
 			t.Helper()
-			if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("new"), opts...); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("new"), opts...))
 			return s
 		}
 	}
@@ -83,9 +81,7 @@ func TestSchedule_EditPreservesQueuedStarts(t *testing.T) {
 		"custom trigger removed": {scheduler.Custom("each", map[string]any{"Every": time.Hour}), set(hourly)},
 		"rollback": {hourly, func(t *testing.T, s *scheduler.Scheduler, _ ...scheduler.Option) *scheduler.Scheduler {
 			t.Helper()
-			if err := s.RollbackSchedule(t.Context(), "s", 1); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.RollbackSchedule(t.Context(), "s", 1))
 			return s
 		}},
 		"another declaration at the next start": {hourly, func(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) *scheduler.Scheduler {
@@ -138,15 +134,11 @@ func TestDeleteSchedule_CancelsQueuedStarts(t *testing.T) {
 				t.Errorf("queued run: %+v, want scheduled without a due time", r)
 			}
 		}
-		if err := s.Cancel(t.Context(), ids[0]); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Cancel(t.Context(), ids[0]))
 		if n := getSchedule(t, s, "s").Waiting; n != 2 {
 			t.Errorf("Waiting after Cancel = %d, want 2 (a run and a span)", n)
 		}
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		if r := apitest.Get(t, s, ids[1]); r.State != scheduler.Canceled || r.Error != "canceled: the schedule was deleted before its turn came" {
 			t.Errorf("run of a deleted schedule: got %v, %q; want canceled by the deletion", r.State, r.Error)
 		}
@@ -173,9 +165,7 @@ func TestDeleteSchedule_ReportsQueuedTickAsMissed(t *testing.T) {
 		}))
 		apitest.MustSchedule(t, s, "slow", scheduler.Cron("*/5 * * * *"), scheduler.Overlap(scheduler.OverlapQueue(5)))
 		time.Sleep(11 * time.Minute)
-		if err := s.DeleteSchedule(t.Context(), "slow"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "slow"))
 		synctest.Wait()
 		apitest.WantLines(t, "alerts", missed.Take(), "slow of 10m0s: the schedule was deleted")
 	})
@@ -193,9 +183,7 @@ func TestDeleteSchedule_RecreateDoesNotRepeatPeriod(t *testing.T) {
 		}))
 		apitest.MustSchedule(t, s, "payroll", scheduler.Cron("@hourly"))
 		time.Sleep(65 * time.Minute)
-		if err := s.DeleteSchedule(t.Context(), "payroll"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "payroll"))
 		time.Sleep(10 * time.Minute)
 		apitest.MustSchedule(t, s, "payroll", scheduler.Cron("@hourly"))
 		time.Sleep(time.Hour)
@@ -266,9 +254,7 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 					t.Fatal(err)
 				}
 				time.Sleep(time.Second)
-				if err := s.PauseSchedule(t.Context(), "s"); err != nil { // does not block manual retries
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.PauseSchedule(t.Context(), "s")) // does not block manual retries
 				for _, id := range failed {
 					for range 2 { // the second call changes nothing
 						if err := s.RetryNow(t.Context(), id); err != nil && overlap != scheduler.OverlapAllow {
@@ -304,19 +290,11 @@ func TestRetryNow_HonorsOverlapPolicy(t *testing.T) {
 			var journal apitest.LineRecorder
 			s := apitest.Start(t, recordInputs(&journal))
 			ids := queueStarts(t, s, scheduler.Cron("@hourly"))
-			if err := s.Cancel(t.Context(), ids[0]); err != nil {
-				t.Fatal(err)
-			}
-			if err := s.RetryNow(t.Context(), ids[0]); err != nil {
-				t.Fatal(err)
-			}
-			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Cancel(t.Context(), ids[0]))
+			apitest.NoError(t, s.RetryNow(t.Context(), ids[0]))
+			apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 			apitest.WantState(t, s, ids[0], scheduler.Canceled)
-			if err := s.RetryNow(t.Context(), ids[0]); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.RetryNow(t.Context(), ids[0]))
 			time.Sleep(time.Second)
 			apitest.WantState(t, s, ids[0], scheduler.Running) // no longer blocked
 		})

@@ -135,9 +135,7 @@ func TestDeleteSchedule_RecordsQueuedCatchUpAsMissed(t *testing.T) {
 		time.Sleep(4*time.Hour + time.Minute)
 		s := boot(scheduler.Cron("30 12 * * *"))
 		time.Sleep(time.Minute)
-		if err := s.DeleteSchedule(t.Context(), "payroll"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "payroll"))
 		apitest.WantLines(t, "ledger", apitest.Ledger(t, s, "payroll", 0, 24*time.Hour),
 			"1h0m0s ran late 3h1m0s: it was made up", "2h0m0s…4h0m0s missed: the schedule was deleted")
 	})

@@ -50,9 +50,7 @@ func TestSchedule_UndecodableInputStaysPending(t *testing.T) {
 		dir := t.TempDir()
 		old, next := scheduler.NewTask[string, string]("echo"), scheduler.NewTask[int, string]("echo")
 		s := apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(old, apitest.Echoes))
-		if err := s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), old.With("five")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("* * * * *"), old.With("five")))
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithHandler(next, func(context.Context, int) (string, error) { return "", nil }))

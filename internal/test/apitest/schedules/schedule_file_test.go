@@ -22,12 +22,8 @@ import (
 // writeFile writes a file and sets its modification time to the virtual time.
 func writeFile(t *testing.T, path, text string) {
 	t.Helper()
-	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Chtimes(path, time.Time{}, time.Now()); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, os.WriteFile(path, []byte(text), 0o644))
+	apitest.NoError(t, os.Chtimes(path, time.Time{}, time.Now()))
 }
 
 // scheduleLines formats each schedule's ID, version and trigger.
@@ -85,9 +81,7 @@ func TestWithScheduleFile(t *testing.T) {
 		apitest.MustSchedule(t, s, "custom", scheduler.Cron("@yearly"))
 		change("prune: true\n" + dailyA)
 		apitest.WantLines(t, "pruned", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Remove(path))
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "after deleting the file", scheduleLines(t, s), "a v3 at 00:00 every day", "custom v1 at 00:00 on the 1st of January")
 		wantHealthReason(t, s, "no such file")
@@ -124,9 +118,7 @@ func TestWithScheduleFile_AppliesAtomically(t *testing.T) {
 		writeFile(t, path, dailyA+"  - {id: work, cron: '@daily', task: echo, except: [{calendar: holidays}]}\n")
 		time.Sleep(3 * time.Second)
 		apitest.WantLines(t, "without its calendar", scheduleLines(t, s))
-		if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-02")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetCalendar(t.Context(), "holidays", scheduler.Days("2000-01-02")))
 		time.Sleep(3 * time.Second)
 		if got := scheduleLines(t, s); len(got) != 2 {
 			t.Errorf("with its calendar: %q, want 2 schedules", got)
@@ -145,9 +137,7 @@ func TestWithScheduleFile_Directory(t *testing.T) {
 		want := []string{"a v1 at 00:00 every day", "b v1 every 1m30s"}
 		apitest.WantLines(t, "both files", scheduleLines(t, s), want...)
 		writeFile(t, filepath.Join(dir, "c.yml"), "prune: true\nschedules:\n  - {id: c, after: 1m, task: echo}\n")
-		if err := os.Remove(filepath.Join(dir, "b.json")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Remove(filepath.Join(dir, "b.json")))
 		time.Sleep(3 * time.Second)
 		want = []string{"a v1 at 00:00 every day", "c v1 1m after the previous run finishes"}
 		apitest.WantLines(t, "one file added, one removed", scheduleLines(t, s), want...)
@@ -308,22 +298,14 @@ func TestWithScheduleFile_Symlinks(t *testing.T) {
 		at := time.Now()
 		version := func(name, cron string) {
 			subdir := filepath.Join(dir, name)
-			if err := os.Mkdir(subdir, 0o755); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.Mkdir(subdir, 0o755))
 			writeFile(t, filepath.Join(subdir, "s.yaml"), "schedules:\n  - {id: s, cron: '"+cron+"', task: echo}\n")
-			if err := os.Chtimes(filepath.Join(subdir, "s.yaml"), at, at); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, os.Chtimes(filepath.Join(subdir, "s.yaml"), at, at))
 			link := filepath.Join(dir, "..new")
-			if err := errors.Join(os.Symlink(name, link), os.Rename(link, filepath.Join(dir, "..data"))); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, errors.Join(os.Symlink(name, link), os.Rename(link, filepath.Join(dir, "..data"))))
 		}
 		version("..1", "0 1 * * *")
-		if err := os.Symlink(filepath.Join("..data", "s.yaml"), filepath.Join(dir, "s.yaml")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Symlink(filepath.Join("..data", "s.yaml"), filepath.Join(dir, "s.yaml")))
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithScheduleFile(dir))
 		apitest.WantLines(t, "before the swap", scheduleLines(t, s), "s v1 at 01:00 every day")
 		time.Sleep(5 * time.Second)
@@ -340,9 +322,7 @@ func TestWithScheduleFile_EmptyDirectoryPrunesNothing(t *testing.T) {
 		path := filepath.Join(dir, "a.yaml")
 		writeFile(t, path, dailyA)
 		s := apitest.Start(t, scheduler.WithTasks("echo"), scheduler.WithApp("mailer", 1), scheduler.WithPrune(), scheduler.WithScheduleFile(dir))
-		if err := os.Remove(path); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, os.Remove(path))
 		time.Sleep(time.Minute)
 		apitest.WantLines(t, "without files", scheduleLines(t, s), "a v1 at 00:00 every day")
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); !strings.Contains(got, "has no schedule files") {
@@ -471,9 +451,7 @@ func TestWithScheduleSource_QuotaBlocksOnlyItsTenant(t *testing.T) {
 		}
 
 		want(`schedule "a2": overloaded: tenant "acme" has reached its limit of 1 schedules`, b, c)
-		if err := s.DeleteSchedule(t.Context(), "c"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "c"))
 		time.Sleep(time.Minute)
 		want(`schedule "a2"`, "a1 v1 at 00:00 every day", b)
 		text.Store(new("prune: true\nschedules:\n" + second + hourlyB))
@@ -496,9 +474,7 @@ func TestWithScheduleFile_ExportsRejection(t *testing.T) {
 		path, reader := filepath.Join(t.TempDir(), "schedules.yaml"), sdkmetric.NewManualReader()
 		rejected := func() int64 {
 			var data metricdata.ResourceMetrics
-			if err := reader.Collect(t.Context(), &data); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, reader.Collect(t.Context(), &data))
 			for _, m := range data.ScopeMetrics[0].Metrics {
 				if strings.HasSuffix(m.Name, "schedule_files.rejected") {
 					return m.Data.(metricdata.Sum[int64]).DataPoints[0].Value

@@ -97,9 +97,7 @@ func TestSchedule_RunsUseCallOptions(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithTasks("echo"))
 		call := apitest.Echo.With("x", scheduler.InQueue("q"), scheduler.Priority(scheduler.High), scheduler.Meta("k", "v"),
 			scheduler.ExpireAfter(time.Minute))
-		if err := s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), call); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Cron("@hourly"), call))
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		runs := apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Schedule: "s"}))
@@ -217,9 +215,7 @@ func TestSchedule_Versions(t *testing.T) {
 		set := func(trigger scheduler.Trigger, call scheduler.Call, opts ...scheduler.ScheduleOption) int {
 			t.Helper()
 			time.Sleep(time.Second)
-			if err := s.Schedule(t.Context(), "s", trigger, call, opts...); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", trigger, call, opts...))
 			return getSchedule(t, s, "s").Version
 		}
 		daily := scheduler.Cron("@daily")
@@ -290,9 +286,7 @@ func TestPauseSchedule(t *testing.T) {
 				apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), c.policy)
 				time.Sleep(90 * time.Second)
 				for range 2 {
-					if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-						t.Fatal(err)
-					}
+					apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 				}
 				if sc := getSchedule(t, s, "s"); !sc.Paused || !sc.Next.IsZero() {
 					t.Errorf("after pause: got %+v, want Paused and no next tick", sc)
@@ -302,9 +296,7 @@ func TestPauseSchedule(t *testing.T) {
 				apitest.WantLines(t, "ledger of the pause", apitest.Ledger(t, s, "s", 61*time.Second, time.Hour), "2m0s paused: the schedule is paused",
 					"3m0s paused: the schedule is paused", "4m0s paused: the schedule is paused")
 				for range 2 {
-					if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-						t.Fatal(err)
-					}
+					apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 				}
 				time.Sleep(45 * time.Second)
 				if sc := getSchedule(t, s, "s"); sc.Paused || !sc.Next.Equal(apitest.Epoch.Add(5*time.Minute)) || sc.Version != 1 {
@@ -343,9 +335,7 @@ func TestPaused(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused())
 		time.Sleep(150 * time.Second)
 		apitest.WantLines(t, "starts", journal.Take())
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		synctest.Wait()
 		apitest.WantLines(t, "starts", journal.Take(), "2m30s for 2m0s")
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.Paused()) // ignored for an existing schedule
@@ -360,14 +350,10 @@ func TestDeleteSchedule(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
 		every := scheduler.Every(time.Minute)
-		if err := s.Schedule(t.Context(), "s", every, apitest.Block.With(1)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", every, apitest.Block.With(1)))
 		time.Sleep(90 * time.Second)
 		run := getSchedule(t, s, "s").Live[0]
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		apitest.WantErr(t, "DeleteSchedule again", s.DeleteSchedule(t.Context(), "s"), scheduler.ErrNotFound)
 		apitest.WantLines(t, "ledger after delete", apitest.Ledger(t, s, "s", 0, time.Hour), "1m0s ran")
 		time.Sleep(time.Hour)
@@ -379,9 +365,7 @@ func TestDeleteSchedule(t *testing.T) {
 		synctest.Wait()
 		apitest.WantState(t, s, run, scheduler.Succeeded)
 
-		if err := s.Schedule(t.Context(), "s", every, apitest.Block.With(1)); err != nil { // under the same name
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", every, apitest.Block.With(1))) // under the same name
 		if sc := getSchedule(t, s, "s"); sc.Version != 2 || len(sc.Live) != 0 {
 			t.Errorf("recreated schedule = %+v, want version 2 and no live runs", sc)
 		}
@@ -394,13 +378,9 @@ func TestDeleteSchedule_RecreateWithLiveRun(t *testing.T) {
 		handle, release := apitest.Blocker()
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Block, handle))
 		for range 2 {
-			if err := s.Schedule(t.Context(), "s", scheduler.Every(time.Minute), apitest.Block.With(1)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.Every(time.Minute), apitest.Block.With(1)))
 			time.Sleep(90 * time.Second)
-			if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		}
 		if n := apitest.Live(t, s); n != 1 {
 			t.Errorf("live runs = %d, want 1", n)
@@ -423,9 +403,7 @@ func TestDeleteSchedule_RecreateWithReleasedTick(t *testing.T) {
 					s := apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
 					apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 					time.Sleep(2*time.Minute - 20*time.Millisecond)
-					if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-						t.Fatal(err)
-					}
+					apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 					if restart {
 						apitest.Shutdown(t, s)
 						s = apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&journal))
@@ -450,9 +428,7 @@ func TestDeleteSchedule_RecreateAfterClockSetBack(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second)
 		journal.Take()
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		c.Step(-time.Minute)
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(2 * time.Minute)
@@ -536,13 +512,9 @@ func TestTicks(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 			pause := func() {
-				if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 				time.Sleep(2 * time.Hour)
-				if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 				time.Sleep(time.Second)
 			}
 			time.Sleep(time.Minute)
@@ -687,9 +659,7 @@ func TestSchedule_EditedWhileATickIsReleasedAhead(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		set := func(trigger scheduler.Trigger) {
 			t.Helper()
-			if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With(""), scheduler.Overlap(scheduler.OverlapAllow)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), "s", trigger, apitest.Echo.With(""), scheduler.Overlap(scheduler.OverlapAllow)))
 		}
 		hourly := scheduler.Cron("0 * * * *")
 		set(hourly)
@@ -731,9 +701,7 @@ func TestOverlapReplace_DoesNotExhaustSlots(t *testing.T) {
 		if n := began.Load(); n < 3 {
 			t.Error("schedule did not resume after its handlers returned")
 		}
-		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 		time.Sleep(20 * time.Minute)
 	})
 }

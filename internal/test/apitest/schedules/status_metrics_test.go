@@ -57,9 +57,7 @@ func TestMetrics_ReportSchedulesAndStorage(t *testing.T) {
 func collectMetrics(t *testing.T, reader metric.Reader) map[string]float64 {
 	t.Helper()
 	var all metricdata.ResourceMetrics
-	if err := reader.Collect(t.Context(), &all); err != nil {
-		t.Fatal(err)
-	}
+	apitest.NoError(t, reader.Collect(t.Context(), &all))
 	values := make(map[string]float64)
 	for _, m := range all.ScopeMetrics[0].Metrics {
 		key := func(set attribute.Set) string { return m.Name + "{" + set.Encoded(attribute.DefaultEncoder()) + "}" }

@@ -34,9 +34,7 @@ func simulateDays(t *testing.T, n int, opts ...scheduler.Option) int {
 				return errors.New("try again")
 			}),
 		)...)
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		time.Sleep(time.Duration(n) * 24 * time.Hour)
 		apitest.Shutdown(t, s)
 	})
@@ -63,9 +61,7 @@ func TestWithDataDir_RestartsInVirtualTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		at := scheduler.WithDataDir(dir)
 		s := apitest.NewScheduler(t, at, scheduler.WithTasks(apitest.Echo.Name()))
-		if err := s.Start(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Start(t.Context()))
 		pending := apitest.Enqueue(t, s, apitest.Echo, "later", scheduler.In(time.Hour))
 		apitest.Shutdown(t, s)
 		time.Sleep(30 * time.Minute)

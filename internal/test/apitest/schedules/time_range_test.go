@@ -77,14 +77,10 @@ func TestResumeSchedule_ClockSetBackDuringThePause(t *testing.T) {
 		s := apitest.Start(t, apitest.WithClock(c), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"))
 		time.Sleep(150 * time.Second) // 12:02:40
-		if err := s.PauseSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.PauseSchedule(t.Context(), "s"))
 		c.Step(-2 * time.Hour) // 10:02:40
 		time.Sleep(time.Minute)
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		time.Sleep(5 * time.Minute)
 		ticks := apitest.Collect(t, s.Ticks(t.Context(), "s", apitest.Epoch, apitest.Epoch.Add(11*time.Hour)))
 		if len(ticks) != 5 || !ticks[0].Nominal.Equal(apitest.Epoch.Add(10*time.Hour+4*time.Minute)) {

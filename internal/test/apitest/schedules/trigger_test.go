@@ -47,9 +47,7 @@ func TestAfter_ManualRunResetsDelay(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var journal apitest.LineRecorder
 		s := apitest.Start(t, recordInputs(&journal))
-		if err := s.Schedule(t.Context(), "s", scheduler.After(time.Hour), apitest.Echo.With("slow")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.Schedule(t.Context(), "s", scheduler.After(time.Hour), apitest.Echo.With("slow")))
 		for _, wait := range []time.Duration{40 * time.Minute, 65 * time.Minute} {
 			time.Sleep(wait)
 			if _, err := s.RunNow(t.Context(), "s"); err != nil {
@@ -83,9 +81,7 @@ func TestMaxRuns(t *testing.T) {
 		apitest.MustSchedule(t, s, "s", scheduler.Cron("* * * * *"), scheduler.MaxRuns(2), scheduler.Paused(),
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll})
 		time.Sleep(4*time.Minute + time.Second)
-		if err := s.ResumeSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.ResumeSchedule(t.Context(), "s"))
 		time.Sleep(5 * time.Minute)
 		wantStarts(t, journal.Take(), "4m1s for 1m0s", "4m1s for 2m0s")
 		const last = " missed: the schedule had made its last run"
@@ -222,9 +218,7 @@ func TestSetCalendar(t *testing.T) {
 		apitest.WantErr(t, "unknown calendar", s.Schedule(t.Context(), "s", daily, apitest.Echo.With("")), scheduler.ErrInvalid)
 		set := func(days ...string) {
 			t.Helper()
-			if err := s.SetCalendar(t.Context(), "holidays", scheduler.Days(days...)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.SetCalendar(t.Context(), "holidays", scheduler.Days(days...)))
 			time.Sleep(time.Second)
 		}
 		next := func(want string) {
@@ -297,9 +291,7 @@ func TestSchedule_SwitchesBetweenWallAndElapsedTime(t *testing.T) {
 		}
 		time.Sleep(time.Second)
 		apitest.MustSchedule(t, s, "s", every)
-		if err := s.DeleteSchedule(t.Context(), "s"); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.DeleteSchedule(t.Context(), "s"))
 		apitest.MustSchedule(t, s, "s", minutely) // retains both ledgers
 		if got := len(apitest.Ledger(t, s, "s", 0, 6*time.Minute)); got != 9 {
 			t.Errorf("got %d ticks, want 9", got)
@@ -323,9 +315,7 @@ func TestBetween_IntervalCreatedAfterClockStep(t *testing.T) {
 			"every from":  scheduler.Every(time.Hour, scheduler.Between(soon, time.Time{})),
 			"after from":  scheduler.After(time.Hour, scheduler.Between(soon, time.Time{})),
 		} {
-			if err := s.Schedule(t.Context(), id, trigger, apitest.Echo.With("")); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(t.Context(), id, trigger, apitest.Echo.With("")))
 		}
 		time.Sleep(5 * time.Hour)
 		for _, id := range []string{"every until", "after until", "every from", "after from"} {
@@ -345,9 +335,7 @@ func TestBetween_IntervalCreatedBeforeClockStep(t *testing.T) {
 				s := apitest.Start(t, recordStarts(&journal), apitest.WithClock(c))
 				from := apitest.Epoch.Add(150 * time.Minute)
 				trigger := scheduler.Every(time.Hour, scheduler.Between(from, from.Add(150*time.Minute)))
-				if err := s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("")); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Schedule(t.Context(), "s", trigger, apitest.Echo.With("")))
 				time.Sleep(time.Minute)
 				c.Step(-off)
 				time.Sleep(8 * time.Hour)

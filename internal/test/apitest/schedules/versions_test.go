@@ -37,9 +37,7 @@ func TestScheduleVersions(t *testing.T) {
 		set := func(ctx context.Context, expr, input string) {
 			t.Helper()
 			time.Sleep(time.Second)
-			if err := s.Schedule(ctx, "s", scheduler.Cron(expr), apitest.Echo.With(input)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, s.Schedule(ctx, "s", scheduler.Cron(expr), apitest.Echo.With(input)))
 		}
 		set(t.Context(), "@daily", "a")
 		set(scheduler.By(t.Context(), "operator", "other words"), "@daily", "b")
@@ -47,9 +45,7 @@ func TestScheduleVersions(t *testing.T) {
 		apitest.WantLines(t, "versions", versions(t, s, "s"), "1 at 1s by mailer/3: ", `2 at 2s by operator: other words; input: "a" → "b"`,
 			"3 at 3s by reviewer: ; expression: @daily → @hourly; trigger: at 00:00 every day → every hour")
 		time.Sleep(time.Minute) // flushed
-		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 1); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 1))
 		sc := getSchedule(t, s, "s")
 		if sc.Version != 4 || !sc.Next.Equal(apitest.Epoch.Add(24*time.Hour)) {
 			t.Errorf("after rollback: got %+v, want version 4 with the next tick at 24h", sc)
@@ -102,12 +98,8 @@ func TestCanary(t *testing.T) {
 					return in, nil
 				}))
 				minutely := scheduler.Cron("* * * * *")
-				if err := s.Schedule(t.Context(), "s", minutely, apitest.Echo.With("old")); err != nil {
-					t.Fatal(err)
-				}
-				if err := s.Schedule(t.Context(), "s", minutely, apitest.Echo.With("new"), c.trial); err != nil {
-					t.Fatal(err)
-				}
+				apitest.NoError(t, s.Schedule(t.Context(), "s", minutely, apitest.Echo.With("old")))
+				apitest.NoError(t, s.Schedule(t.Context(), "s", minutely, apitest.Echo.With("new"), c.trial))
 				if sc := getSchedule(t, s, "s"); sc.Version != 1 || sc.Trial != 2 {
 					t.Errorf("during the canary: %+v, want version 1 and canary version 2", sc)
 				}
@@ -136,24 +128,16 @@ func TestCanary(t *testing.T) {
 		apitest.WantErr(t, "share above 1", change("@daily", "x", 1.1), scheduler.ErrInvalid)
 		apitest.WantErr(t, "no canary", s.PromoteSchedule(t.Context(), "s"), scheduler.ErrConflict)
 		for i, end := range []func(context.Context, string) error{s.RevertSchedule, s.PromoteSchedule} {
-			if err := change("@daily", fmt.Sprint("x", i), 0.5); err != nil {
-				t.Fatal(err)
-			}
-			if err := end(t.Context(), "s"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.NoError(t, change("@daily", fmt.Sprint("x", i), 0.5))
+			apitest.NoError(t, end(t.Context(), "s"))
 		}
 		if sc := getSchedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
 			t.Errorf("%+v", sc)
 		}
 
 		// Rolling back to the active version also ends a canary.
-		if err := change("@daily", "y", 0.5); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 3); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, change("@daily", "y", 0.5))
+		apitest.NoError(t, s.RollbackSchedule(scheduler.By(t.Context(), "admin", ""), "s", 3))
 		if sc := getSchedule(t, s, "s"); sc.Trial != 0 || sc.Version != 3 {
 			t.Errorf("rolled back to the active version: %+v, want version 3 and no canary", sc)
 		}

@@ -67,9 +67,7 @@ func TestWorkingDays_FollowsNamedCalendar(t *testing.T) {
 		var starts apitest.LineRecorder
 		s := apitest.Start(t, recordStarts(&starts), scheduler.WithCalendar("extra", scheduler.Days("2000-01-08")))
 		define(t, s, "a", `{"cron": "1 0 * * MON-FRI", "task": "echo", "working_days": [{"calendar": "extra"}]}`)
-		if err := s.SetCalendar(t.Context(), "extra", scheduler.Days("2000-01-01")); err != nil {
-			t.Fatal(err)
-		}
+		apitest.NoError(t, s.SetCalendar(t.Context(), "extra", scheduler.Days("2000-01-01")))
 		time.Sleep(2 * time.Minute)
 		apitest.WantLines(t, "starts", starts.Take(), "1m0s")
 	})
