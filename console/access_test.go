@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // exampleRequest returns a request for a route, with wildcards set to the test fixtures.
@@ -140,33 +141,21 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 			}
 			time.Sleep(time.Second) // stay below the write rate limit
 			call, body := exampleRequest(r, run)
-			if p := w.problem(call, body); p.Status != http.StatusNotFound {
-				t.Errorf("%s: got %d %s, want 404", call, p.Status, p.Detail)
-			}
+			w.wantProblem(http.StatusNotFound, call, body)
 		}
-		var page console.RunPage
-		if w.mustDo(&page, "GET runs", ""); len(page.Runs) != 0 {
-			t.Errorf("list: got %d runs that are out of scope", len(page.Runs))
-		}
+		w.wantRunCount(0)
 		var queues console.Queues
 		if w.mustDo(&queues, "GET queues", ""); len(queues.Queues) > 0 && queues.Queues[0].Waiting+queues.Queues[0].Leased > 0 {
 			t.Errorf("queues: got %+v, want no out-of-scope counts", queues.Queues)
 		}
 		for _, call := range []string{"GET nodes", "GET health", "GET audit", "GET journal", "GET settings"} {
-			if p := w.problem(call, ""); p.Status != http.StatusForbidden {
-				t.Errorf("%s: got %d, want 403", call, p.Status)
-			}
+			w.wantProblem(http.StatusForbidden, call, "")
 		}
-		if p := w.problem("GET events?topics=runs,run:"+run.String(), ""); p.Status != http.StatusForbidden {
-			t.Errorf("events of all runs: got %d, want 403", p.Status)
-		}
-		time.Sleep(time.Second) // stay below the write rate limit
-		if p := w.problem("PUT calendars/holidays", `{"except": [{"days": ["2026-01-01"]}]}`); p.Status != http.StatusForbidden {
-			t.Errorf("shared calendar: got %d, want 403", p.Status)
-		}
-		if p := w.problem("POST runs", `{"task": "greet", "input": "x", "tenant": "lotus"}`); p.Status != http.StatusForbidden {
-			t.Errorf("a run for another tenant: got %d, want 403", p.Status)
-		}
+		w.wantProblem(http.StatusForbidden, "GET events?topics=runs,run:"+run.String(), "") // events of all runs
+
+		time.Sleep(time.Second)                                                                                 // stay below the write rate limit
+		w.wantProblem(http.StatusForbidden, "PUT calendars/holidays", `{"except": [{"days": ["2026-01-01"]}]}`) // shared calendar
+		w.wantProblem(http.StatusForbidden, "POST runs", `{"task": "greet", "input": "x", "tenant": "lotus"}`)  // a run for another tenant
 	}, daily)
 }
 
@@ -219,9 +208,7 @@ func TestAuthorize_HidesInputs(t *testing.T) {
 // Otherwise search could be used to guess a secret one character at a time.
 func TestSearch_SkipsRedactedValues(t *testing.T) {
 	withConsole(t, console.Config{Mask: func(_, field string) bool { return field == "amount" }}, func(w *fixture) {
-		if _, err := pay.Enqueue(w.Context(), w.s, charge{Order: 7, Amount: "99 EUR", Card: `4111 "Mei"`}); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, pay, charge{Order: 7, Amount: "99 EUR", Card: `4111 "Mei"`})
 		w.greet(`Mei "the cat" <mei@example.com>`)
 		time.Sleep(time.Hour)
 		for text, want := range map[string]int{
@@ -237,23 +224,16 @@ func TestSearch_SkipsRedactedValues(t *testing.T) {
 }
 
 func TestScope_HidesBlockingRuns(t *testing.T) {
-	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
 	long := scheduler.NewJob[int]("long")
-	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
-		other, err := long.Enqueue(w.Context(), w.s, 1, scheduler.ForTenant("lotus"), scheduler.Unique("k"))
-		if err != nil {
-			t.Fatal(err)
-		}
+	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
+		other := apitest.Enqueue(w.T, w.s, long, 1, scheduler.ForTenant("lotus"), scheduler.Unique("k"))
 		time.Sleep(time.Second)
 		p := w.problem("POST runs", `{"task": "long", "tenant": "acme", "unique": "k"}`)
 		if p.Status != http.StatusConflict || p.Holder != nil || strings.Contains(p.Detail, other.ID().String()) {
 			t.Errorf("key held by another tenant: got %+v, want 409 without the holder", p)
 		}
 
-		waits, err := long.Enqueue(w.Context(), w.s, 2, scheduler.ForTenant("acme"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		waits := apitest.Enqueue(w.T, w.s, long, 2, scheduler.ForTenant("acme"))
 		time.Sleep(time.Second)
 		var e console.Explanation
 		if w.mustDo(&e, "GET runs/"+waits.ID().String()+"/explain", ""); e.Reason != "all workers are busy" || strings.Contains(fmt.Sprint(e.Gates), "lotus") {
@@ -267,10 +247,7 @@ func TestScope_HidesBlockingRuns(t *testing.T) {
 
 func TestExplain_RedactsLastError(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		run, err := pay.Enqueue(w.Context(), w.s, charge{Order: 7})
-		if err != nil {
-			t.Fatal(err)
-		}
+		run := apitest.Enqueue(w.T, w.s, pay, charge{Order: 7})
 		time.Sleep(time.Second)
 		var e console.Explanation
 		w.mustDo(&e, "GET runs/"+run.ID().String()+"/explain", "")
@@ -283,9 +260,7 @@ func TestExplain_RedactsLastError(t *testing.T) {
 func TestRuns_RedactProgressNote(t *testing.T) {
 	load := scheduler.NewJob[int]("load")
 	withConsole(t, console.Config{}, func(w *fixture) {
-		if _, err := load.Enqueue(w.Context(), w.s, 1); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, load, 1)
 		time.Sleep(time.Second)
 		var page console.RunPage
 		if w.mustDo(&page, "GET runs", ""); len(page.Runs) != 1 || page.Runs[0].Note != "reads postgres://app:••••@db/x" {
@@ -302,9 +277,7 @@ func TestScope_ShowsOwnUnschedulableRuns(t *testing.T) {
 	mail := func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }
 	withConsole(t, console.Config{Scope: mail}, func(w *fixture) {
 		for _, queue := range []string{"billing", "mail"} {
-			if _, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.InQueue(queue), scheduler.Requires("gpu")); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.InQueue(queue), scheduler.Requires("gpu"))
 			time.Sleep(time.Second)
 		}
 		var o console.Overview
@@ -317,9 +290,7 @@ func TestScope_ShowsOwnUnschedulableRuns(t *testing.T) {
 func TestScope_HidesTenantStatsFromQueueScope(t *testing.T) {
 	mail := func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }
 	withConsole(t, console.Config{Scope: mail}, func(w *fixture) {
-		if _, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.ForTenant("acme"), scheduler.In(time.Hour)); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.ForTenant("acme"), scheduler.In(time.Hour))
 		var queues console.Queues
 		if w.mustDo(&queues, "GET queues", ""); len(queues.Tenants) > 0 {
 			t.Errorf("tenants = %+v, want none", queues.Tenants)

@@ -45,9 +45,7 @@ func TestAdvisor_RequiresAuthorization(t *testing.T) {
 				t.Errorf("%s reached the advisor as %q", x.call, got)
 			}
 			allowed = console.ReadAudit
-			if p := w.problem(x.call, "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s: got %d %s, want 403", x.call, p.Status, p.Detail)
-			}
+			w.wantProblem(http.StatusForbidden, x.call, "{}")
 		}
 		var meta struct{ Features []string }
 		allowed = console.Read
@@ -57,24 +55,26 @@ func TestAdvisor_RequiresAuthorization(t *testing.T) {
 	})
 
 	conf.Authorize = nil
-	conf.Scope = func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
+	conf.Scope = acmeScope
 	withConsole(t, conf, func(w *fixture) {
-		if p := w.problem("GET advisor/proposals", ""); p.Status != http.StatusForbidden {
-			t.Errorf("tenant scope: got %d %s, want 403", p.Status, p.Detail)
-		}
+		w.wantProblem(http.StatusForbidden, "GET advisor/proposals", "") // tenant scope
 	})
+}
+
+// advisorConfig authorizes only the actions that allowed lists at the time of a request.
+func advisorConfig(advisor http.Handler, allowed *[]console.Action) console.Config {
+	return console.Config{Advisor: advisor, Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
+		if !slices.Contains(*allowed, a) {
+			return fmt.Errorf("not %s", a)
+		}
+		return nil
+	}}
 }
 
 func TestAdvisor_DisablesProposalsForReaders(t *testing.T) {
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { fmt.Fprintf(w, "%q", r.URL.Query().Get("right")) })
 	var allowed []console.Action
-	conf := console.Config{Advisor: advisor, Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
-		if !slices.Contains(allowed, a) {
-			return fmt.Errorf("not %s", a)
-		}
-		return nil
-	}}
-	withConsole(t, conf, func(w *fixture) {
+	withConsole(t, advisorConfig(advisor, &allowed), func(w *fixture) {
 		for _, x := range []struct {
 			may        []console.Action
 			call, want string
@@ -96,13 +96,7 @@ func TestAdvisor_ApprovalRequiresRunPermissions(t *testing.T) {
 	var proposal string
 	advisor := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, proposal) })
 	var allowed []console.Action
-	conf := console.Config{Advisor: advisor, Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
-		if !slices.Contains(allowed, a) {
-			return fmt.Errorf("not %s", a)
-		}
-		return nil
-	}}
-	withConsole(t, conf, func(w *fixture) {
+	withConsole(t, advisorConfig(advisor, &allowed), func(w *fixture) {
 		one, two := w.greet("Mei"), w.greet("Ada")
 		for _, x := range []struct {
 			do    string
@@ -120,9 +114,7 @@ func TestAdvisor_ApprovalRequiresRunPermissions(t *testing.T) {
 			proposal = fmt.Sprintf(`{"action": {"do": %q, "runs": %s}}`, x.do, runs)
 			allowed = []console.Action{console.ChangeSchedule}
 			for _, more := range x.needs {
-				if p := w.problem("POST advisor/proposals/p-23456/approve", "{}"); p.Status != http.StatusForbidden {
-					t.Errorf("%s %d runs with only %s: got %d, want 403", x.do, len(x.runs), allowed, p.Status)
-				}
+				w.wantProblem(http.StatusForbidden, "POST advisor/proposals/p-23456/approve", "{}")
 				allowed = append(allowed, more)
 			}
 			var got any
@@ -146,9 +138,7 @@ func TestAdvisor_ApprovalRequiresQueuePermission(t *testing.T) {
 		for _, what := range []string{"approve", "revert"} {
 			call := "POST advisor/proposals/p-23456/" + what
 			may = false
-			if p := w.problem(call, "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s without ChangeQueue: got %d, want 403", what, p.Status)
-			}
+			w.wantProblem(http.StatusForbidden, call, "{}") // without ChangeQueue
 			may = true
 			var got any
 			w.mustDo(&got, call, "{}")
@@ -179,9 +169,7 @@ func TestAdvisor_ApprovalRequiresSchedulePermission(t *testing.T) {
 			{`{"schedule": "bonus", "set": {"steps": [{"name": "a", "task": "greet"}], "every": "1h"}}`, console.ChangeSchedule},
 		} {
 			proposal, needs, may = x.proposal, x.needs, false
-			if p := w.problem("POST advisor/proposals/p-23456/approve", "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s without %s for its task: %d, want 403", x.proposal, x.needs, p.Status)
-			}
+			w.wantProblem(http.StatusForbidden, "POST advisor/proposals/p-23456/approve", "{}")
 			may = true
 			var got any
 			w.mustDo(&got, "POST advisor/proposals/p-23456/approve", "{}")

@@ -3,14 +3,11 @@ package console
 import (
 	"bytes"
 	"fmt"
-	"os"
-	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 func TestAlerts_MatchGoldenFile(t *testing.T) {
@@ -57,17 +54,5 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		}
 	}
 
-	const file = "testdata/alerts.txt"
-	if updating() {
-		if err := os.WriteFile(file, got.Bytes(), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(strings.Split(string(want), "\n"), strings.Split(got.String(), "\n")); diff != "" {
-		t.Errorf("needs (-want +got):\n%s", diff)
-	}
+	golden.Check(t, "testdata/alerts.txt", got.String())
 }

@@ -34,7 +34,7 @@ func TestAuth_ProtectsEveryRoute(t *testing.T) {
 
 func TestAuth_ChecksCredentials(t *testing.T) {
 	password, token := console.Config{Password: "pä:ss"}, console.Config{Token: "tok"}
-	deny := func(*http.Request, console.Action, console.Target) error { return errors.New("denied") }
+	denyAll := func(*http.Request, console.Action, console.Target) error { return errors.New("denied") }
 	for name, tc := range map[string]struct {
 		config console.Config
 		header string
@@ -50,7 +50,7 @@ func TestAuth_ChecksCredentials(t *testing.T) {
 		"wrong token":       {token, "Authorization: Bearer tok2", 401, ""},
 		"unset password":    {token, basicAuth("ann", ""), 401, ""},
 		"nothing set":       {console.Config{}, basicAuth("ann", ""), 403, ""},
-		"Authorize applies": {console.Config{Token: "tok", Authorize: deny}, "Authorization: Bearer tok", 403, ""},
+		"Authorize applies": {console.Config{Token: "tok", Authorize: denyAll}, "Authorization: Bearer tok", 403, ""},
 	} {
 		withConsole(t, tc.config, func(w *fixture) {
 			res := w.do("GET meta", "", tc.header, "X-Forwarded-For: 192.0.2.1")
@@ -72,25 +72,19 @@ func TestLocalOnly_RejectsSignsOfProxy(t *testing.T) {
 			"Referer: http://localhost.example/x": 403,
 			"X-Forwarded-Proto: https":            403,
 		} {
-			if got := w.do("GET runs", "", header).StatusCode; got != want {
-				t.Errorf("%s: got %d, want %d", header, got, want)
-			}
+			w.wantStatus(want, "GET runs", "", header)
 		}
 
 		for _, header := range [][]string{
 			{"Sec-Fetch-Mode: navigate", "Sec-Fetch-Site: same-origin"},
 			{"Sec-Fetch-Mode: cors", "Sec-Fetch-Site: cross-site"},
 		} {
-			if got := w.do("GET runs", "", append(header, "Referer: https://jobs.example.com/")...).StatusCode; got != http.StatusForbidden {
-				t.Errorf("%q: got %d, want 403", header, got)
-			}
+			w.wantStatus(http.StatusForbidden, "GET runs", "", append(header, "Referer: https://jobs.example.com/")...)
 		}
 
 		link := []string{"Referer: https://wiki.example.com/", "Sec-Fetch-Mode: navigate", "Sec-Fetch-Site: cross-site"}
 		for call, want := range map[string]int{"GET /runs": 200, "GET runs": 200, "POST /runs": 403, "POST queues/default/pause": 403} {
-			if got := w.do(call, "", link...).StatusCode; got != want {
-				t.Errorf("%s from a link: got %d, want %d", call, got, want)
-			}
+			w.wantStatus(want, call, "", link...)
 		}
 	})
 }

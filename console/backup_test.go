@@ -10,17 +10,10 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func TestBackup_RequiresOptInAndFullAccess(t *testing.T) {
-	deny := func(denied console.Action) func(*http.Request, console.Action, console.Target) error {
-		return func(_ *http.Request, a console.Action, _ console.Target) error {
-			if a == denied {
-				return errors.New("denied")
-			}
-			return nil
-		}
-	}
 	for name, c := range map[string]console.Config{
 		"default":              {},
 		"permissive Authorize": {Authorize: deny(console.Bulk)},
@@ -28,10 +21,8 @@ func TestBackup_RequiresOptInAndFullAccess(t *testing.T) {
 		"audit log denied":     {AllowBackup: true, Authorize: deny(console.ReadAudit)},
 		"restricted scope":     {AllowBackup: true, Scope: func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }},
 	} {
-		withConsole(t, c, func(w *fixture) {
-			if p := w.problem("GET backup", ""); p.Status != http.StatusForbidden {
-				t.Errorf("%s: got %d, want 403", name, p.Status)
-			}
+		t.Run(name, func(t *testing.T) {
+			withConsole(t, c, func(w *fixture) { w.wantProblem(http.StatusForbidden, "GET backup", "") })
 		})
 	}
 }
@@ -81,9 +72,7 @@ func TestRoutes_HealthAndBackupReportStoppedNode(t *testing.T) {
 		if w.mustDo(&health, "GET health", ""); !health.OK {
 			w.Errorf("running node: got %+v, want OK", health)
 		}
-		if err := w.s.Shutdown(w.Context()); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Shutdown(w.T, w.s)
 
 		res := w.do("GET health", "")
 		if err := json.Unmarshal(readBody(w.T, res), &health); err != nil || health.OK || res.StatusCode != http.StatusServiceUnavailable {

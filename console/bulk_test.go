@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -107,13 +108,11 @@ func TestOperation_IsControlledFromOtherNodes(t *testing.T) {
 
 		all := w.h
 		w.h = console.New(w.s, console.Config{
-			Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} },
+			Scope: acmeScope,
 			User:  func(*http.Request) string { return "bob" },
 		})
 		for _, call := range []string{"GET", "DELETE"} {
-			if p := w.problem(call+" operations/"+o.ID.String(), ""); p.Status != http.StatusNotFound {
-				t.Errorf("%s with a restricted scope: got %+v, want 404", call, p)
-			}
+			w.wantProblem(http.StatusNotFound, call+" operations/"+o.ID.String(), "") // with a restricted scope
 		}
 		w.h = all
 		w.mustDo(nil, "DELETE operations/"+o.ID.String(), "")
@@ -157,9 +156,7 @@ func TestBulk_RejectsReusedIdempotencyKey(t *testing.T) {
 		w.mustDo(nil, "POST runs/retry?task=partner", `{}`, header)
 		w.awaitOperation(key)
 		for _, call := range []string{"POST runs/cancel?task=partner", "POST runs/retry?task=greet"} {
-			if p := w.problem(call, `{}`, header); p.Status != http.StatusUnprocessableEntity {
-				t.Errorf("%s with a reused key: got %d %s, want 422", call, p.Status, p.Detail)
-			}
+			w.wantProblem(http.StatusUnprocessableEntity, call, `{}`, header) // with a reused key
 		}
 	})
 }
@@ -172,13 +169,9 @@ func TestBulkCancel_RequiresCount(t *testing.T) {
 		for body, want := range map[string]int{
 			`{}`: http.StatusBadRequest, `{"count": 50}`: http.StatusConflict, `{"count": 150, "first": 10}`: http.StatusBadRequest,
 		} {
-			if p := w.problem("POST runs/cancel?task=greet", body); p.Status != want {
-				t.Errorf("%s: got %d %s, want %d", body, p.Status, p.Detail, want)
-			}
+			w.wantProblem(want, "POST runs/cancel?task=greet", body)
 		}
-		if p := w.problem("POST runs/cancel", `{"count": 150}`); p.Status != http.StatusBadRequest {
-			t.Errorf("without a filter: got %d, want 400", p.Status)
-		}
+		w.wantProblem(http.StatusBadRequest, "POST runs/cancel", `{"count": 150}`) // without a filter
 		var o console.Operation
 		w.mustDo(&o, "POST runs/cancel?task=greet", `{"count": 150}`)
 		if o = w.awaitOperation(o.ID); o.State != "done" || o.Done != 150 {
@@ -210,21 +203,15 @@ func TestOverview_AlertsOnRepeatedFailures(t *testing.T) {
 
 // A filter that is entirely out of scope must match nothing rather than everything.
 func TestBulkCancel_StaysInScope(t *testing.T) {
-	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
-		other, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.ForTenant("lotus"), scheduler.In(time.Hour))
-		if err != nil {
-			w.Fatal(err)
-		}
+	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
+		other := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.ForTenant("lotus"), scheduler.In(time.Hour))
 
 		var o console.Operation
 		w.mustDo(&o, "POST runs/cancel?tenant=lotus", `{}`)
 		if o = w.awaitOperation(o.ID); o.Done != 0 {
 			w.Errorf("got %+v, want no runs canceled", o)
 		}
-		if r, err := w.s.Get(w.Context(), other.ID()); err != nil || r.State != scheduler.Scheduled {
-			w.Errorf("the run of another tenant is %v, %v", r.State, err)
-		}
+		apitest.WantState(w.T, w.s, other.ID(), scheduler.Scheduled)
 	})
 }
 
@@ -236,13 +223,8 @@ func TestBulkCancel_SkipsUnauthorizedRuns(t *testing.T) {
 		return nil
 	}
 	withConsole(t, console.Config{Authorize: notGreet}, func(w *fixture) {
-		kept, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.In(time.Hour))
-		if err == nil {
-			_, err = pay.Enqueue(w.Context(), w.s, charge{}, scheduler.In(time.Hour))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		kept := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.In(time.Hour))
+		apitest.Enqueue(w.T, w.s, pay, charge{}, scheduler.In(time.Hour))
 		var preview console.Preview
 		w.mustDo(&preview, "GET runs/preview?action=cancel&state=scheduled", "")
 		if want := []console.LeftAlone{{N: 1, Reason: "not allowed"}}; preview.Will != 1 || !cmp.Equal(preview.Left, want) {
@@ -253,9 +235,7 @@ func TestBulkCancel_SkipsUnauthorizedRuns(t *testing.T) {
 		if o = w.awaitOperation(o.ID); o.Done != 1 {
 			t.Errorf("got %+v, want one done", o)
 		}
-		if r, err := w.s.Get(w.Context(), kept.ID()); err != nil || r.State != scheduler.Scheduled {
-			t.Errorf("unauthorized run: state = %v, %v, want scheduled", r.State, err)
-		}
+		apitest.WantState(w.T, w.s, kept.ID(), scheduler.Scheduled)
 	})
 }
 
@@ -297,9 +277,7 @@ func TestBulkCancel_SkipsWorkflowSteps(t *testing.T) {
 	var refunds atomic.Int32
 	withConsole(t, console.Config{}, func(w *fixture) {
 		for range 8 {
-			if _, err := buy.Enqueue(w.Context(), w.s, "visa", scheduler.ForTenant("acme")); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, buy, "visa", scheduler.ForTenant("acme"))
 		}
 		time.Sleep(time.Second)
 		var preview console.Preview
@@ -341,9 +319,7 @@ func TestBulkRetry_SkipsWorkflowSteps(t *testing.T) {
 	var available atomic.Bool
 	withConsole(t, console.Config{}, func(w *fixture) {
 		for _, task := range []scheduler.Task[string, scheduler.None]{buy, buy, buy, book} {
-			if _, err := task.Enqueue(w.Context(), w.s, "visa"); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, task, "visa")
 		}
 		time.Sleep(time.Minute)
 		available.Store(true)

@@ -5,20 +5,17 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func TestCauses_StartAtOldestRun(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		started := time.Now()
 		for _, order := range []int{1, 3} {
-			if _, err := pay.Enqueue(w.Context(), w.s, charge{Order: order}); err != nil {
-				w.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, pay, charge{Order: order})
 			time.Sleep(90 * time.Second) // long enough to fail permanently
 		}
-		if _, err := pay.Enqueue(w.Context(), w.s, charge{Order: 5}); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, pay, charge{Order: 5})
 		time.Sleep(time.Second)
 
 		var got console.Causes

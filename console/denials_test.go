@@ -14,13 +14,8 @@ import (
 
 func TestAudit_RecordsDenialsPerTarget(t *testing.T) {
 	config := console.Config{
-		User: func(*http.Request) string { return "ann" },
-		Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
-			if a == console.ChangeQueue {
-				return http.ErrNotSupported
-			}
-			return nil
-		},
+		User:      func(*http.Request) string { return "ann" },
+		Authorize: deny(console.ChangeQueue),
 	}
 	withConsole(t, config, func(w *fixture) {
 		long := strings.Repeat("x", 5000)

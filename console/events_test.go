@@ -14,10 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // An eventClient records an event stream until it is stopped.
@@ -69,10 +68,7 @@ func (l *eventClient) stop(t *testing.T) (messages []string, last string) {
 
 func (w *fixture) greet(name string) scheduler.RunID {
 	w.Helper()
-	f, err := greet.Enqueue(w.Context(), w.s, name)
-	if err != nil {
-		w.Fatal(err)
-	}
+	f := apitest.Enqueue(w.T, w.s, greet, name)
 	if _, err := f.Wait(w.Context()); err != nil {
 		w.Fatal(err)
 	}
@@ -86,9 +82,7 @@ func TestEvents_CoalesceChanges(t *testing.T) {
 		w.greet("Lars")
 		time.Sleep(time.Second)
 		got, _ := l.stop(t)
-		if diff := cmp.Diff([]string{"ready", "change runs"}, got); diff != "" {
-			t.Errorf("messages (-want +got):\n%s", diff)
-		}
+		apitest.WantLines(t, "messages", got, "ready", "change runs")
 	})
 }
 
@@ -102,9 +96,7 @@ func TestEvents_ResumeOnAnotherNode(t *testing.T) {
 		run := w.greet("while disconnected")
 		w.h = console.New(w.s, console.Config{}) // simulates another node
 		got, _ := w.resume(last, "runs,schedules,run:"+run.String())
-		if diff := cmp.Diff([]string{"ready", "change runs", "change schedules", "change run:" + run.String()}, got); diff != "" {
-			t.Errorf("messages (-want +got):\n%s", diff)
-		}
+		apitest.WantLines(t, "messages", got, "ready", "change runs", "change schedules", "change run:"+run.String())
 	})
 }
 
@@ -141,9 +133,7 @@ func TestEvents_InvalidateAllRunsDuringFlood(t *testing.T) {
 		}
 		time.Sleep(time.Second / 2)
 		got, _ := l.stop(t)
-		if diff := cmp.Diff([]string{"ready", "change runs", "change run:" + quiet.String()}, got); diff != "" {
-			t.Errorf("messages (-want +got):\n%s", diff)
-		}
+		apitest.WantLines(t, "messages", got, "ready", "change runs", "change run:"+quiet.String())
 	})
 }
 
@@ -175,9 +165,7 @@ func TestEvents_RefreshHealthAfterFlood(t *testing.T) {
 		}
 		time.Sleep(5 * time.Second)
 		got, _ := l.stop(t)
-		if diff := cmp.Diff([]string{"ready", "change health"}, got); diff != "" {
-			t.Errorf("messages (-want +got):\n%s", diff)
-		}
+		apitest.WantLines(t, "messages", got, "ready", "change health")
 	})
 }
 
@@ -191,9 +179,7 @@ func TestEvents_EndOnShutdown(t *testing.T) {
 		l.done.Wait()
 
 		l = w.listen(w.Context(), "runs", "")
-		if err := w.s.Shutdown(w.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Shutdown(w.T, w.s)
 		l.done.Wait()
 	})
 }
@@ -276,9 +262,7 @@ func TestEvents_EnforceStreamLimits(t *testing.T) {
 		for range 64 {
 			all = append(all, w.listen(w.Context(), "runs", ""))
 		}
-		if p := w.problem("GET events", ""); p.Status != http.StatusTooManyRequests {
-			t.Errorf("stream 65: got %d, want 429", p.Status)
-		}
+		w.wantProblem(http.StatusTooManyRequests, "GET events", "") // stream 65
 		for _, l := range all {
 			l.stop(t)
 		}
@@ -307,9 +291,7 @@ func TestJournal_ReturnsEventsInOrder(t *testing.T) {
 			}
 			kinds, index = append(kinds, e.Kind), e.Index
 		}
-		if diff := cmp.Diff([]string{"enqueued", "leased", "finished"}, kinds); diff != "" {
-			t.Errorf("events (-want +got):\n%s", diff)
-		}
+		apitest.WantLines(t, "events", kinds, "enqueued", "leased", "finished")
 
 		// A long poll returns as soon as there is an event.
 		later := time.AfterFunc(5*time.Second, func() { _, _ = greet.Enqueue(w.Context(), w.s, "Lars") })

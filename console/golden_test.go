@@ -12,25 +12,21 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 func TestResponses_MatchGoldenFiles(t *testing.T) {
 	withConsole(t, console.Config{Title: "shop"}, func(w *fixture) {
 		for order := range 5 {
-			if _, err := pay.Enqueue(w.Context(), w.s, charge{4711 + order, "12.50", "4242 4242"}, scheduler.Meta("order", fmt.Sprint(4711+order))); err != nil {
-				w.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, pay, charge{4711 + order, "12.50", "4242 4242"}, scheduler.Meta("order", fmt.Sprint(4711+order)))
 			time.Sleep(time.Second)
 		}
 		if err := w.s.PauseQueue(w.Context(), "billing"); err != nil {
 			w.Fatal(err)
 		}
 		time.Sleep(50 * time.Hour)
-		waits, err := pay.Enqueue(w.Context(), w.s, charge{Order: 5000}, scheduler.Priority(scheduler.High))
-		if err != nil {
-			w.Fatal(err)
-		}
+		waits := apitest.Enqueue(w.T, w.s, pay, charge{Order: 5000}, scheduler.Priority(scheduler.High))
 		time.Sleep(90 * time.Second)
 
 		g := &goldenResponses{fixture: w, ids: make(map[string]string)}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/records"
 )
 
@@ -63,7 +64,7 @@ func TestIdempotencyKey_AcceptsAnyString(t *testing.T) {
 func TestIdempotencyKey_IsPerUserDurableAndExpires(t *testing.T) {
 	const key = "Idempotency-Key: order-1"
 	dir := scheduler.WithDataDir(t.TempDir())
-	config := console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}
+	config := console.Config{User: userHeader}
 	withConsole(t, config, func(w *fixture) {
 		w.wantStatus(http.StatusCreated, "POST runs", oneRun, key, "User: ann")
 		w.wantStatus(http.StatusCreated, "POST runs", oneRun, key, "User: bob")
@@ -78,9 +79,7 @@ func TestIdempotencyKey_IsPerUserDurableAndExpires(t *testing.T) {
 
 func (w *fixture) restartAfter(d time.Duration, c console.Config, dir scheduler.Option) {
 	w.Helper()
-	if err := w.s.Shutdown(w.Context()); err != nil {
-		w.Fatal(err)
-	}
+	apitest.Shutdown(w.T, w.s)
 	time.Sleep(d)
 	w.s = start(w.T, dir)
 	w.h = console.New(w.s, c)

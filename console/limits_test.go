@@ -1,7 +1,6 @@
 package console_test
 
 import (
-	"errors"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,16 +9,15 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func TestWrites_AreRateLimitedPerUser(t *testing.T) {
-	withConsole(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *fixture) {
+	withConsole(t, console.Config{User: userHeader}, func(w *fixture) {
 		for range 20 {
 			w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 		}
-		if p := w.problem("POST queues/billing/pause", "", "User: ann"); p.Status != http.StatusTooManyRequests {
-			t.Errorf("the 21st change in a second: got %d, want 429", p.Status)
-		}
+		w.wantProblem(http.StatusTooManyRequests, "POST queues/billing/pause", "", "User: ann") // the 21st change in a second
 		w.mustDo(nil, "POST queues/billing/pause", "", "User: bob")
 		time.Sleep(time.Second)
 		w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
@@ -28,13 +26,8 @@ func TestWrites_AreRateLimitedPerUser(t *testing.T) {
 
 func TestAudit_CountsRepeatedDenials(t *testing.T) {
 	config := console.Config{
-		User: func(r *http.Request) string { return r.Header.Get("User") },
-		Authorize: func(_ *http.Request, a console.Action, _ console.Target) error {
-			if a == console.ChangeQueue {
-				return errors.New("on-call only")
-			}
-			return nil
-		},
+		User:      userHeader,
+		Authorize: deny(console.ChangeQueue),
 	}
 	withConsole(t, config, func(w *fixture) {
 		refusals := func() (rows []console.Changed) {
@@ -43,9 +36,7 @@ func TestAudit_CountsRepeatedDenials(t *testing.T) {
 			return slices.DeleteFunc(log.Changes, func(c console.Changed) bool { return !c.Refused })
 		}
 		refuse := func(user string) {
-			if p := w.problem("POST queues/billing/pause", "", "User: "+user); p.Status != http.StatusForbidden {
-				t.Errorf("%q pauses a queue: got %d, want 403", user, p.Status)
-			}
+			w.wantProblem(http.StatusForbidden, "POST queues/billing/pause", "", "User: "+user)
 		}
 
 		refuse("ann")
@@ -74,9 +65,7 @@ func TestAudit_FlushesDenialsOnShutdown(t *testing.T) {
 				w.Fatalf("read only: got %d, want 403", p.Status)
 			}
 		}
-		if err := w.s.Shutdown(w.Context()); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Shutdown(w.T, w.s)
 
 		w.s = start(w.T, dir)
 		w.h = console.New(w.s, config)
@@ -90,10 +79,7 @@ func TestAudit_FlushesDenialsOnShutdown(t *testing.T) {
 
 func TestRunAgain_CopiesOptions(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		first, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 7}), scheduler.Meta("k", "v"))
-		if err != nil {
-			t.Fatal(err)
-		}
+		first := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.Timeout(time.Minute), scheduler.Retry(scheduler.Backoff{Attempts: 7}), scheduler.Meta("k", "v"))
 		key := "Idempotency-Key: " + scheduler.NewRunID().String()
 		var again, same console.Run
 		w.mustDo(&again, "POST runs/"+first.ID().String()+"/again", "{}", key)

@@ -2,7 +2,6 @@ package console_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 var logLines = scheduler.NewJob[int]("talk")
@@ -30,10 +30,7 @@ func handleLogLines(ctx context.Context, n int) error {
 
 func TestLog_SupportsAllFormats(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		f, err := logLines.Enqueue(w.Context(), w.s, 2)
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(w.T, w.s, logLines, 2)
 		log := "GET runs/" + f.ID().String() + "/log"
 		time.Sleep(time.Second)
 		live := w.doAsync(log + "?as=events")
@@ -57,9 +54,7 @@ func TestLog_SupportsAllFormats(t *testing.T) {
 		if got := <-live; strings.Count(got, "event: line\ndata: {") != 4 || !strings.HasSuffix(got, "}\n\nevent: end\ndata:\n\n") {
 			t.Errorf("unexpected live log:\n%s", got)
 		}
-		if p := w.problem(log+"?as=film", ""); p.Status != http.StatusBadRequest {
-			t.Errorf("unknown format: got %d, want 400", p.Status)
-		}
+		w.wantProblem(http.StatusBadRequest, log+"?as=film", "") // unknown format
 	}, scheduler.WithFunc(logLines, handleLogLines))
 }
 
@@ -73,15 +68,10 @@ func (w *fixture) doAsync(call string, headers ...string) <-chan string {
 // Without an end event, the browser reconnects to another node.
 func TestLog_OmitsEndEventOnShutdown(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		f, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.In(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.In(time.Hour))
 		live := w.doAsync("GET runs/" + f.ID().String() + "/log?as=events")
 		time.Sleep(time.Second)
-		if err := w.s.Shutdown(w.Context()); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Shutdown(w.T, w.s)
 		if got := <-live; !strings.Contains(got, `"source":"gap"`) || strings.Contains(got, "event: end") {
 			t.Errorf("want a gap and no end event, got\n%s", got)
 		}
@@ -89,21 +79,15 @@ func TestLog_OmitsEndEventOnShutdown(t *testing.T) {
 }
 
 func TestLog_LimitsStreamsPerUser(t *testing.T) {
-	user := func(r *http.Request) string { return r.Header.Get("User") }
-	withConsole(t, console.Config{User: user}, func(w *fixture) {
-		f, err := greet.Enqueue(w.Context(), w.s, "Mei", scheduler.In(time.Hour))
-		if err != nil {
-			t.Fatal(err)
-		}
+	withConsole(t, console.Config{User: userHeader}, func(w *fixture) {
+		f := apitest.Enqueue(w.T, w.s, greet, "Mei", scheduler.In(time.Hour))
 		log := "GET runs/" + f.ID().String() + "/log?as=events"
 		var live []<-chan string
 		for range 16 {
 			live = append(live, w.doAsync(log, "User: ann"))
 		}
 		synctest.Wait()
-		if p := w.problem(log, "", "User: ann"); p.Status != http.StatusTooManyRequests {
-			t.Errorf("log 17 of one user: got %d, want 429", p.Status)
-		}
+		w.wantProblem(http.StatusTooManyRequests, log, "", "User: ann") // log 17 of one user
 		live = append(live, w.doAsync(log, "User: bob"))
 		for _, l := range live {
 			if got := <-l; !strings.Contains(got, "event: end") {
@@ -114,15 +98,7 @@ func TestLog_LimitsStreamsPerUser(t *testing.T) {
 }
 
 func TestLog_RequiresReadInput(t *testing.T) {
-	refuse := func(_ *http.Request, a console.Action, _ console.Target) error {
-		if a == console.ReadInput {
-			return errors.New("on-call only")
-		}
-		return nil
-	}
-	withConsole(t, console.Config{Authorize: refuse}, func(w *fixture) {
-		if p := w.problem("GET runs/"+w.greet("Mei").String()+"/log", ""); p.Status != http.StatusForbidden {
-			t.Errorf("got %d, want 403", p.Status)
-		}
+	withConsole(t, console.Config{Authorize: deny(console.ReadInput)}, func(w *fixture) {
+		w.wantProblem(http.StatusForbidden, "GET runs/"+w.greet("Mei").String()+"/log", "")
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
@@ -63,18 +63,12 @@ func withConsole(t *testing.T, c console.Config, f func(w *fixture), opts ...sch
 // start runs a scheduler until the test ends.
 func start(t *testing.T, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	t.Cleanup(func() { time.Sleep(time.Hour) }) // let background goroutines exit
-	s, err := scheduler.New(append([]scheduler.Option{
-		scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithNodeID("a"),
-		scheduler.WithHandler(pay, handleCharge), scheduler.WithHandler(greet, handleGreet),
-	}, opts...)...)
-	if err != nil {
-		t.Fatalf("New: %v", err)
-	}
+	defaults := []scheduler.Option{scheduler.WithNodeID("a"), scheduler.WithHandler(pay, handleCharge), scheduler.WithHandler(greet, handleGreet)}
+	s := apitest.NewScheduler(t, append(defaults, opts...)...)
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatalf("Start: %v", err)
 	}
-	t.Cleanup(func() {
+	t.Cleanup(func() { // without a deadline, since some handlers sleep for an hour
 		if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
 			t.Errorf("Shutdown: %v", err)
 		}
@@ -140,6 +134,14 @@ func (w *fixture) problem(call, body string, header ...string) *console.Problem 
 	return p
 }
 
+// wantProblem checks that a request fails with a problem of the given status.
+func (w *fixture) wantProblem(want int, call, body string, header ...string) {
+	w.Helper()
+	if p := w.problem(call, body, header...); p.Status != want {
+		w.Errorf("%s %.100s %q: got %d %s, want %d", call, body, header, p.Status, p.Detail, want)
+	}
+}
+
 func readBody(t *testing.T, res *http.Response) []byte {
 	t.Helper()
 	data, err := io.ReadAll(res.Body)
@@ -148,3 +150,17 @@ func readBody(t *testing.T, res *http.Response) []byte {
 	}
 	return data
 }
+
+// deny returns an Authorize function that rejects only the given action.
+func deny(denied console.Action) func(*http.Request, console.Action, console.Target) error {
+	return func(_ *http.Request, a console.Action, _ console.Target) error {
+		if a == denied {
+			return errors.New("denied")
+		}
+		return nil
+	}
+}
+
+func acmeScope(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
+
+func userHeader(r *http.Request) string { return r.Header.Get("User") }

@@ -3,7 +3,6 @@ package console_test
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"net/http/httptest"
 	"os"
 	"os/exec"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -22,7 +22,7 @@ func TestOpenAPI_GeneratedClient(t *testing.T) {
 	}
 
 	type email struct{ To string }
-	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)),
+	s := apitest.StartRealTime(t,
 		scheduler.WithFunc(scheduler.NewJob[email]("email.send"), func(ctx context.Context, e email) error {
 			scheduler.Current(ctx).Logger().Info("sending")
 			if e.To == "" {
@@ -34,13 +34,6 @@ func TestOpenAPI_GeneratedClient(t *testing.T) {
 			approval, err := scheduler.NewSignal[scheduler.Approval]("go-live").Receive(ctx, "approval").Wait(ctx)
 			return approval.Note, err
 		}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer s.Shutdown(t.Context())
 	const token = "token-for-the-generated-client"
 	server := httptest.NewServer(console.New(s, console.Config{Token: token}))
 	defer server.Close()

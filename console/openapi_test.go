@@ -3,7 +3,6 @@ package console
 import (
 	"encoding"
 	"encoding/json"
-	"flag"
 	"go/ast"
 	"go/parser"
 	"go/token"
@@ -20,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
 // openapi.json is generated from the route table and the Go types and comments:
@@ -35,7 +35,7 @@ func TestOpenAPI_MatchesRouteTable(t *testing.T) {
 	}
 	got = append(got, '\n')
 	const file = "dist/openapi.json"
-	if updating() {
+	if *golden.Update {
 		if err := os.WriteFile(file, got, 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -94,9 +94,6 @@ func withoutDescriptions(t *testing.T, data []byte) any {
 	strip(all)
 	return all
 }
-
-// updating reports the -update flag, which the external tests register.
-func updating() bool { return flag.Lookup("update").Value.String() == "true" }
 
 type object = map[string]any
 

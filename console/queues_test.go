@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func TestUpdateQueue_ChangesOnlyGivenLimits(t *testing.T) {
@@ -24,16 +25,11 @@ func TestUpdateQueue_ChangesOnlyGivenLimits(t *testing.T) {
 
 		tag := w.mustDo(nil, "GET queues/bounded", "").Header.Get("ETag")
 		w.mustDo(nil, "PATCH queues/bounded", `{"limit": 20, "rate": {"n": 6, "per": "1m"}, "key_rate": {}}`, "If-Match: "+tag)
-		if p := w.problem("PATCH queues/bounded", `{"limit": 30}`, "If-Match: "+tag); p.Status != http.StatusPreconditionFailed {
-			t.Errorf("stale update: got %d %s, want 412", p.Status, p.Detail)
-		}
-		if p := w.problem("PATCH queues/bounded", `{"rate": {"n": 6, "per": "soon"}}`); p.Status != http.StatusBadRequest {
-			t.Errorf("invalid rate: got %d %s, want 400", p.Status, p.Detail)
-		}
-		for _, misspelled := range []string{`{"rate": {"runs": 6}}`, `{"breaker": {"shares": 0.5}}`} { // decoding these as {} would remove the limit
-			if p := w.problem("PATCH queues/bounded", misspelled); p.Status != http.StatusBadRequest {
-				t.Errorf("%s: %d %s, want 400", misspelled, p.Status, p.Detail)
-			}
+		w.wantProblem(http.StatusPreconditionFailed, "PATCH queues/bounded", `{"limit": 30}`, "If-Match: "+tag) // stale update
+		w.wantProblem(http.StatusBadRequest, "PATCH queues/bounded", `{"rate": {"n": 6, "per": "soon"}}`)       // invalid rate
+		// Decoding these as {} would remove the limit.
+		for _, misspelled := range []string{`{"rate": {"runs": 6}}`, `{"breaker": {"shares": 0.5}}`} {
+			w.wantProblem(http.StatusBadRequest, "PATCH queues/bounded", misspelled)
 		}
 
 		stats, err := w.s.Stats(w.Context())
@@ -50,13 +46,10 @@ func TestUpdateQueue_ChangesOnlyGivenLimits(t *testing.T) {
 }
 
 func TestUpdateQueue_RejectsTenantScope(t *testing.T) {
-	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
+	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
 		w.mustDo(nil, "GET queues/shared", "")
 		for _, call := range []string{"PATCH queues/shared", "POST queues/shared/pause", "POST queues/shared/resume"} {
-			if p := w.problem(call, "{}"); p.Status != http.StatusForbidden {
-				t.Errorf("%s: %d %s, want 403", call, p.Status, p.Detail)
-			}
+			w.wantProblem(http.StatusForbidden, call, "{}")
 		}
 	}, scheduler.WithQueue("shared", scheduler.Queue{Limit: 5}))
 }
@@ -72,12 +65,8 @@ func TestTenant_SetsLimits(t *testing.T) {
 		if w.mustDo(&tenant, "PUT tenants/acme", `{"like": "pro", "limit": -1, "max_waiting": -1, "max_schedules": -1}`); tenant.Limit != 0 || tenant.Weight != 4 {
 			t.Errorf("got %+v, want the weight of pro and no limit", tenant)
 		}
-		if p := w.problem("PUT tenants/acme", `{"limit": -2}`); p.Status != http.StatusBadRequest {
-			t.Errorf("a limit of -2: %d %s, want 400", p.Status, p.Detail)
-		}
-		if p := w.problem("PUT tenants/acme", `{"like": "nobody"}`); p.Status != http.StatusBadRequest {
-			t.Errorf("unknown template tenant: got %d %s, want 400", p.Status, p.Detail)
-		}
+		w.wantProblem(http.StatusBadRequest, "PUT tenants/acme", `{"limit": -2}`)
+		w.wantProblem(http.StatusBadRequest, "PUT tenants/acme", `{"like": "nobody"}`) // unknown template tenant
 	}, scheduler.WithTenant("pro", scheduler.Tenant{Weight: 4, Limit: 50}))
 }
 
@@ -94,9 +83,7 @@ func TestTenant_PausesAndResumes(t *testing.T) {
 		if w.mustDo(&tenant, "GET tenants/acme", ""); tenant.Paused {
 			t.Error("tenant is still paused")
 		}
-		if p := w.problem("POST tenants/nobody/pause", ""); p.Status != http.StatusNotFound {
-			t.Errorf("unknown tenant: got %d %s, want 404", p.Status, p.Detail)
-		}
+		w.wantProblem(http.StatusNotFound, "POST tenants/nobody/pause", "") // unknown tenant
 	}, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 2}))
 }
 
@@ -110,9 +97,7 @@ func TestDemand_ReportsSlotsPerQueue(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, queue := range []string{"narrow", "narrow", "narrow", "default"} {
-			if _, err := scheduler.NewJob[int]("unhandled").Enqueue(w.Context(), w.s, 0, scheduler.InQueue(queue)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, scheduler.NewJob[int]("unhandled"), 0, scheduler.InQueue(queue))
 		}
 		time.Sleep(10 * time.Second)
 
@@ -132,17 +117,12 @@ func TestDemand_ReportsSlotsPerQueue(t *testing.T) {
 		if w.mustDo(&queue, "GET queues/default", ""); queue.Gates["paused"] != 1 {
 			t.Errorf("gates = %v, want one paused run", queue.Gates)
 		}
-		if p := w.problem("GET demand?within=soon", ""); p.Status != http.StatusBadRequest {
-			t.Errorf("invalid duration: got %d %s, want 400", p.Status, p.Detail)
-		}
+		w.wantProblem(http.StatusBadRequest, "GET demand?within=soon", "") // invalid duration
 	}, scheduler.WithTasks("unhandled"), scheduler.WithQueue("narrow", scheduler.Queue{Limit: 2}))
 }
 
 func TestDemand_RejectsTenantScope(t *testing.T) {
-	acme := func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"acme"}} }
-	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
-		if p := w.problem("GET demand", ""); p.Status != http.StatusForbidden {
-			t.Errorf("got %d %s, want 403", p.Status, p.Detail)
-		}
+	withConsole(t, console.Config{Scope: acmeScope}, func(w *fixture) {
+		w.wantProblem(http.StatusForbidden, "GET demand", "")
 	})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func mailScope(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail", "bulk"}} }
@@ -21,9 +22,7 @@ func TestReschedule_ValidatesAndStaysInScope(t *testing.T) {
 			`{}`: http.StatusBadRequest, `{"in": "soon"}`: http.StatusBadRequest, `{"priority": "top"}`: http.StatusBadRequest,
 			`{"in": "1h", "at": "2001-01-01T00:00:00Z"}`: http.StatusBadRequest, `{"queue": "payments"}`: http.StatusForbidden,
 		} {
-			if got := w.problem(call, body).Status; got != want {
-				w.Errorf("%s: status = %d, want %d", body, got, want)
-			}
+			w.wantProblem(want, call, body)
 		}
 
 		w.mustDo(&run, call, `{"in": "2h", "priority": "low", "queue": "bulk"}`)
@@ -35,9 +34,7 @@ func TestReschedule_ValidatesAndStaysInScope(t *testing.T) {
 
 func TestEnqueueMany_HidesOutOfScopeDuplicates(t *testing.T) {
 	withConsole(t, console.Config{Scope: mailScope}, func(w *fixture) {
-		if _, err := greet.Enqueue(w.Context(), w.s, "a", scheduler.Unique("k"), scheduler.In(time.Hour)); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "a", scheduler.Unique("k"), scheduler.In(time.Hour))
 		var got console.Runs
 		w.mustDo(&got, "POST runs/many", `{"skip_duplicates": true, "runs": [{"task": "greet", "queue": "mail", "unique": "k"}]}`)
 		if want := (scheduler.EnqueueResult{Outcome: scheduler.EnqueueDuplicate}); len(got.Runs) != 0 || got.Results[0] != want {

@@ -55,9 +55,7 @@ func TestRetrySteps_RepeatsHandledFailure(t *testing.T) {
 			`{}`: http.StatusBadRequest, body("ship"): http.StatusBadRequest, body(run): http.StatusBadRequest,
 			body(scheduler.NewRunID()): http.StatusNotFound,
 		} {
-			if got := w.problem(call, bad).Status; got != want {
-				w.Errorf("%s: status = %d, want %d", bad, got, want)
-			}
+			w.wantProblem(want, call, bad)
 		}
 		w.mustDo(nil, call, body(step))
 		w.wantSucceeded(run)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func TestRuns_PaginationMatchesFullScan(t *testing.T) {
@@ -26,19 +27,14 @@ func TestRuns_PaginationMatchesFullScan(t *testing.T) {
 			if rnd.IntN(3) == 0 {
 				opts = append(opts, scheduler.In(time.Hour))
 			}
-			if _, err := pay.Enqueue(w.Context(), w.s, charge{Order: i}, opts...); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, pay, charge{Order: i}, opts...)
 			time.Sleep(time.Duration(rnd.IntN(500)) * time.Millisecond)
 		}
 		time.Sleep(10 * time.Minute)
 
 		for _, filter := range []string{"", "tenant=acme", "state=failed", "state=succeeded,scheduled&tenant=lotus", "text=certificate", "text=%22order%22%3A7"} {
 			var want []scheduler.RunID
-			for r, err := range w.s.Runs(w.Context(), scheduler.RunFilter{}) {
-				if err != nil {
-					t.Fatal(err)
-				}
+			for _, r := range apitest.Collect(w.T, w.s.Runs(w.Context(), scheduler.RunFilter{})) {
 				if matches(&r, filter) {
 					want = append(want, r.ID)
 				}
@@ -53,9 +49,7 @@ func TestRuns_PaginationMatchesFullScan(t *testing.T) {
 func TestSearch_MatchesDisplayedErrors(t *testing.T) {
 	fail := scheduler.NewJob[int]("fail", scheduler.TotalTimeout(time.Second))
 	withConsole(t, console.Config{}, func(w *fixture) {
-		if _, err := fail.Enqueue(w.Context(), w.s, 0); err != nil {
-			t.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, fail, 0)
 		time.Sleep(time.Minute)
 
 		for text, want := range map[string]int{
@@ -94,18 +88,14 @@ func (w *fixture) listAllPages(filter string) (ids []scheduler.RunID) {
 			return ids
 		}
 		after = "&after=" + page.Next
-		if _, err := greet.Enqueue(w.Context(), w.s, "new", scheduler.ForTenant("new")); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "new", scheduler.ForTenant("new"))
 	}
 }
 
 func TestRuns_RejectInvalidFilter(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		for _, filter := range []string{"sate=failed", "state=broken", "limit=-1", "from=yesterday", "took=long", "took=0s", "parent=x", "after=x.y"} {
-			if p := w.problem("GET runs?"+filter, ""); p.Status != http.StatusBadRequest {
-				t.Errorf("%s: got %d, want 400", filter, p.Status)
-			}
+			w.wantProblem(http.StatusBadRequest, "GET runs?"+filter, "")
 		}
 	})
 }
@@ -137,9 +127,7 @@ func TestEnqueue_IsIdempotentAndValidates(t *testing.T) {
 		if res := w.mustDo(&second, "POST runs", `{"task": "greet", "input": "Mei"}`, key); res.StatusCode != http.StatusOK || second.ID != first.ID {
 			t.Errorf("again: got %s with run %v, want 200 with %v", res.Status, second.ID, first.ID)
 		}
-		if p := w.problem("POST runs", `{"task": "greet", "input": "Lars"}`, key); p.Status != http.StatusUnprocessableEntity {
-			t.Errorf("another input under the same key: got %d, want 422", p.Status)
-		}
+		w.wantProblem(http.StatusUnprocessableEntity, "POST runs", `{"task": "greet", "input": "Lars"}`, key) // another input under the same key
 
 		for body, want := range map[string]int{
 			`{"task": "nobody"}`:                                                 http.StatusUnprocessableEntity,
@@ -148,9 +136,7 @@ func TestEnqueue_IsIdempotentAndValidates(t *testing.T) {
 			`{"task": "greet", "name": "greet"}`:                                 http.StatusBadRequest,
 			`{"task": "greet", "input": "` + strings.Repeat("x", 300<<10) + `"}`: http.StatusRequestEntityTooLarge,
 		} {
-			if p := w.problem("POST runs", body); p.Status != want {
-				t.Errorf("%.50s: got %d %s, want %d", body, p.Status, p.Detail, want)
-			}
+			w.wantProblem(want, "POST runs", body)
 		}
 		w.mustDo(nil, "POST runs", `{"task": "greet", "unique": "k", "in": "1h"}`)
 		if p := w.problem("POST runs", `{"task": "greet", "unique": "k"}`); p.Status != http.StatusConflict || p.Holder == nil {
@@ -169,9 +155,7 @@ func TestRunSchedule_IsIdempotent(t *testing.T) {
 			t.Errorf("again: got %s with run %v, want 200 with %v", res.Status, second.ID, first.ID)
 		}
 		w.mustDo(nil, "POST schedules", `{"id": "other", "name": "greet", "payload": "Mei", "every": "24h"}`)
-		if p := w.problem("POST schedules/other/run", "{}", key); p.Status != http.StatusUnprocessableEntity {
-			t.Errorf("another schedule under the same key: got %d, want 422", p.Status)
-		}
+		w.wantProblem(http.StatusUnprocessableEntity, "POST schedules/other/run", "{}", key) // another schedule under the same key
 	}, daily)
 }
 
@@ -186,9 +170,7 @@ func TestRuns_MatchIDSuffix(t *testing.T) {
 			}
 		}
 		for _, text := range []string{"abcde", "mei-and-lars"} {
-			if p := w.problem("GET runs?id="+text, ""); p.Status != http.StatusBadRequest {
-				t.Errorf("%s: got %d, want 400", text, p.Status)
-			}
+			w.wantProblem(http.StatusBadRequest, "GET runs?id="+text, "")
 		}
 	})
 }
@@ -211,9 +193,7 @@ func TestCreateSchedule_RunsAndRecordsAuthor(t *testing.T) {
 			t.Errorf("got %+v, want ann and her note", all.Versions)
 		}
 		for _, body := range []string{`{"id": "new", "name": "greet"}`, `{"name": "greet", "cron": "0 25 * * *"}`, `{"name": "greet", "cron": "0 9 * * *", "in": "5s"}`} {
-			if p := w.problem("POST schedules", body); p.Status != http.StatusBadRequest {
-				t.Errorf("%s: got %d %s, want 400", body, p.Status, p.Detail)
-			}
+			w.wantProblem(http.StatusBadRequest, "POST schedules", body)
 		}
 	})
 }
@@ -307,9 +287,7 @@ func TestTally_SortsAfterSplittingRetryingRuns(t *testing.T) {
 		// Four runs are in the Scheduled state, but one of them is retrying.
 		w.mustDo(nil, "POST runs", `{"task": "billing.charge", "input": {"order": 1}}`)
 		for range 3 {
-			if _, err := greet.Enqueue(w.Context(), w.s, "later", scheduler.In(time.Hour)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(w.T, w.s, greet, "later", scheduler.In(time.Hour))
 		}
 		for range 2 {
 			w.mustDo(nil, "POST runs", `{"task": "greet", "input": "now"}`)

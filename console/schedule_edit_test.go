@@ -23,8 +23,7 @@ func (w *fixture) definition() (fields, tag string) {
 }
 
 func TestUpdateSchedule_ChangesOnlyGivenFields(t *testing.T) {
-	who := func(r *http.Request) string { return r.Header.Get("User") }
-	withConsole(t, console.Config{User: who}, func(w *fixture) {
+	withConsole(t, console.Config{User: userHeader}, func(w *fixture) {
 		fields, tag := w.definition()
 		w.mustDo(nil, "PUT schedules/daily", fields, "If-Match: W/"+tag)
 		if _, same := w.definition(); same != tag {
@@ -96,16 +95,12 @@ func TestUpdateSchedule_AuthorizesNewTarget(t *testing.T) {
 	withConsole(t, acme, func(w *fixture) {
 		w.mustDo(nil, "PUT schedules/daily", `{"queue": "mail", "tenant": "acme"}`)
 		for _, body := range []string{`{"queue": "billing"}`, `{"tenant": "lotus"}`} {
-			if p := w.problem("PUT schedules/daily", body); p.Status != http.StatusForbidden {
-				t.Errorf("%s: got %d, want 403", body, p.Status)
-			}
+			w.wantProblem(http.StatusForbidden, "PUT schedules/daily", body)
 		}
 		var all console.Schedules
 		if w.mustDo(&all, "GET schedules", ""); len(all.Schedules) != 1 {
 			t.Errorf("got %d schedules, want the one that is in scope", len(all.Schedules))
 		}
-		if p := w.problem("POST schedules", `{"id": "theirs", "task": "billing.charge", "every": "1h"}`); p.Status != http.StatusConflict {
-			t.Errorf("ID of another tenant's schedule: got %d, want 409", p.Status)
-		}
+		w.wantProblem(http.StatusConflict, "POST schedules", `{"id": "theirs", "task": "billing.charge", "every": "1h"}`) // ID of another tenant's schedule
 	}, daily, scheduler.WithSchedule("theirs", scheduler.Cron("0 9 * * *"), greet.With(""), scheduler.ForTenant("lotus")))
 }

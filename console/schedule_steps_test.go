@@ -22,9 +22,7 @@ func allowOnly(task string) console.Config {
 
 func TestCreateSchedule_AuthorizesOverwrite(t *testing.T) {
 	withConsole(t, allowOnly("billing.charge"), func(w *fixture) {
-		if p := w.problem("POST schedules", `{"id": "daily", "task": "billing.charge", "every": "1h"}`); p.Status != http.StatusForbidden {
-			t.Errorf("overwrite: got %d, want 403", p.Status)
-		}
+		w.wantProblem(http.StatusForbidden, "POST schedules", `{"id": "daily", "task": "billing.charge", "every": "1h"}`) // overwrite
 	}, daily)
 }
 
@@ -36,18 +34,14 @@ func TestSteps_AreAuthorizedIndividually(t *testing.T) {
 				t.Errorf("%s: got %d, want 4xx", body, p.Status)
 			}
 		}
-		if p := w.problem("POST runs", `{"task": "schedule.steps", "input": {`+steps+`}}`); p.Status != http.StatusBadRequest {
-			t.Errorf("steps as a run: got %d, want 400", p.Status)
-		}
+		w.wantProblem(http.StatusBadRequest, "POST runs", `{"task": "schedule.steps", "input": {`+steps+`}}`) // steps as a run
 		w.mustDo(nil, "POST schedules", `{"id": "new", "every": "1h", "steps": [{"name": "a", "task": "greet", "input": "Mei"}]}`)
 	})
 
 	acme := console.Config{Scope: func(*http.Request) console.Scope { return console.Scope{Tenants: []string{"42"}} }}
 	withConsole(t, acme, func(w *fixture) {
 		body := `{"id": "new", "every": "1h", "tenant": 42, "steps": [{"name": "a", "task": "greet", "input": "Mei", "tenant": TENANT}]}`
-		if p := w.problem("POST schedules", strings.Replace(body, "TENANT", "43", 1)); p.Status != http.StatusForbidden {
-			t.Errorf("a step of another tenant: got %d, want 403", p.Status)
-		}
+		w.wantProblem(http.StatusForbidden, "POST schedules", strings.Replace(body, "TENANT", "43", 1)) // a step of another tenant
 		w.mustDo(nil, "POST schedules", strings.Replace(body, "TENANT", "42", 1))
 		w.mustDo(nil, "PUT schedules/new", "")
 		if p := w.problem("PUT schedules/new", `{"steps": [null]}`); p.Status/100 != 4 {
@@ -121,9 +115,7 @@ func TestRollback_AuthorizesTargetVersion(t *testing.T) {
 		if w.mustDo(&versions, "GET schedules/daily/versions", ""); len(versions.Versions) != 1 || len(versions.Versions[0].Changes) != 0 {
 			t.Errorf("got %+v, want only the in-scope version", versions.Versions)
 		}
-		if p := w.problem("POST schedules/daily/rollback", `{"version": 1}`); p.Status != http.StatusForbidden {
-			t.Errorf("rollback to an out-of-scope version: got %d, want 403", p.Status)
-		}
+		w.wantProblem(http.StatusForbidden, "POST schedules/daily/rollback", `{"version": 1}`) // rollback to an out-of-scope version
 	}, daily)
 }
 
@@ -133,7 +125,7 @@ func TestJournal_AuditEventsRequireReadAudit(t *testing.T) {
 			return errors.New("private")
 		}
 		return nil
-	}, User: func(r *http.Request) string { return r.Header.Get("User") }}
+	}, User: userHeader}
 	withConsole(t, config, func(w *fixture) {
 		w.mustDo(nil, "POST queues/billing/pause", "", "User: ann")
 		for user, want := range map[string]bool{"ann": true, "bob": false} {

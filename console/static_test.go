@@ -39,8 +39,6 @@ func TestUI_ServesAssetsUnderMountPath(t *testing.T) {
 
 func TestRouter_ReturnsProblemForUnknownRoute(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		if p := w.problem("PUT runs", "{}"); p.Status != http.StatusNotFound {
-			t.Errorf("got %d, want 404", p.Status)
-		}
+		w.wantProblem(http.StatusNotFound, "PUT runs", "{}")
 	})
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // wantInvalid checks that a request fails with 400 and mentions detail.
@@ -69,8 +70,8 @@ func TestRoutes_NeverIgnorePreconditions(t *testing.T) {
 			w.wantInvalid("If-None-Match", call, body, "If-None-Match: *")
 			if !strings.HasPrefix(r.Path, "schedules/") && !strings.HasPrefix(r.Path, "queues/") {
 				w.wantInvalid("If-Match", call, body, `If-Match: "7"`)
-			} else if p := w.problem(call, body, `If-Match: "7"`); p.Status != http.StatusPreconditionFailed {
-				t.Errorf("%s with a stale version: got %d, want 412", call, p.Status)
+			} else {
+				w.wantProblem(http.StatusPreconditionFailed, call, body, `If-Match: "7"`) // a stale version
 			}
 		}
 		w.mustDo(nil, "POST schedules/daily/pause", "", `If-Match: "1"`)
@@ -106,9 +107,7 @@ func TestRoutes_RejectValuesTheyWouldIgnore(t *testing.T) {
 			w.wantInvalid(tc.detail, tc.call, tc.body)
 		}
 		w.wantInvalid("Last-Event-ID", "GET events", "", "Last-Event-ID: x")
-		if got := w.do("POST /runs/cancel?state=scheduled", "").StatusCode; got != http.StatusMethodNotAllowed {
-			t.Errorf("POST outside api/v1: got %d, want 405", got)
-		}
+		w.wantStatus(http.StatusMethodNotAllowed, "POST /runs/cancel?state=scheduled", "") // outside api/v1
 
 		var page console.RunPage
 		if w.mustDo(&page, "GET runs?after=&task=", ""); len(page.Runs) != 1 || page.Runs[0].State != scheduler.Scheduled {
@@ -140,14 +139,9 @@ func TestEnqueueMany_HonorsIdempotencyKey(t *testing.T) {
 			}
 		}
 		for _, other := range []string{strings.Replace(body, `"b"`, `"c"`, 1), strings.Replace(body, `]`, `, {"task": "greet"}]`, 1)} {
-			if p := w.problem("POST runs/many", other, key); p.Status != http.StatusUnprocessableEntity {
-				t.Errorf("key reused for %s: got %d, want 422", other, p.Status)
-			}
+			w.wantProblem(http.StatusUnprocessableEntity, "POST runs/many", other, key)
 		}
-		var page console.RunPage
-		if w.mustDo(&page, "GET runs", ""); len(page.Runs) != 2 {
-			t.Errorf("got %d runs, want 2", len(page.Runs))
-		}
+		w.wantRunCount(2)
 	})
 }
 
@@ -174,9 +168,7 @@ func TestEnqueue_AcceptsExistingNamesWithWhitespace(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
 		const body = `{"task": "greet", "queue": "mail ", "tenant": "Acme "}`
 		w.wantInvalid("whitespace", "POST runs", body)
-		if _, err := greet.Enqueue(w.Context(), w.s, "", scheduler.InQueue("mail "), scheduler.ForTenant("Acme "), scheduler.In(time.Hour)); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "", scheduler.InQueue("mail "), scheduler.ForTenant("Acme "), scheduler.In(time.Hour))
 		w.mustDo(nil, "POST runs", body)
 		w.wantInvalid("tenant", "POST runs", strings.Replace(body, "Acme", "Other", 1))
 	})

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 func text(w *fixture, call string) string {
@@ -18,16 +19,12 @@ func text(w *fixture, call string) string {
 
 func TestAsOf_ServesHistoricalState(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		if _, err := greet.Enqueue(w.Context(), w.s, "first"); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "first")
 		time.Sleep(time.Minute)
 		then := url.QueryEscape(time.Now().Format(time.RFC3339))
 		before := text(w, "GET runs")
 		time.Sleep(time.Minute)
-		if _, err := greet.Enqueue(w.Context(), w.s, "second"); err != nil {
-			w.Fatal(err)
-		}
+		apitest.Enqueue(w.T, w.s, greet, "second")
 		time.Sleep(time.Minute)
 
 		if now := text(w, "GET runs"); now == before {
@@ -37,9 +34,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 			w.Errorf("historical runs:\n%s\nwant\n%s", got, before)
 		}
 		for _, call := range []string{"meta", "overview", "pulse", "schedules", "queues", "nodes", "lint", "forecast", "tasks", "workflows"} {
-			if a := w.do("GET "+call+"?as_of="+then, ""); a.StatusCode != http.StatusOK {
-				w.Errorf("historical %s: got %s, want 200", call, a.Status)
-			}
+			w.wantStatus(http.StatusOK, "GET "+call+"?as_of="+then, "")
 		}
 
 		for call, want := range map[string]int{
@@ -47,9 +42,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 			"GET runs?as_of=yesterday":            http.StatusBadRequest,
 			"GET runs?as_of=1999-01-01T00:00:00Z": http.StatusNotFound,
 		} {
-			if a := w.do(call, ""); a.StatusCode != want {
-				w.Errorf("%s: got %s, want %d", call, a.Status, want)
-			}
+			w.wantStatus(want, call, "")
 		}
 
 		remote := request(w.Context(), "GET runs?as_of=1999-01-01T00:00:00Z", "")
@@ -68,37 +61,23 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 			w.Errorf("bring-back feature missing: %s", got)
 		}
 		asOf := time.Now().Add(-time.Minute).Format(time.RFC3339)
-		if a := w.do("POST schedules/daily/bring-back", `{"at": "`+asOf+`"}`); a.StatusCode != http.StatusOK {
-			w.Errorf("bring back: %s, %s", a.Status, readBody(w.T, a))
-		}
-		if a := w.do("GET schedules/daily", ""); a.StatusCode != http.StatusOK {
-			w.Errorf("restored schedule: got %s, want 200", a.Status)
-		}
-		if a := w.do("POST schedules/nobody/bring-back", `{"at": "`+asOf+`"}`); a.StatusCode != http.StatusNotFound {
-			w.Errorf("restore unknown schedule: got %s, want 404", a.Status)
-		}
+		w.wantStatus(http.StatusOK, "POST schedules/daily/bring-back", `{"at": "`+asOf+`"}`)
+		w.wantStatus(http.StatusOK, "GET schedules/daily", "")
+		w.wantStatus(http.StatusNotFound, "POST schedules/nobody/bring-back", `{"at": "`+asOf+`"}`)
 
 		if a := w.do("GET export?from="+then, ""); a.StatusCode != http.StatusOK || len(readBody(w.T, a)) == 0 {
 			w.Errorf("export: %s", a.Status)
 		}
-		if a := w.do("GET export?from=1999-01-01T00:00:00Z", ""); a.StatusCode != http.StatusNotFound {
-			w.Errorf("export before the first backup: got %s, want 404", a.Status)
-		}
-		time.Sleep(time.Hour) // let the views expire
+		w.wantStatus(http.StatusNotFound, "GET export?from=1999-01-01T00:00:00Z", "") // before the first backup
+		time.Sleep(time.Hour)                                                         // let the views expire
 	}, daily, scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2))
 }
 
 // Restoring resets fields to their earlier defaults but does not restore the paused flag.
 func TestRestoreSchedule_RevertsChange(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		defined := func() (text string) {
-			for sc, err := range w.s.Schedules(w.Context(), "daily") {
-				if err != nil {
-					w.Fatal(err)
-				}
-				text = string(sc.Definition())
-			}
-			return text
+		defined := func() string {
+			return string(apitest.Collect(w.T, w.s.Schedules(w.Context(), "daily"))[0].Definition())
 		}
 		before := defined()
 		if err := w.s.PauseSchedule(w.Context(), "daily"); err != nil {

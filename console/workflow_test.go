@@ -72,11 +72,8 @@ func renderGrid(w *console.Workflow) string {
 }
 
 func TestWorkflow_ShowsProgressAndAcceptsApproval(t *testing.T) {
-	withConsole(t, console.Config{User: func(r *http.Request) string { return r.Header.Get("User") }}, func(w *fixture) {
-		run, err := release.Enqueue(w.Context(), w.s, 7)
-		if err != nil {
-			t.Fatal(err)
-		}
+	withConsole(t, console.Config{User: userHeader}, func(w *fixture) {
+		run := apitest.Enqueue(w.T, w.s, release, 7)
 		time.Sleep(time.Minute)
 
 		var got console.Workflow
@@ -112,10 +109,7 @@ func TestWorkflow_ShowsLatestStepAfterRetry(t *testing.T) {
 	order, charge := scheduler.NewTask[string, string]("order"), scheduler.NewTask[string, string]("charge")
 	closed := scheduler.Permanent(errors.New("bank closed"))
 	withConsole(t, console.Config{}, func(w *fixture) {
-		run, err := order.Enqueue(w.Context(), w.s, "visa")
-		if err != nil {
-			t.Fatal(err)
-		}
+		run := apitest.Enqueue(w.T, w.s, order, "visa")
 		if _, err := run.Wait(w.Context()); err == nil {
 			t.Error("run succeeded, want failure")
 		}
@@ -145,10 +139,7 @@ func TestWorkflow_HidesOutOfScopeSteps(t *testing.T) {
 	secret := scheduler.NewTask[string, string]("charge", scheduler.InQueue("billing"))
 	mail := func(*http.Request) console.Scope { return console.Scope{Queues: []string{"mail"}} }
 	withConsole(t, console.Config{Scope: mail}, func(w *fixture) {
-		run, err := asks.Enqueue(w.Context(), w.s, "Mei")
-		if err != nil {
-			t.Fatal(err)
-		}
+		run := apitest.Enqueue(w.T, w.s, asks, "Mei")
 		time.Sleep(time.Minute)
 
 		var one console.Workflow
