@@ -27,13 +27,8 @@ func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 			leader := w.Leader()
 			advisors := make(map[string]*ai.Advisor)
 			for id, s := range w.Nodes {
-				a, err := ai.New(s, ai.Config{Every: time.Minute, Logger: slog.New(slog.DiscardHandler)})
-				if err != nil {
-					t.Fatal(err)
-				}
-				advisors[id] = a
-				stop := startAdvisor(t, a)
-				defer func() { stop() }()
+				advisors[id] = newAdvisor(t, s, ai.Config{Every: time.Minute})
+				defer startAdvisor(t, advisors[id])()
 			}
 			p := propose(t, advisors[leader], "poll", `{"timeout": "45s"}`)
 			time.Sleep(time.Second) // let the proposal replicate
@@ -58,10 +53,7 @@ func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 
 			p = proposal(t, advisors[w.Leader()], p.ID)
 			changes := 0
-			for v, err := range w.Nodes[w.Leader()].ScheduleVersions(t.Context(), "poll") {
-				if err != nil {
-					t.Fatal(err)
-				}
+			for _, v := range apitest.Collect(t, w.Nodes[w.Leader()].ScheduleVersions(t.Context(), "poll")) {
 				if v.Version > 1 {
 					changes++
 				}
@@ -73,22 +65,15 @@ func TestApprove_AppliesAtMostOnceDuringPartition(t *testing.T) {
 	}
 }
 
-// approvalHook is a log handler that calls a function once an approval is stored.
-type approvalHook struct {
-	slog.Handler
-	approved func()
-}
-
-func (h approvalHook) Enabled(context.Context, slog.Level) bool { return true }
-
-func (h approvalHook) Handle(_ context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		if a.Value.String() == "approved" {
-			h.approved()
+// onApproval returns a logger that calls f once an approval is stored.
+func onApproval(f func()) *slog.Logger {
+	return slog.New(apitest.LogHandler(func(r slog.Record) {
+		for a := range r.Attrs {
+			if a.Value.String() == "approved" {
+				f()
+			}
 		}
-		return true
-	})
-	return nil
+	}))
 }
 
 // The monitor treats a just-stored approval as interrupted and races to apply it.
@@ -97,19 +82,13 @@ func TestApprove_RacesWithMonitor(t *testing.T) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		s := w.Nodes[w.Leader()]
-		leader, err := ai.New(s, ai.Config{Logger: slog.New(slog.DiscardHandler)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		leader := newAdvisor(t, s, ai.Config{})
 		scanned := make(chan error, 1)
-		log := approvalHook{slog.DiscardHandler, func() { go func() { scanned <- ai.CheckChanges(t.Context(), leader) }() }}
-		a, err := ai.New(s, ai.Config{Logger: slog.New(log)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		log := onApproval(func() { go func() { scanned <- ai.CheckChanges(t.Context(), leader) }() })
+		a := newAdvisor(t, s, ai.Config{Logger: log})
 
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		p, err = a.Approve(t.Context(), p.ID, p.Digest, "bob")
+		p, err := a.Approve(t.Context(), p.ID, p.Digest, "bob")
 		if err != nil || p.State != ai.Watched || p.Watch.Version != 2 {
 			t.Errorf("approved: %v, %+v", err, p)
 		}
@@ -131,10 +110,7 @@ func TestFindings_ArePartialIfRuleFails(t *testing.T) {
 		t := w.T
 		time.Sleep(3 * time.Second)
 		id := w.Followers()[0]
-		a, err := ai.New(w.Nodes[id], ai.Config{Logger: slog.New(slog.DiscardHandler)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		a := newAdvisor(t, w.Nodes[id], ai.Config{})
 		w.Isolate(id)
 		defer w.Net.Heal()
 
@@ -163,10 +139,7 @@ func TestAsk_ReturnsWithoutQuorum(t *testing.T) {
 			w.Isolate(id)
 			return ai.Reply{Text: "No problems found."}, nil
 		})
-		a, err := ai.New(w.Nodes[id], ai.Config{Model: model, Logger: slog.New(slog.DiscardHandler)})
-		if err != nil {
-			t.Fatal(err)
-		}
+		a := newAdvisor(t, w.Nodes[id], ai.Config{Model: model})
 
 		answered := make(chan string)
 		go func() {

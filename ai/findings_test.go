@@ -16,8 +16,7 @@ import (
 // Three problems start after eight healthy days.
 func TestFindings_DetectSlowdownFailuresAndSkips(t *testing.T) {
 	withAdvisor(t, ai.Config{Every: time.Hour}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		pausePoll(t, s) // 36 hours of polls are enough
 		s.Advance(156 * time.Hour)
 		if err := s.ResumeSchedule(t.Context(), "poll"); err != nil {
@@ -28,9 +27,7 @@ func TestFindings_DetectSlowdownFailuresAndSkips(t *testing.T) {
 			t.Errorf("healthy: got %+v, %v, want no findings", found, err)
 		}
 
-		if err := s.DefineSchedule(t.Context(), "report", 0, []byte(`{"attempts": 3}`)); err != nil {
-			t.Fatal(err)
-		}
+		redefine(t, s, "report", `{"attempts": 3}`)
 		w.slow.Store(true)
 		w.refused.Store(true)
 		w.hangs.Store(true)
@@ -67,13 +64,7 @@ func TestAnalyze(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		w.refused.Store(true)
 		s.Advance(6 * time.Hour)
-		var failed scheduler.RunID
-		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Limit: 1}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			failed = r.ID
-		}
+		failed := failedRuns(t, s)[0]
 		for want, about := range map[string]ai.Subject{
 			"failed with the same cause": {Run: failed},
 			"connection refused":         {Task: "pay"},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -33,12 +34,7 @@ var (
 func (w *testApp) options() []scheduler.Option {
 	return []scheduler.Option{
 		scheduler.WithLogger(slog.New(slog.DiscardHandler)),
-		scheduler.WithFunc(Report, func(ctx context.Context, _ int) error {
-			if w.slow.Load() {
-				return pause(ctx, 5*time.Second)
-			}
-			return pause(ctx, 2*time.Second)
-		}),
+		scheduler.WithFunc(Report, w.report),
 		scheduler.WithFunc(Pay, func(ctx context.Context, _ int) error {
 			// Every second payment fails. Choosing by random ID would make canary
 			// tests flaky.
@@ -47,17 +43,26 @@ func (w *testApp) options() []scheduler.Option {
 			}
 			return pause(ctx, time.Second)
 		}),
-		scheduler.WithFunc(Poll, func(ctx context.Context, _ int) error {
-			if w.hangs.Swap(false) {
-				<-ctx.Done()
-				return context.Cause(ctx)
-			}
-			return pause(ctx, 3*time.Second)
-		}),
+		scheduler.WithFunc(Poll, w.poll),
 		scheduler.WithSchedule("report", scheduler.Every(5*time.Minute), Report.With(1)),
 		scheduler.WithSchedule("pay", scheduler.Every(5*time.Minute), Pay.With(1)),
 		scheduler.WithSchedule("poll", scheduler.Cron("*/2 * * * *"), Poll.With(1)),
 	}
+}
+
+func (w *testApp) report(ctx context.Context, _ int) error {
+	if w.slow.Load() {
+		return pause(ctx, 5*time.Second)
+	}
+	return pause(ctx, 2*time.Second)
+}
+
+func (w *testApp) poll(ctx context.Context, _ int) error {
+	if w.hangs.Swap(false) {
+		<-ctx.Done()
+		return context.Cause(ctx)
+	}
+	return pause(ctx, 3*time.Second)
 }
 
 func pause(ctx context.Context, d time.Duration) error {
@@ -74,14 +79,17 @@ func withAdvisor(t *testing.T, c ai.Config, f func(t *testing.T, w *testApp, s *
 	t.Helper()
 	w := new(testApp)
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		f(t, w, s, newAdvisor(t, s, c))
+		f(t, w, s, newAdvisor(t, s.Scheduler, c))
 	}, append(w.options(), opts...)...)
 }
 
-func newAdvisor(t *testing.T, s *schedulertest.Scheduler, c ai.Config) *ai.Advisor {
+// newAdvisor creates an advisor that discards its logs unless c has a Logger.
+func newAdvisor(t *testing.T, s *scheduler.Scheduler, c ai.Config) *ai.Advisor {
 	t.Helper()
-	c.Logger = slog.New(slog.DiscardHandler)
-	a, err := ai.New(s.Scheduler, c)
+	if c.Logger == nil {
+		c.Logger = slog.New(slog.DiscardHandler)
+	}
+	a, err := ai.New(s, c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,10 +126,7 @@ func finding(t *testing.T, a *ai.Advisor, rule, about string) ai.Finding {
 
 func schedule(t *testing.T, s *schedulertest.Scheduler, id string) scheduler.Schedule {
 	t.Helper()
-	for sc, err := range s.Schedules(t.Context()) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, sc := range apitest.Collect(t, s.Schedules(t.Context())) {
 		if sc.ID == id {
 			return sc
 		}
@@ -154,4 +159,24 @@ func pausePoll(t *testing.T, s *schedulertest.Scheduler) {
 	if err := s.PauseSchedule(t.Context(), "poll"); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// redefine changes fields of a schedule without a proposal.
+func redefine(t *testing.T, s *schedulertest.Scheduler, id, fields string) {
+	t.Helper()
+	if err := s.DefineSchedule(t.Context(), id, 0, []byte(fields)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// failedRuns returns the IDs of the failed runs. It fails the test if there are none.
+func failedRuns(t *testing.T, s *schedulertest.Scheduler) (ids []scheduler.RunID) {
+	t.Helper()
+	for _, r := range apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}})) {
+		ids = append(ids, r.ID)
+	}
+	if len(ids) == 0 {
+		t.Fatal("no run has failed")
+	}
+	return ids
 }

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"strings"
 	"sync"
@@ -25,6 +24,14 @@ func propose(t *testing.T, a *ai.Advisor, id, set string) ai.Proposal {
 		t.Fatal(err)
 	}
 	return p
+}
+
+// accept calls an advisor's Approve or Try method as bob.
+func accept(t *testing.T, method func(ctx context.Context, id, digest, by string) (ai.Proposal, error), p ai.Proposal) {
+	t.Helper()
+	if _, err := method(t.Context(), p.ID, p.Digest, "bob"); err != nil {
+		t.Fatal(err)
+	}
 }
 
 func TestApprove_AppliesReviewedChange(t *testing.T) {
@@ -75,9 +82,7 @@ func TestApprove_AppliesReviewedChange(t *testing.T) {
 func TestApprove_RejectsStaleChange(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		if err := s.DefineSchedule(t.Context(), "poll", 0, json.RawMessage(`{"attempts": 3}`)); err != nil {
-			t.Fatal(err)
-		}
+		redefine(t, s, "poll", `{"attempts": 3}`)
 		p, err := a.Approve(t.Context(), p.ID, p.Digest, "bob")
 		if !errors.Is(err, ai.ErrStale) || p.State != ai.Stale || field(t, s, "poll", "timeout") != "" {
 			t.Errorf("got %v, %+v, want ErrStale", err, p)
@@ -94,9 +99,7 @@ func TestApprove_RejectsStaleAction(t *testing.T) {
 		if err != nil || !slices.Contains(p.Evidence, ai.Fact{Name: "to", Value: to.Format(time.RFC3339)}) {
 			t.Fatalf("Evidence = %+v, %v, want the backfill range", p.Evidence, err)
 		}
-		if err := s.DefineSchedule(t.Context(), "poll", 0, json.RawMessage(`{"attempts": 3}`)); err != nil {
-			t.Fatal(err)
-		}
+		redefine(t, s, "poll", `{"attempts": 3}`)
 		if p, err = a.Approve(t.Context(), p.ID, p.Digest, "bob"); !errors.Is(err, ai.ErrStale) || p.State != ai.Stale {
 			t.Errorf("got %v, %+v, want ErrStale", err, p)
 		}
@@ -106,9 +109,7 @@ func TestApprove_RejectsStaleAction(t *testing.T) {
 func TestApprove_AllowsOneMonitoredChange(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		first := propose(t, a, "poll", `{"timeout": "45s"}`)
-		if _, err := a.Approve(t.Context(), first.ID, first.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Approve, first)
 		second := propose(t, a, "poll", `{"attempts": 2}`)
 		p, err := a.Approve(t.Context(), second.ID, second.Digest, "bob")
 		if !errors.Is(err, scheduler.ErrConflict) || !strings.Contains(err.Error(), first.ID) || p.State != ai.Open {
@@ -149,18 +150,15 @@ func TestMonitor_RevertsRegressionAfterRestart(t *testing.T) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "pay", `{"attempts": 2}`)
-		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Approve, p)
 		w.refused.Store(true)
 		stop := startAdvisor(t, a)
 		s.Advance(30 * time.Minute)
 		stop()
 		s.Outage(time.Minute)
 
-		a = newAdvisor(t, s, ai.Config{})
-		stop = startAdvisor(t, a)
-		defer func() { stop() }()
+		a = newAdvisor(t, s.Scheduler, ai.Config{})
+		defer startAdvisor(t, a)()
 		s.Advance(3 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || field(t, s, "pay", "attempts") != "1" {
 			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
@@ -179,8 +177,7 @@ func TestMonitor_RecognizesUnrecordedRevert(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted {
 			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
@@ -193,11 +190,8 @@ func TestMonitor_KeepsHarmlessChange(t *testing.T) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "report", `{"timeout": "45s"}`)
-		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		accept(t, a.Approve, p)
+		defer startAdvisor(t, a)()
 		s.Advance(25 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Kept || field(t, s, "report", "timeout") != `"45s"` {
 			t.Errorf("state = %s, want kept: %+v", p.State, p.Log)
@@ -211,11 +205,8 @@ func TestMonitor_ComparesAgainAtEnd(t *testing.T) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "pay", `{"attempts": 2}`)
-		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		accept(t, a.Approve, p)
+		defer startAdvisor(t, a)()
 		s.Advance(17 * time.Hour) // 204 runs
 		w.refused.Store(true)
 		s.Advance(8 * time.Hour)
@@ -225,40 +216,18 @@ func TestMonitor_ComparesAgainAtEnd(t *testing.T) {
 	})
 }
 
-// cancelOnApproval is a log handler that cancels a context once an approval is stored.
-type cancelOnApproval struct {
-	slog.Handler
-	cancel context.CancelFunc
-}
-
-func (c cancelOnApproval) Enabled(context.Context, slog.Level) bool { return true }
-
-func (c cancelOnApproval) Handle(_ context.Context, r slog.Record) error {
-	r.Attrs(func(a slog.Attr) bool {
-		if a.Value.String() == "approved" {
-			c.cancel()
-		}
-		return true
-	})
-	return nil
-}
-
 func TestApprove_CompletesAfterCrash(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
 		ctx, cancel := context.WithCancel(t.Context())
-		dies, err := ai.New(s.Scheduler, ai.Config{Logger: slog.New(cancelOnApproval{slog.DiscardHandler, cancel})})
-		if err != nil {
-			t.Fatal(err)
-		}
+		dies := newAdvisor(t, s.Scheduler, ai.Config{Logger: onApproval(cancel)})
 		if _, err := dies.Approve(ctx, p.ID, p.Digest, "bob"); err == nil || field(t, s, "poll", "timeout") != "" {
 			t.Fatalf("Approve was not interrupted: %v", err)
 		}
 		s.Outage(time.Minute)
 
-		a = newAdvisor(t, s, ai.Config{})
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		a = newAdvisor(t, s.Scheduler, ai.Config{})
+		defer startAdvisor(t, a)()
 		s.Advance(time.Hour)
 		if got := field(t, s, "poll", "timeout"); got != `"45s"` || schedule(t, s, "poll").Version != 2 {
 			t.Errorf("after recovery: timeout = %s at version %d, want 45s at 2", got, schedule(t, s, "poll").Version)
@@ -283,7 +252,7 @@ func TestApprove_ReopensWhenChangeIsInvalid(t *testing.T) {
 func TestApprove_ConcurrentCallsApplyOnce(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		other := newAdvisor(t, s, ai.Config{})
+		other := newAdvisor(t, s.Scheduler, ai.Config{})
 		var both sync.WaitGroup
 		errs := make([]error, 2)
 		for i, one := range []*ai.Advisor{a, other} {
@@ -358,16 +327,7 @@ func TestApprove_ExecutesAction(t *testing.T) {
 		w.refused.Store(true)
 		s.Advance(3 * time.Hour)
 		w.refused.Store(false)
-		var failed []scheduler.RunID
-		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			failed = append(failed, r.ID)
-		}
-		if len(failed) == 0 {
-			t.Fatal("no run has failed")
-		}
+		failed := failedRuns(t, s)
 		p, err := a.Propose(t.Context(), ai.Draft{Action: &ai.Action{Do: "retry", Runs: failed}, By: "alice"})
 		if err == nil {
 			p, err = a.Approve(t.Context(), p.ID, p.Digest, "bob")
@@ -388,8 +348,7 @@ func TestReject_SuppressesRepeatProposal(t *testing.T) {
 	asked := 0
 	conf := ai.Config{Approve: func(context.Context, ai.Proposal) bool { asked++; return false }}
 	withAdvisor(t, conf, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(36 * time.Hour)
 		w.hangs.Store(true)
 		s.Advance(4 * time.Hour)
@@ -441,7 +400,7 @@ func TestReject_SuppressesSimilarDrafts(t *testing.T) {
 // At each point during pruning, the schedule changes and gets a new proposal.
 func TestPrune_KeepsConcurrentProposalOpen(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
-		pruner := newAdvisor(t, s, ai.Config{})
+		pruner := newAdvisor(t, s.Scheduler, ai.Config{})
 		for moment := range 10 {
 			pauses, id := 0, ""
 			ai.SetPauseHook(pruner, func() {

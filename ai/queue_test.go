@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -43,12 +44,9 @@ func TestMonitor_RevertsExcessiveQueueLimit(t *testing.T) {
 	}
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		for i := range 600 {
-			if _, err := partner.Enqueue(t.Context(), s, i); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(t, s.Scheduler, partner, i)
 		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(2*time.Hour + 15*time.Minute)
 
 		var p ai.Proposal
@@ -152,7 +150,7 @@ func TestMonitor_ExcludesOwnRunsFromControlGroup(t *testing.T) {
 			}
 			s.Advance(time.Second)
 		}
-		others, err := ai.ControlGroup(t.Context(), newAdvisor(t, s, ai.Config{}), "bulk", time.Now().Add(-time.Hour))
+		others, err := ai.ControlGroup(t.Context(), newAdvisor(t, s.Scheduler, ai.Config{}), "bulk", time.Now().Add(-time.Hour))
 		if err != nil || others.Of != 0 {
 			t.Errorf("control group = %+v, %v, want empty", others, err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -28,17 +29,14 @@ func TestFindings_ProposeLongerBackoff(t *testing.T) {
 	}
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(12 * time.Hour)
 
 		p := proposal(t, a, finding(t, a, "hasty", "sync").Proposal)
 		if len(p.Changes) != 1 || p.Changes[0].Field != "backoff" || !p.MayTry {
 			t.Fatalf("Changes = %+v, want a longer backoff that allows a canary", p.Changes)
 		}
-		if _, err := a.Try(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Try, p)
 		if sc := schedule(t, s, "sync"); sc.Version != 1 || sc.Trial != 2 {
 			t.Errorf("version = %d, canary = %d, want 1 and 2", sc.Version, sc.Trial)
 		}
@@ -65,8 +63,7 @@ func noonSpike() []scheduler.Option {
 func TestFindings_SpreadHotMinute(t *testing.T) {
 	withAdvisor(t, ai.Config{Every: time.Hour}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(30 * time.Hour)
 
 		moved := 0
@@ -86,15 +83,11 @@ func TestAutoApprove_LimitedToFivePerHour(t *testing.T) {
 	conf := ai.Config{Every: time.Hour, Approve: func(context.Context, ai.Proposal) bool { return true }}
 	withAdvisor(t, conf, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(30 * time.Hour)
 
 		states := make(map[ai.State]int)
-		for p, err := range a.Proposals(t.Context()) {
-			if err != nil {
-				t.Fatal(err)
-			}
+		for _, p := range apitest.Collect(t, a.Proposals(t.Context())) {
 			states[p.State]++
 		}
 		if states[ai.Watched] != 5 || states[ai.Open] != 4 {
@@ -116,19 +109,13 @@ func TestSuggest_ContinuesAfterScheduleDeletion(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(30 * time.Minute) // offset the checks from the advisor's cycles
 
 		made := 0
 		for hour := 0; hour < 30 && made == 0; hour++ {
 			s.Advance(time.Hour)
-			for _, err := range a.Proposals(t.Context()) {
-				if err != nil {
-					t.Fatal(err)
-				}
-				made++
-			}
+			made = len(apitest.Collect(t, a.Proposals(t.Context())))
 		}
 		if made != 8 {
 			t.Errorf("got %d proposals in one cycle, want 8", made)
@@ -176,8 +163,7 @@ func TestTry_RevertsWithoutRunningAdvisor(t *testing.T) {
 			t.Errorf("schedule = %+v, want the canary discarded", sc)
 		}
 
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || !strings.Contains(p.Log[len(p.Log)-1].What, "failed or took too long") {
 			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
@@ -201,20 +187,15 @@ func TestMonitor_DetectsPermanentFailures(t *testing.T) {
 		pausePoll(t, s)
 		s.Advance(6 * time.Hour)
 		p := propose(t, a, "flaky", `{"attempts": 1}`)
-		if _, err := a.Try(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Try, p)
 		s.Advance(6 * time.Hour)
 		if sc := schedule(t, s, "flaky"); sc.Trial != 0 || sc.Version != 1 || field(t, s, "flaky", "attempts") != "2" {
 			t.Fatalf("schedule = %+v, want the canary discarded", sc)
 		}
 
 		p = propose(t, a, "flaky", `{"attempts": 1}`)
-		if _, err := a.Approve(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		accept(t, a.Approve, p)
+		defer startAdvisor(t, a)()
 		s.Advance(3 * time.Hour)
 		if p = proposal(t, a, p.ID); p.State != ai.Reverted || field(t, s, "flaky", "attempts") != "2" {
 			t.Errorf("state = %s, want reverted: %+v", p.State, p.Log)
@@ -237,9 +218,7 @@ func TestTry_AllowsNoFailureWithLittleHistory(t *testing.T) {
 		pausePoll(t, s)
 		s.Advance(3*time.Hour + time.Minute)
 		p := propose(t, a, "payroll", `{"timeout": "45s"}`)
-		if _, err := a.Try(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Try, p)
 		fails = true
 		for hour := 1; schedule(t, s, "payroll").Trial != 0; hour++ {
 			if s.Advance(time.Hour); hour == 10 {
@@ -257,9 +236,7 @@ func TestTry_AllowsNoFailureWithLittleHistory(t *testing.T) {
 func TestTry_SupportsRevertAndRejectsTriggerChanges(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		p := propose(t, a, "poll", `{"timeout": "45s"}`)
-		if _, err := a.Try(t.Context(), p.ID, p.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Try, p)
 		p, err := a.Revert(t.Context(), p.ID, "carol")
 		if sc := schedule(t, s, "poll"); err != nil || p.State != ai.Reverted || sc.Trial != 0 || sc.Version != 1 {
 			t.Errorf("Revert: %v, %s, %+v", err, p.State, sc)
@@ -275,9 +252,7 @@ func TestTry_SupportsRevertAndRejectsTriggerChanges(t *testing.T) {
 func TestApprove_ConflictsWithActiveCanary(t *testing.T) {
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		first, second := propose(t, a, "poll", `{"timeout": "45s"}`), propose(t, a, "poll", `{"timeout": "45s"}`)
-		if _, err := a.Try(t.Context(), first.ID, first.Digest, "bob"); err != nil {
-			t.Fatal(err)
-		}
+		accept(t, a.Try, first)
 		for name, decide := range map[string]func(ctx context.Context, id, digest, by string) (ai.Proposal, error){"Approve": a.Approve, "Try": a.Try} {
 			p, err := decide(t.Context(), second.ID, second.Digest, "bob")
 			if sc := schedule(t, s, "poll"); !errors.Is(err, scheduler.ErrConflict) || p.State != ai.Open || sc.Trial != 2 || sc.Version != 1 {

@@ -28,8 +28,7 @@ func TestFindings_DetectShortTimeout(t *testing.T) {
 	}
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(25 * time.Hour)
 		p := proposal(t, a, finding(t, a, "timeout", "export").Proposal)
 		if want := (ai.Change{Field: "timeout", From: "2m0s", To: "3m0s"}); len(p.Changes) != 1 || p.Changes[0] != want || !p.MayTry {
@@ -38,9 +37,7 @@ func TestFindings_DetectShortTimeout(t *testing.T) {
 
 		// After a manual fix, timeouts under the old value must not count.
 		for _, set := range []string{`{"timeout": "10m"}`, `{"timeout": "none"}`} {
-			if err := s.DefineSchedule(t.Context(), "export", 0, []byte(set)); err != nil {
-				t.Fatal(err)
-			}
+			redefine(t, s, "export", set)
 			s.Advance(time.Hour)
 			found, err := a.Findings(t.Context())
 			if err != nil || slices.ContainsFunc(found, func(f ai.Finding) bool { return f.Rule == "timeout" }) {
@@ -65,8 +62,7 @@ func TestFindings_DetectHungRun(t *testing.T) {
 	}
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(35 * time.Hour)
 		hangs.Store(true)
 		s.Advance(30 * time.Minute)
@@ -96,8 +92,7 @@ func TestFindings_DetectEarlierSkippedTicks(t *testing.T) {
 	}
 	withAdvisor(t, ai.Config{}, func(t *testing.T, _ *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		pausePoll(t, s)
-		stop := startAdvisor(t, a)
-		defer func() { stop() }()
+		defer startAdvisor(t, a)()
 		s.Advance(time.Hour)
 		hangs.Store(true)
 		s.Advance(3 * time.Hour)
@@ -147,12 +142,10 @@ func TestFailures_CorrelateWithVersionAndWorkerAge(t *testing.T) {
 		warm.Store(time.Now().Add(10 * time.Minute).Unix())
 		s.Outage(time.Minute)
 		s.Advance(time.Hour)
-		if err := s.DefineSchedule(t.Context(), "mail", 0, []byte(`{"input": 2}`)); err != nil {
-			t.Fatal(err)
-		}
+		redefine(t, s, "mail", `{"input": 2}`)
 		s.Advance(time.Hour)
 
-		a := newAdvisor(t, s, ai.Config{})
+		a := newAdvisor(t, s.Scheduler, ai.Config{})
 		for task, want := range map[string]string{"cold": "a worker started less than ten minutes earlier", "mail": "version 2 of schedule mail"} {
 			got, err := a.Call(t.Context(), reader, "failure_groups", []byte(`{"task": "`+task+`"}`))
 			if err != nil || !strings.Contains(string(got), want) {
@@ -171,7 +164,7 @@ func TestPropose_SimulatesNewestTicks(t *testing.T) {
 		slow.Store(true)
 		s.Advance(40 * time.Second)
 		d := ai.Draft{Schedule: "beat", Set: []byte(`{"timeout": "10s"}`), By: "alice"}
-		if p, err := newAdvisor(t, s, ai.Config{}).Propose(t.Context(), d); !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), "would have terminated") {
+		if p, err := newAdvisor(t, s.Scheduler, ai.Config{}).Propose(t.Context(), d); !errors.Is(err, scheduler.ErrInvalid) || !strings.Contains(err.Error(), "would have terminated") {
 			t.Errorf("got %v, %+v, want ErrInvalid", err, p.Effect)
 		}
 	}, scheduler.WithConcurrency(50), scheduler.WithFunc(beat, func(ctx context.Context, _ int) error {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"runtime"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -60,22 +60,8 @@ func TestThrottle_HoldsNoLocksWhilePaused(t *testing.T) {
 	for place, opts := range map[string][]scheduler.Option{"memory": nil, "disk": {scheduler.WithDataDir(t.TempDir())}} {
 		t.Run(place, func(t *testing.T) {
 			t.Parallel()
-			s, err := scheduler.New(append(new(testApp).options(), opts...)...)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if err := s.Start(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-			defer func() {
-				if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-					t.Error(err)
-				}
-			}()
-			a, err := ai.New(s, ai.Config{Logger: slog.New(slog.DiscardHandler)})
-			if err != nil {
-				t.Fatal(err)
-			}
+			s := apitest.StartRealTime(t, append(new(testApp).options(), opts...)...)
+			a := newAdvisor(t, s, ai.Config{})
 
 			var at []string // call stacks already checked
 			ai.SetPauseHook(a, func() {
@@ -91,10 +77,7 @@ func TestThrottle_HoldsNoLocksWhilePaused(t *testing.T) {
 				}
 			})
 
-			f, err := Pay.Enqueue(t.Context(), s, 1, scheduler.In(time.Hour))
-			if err != nil {
-				t.Fatal(err)
-			}
+			f := apitest.Enqueue(t, s, Pay, 1, scheduler.In(time.Hour))
 			if _, err := a.Findings(t.Context()); err != nil {
 				t.Error(err)
 			}
@@ -129,7 +112,7 @@ func TestFindings_ResumeAfterCancellation(t *testing.T) {
 		}
 		cancelAt := pauses * 7 / 10
 
-		a = newAdvisor(t, s, ai.Config{})
+		a = newAdvisor(t, s.Scheduler, ai.Config{})
 		for call := 1; ; call++ {
 			ctx, cancel := context.WithCancel(t.Context())
 			pauses = 0

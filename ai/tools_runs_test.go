@@ -10,23 +10,19 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
 func TestCall_FindsRetryingRuns(t *testing.T) {
 	job := scheduler.NewJob[int]("sync", scheduler.Retry(scheduler.Backoff{Initial: time.Hour, Attempts: 5, Jitter: scheduler.NoJitter}))
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		a, err := ai.New(s.Scheduler, ai.Config{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		a := newAdvisor(t, s.Scheduler, ai.Config{})
 		// The IDs share their last six digits. Only the first run starts.
 		for i, delay := range []time.Duration{0, time.Hour} {
 			id := scheduler.NewRunID()
 			copy(id[12:], []byte{byte(i), 0xab, 0xcd, 0xef})
-			if _, err := job.Enqueue(t.Context(), s, i, scheduler.WithID(id), scheduler.In(delay)); err != nil {
-				t.Fatal(err)
-			}
+			apitest.Enqueue(t, s.Scheduler, job, i, scheduler.WithID(id), scheduler.In(delay))
 		}
 		s.Advance(time.Second)
 

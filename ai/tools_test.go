@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -41,13 +42,7 @@ func TestCall_ServesEveryTool(t *testing.T) {
 			s.Advance(time.Hour)
 			w.refused.Store(true)
 			s.Advance(2 * time.Hour)
-			var failed scheduler.RunID
-			for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Limit: 1}) {
-				if err != nil {
-					t.Fatal(err)
-				}
-				failed = r.ID
-			}
+			failed := failedRuns(t, s)[0]
 			for _, x := range []struct{ tool, input, want string }{
 				{"overview", ``, `"role":"leader"`},
 				{"list_schedules", `{"match": "p"}`, `"id":"poll"`},
@@ -132,10 +127,7 @@ func TestCall_RedactsSecrets(t *testing.T) {
 			"login failed: password=hunter2hunter2", "Authorization: Bearer abcdefgh12345678", "postgres://app:hunter2hunter2@db/main is down",
 			"key sk-proj-abcdefgh12345678abcdefgh", "-----BEGIN RSA PRIVATE KEY-----\nhunter2hunter2", "mail to mei@example.com bounced", "a\u202eb\u0000c\u200bd",
 		} {
-			f, err := texts.Enqueue(t.Context(), s, map[string]string{"says": says, "token": "hunter2hunter2"})
-			if err != nil {
-				t.Fatal(err)
-			}
+			f := apitest.Enqueue(t, s.Scheduler, texts, map[string]string{"says": says, "token": "hunter2hunter2"})
 			_, _ = f.Wait(t.Context()) // expected to fail
 			got, err := a.Call(t.Context(), reader, "get_run", json.RawMessage(fmt.Sprintf(`{"id": %q}`, f.ID())))
 			if err != nil {

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
@@ -19,15 +18,11 @@ func TestAsk_DoesNotCacheTruncatedExplanation(t *testing.T) {
 	withAdvisor(t, ai.Config{Model: model}, func(t *testing.T, w *testApp, s *schedulertest.Scheduler, a *ai.Advisor) {
 		w.refused.Store(true)
 		s.Advance(3 * time.Hour)
-		for r, err := range s.Runs(t.Context(), scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}, Limit: 1}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			for _, want := range []bool{true, false, false} {
-				for step, err := range a.Ask(t.Context(), ai.Question{Run: r.ID, By: "alice"}) {
-					if err != nil || step.Kind == "answer" && step.Truncated != want {
-						t.Errorf("got %+v, %v; want Truncated = %v", step, err, want)
-					}
+		failed := failedRuns(t, s)[0]
+		for _, want := range []bool{true, false, false} {
+			for step, err := range a.Ask(t.Context(), ai.Question{Run: failed, By: "alice"}) {
+				if err != nil || step.Kind == "answer" && step.Truncated != want {
+					t.Errorf("got %+v, %v; want Truncated = %v", step, err, want)
 				}
 			}
 		}

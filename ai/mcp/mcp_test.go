@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -15,21 +14,14 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
 	advisor "github.com/escapement-go/scheduler/ai/mcp"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // start starts a scheduler, and returns its advisor.
 func start(t *testing.T) *ai.Advisor {
 	t.Helper()
 	nightly := scheduler.WithCron("nightly", "0 3 * * *", func(context.Context) error { return nil })
-	s, err := scheduler.New(nightly, scheduler.WithLogger(slog.New(slog.DiscardHandler)))
-	if err == nil {
-		err = s.Start(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { s.Shutdown(context.WithoutCancel(t.Context())) })
-	a, err := ai.New(s, ai.Config{})
+	a, err := ai.New(apitest.StartRealTime(t, nightly), ai.Config{})
 	if err != nil {
 		t.Fatal(err)
 	}

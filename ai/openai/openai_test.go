@@ -47,15 +47,16 @@ func server(t *testing.T, answer func(w http.ResponseWriter, r request)) (m *ope
 }
 
 // stream writes deltas as server-sent events.
-func stream(w io.Writer, deltas ...string) {
+func stream(w http.ResponseWriter, deltas ...string) {
+	w.Header().Set("Content-Type", "text/event-stream")
 	for _, d := range deltas {
 		fmt.Fprintf(w, "data: {\"choices\":[{\"index\":0,\"delta\":%s}]}\n\n", d)
 	}
 	fmt.Fprint(w, "data: {\"choices\":[],\"usage\":{\"prompt_tokens\":1200,\"completion_tokens\":7}}\n\ndata: [DONE]\n\n")
 }
 
-func writeCompletion(w io.Writer, message string) {
-	fmt.Fprintf(w, `{"choices":[{"index":0,"finish_reason":"stop","message":%s}],"usage":{"prompt_tokens":1200,"completion_tokens":7}}`, message)
+func writeCompletion(w http.ResponseWriter, message string) {
+	writeJSON(w, http.StatusOK, fmt.Sprintf(`{"choices":[{"index":0,"finish_reason":"stop","message":%s}],"usage":{"prompt_tokens":1200,"completion_tokens":7}}`, message))
 }
 
 // conversation returns a request that includes an earlier tool call.
@@ -75,55 +76,42 @@ const (
 
 // The second Chat must reuse the detected workaround.
 func TestChat_AdaptsToServerQuirks(t *testing.T) {
-	sse := func(w http.ResponseWriter) { w.Header().Set("Content-Type", "text/event-stream") }
-	refuse := func(w http.ResponseWriter, text string) {
-		w.Header().Set("Content-Type", "application/json")
-		w.WriteHeader(http.StatusBadRequest)
-		fmt.Fprintf(w, `{"error":{"message":%q,"type":"invalid_request_error","code":null,"param":null}}`, text)
-	}
 	for name, x := range map[string]struct {
 		asked  int // requests for the first Chat
 		answer func(w http.ResponseWriter, r request)
 	}{
 		"single chunk": {1, func(w http.ResponseWriter, _ request) {
-			sse(w)
 			stream(w, plainCall)
 		}},
 		"multiple chunks": {1, func(w http.ResponseWriter, _ request) {
-			sse(w)
 			stream(w, `{"tool_calls":[{"index":0,"id":"2","function":{"name":"get_run","arguments":""}}]}`,
 				`{"tool_calls":[{"index":0,"function":{"arguments":"{\"id\":"}}]}`, `{"tool_calls":[{"index":0,"function":{"arguments":"\"b\"}"}}]}`)
 		}},
 		"call in text": {1, func(w http.ResponseWriter, _ request) {
-			sse(w)
 			stream(w, `{"content":"<tool_call>\n{\"name\": \"get_run\","}`, `{"content":" \"arguments\": {\"id\": \"b\"}}\n</tool_call>"}`)
 		}},
 		"no tool support": {2, func(w http.ResponseWriter, r request) {
 			if len(r.Tools) > 0 {
-				refuse(w, "registry.ollama.ai/library/x does not support tools")
+				writeError(w, http.StatusBadRequest, "registry.ollama.ai/library/x does not support tools")
 				return
 			}
 			if !strings.Contains(r.Messages[0].Content, "get_run: One run.") || r.Messages[3].Role != "user" {
 				t.Errorf("the prompt does not describe the tools: %+v", r.Messages)
 			}
-			sse(w)
 			stream(w, "{\"content\":\"```json\\n{\\\"tool\\\": \\\"get_run\\\", \\\"input\\\": {\\\"id\\\": \\\"b\\\"}}\\n```\"}")
 		}},
 		"corrupt stream": {2, func(w http.ResponseWriter, r request) {
 			if !r.Stream {
-				w.Header().Set("Content-Type", "application/json")
 				writeCompletion(w, wholeCall)
 				return
 			}
-			sse(w)
 			stream(w, `{"tool_calls":[{"index":0,"id":"2","function":{"name":"get_run","arguments":"{\"id\":\"b\""}}]}`)
 		}},
 		"max_completion_tokens": {2, func(w http.ResponseWriter, r request) {
 			if r.MaxCompletionTokens == 0 {
-				refuse(w, "Unsupported parameter: 'max_tokens' is not supported with this model. Use 'max_completion_tokens' instead.")
+				writeError(w, http.StatusBadRequest, "Unsupported parameter: 'max_tokens' is not supported with this model. Use 'max_completion_tokens' instead.")
 				return
 			}
-			sse(w)
 			stream(w, plainCall)
 		}},
 	} {
@@ -151,7 +139,6 @@ func TestChat_AdaptsToServerQuirks(t *testing.T) {
 func TestChat_StreamsText(t *testing.T) {
 	t.Parallel()
 	m, _ := server(t, func(w http.ResponseWriter, _ request) {
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, `{"content":"Since "}`, `{"content":"Sunday."}`)
 	})
 	var streamed []string
@@ -164,7 +151,6 @@ func TestChat_StreamsText(t *testing.T) {
 func TestChat_NeutralizesTruncatedCall(t *testing.T) {
 	t.Parallel()
 	m, _ := server(t, func(w http.ResponseWriter, r request) {
-		w.Header().Set("Content-Type", "application/json")
 		writeCompletion(w, strings.Replace(wholeCall, `\"b\"}`, ``, 1))
 	})
 	reply, err := m.Chat(t.Context(), conversation(), nil)
@@ -230,7 +216,6 @@ func TestChat_BoundsCallParsing(t *testing.T) {
 	call := `{"tool": "get_run", "input": {"id": "b"}}`
 	for braces, want := range map[int]int{99: 1, 100: 0} {
 		m, _ := server(t, func(w http.ResponseWriter, _ request) {
-			w.Header().Set("Content-Type", "text/event-stream")
 			stream(w, fmt.Sprintf(`{"content":%q}`, strings.Repeat(`{"a":[`, braces)+"}"+call))
 		})
 		if reply, err := m.Chat(t.Context(), conversation(), nil); err != nil || len(reply.Calls) != want {

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
 	"github.com/escapement-go/scheduler/ai/openai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
@@ -98,7 +99,7 @@ func textDelta(text string) string { return fmt.Sprintf(`{"content":%q}`, text) 
 
 // respondNormally streams a tool call, then the final reply.
 func respondNormally(w http.ResponseWriter, r request) {
-	if w.Header().Set("Content-Type", "text/event-stream"); hasToolResult(r) {
+	if hasToolResult(r) {
 		stream(w, textDelta("Each two minutes."))
 		return
 	}
@@ -106,9 +107,7 @@ func respondNormally(w http.ResponseWriter, r request) {
 }
 
 func writeError(w http.ResponseWriter, status int, text string) {
-	w.Header().Set("Content-Type", "application/json")
-	w.WriteHeader(status)
-	fmt.Fprintf(w, `{"error":{"message":%q,"type":"invalid_request_error","code":null,"param":null}}`, text)
+	writeJSON(w, status, fmt.Sprintf(`{"error":{"message":%q,"type":"invalid_request_error","code":null,"param":null}}`, text))
 }
 
 const (
@@ -132,7 +131,7 @@ var scenarios = []struct {
 			writeError(w, http.StatusBadRequest, "registry.ollama.ai/library/x does not support tools")
 			return
 		}
-		if w.Header().Set("Content-Type", "text/event-stream"); hasToolResult(r) {
+		if hasToolResult(r) {
 			stream(w, textDelta("Each two minutes."))
 			return
 		}
@@ -143,16 +142,14 @@ var scenarios = []struct {
 			respondNormally(w, r)
 			return
 		}
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, textDelta("<tool_call>\n{\"name\": \"get_schedule\","), textDelta(" \"arguments\": {\"id\": \"poll\"}}\n</tool_call>"))
 	}, []string{stepCall, stepAnswer}},
 	{"corrupt stream", func(w http.ResponseWriter, r request, _ int) {
 		if r.Stream && !hasToolResult(r) {
-			w.Header().Set("Content-Type", "text/event-stream")
 			stream(w, call("get_schedule", `{"id":"poll"`))
 			return
 		}
-		if w.Header().Set("Content-Type", "application/json"); hasToolResult(r) {
+		if hasToolResult(r) {
 			writeCompletion(w, textDelta("Each two minutes."))
 			return
 		}
@@ -160,11 +157,10 @@ var scenarios = []struct {
 	}, []string{stepCall, stepAnswer}},
 	{"truncated call", func(w http.ResponseWriter, r request, _ int) {
 		if r.Stream {
-			w.Header().Set("Content-Type", "text/event-stream")
 			stream(w, call("propose_action", `{"do":"pause","schedule":"po`))
 			return
 		}
-		if w.Header().Set("Content-Type", "application/json"); hasToolResult(r) {
+		if hasToolResult(r) {
 			writeCompletion(w, textDelta("I could not ask."))
 			return
 		}
@@ -215,11 +211,9 @@ var scenarios = []struct {
 
 	// Models.
 	{"repeated call", func(w http.ResponseWriter, _ request, _ int) {
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, call("get_schedule", `{"id":"poll"}`))
 	}, []string{stepCall, stepCall, stepCall, stepFallback, "answer Schedule poll runs poll"}},
 	{"nearly repeated call", func(w http.ResponseWriter, _ request, n int) {
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, call("list_runs", fmt.Sprintf(`{"task":"none","limit":%d}`, n)))
 	}, []string{"call list_runs", "call list_runs", "call list_runs", stepFallback, "answer Task none had 0"}},
 	{"unknown tool", func(w http.ResponseWriter, r request, _ int) {
@@ -227,7 +221,6 @@ var scenarios = []struct {
 			respondNormally(w, r)
 			return
 		}
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, call("rm", `{"path":"/"}`))
 	}, []string{"call rm", stepAnswer}},
 	{"wrong argument type", func(w http.ResponseWriter, r request, _ int) {
@@ -235,20 +228,16 @@ var scenarios = []struct {
 			respondNormally(w, r)
 			return
 		}
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, call("get_schedule", `{"id":5}`))
 	}, []string{stepCall, stepAnswer}},
 	{"model declines", func(w http.ResponseWriter, _ request, _ int) {
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, `{"refusal":"I cannot help with that."}`)
 	}, []string{"answer I cannot help with"}},
 	{"empty reply", func(w http.ResponseWriter, r request, _ int) {
 		if !r.Stream {
-			w.Header().Set("Content-Type", "application/json")
 			writeCompletion(w, textDelta(""))
 			return
 		}
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w)
 	}, []string{stepFallback, stepNoFindings}},
 }
@@ -263,13 +252,8 @@ func TestAsk_ToleratesMisbehavingServers(t *testing.T) {
 					t.Fatal(err)
 				}
 
-				begun, steps := time.Now(), []ai.Step(nil)
-				for step, err := range a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice", Right: ai.Propose}) {
-					if err != nil {
-						t.Fatal(err)
-					}
-					steps = append(steps, step)
-				}
+				begun := time.Now()
+				steps := apitest.Collect(t, a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice", Right: ai.Propose}))
 				if diff := cmp.Diff(scenario.want, summarize(steps)); diff != "" {
 					t.Errorf("the steps (-want +got):\n%s", diff)
 				}

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/ai"
 	"github.com/escapement-go/scheduler/ai/openai"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
 // respond sends a message in the requested format, with 1,200 prompt tokens.
@@ -43,26 +44,14 @@ func writeJSON(w http.ResponseWriter, status int, body string) {
 func askServer(t *testing.T, budget ai.Budget, s script) (steps []ai.Step, requests int) {
 	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
-	sched, err := scheduler.New(scheduler.WithLogger(quiet), scheduler.WithCron("poll", "*/2 * * * *", func(context.Context) error { return nil }))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := sched.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	defer sched.Shutdown(t.Context())
+	sched := apitest.StartRealTime(t, scheduler.WithCron("poll", "*/2 * * * *", func(context.Context) error { return nil }))
 
 	model, _ := server(t, func(w http.ResponseWriter, r request) { requests++; s(w, r, requests) })
 	a, err := ai.New(sched, ai.Config{Model: model, Budget: budget, Logger: quiet})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for step, err := range a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice"}) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		steps = append(steps, step)
-	}
+	steps = apitest.Collect(t, a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice"}))
 	return steps, requests
 }
 
@@ -83,7 +72,6 @@ func deepSeek(w http.ResponseWriter, r request, _ int) {
 	case len(r.Messages) > 2:
 		respond(w, r, pollAnswer, "stop", 7)
 	case r.Stream:
-		w.Header().Set("Content-Type", "text/event-stream")
 		stream(w, `{"role":"assistant","content":null,"reasoning_content":""}`, `{"reasoning_content":"Check \"po"}`,
 			`{"reasoning_content":"ll\".\n"}`, `{"reasoning_content":null,`+pollCall[1:])
 	default:
