@@ -16,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
@@ -212,15 +213,9 @@ func TestCommand_DoesNotStartAfterCancel(t *testing.T) {
 		<-ctx.Done()
 		return "secret", err
 	}}
-	s, _ = start(t, exec.WithCommand(task, p), scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
-		err := next(ctx)
-		ended <- err
-		return err
-	}))
+	s, _ = start(t, exec.WithCommand(task, p), sendAttemptErrors(ended))
 
-	if _, err := task.Enqueue(t.Context(), s, exec.Args{}); err != nil {
-		t.Fatal(err)
-	}
+	apitest.Enqueue(t, s, task, exec.Args{})
 	if err := <-ended; !errors.Is(err, scheduler.ErrCanceled) {
 		t.Errorf("got %v, want ErrCanceled", err)
 	}
@@ -232,16 +227,11 @@ func TestCommand_DoesNotStartAfterCancel(t *testing.T) {
 func TestCommand_HandlesUnboundedOutput(t *testing.T) {
 	task := exec.Command("t")
 	s, lines := start(t, exec.WithCommand(task, sh("yes endless output")))
-	future, err := task.Enqueue(t.Context(), s, exec.Args{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	future := apitest.Enqueue(t, s, task, exec.Args{})
 	for range 1000 {
 		<-lines
 	}
-	if err := future.Cancel(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	cancelRun(t, future)
 	if _, err := future.Wait(t.Context()); !errors.Is(err, scheduler.ErrCanceled) {
 		t.Errorf("unexpected error: %v", err)
 	}

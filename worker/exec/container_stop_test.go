@@ -1,7 +1,6 @@
 package exec_test
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	osexec "os/exec"
@@ -11,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
@@ -24,10 +24,7 @@ func testExternalStop(t *testing.T, in exec.Container) {
 	for method, path := range map[string]string{http.MethodPost: "/stop?t=60", http.MethodDelete: "?force=1"} {
 		task := exec.Command("t", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 		s, lines := start(t, exec.WithContainer(task, in, shell(`trap 'exit 0' TERM; `+printNameAndIdle)))
-		future, err := task.Enqueue(t.Context(), s, exec.Args{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		future := apitest.Enqueue(t, s, task, exec.Args{})
 
 		// The scheduler's own removal races with this request and can make it fail.
 		_, stopErr := tryEngine(t.Context(), in.Socket, method, "/containers/"+<-lines+path, "")
@@ -60,19 +57,10 @@ func testStopSignals(t *testing.T, socket string) {
 			p.Grace = c.grace
 			result := make(chan error, 1)
 			s, lines := start(t, exec.WithContainer(task, exec.Container{Image: c.image, Socket: socket, Init: c.init}, p),
-				scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
-					err := next(ctx)
-					result <- err
-					return err
-				}))
-			future, err := task.Enqueue(t.Context(), s, exec.Args{})
-			if err != nil {
-				t.Fatal(err)
-			}
+				sendAttemptErrors(result))
+			future := apitest.Enqueue(t, s, task, exec.Args{})
 			<-lines
-			if err := future.Cancel(t.Context()); err != nil {
-				t.Fatal(err)
-			}
+			cancelRun(t, future)
 			contains(t, "error", fmt.Sprint(<-result), fmt.Sprintf("stopped with exit code %d", c.want))
 		})
 	}
@@ -83,10 +71,7 @@ func testStopSignals(t *testing.T, socket string) {
 func testGracefulExternalStop(t *testing.T, in exec.Container, reported bool) {
 	task := exec.Command("t", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, lines := start(t, exec.WithContainer(task, in, shell(`trap 'echo bye; exit 0' TERM; `+printNameAndIdle)))
-	future, err := task.Enqueue(t.Context(), s, exec.Args{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	future := apitest.Enqueue(t, s, task, exec.Args{})
 	_, _ = tryEngine(t.Context(), in.Socket, http.MethodPost, "/containers/"+<-lines+"/stop?t=60", "") // races with the removal
 	contains(t, "output", <-lines, "bye")
 	if _, err := future.Wait(t.Context()); reported {

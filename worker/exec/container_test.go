@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
@@ -120,20 +121,13 @@ func TestContainer(t *testing.T) {
 				task := exec.Command("t")
 				p := shell(`trap 'echo bye; exit 0' TERM; echo ready; while :; do sleep 0.01; done`)
 				s, lines := start(t, exec.WithContainer(task, in, p))
-				future, err := task.Enqueue(t.Context(), s, exec.Args{})
-				if err != nil {
-					t.Fatal(err)
-				}
+				future := apitest.Enqueue(t, s, task, exec.Args{})
 				<-lines
-				if err := future.Cancel(t.Context()); err != nil {
-					t.Fatal(err)
-				}
+				cancelRun(t, future)
 				if line := <-lines; line != "bye" {
 					t.Errorf("line = %q, want bye", line)
 				}
-				if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Shutdown(t, s)
 				noContainers(t, socket)
 			})
 
@@ -142,10 +136,7 @@ func TestContainer(t *testing.T) {
 				task := exec.Command("t", retryOnce)
 				s, _ := start(t, exec.WithContainer(task, in, shell("exit 1")))
 				callEngine(t, socket, "POST", "/containers/create", fmt.Sprintf(`{"Image": "localhost/busybox", "Cmd": ["true"], "Labels": {"escapement.run": %q}}`, id))
-				future, err := task.Enqueue(t.Context(), s, exec.Args{}, scheduler.WithID(id))
-				if err != nil {
-					t.Fatal(err)
-				}
+				future := apitest.Enqueue(t, s, task, exec.Args{}, scheduler.WithID(id))
 				if _, err := future.Wait(t.Context()); err == nil {
 					t.Error("run succeeded, want an error")
 				}
@@ -218,11 +209,7 @@ func TestContainer_RecoversFromEngineFaults(t *testing.T) {
 			errs := make(chan error, 10)
 			task := exec.Command("t", retryOnce)
 			s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket}, shell("echo done")),
-				scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
-					err := next(ctx)
-					errs <- err
-					return err
-				}))
+				sendAttemptErrors(errs))
 			run, exit, err := runTask(t, s, task, exec.Args{})
 			if err != nil || exit.Output != "done\n" || run.Attempt != c.attempts {
 				t.Errorf("after %d attempts, want %d: %+v, %v", run.Attempt, c.attempts, exit, err)
@@ -356,17 +343,10 @@ func cancelWhen(t *testing.T, now <-chan struct{}, e *fakeEngine, p exec.Program
 			output = next(ctx)
 			return output
 		}))
-	future, err := task.Enqueue(t.Context(), s, exec.Args{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	future := apitest.Enqueue(t, s, task, exec.Args{})
 	<-now
-	if err := future.Cancel(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-		t.Error(err)
-	}
+	cancelRun(t, future)
+	apitest.Shutdown(t, s)
 	return output
 }
 
@@ -394,10 +374,7 @@ func TestContainer_OrphansDoNotFailRun(t *testing.T) {
 			callEngine(t, e.socket, "POST", "/containers/create", fmt.Sprintf(`{"Cmd": ["true"], "Labels": %s}`, c.labels))
 			task := exec.Command("t", retryOnce)
 			s, _ := start(t, exec.WithContainer(task, exec.Container{Image: "i", Socket: e.socket}, shell("true")))
-			future, err := task.Enqueue(t.Context(), s, exec.Args{}, scheduler.WithID(id))
-			if err != nil {
-				t.Fatal(err)
-			}
+			future := apitest.Enqueue(t, s, task, exec.Args{}, scheduler.WithID(id))
 			if _, err := future.Wait(t.Context()); err != nil {
 				t.Error(err)
 			}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
@@ -47,14 +48,10 @@ func sh(script string) exec.Program {
 // retryOnce retries a failed run once, almost immediately.
 var retryOnce = scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Attempts: 2})
 
-// outputLines is a slog.Handler that forwards the output lines of programs.
+// outputLines receives the output lines of programs.
 type outputLines chan string
 
-func (s outputLines) Enabled(context.Context, slog.Level) bool { return true }
-func (s outputLines) WithAttrs([]slog.Attr) slog.Handler       { return s }
-func (s outputLines) WithGroup(string) slog.Handler            { return s }
-
-func (s outputLines) Handle(ctx context.Context, r slog.Record) error {
+func (s outputLines) forward(r slog.Record) {
 	if r.Message == "output" {
 		r.Attrs(func(a slog.Attr) bool {
 			if a.Key == "text" {
@@ -66,26 +63,15 @@ func (s outputLines) Handle(ctx context.Context, r slog.Record) error {
 			return true
 		})
 	}
-	return nil
 }
 
 // start starts a scheduler for the test and returns it with its program output.
 func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, outputLines) {
 	t.Helper()
 	lines := make(outputLines, 100)
-	s, err := scheduler.New(append([]scheduler.Option{scheduler.WithLogger(slog.New(lines))}, opts...)...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		ctx := context.WithoutCancel(t.Context())
-		_, _ = s.CancelMany(ctx, scheduler.RunFilter{}) // a failed test may leave a program running
-		if err := s.Shutdown(ctx); err != nil {
-			t.Error(err)
-		}
+	s := apitest.StartRealTime(t, append([]scheduler.Option{scheduler.WithLogger(slog.New(apitest.LogHandler(lines.forward)))}, opts...)...)
+	t.Cleanup(func() { // runs before Shutdown; a failed test may leave a program running
+		_, _ = s.CancelMany(context.WithoutCancel(t.Context()), scheduler.RunFilter{})
 	})
 	return s, lines
 }
@@ -93,16 +79,25 @@ func start(t *testing.T, opts ...scheduler.Option) (*scheduler.Scheduler, output
 // runTask enqueues a task and returns the finished run and its result.
 func runTask[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], in In) (scheduler.Run, Out, error) {
 	t.Helper()
-	future, err := task.Enqueue(t.Context(), s, in)
-	if err != nil {
-		t.Fatal(err)
-	}
+	future := apitest.Enqueue(t, s, task, in)
 	out, failed := future.Wait(t.Context())
-	run, err := s.Get(t.Context(), future.ID())
-	if err != nil {
+	return apitest.Get(t, s, future.ID()), out, failed
+}
+
+func cancelRun(t *testing.T, future scheduler.Future[exec.Exit]) {
+	t.Helper()
+	if err := future.Cancel(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	return run, out, failed
+}
+
+// sendAttemptErrors returns middleware that sends the result of each attempt to errs.
+func sendAttemptErrors(errs chan<- error) scheduler.Option {
+	return scheduler.WithMiddleware(func(ctx context.Context, next func(context.Context) error) error {
+		err := next(ctx)
+		errs <- err
+		return err
+	})
 }
 
 func contains(t *testing.T, what, text string, wanted ...string) {

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
@@ -96,14 +97,12 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 				p.Env = map[string]string{"FAMILY": own, "GO": filepath.Join(t.TempDir(), "go")}
 				s, lines := start(t, exec.WithCommand(task, p))
 
-				future, err := task.Enqueue(t.Context(), s, exec.Args{})
-				if err != nil {
-					t.Fatal(err)
-				}
+				future := apitest.Enqueue(t, s, task, exec.Args{})
 				if !timed { // the timeout may fire before the daemons start
 					<-lines // ready
 					awaitDaemons(t, "FAMILY="+own)
 				}
+				var err error
 				if succeeds {
 					err = os.WriteFile(p.Env["GO"], nil, 0o600)
 				} else if !timed {
@@ -118,9 +117,7 @@ func TestCommand_LeavesNoProcess(t *testing.T) {
 
 				// A canceled run finishes before its handler returns; Shutdown
 				// waits for both.
-				if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-					t.Fatal(err)
-				}
+				apitest.Shutdown(t, s)
 				if n := countProcesses(t, "FAMILY="+own); n > 0 {
 					t.Errorf("%d processes are left", n)
 				}
@@ -137,17 +134,10 @@ func TestCommand_GraceCoversDescendants(t *testing.T) {
 		p := sh(`sh -c 'trap "sleep 0.3; echo all > $FILE; exit" TERM; echo ready; while :; do sleep 0.01; done' & wait`)
 		p.Env, p.Grace = map[string]string{"FILE": file}, time.Hour
 		s, lines := start(t, exec.WithCommand(task, p))
-		future, err := task.Enqueue(t.Context(), s, exec.Args{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		future := apitest.Enqueue(t, s, task, exec.Args{})
 		<-lines
-		if err := future.Cancel(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-			t.Fatal(err)
-		}
+		cancelRun(t, future)
+		apitest.Shutdown(t, s)
 		if saved, err := os.ReadFile(file); string(saved) != "all\n" {
 			t.Errorf("got %q and %v", saved, err)
 		}
@@ -162,14 +152,10 @@ func TestCommand_CancelSignalsOtherProcessGroups(t *testing.T) {
 				p := sh(wrapper + ` sh -c 'trap ": > signaled; exit" TERM; echo ready; while :; do sleep 0.01; done'; true`)
 				p.Dir = t.TempDir()
 				s, lines := start(t, exec.WithCommand(task, p))
-				future, err := task.Enqueue(t.Context(), s, exec.Args{})
-				if err != nil {
-					t.Fatal(err)
-				}
+				future := apitest.Enqueue(t, s, task, exec.Args{})
 				<-lines
-				if err := errors.Join(future.Cancel(t.Context()), s.Shutdown(t.Context())); err != nil {
-					t.Fatal(err)
-				}
+				cancelRun(t, future)
+				apitest.Shutdown(t, s)
 				if _, err := os.Stat(filepath.Join(p.Dir, "signaled")); err != nil {
 					t.Errorf("descendant did not receive SIGTERM: %v", err)
 				}
@@ -207,17 +193,10 @@ func TestCommand_ExitZeroAfterCancelFails(t *testing.T) {
 			failed = next(ctx)
 			return failed
 		}))
-	future, err := task.Enqueue(t.Context(), s, exec.Args{})
-	if err != nil {
-		t.Fatal(err)
-	}
+	future := apitest.Enqueue(t, s, task, exec.Args{})
 	<-lines
-	if err := future.Cancel(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-		t.Fatal(err)
-	}
+	cancelRun(t, future)
+	apitest.Shutdown(t, s)
 	if failed == nil {
 		t.Fatal("attempt succeeded, want an error")
 	}

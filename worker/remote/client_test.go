@@ -49,23 +49,13 @@ func TestClient(t *testing.T) {
 		}
 		result(w, many[599])
 		seen := make(map[scheduler.RunID]bool)
-		for run, err := range c.Runs(ctx, scheduler.RunFilter{Tasks: []string{"echo"}}) {
-			if err != nil {
-				t.Fatal(err)
-			}
+		for _, run := range apitest.Collect(t, c.Runs(ctx, scheduler.RunFilter{Tasks: []string{"echo"}})) {
 			seen[run.ID] = true
 		}
 		if len(seen) != 601 {
 			t.Errorf("runs: got %d, want 601", len(seen))
 		}
-		n := 0
-		for _, err := range c.Runs(ctx, scheduler.RunFilter{Limit: 300}) {
-			if err != nil {
-				t.Fatal(err)
-			}
-			n++
-		}
-		if n != 300 {
+		if n := len(apitest.Collect(t, c.Runs(ctx, scheduler.RunFilter{Limit: 300}))); n != 300 {
 			t.Errorf("runs with a limit of 300: got %d", n)
 		}
 

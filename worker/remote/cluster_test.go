@@ -3,7 +3,6 @@ package remote_test
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -75,12 +74,8 @@ func TestWorker_SurvivesNodeFailure(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			withCluster(t, func(t *testing.T, w *clusterFixture) {
-				var starts atomic.Int32
-				w.startWorker(w.config("worker", w.IDs...), echoHandler, scheduler.WithHandler(block, func(context.Context, int) (int, error) {
-					starts.Add(1)
-					time.Sleep(20 * time.Second)
-					return 7, nil
-				}))
+				work, starts := countStarts(20*time.Second, 7)
+				w.startWorker(w.config("worker", w.IDs...), echoHandler, work)
 				c := w.client(w.IDs...)
 				long, err := block.Enqueue(w.Timeout(time.Minute), c, 0)
 				if err != nil {

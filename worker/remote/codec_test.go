@@ -32,11 +32,7 @@ func TestConfig_CodecRoundTrips(t *testing.T) {
 
 		clientCfg := w.config("client")
 		clientCfg.Codec = reverseCodec{}
-		c, err := remote.NewClient(clientCfg)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(c.Close)
+		c := w.clientWith(clientCfg)
 		f, err := echo.Enqueue(w.timeout(1e12), c, "a secret")
 		if err != nil {
 			t.Fatal(err)

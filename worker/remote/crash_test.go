@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/signal"
 	"strings"
@@ -24,17 +23,8 @@ import (
 // serveTCP starts a scheduler without local workers on a loopback port.
 func serveTCP(t *testing.T, tasks ...string) (s *scheduler.Scheduler, address string) {
 	t.Helper()
-	s, err := scheduler.New(scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(tasks...), apitest.Quiet)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	s = apitest.StartRealTime(t, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(tasks...))
+	listener := listenLoopback(t)
 	server := grpc.NewServer()
 	remote.Register(server, s)
 	served := make(chan error, 1)
@@ -90,28 +80,18 @@ func TestWorker_KilledWorkerLosesNoRun(t *testing.T) {
 			t.Parallel()
 			ctx := apitest.Context(t)
 			s, address := serveTCP(t, block.Name(), echo.Name())
-			run, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, 3))
-			if err != nil {
-				t.Fatal(err)
-			}
+			run := apitest.Enqueue(t, s, block, 0, apitest.ExactBackoff(0, 3))
 			_ = startProcess(t, as, address, "").Wait() // it kills itself
 
-			w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: as}, apitest.Quiet,
+			w := runWorker(t, remote.Config{Addresses: []string{address}, Name: as},
 				scheduler.WithHandler(block, func(context.Context, int) (int, error) { return 7, nil }))
-			if err != nil {
-				t.Fatal(err)
-			}
-			workerCtx, stop := context.WithCancel(ctx)
-			ended := make(chan error, 1)
-			go func() { ended <- w.Run(workerCtx) }() // awaited below
 			if got, err := run.Wait(ctx); got != 7 || err != nil {
 				t.Errorf("result = %d, %v; want 7", got, err)
 			}
 			if run := apitest.Get(t, s, run.ID()); run.Attempt != 2 || run.Crashes != 1 {
 				t.Errorf("run: got attempt %d and %d crashes, want 2 and 1", run.Attempt, run.Crashes)
 			}
-			stop()
-			if err := <-ended; err != nil {
+			if err := w.stop(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -125,22 +105,13 @@ func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 			t.Parallel()
 			ctx := apitest.Context(t)
 			s, address := serveTCP(t, block.Name(), echo.Name())
-			crashing, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, uint32(limit)))
-			if err != nil {
-				t.Fatal(err)
-			}
+			crashing := apitest.Enqueue(t, s, block, 0, apitest.ExactBackoff(0, uint32(limit)))
 			for range limit {
 				_ = startProcess(t, "crashing", address, "").Wait() // it exits by itself
 			}
 
 			// Reusing the name releases the old lease.
-			w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "crashing"}, echoHandler, apitest.Quiet)
-			if err != nil {
-				t.Fatal(err)
-			}
-			workerCtx, stop := context.WithCancel(ctx)
-			ended := make(chan error, 1)
-			go func() { ended <- w.Run(workerCtx) }() // awaited below
+			w := runWorker(t, remote.Config{Addresses: []string{address}, Name: "crashing"}, echoHandler)
 			if _, err := crashing.Wait(ctx); !errors.Is(err, scheduler.ErrWorkerLost) {
 				t.Errorf("crashing run: got %v, want ErrWorkerLost", err)
 			}
@@ -156,8 +127,7 @@ func TestWorker_CrashesCountTowardAttemptLimit(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			stop()
-			if err := <-ended; err != nil {
+			if err := w.stop(); err != nil {
 				t.Error(err)
 			}
 		})
@@ -172,28 +142,19 @@ func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
 	t.Parallel()
 	ctx := apitest.Context(t)
 	s, address := serveTCP(t, block.Name())
-	run, err := block.Enqueue(ctx, s, 0, apitest.ExactBackoff(0, 5))
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := apitest.Enqueue(t, s, block, 0, apitest.ExactBackoff(0, 5))
 	frozen := startProcess(t, "frozen", address, "")
 	if err := frozen.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
 
 	started, finish := make(chan int), make(chan struct{})
-	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "second"}, apitest.Quiet,
+	w := runWorker(t, remote.Config{Addresses: []string{address}, Name: "second"},
 		scheduler.WithHandler(block, func(ctx context.Context, _ int) (int, error) {
 			started <- scheduler.Current(ctx).Attempt()
 			<-finish
 			return 7, nil
 		}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	workerCtx, stop := context.WithCancel(ctx)
-	ended := make(chan error, 1)
-	go func() { ended <- w.Run(workerCtx) }() // awaited below
 	if got := <-started; got != 2 {
 		t.Errorf("attempt %d, want 2", got)
 	}
@@ -219,8 +180,7 @@ func TestWorker_FrozenWorkerIsFenced(t *testing.T) {
 	if got, err := run.Wait(ctx); got != 7 || err != nil {
 		t.Errorf("result = %d, %v; want 7", got, err)
 	}
-	stop()
-	if err := <-ended; err != nil {
+	if err := w.stop(); err != nil {
 		t.Error(err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -39,6 +40,15 @@ func withNode(t *testing.T, test func(t *testing.T, w *fixture), opts ...remote.
 		w.serve("a", w.s, opts...)
 		test(t, w)
 	})
+}
+
+// serveNode serves a single node with the given gRPC options.
+func serveNode(t *testing.T, opts ...grpc.ServerOption) *fixture {
+	t.Helper()
+	w := &fixture{t: t, net: newNetwork(), options: opts}
+	w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
+	w.serve("a", w.s)
+	return w
 }
 
 // serve runs a node's gRPC server until the test ends or stop is called.
@@ -108,19 +118,26 @@ type runningWorker struct {
 // startWorker starts a worker for the test and gives it time to connect.
 func (w *fixture) startWorker(cfg remote.Config, opts ...scheduler.Option) *runningWorker {
 	w.t.Helper()
+	p := runWorker(w.t, cfg, opts...)
+	time.Sleep(100 * time.Millisecond)
+	return p
+}
+
+// runWorker runs a worker until the test ends or it is stopped.
+func runWorker(t *testing.T, cfg remote.Config, opts ...scheduler.Option) *runningWorker {
+	t.Helper()
 	worker, err := remote.NewWorker(cfg, append([]scheduler.Option{apitest.Quiet}, opts...)...)
 	if err != nil {
-		w.t.Fatal(err)
+		t.Fatal(err)
 	}
-	ctx, cancel := context.WithCancel(context.WithoutCancel(w.t.Context()))
+	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
 	ended := make(chan error, 1)
 	go func() { ended <- worker.Run(ctx) }() // awaited below
 	p := &runningWorker{Worker: worker, stop: sync.OnceValue(func() error {
 		cancel()
 		return <-ended
 	})}
-	w.t.Cleanup(func() { _ = p.stop() })
-	time.Sleep(100 * time.Millisecond)
+	t.Cleanup(func() { _ = p.stop() })
 	return p
 }
 
@@ -149,6 +166,24 @@ func result[T any](w *fixture, f scheduler.Future[T]) T {
 
 func newNetwork() *sim.Network { return sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond}) }
 
+// countStarts handles block by returning out after d, and counts the handler's calls.
+func countStarts(d time.Duration, out int) (handler scheduler.Option, starts *atomic.Int32) {
+	starts = new(atomic.Int32)
+	return scheduler.WithHandler(block, func(context.Context, int) (int, error) {
+		starts.Add(1)
+		time.Sleep(d)
+		return out, nil
+	}), starts
+}
+
+// wantStartedOnce checks that a run had one attempt and one handler call.
+func (w *fixture) wantStartedOnce(id scheduler.RunID, starts *atomic.Int32) {
+	w.t.Helper()
+	if run := apitest.Get(w.t, w.s, id); starts.Load() != 1 || run.Attempt != 1 {
+		w.t.Errorf("started %d times, attempt %d; want once", starts.Load(), run.Attempt)
+	}
+}
+
 // logsLines handles block by logging the requested number of lines of a given size.
 func logsLines(size int) scheduler.Option {
 	return scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
@@ -167,12 +202,6 @@ func (w *fixture) awaitLines(id scheduler.RunID, want int, limit time.Duration) 
 		if time.Sleep(limit / 500); ctx.Err() != nil {
 			w.t.Fatalf("log has %d lines, want %d", got, want)
 		}
-		got = 0
-		for _, err := range w.s.Logs(w.t.Context(), id, scheduler.LogFilter{}) {
-			if err != nil {
-				w.t.Fatal(err)
-			}
-			got++
-		}
+		got = len(apitest.Collect(w.t, w.s.Logs(w.t.Context(), id, scheduler.LogFilter{})))
 	}
 }

@@ -117,9 +117,7 @@ func testRejectedLogs(t *testing.T, code codes.Code) {
 		}
 		return handle(ctx, req)
 	}
-	w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.UnaryInterceptor(intercept)}}
-	w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
-	w.serve("a", w.s)
+	w := serveNode(t, grpc.UnaryInterceptor(intercept))
 	worker := w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 		scheduler.Current(ctx).Logger().Info("it is done")
 		return n, nil

@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -18,22 +15,6 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-const nginxConfig = `
-daemon off;
-master_process off;
-pid nginx.pid;
-error_log stderr;
-events {}
-http {
-	access_log off;
-	client_body_temp_path tmp; proxy_temp_path tmp; fastcgi_temp_path tmp; uwsgi_temp_path tmp; scgi_temp_path tmp;
-	server {
-		listen %s http2;
-		location / { grpc_pass %s; %s }
-	}
-}
-`
-
 // An nginxFixture is a node behind a real nginx, on loopback and in real time.
 type nginxFixture struct {
 	fixture
@@ -43,63 +24,13 @@ type nginxFixture struct {
 
 func behindNginx(t *testing.T, directives string) *nginxFixture {
 	t.Helper()
-	binary, err := exec.LookPath("nginx")
-	if err != nil {
-		if binary, err = exec.LookPath("/usr/sbin/nginx"); err != nil {
-			t.Skip("this test needs a real reverse proxy; install nginx to run it")
-		}
-	}
-
 	w := &nginxFixture{fixture: fixture{t: t}, upstream: &droppingListener{Listener: listenLoopback(t)}}
-	w.s, err = scheduler.New(apitest.Quiet, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(echo.Name(), block.Name(), filler.Name()))
-	if err == nil {
-		err = w.s.Start(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { apitest.Shutdown(t, w.s) })
+	w.s = apitest.StartRealTime(t, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(echo.Name(), block.Name(), filler.Name()))
 	w.serveOn(w.upstream, w.s)
 
-	for range 3 { // another process may take the port before nginx binds it
-		free := listenLoopback(t)
-		free.Close()
-		if startNginx(t, binary, fmt.Sprintf(nginxConfig, free.Addr(), w.upstream.Addr(), directives)) {
-			w.cfg = remote.Config{Addresses: []string{free.Addr().String()}, Patience: time.Hour}
-			return w
-		}
-	}
-	t.Fatal("nginx did not start")
-	return nil
-}
-
-// startNginx runs nginx until the test's cleanup, and reports whether it started.
-func startNginx(t *testing.T, binary, config string) bool {
-	t.Helper()
-	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), []byte(config), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context())) // workers drain through it
-	cmd := exec.CommandContext(ctx, binary, "-p", dir, "-c", "nginx.conf")
-	cmd.Stderr = t.Output()
-	exited := make(chan struct{})
-	go func() {
-		defer close(exited)
-		t.Log("nginx exited:", cmd.Run())
-	}()
-	t.Cleanup(func() { stop(); <-exited })
-
-	for { // nginx writes its PID file once it is listening
-		if _, err := os.Stat(filepath.Join(dir, "nginx.pid")); err == nil {
-			return true
-		}
-		select {
-		case <-exited:
-			return false
-		case <-time.After(5 * time.Millisecond):
-		}
-	}
+	proxy := apitest.StartNginx(t, "http2", fmt.Sprintf("location / { grpc_pass %s; %s }", w.upstream.Addr(), directives))
+	w.cfg = remote.Config{Addresses: []string{proxy}, Patience: time.Hour}
+	return w
 }
 
 func listenLoopback(t *testing.T) net.Listener {

@@ -128,18 +128,12 @@ func TestProcesses(t *testing.T) {
 
 	// Reusing the name releases the old leases. MaxPatience outlasts any node restart.
 	started, finish := make(chan int), make(chan struct{})
-	w, err := remote.NewWorker(remote.Config{Addresses: []string{address}, Name: "press", Patience: remote.MaxPatience}, apitest.Quiet,
+	w := runWorker(t, remote.Config{Addresses: []string{address}, Name: "press", Patience: remote.MaxPatience},
 		scheduler.WithHandler(block, func(ctx context.Context, n int) (int, error) {
 			started <- scheduler.Current(ctx).Attempt()
 			<-finish
 			return n, nil
 		}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	workerCtx, stop := context.WithCancel(ctx)
-	ended := make(chan error, 1)
-	go func() { ended <- w.Run(workerCtx) }()
 	if got := <-started; got != 2 {
 		t.Errorf("attempt %d, want 2 after the worker was killed", got)
 	}
@@ -153,8 +147,7 @@ func TestProcesses(t *testing.T) {
 	if got, err := c.Get(ctx, run.ID()); err != nil || got.Attempt != 2 || got.Crashes != 1 {
 		t.Errorf("run: got %+v, %v; want 2 attempts and 1 crash", got, err)
 	}
-	stop()
-	if err := <-ended; err != nil {
+	if err := w.stop(); err != nil {
 		t.Errorf("worker: %v", err)
 	}
 }

@@ -37,10 +37,7 @@ func TestPython(t *testing.T) {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	run, err := resize.Enqueue(ctx, s, "cat.png")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := apitest.Enqueue(t, s, resize, "cat.png")
 	if got, err := run.Wait(ctx); got != "small cat.png, by python" || err != nil {
 		t.Errorf("result: got %q, %v", got, err)
 	}

@@ -24,12 +24,7 @@ import (
 
 func TestWorker_KeepsLeasesWithinPatience(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		var starts atomic.Int32
-		slow := scheduler.WithHandler(block, func(context.Context, int) (int, error) {
-			starts.Add(1)
-			time.Sleep(10 * time.Minute)
-			return 1, nil
-		})
+		slow, starts := countStarts(10*time.Minute, 1)
 		cfg := w.config("edge")
 		cfg.Patience = 20 * time.Minute
 		w.startWorker(cfg, slow)
@@ -40,9 +35,7 @@ func TestWorker_KeepsLeasesWithinPatience(t *testing.T) {
 		time.Sleep(15 * time.Minute)
 		w.partition("edge", "a", false)
 		result(w, f)
-		if run := apitest.Get(t, w.s, f.ID()); starts.Load() != 1 || run.Attempt != 1 {
-			t.Errorf("started %d times, attempt %d; want once", starts.Load(), run.Attempt)
-		}
+		w.wantStartedOnce(f.ID(), starts)
 	})
 
 	for _, d := range []time.Duration{time.Second, remote.MaxPatience + 1, -1} {
@@ -120,12 +113,7 @@ func TestWorker_ExclusiveDuringReplacement(t *testing.T) {
 
 func TestWorker_DeliversSpoolAfterRestart(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		var starts atomic.Int32
-		work := scheduler.WithHandler(block, func(context.Context, int) (int, error) {
-			starts.Add(1)
-			time.Sleep(2 * time.Second)
-			return 7, nil
-		})
+		work, starts := countStarts(2*time.Second, 7)
 		cfg := w.config("edge")
 		cfg.Name, cfg.Dir = "", filepath.Join(t.TempDir(), "spool")
 		first := w.startWorker(cfg, work, scheduler.WithDrainTimeout(0))
@@ -142,9 +130,7 @@ func TestWorker_DeliversSpoolAfterRestart(t *testing.T) {
 		if got := result(w, f); got != 7 {
 			t.Errorf("result: got %d, want 7", got)
 		}
-		if run := apitest.Get(t, w.s, f.ID()); starts.Load() != 1 || run.Attempt != 1 {
-			t.Errorf("started %d times, attempt %d; want once", starts.Load(), run.Attempt)
-		}
+		w.wantStartedOnce(f.ID(), starts)
 		if first.Name() != second.Name() {
 			t.Errorf("names: got %q and %q, want one", first.Name(), second.Name())
 		}
@@ -230,9 +216,7 @@ func TestWorker_ToleratesUnwritableSpool(t *testing.T) {
 // The gRPC limit may be below MaxPayload. A single result above it fails its run.
 func TestWorker_SplitsOversizedReports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.MaxRecvMsgSize(100 << 10)}}
-		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
-		w.serve("a", w.s)
+		w := serveNode(t, grpc.MaxRecvMsgSize(100<<10))
 		size := scheduler.NewTask[int, string]("size", apitest.ExactBackoff(0, 3))
 		w.startWorker(w.config("worker"), scheduler.WithHandler(size, func(_ context.Context, n int) (string, error) {
 			return strings.Repeat("x", n), nil

@@ -50,9 +50,7 @@ func selfSigned(t *testing.T, name string) tls.Certificate {
 func TestWorker_LogsUntrustedNodeCertificate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		before, after := selfSigned(t, "a"), selfSigned(t, "a")
-		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewServerTLSFromCert(&after))}}
-		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
-		w.serve("a", w.s)
+		w := serveNode(t, grpc.Creds(credentials.NewServerTLSFromCert(&after)))
 		trusted := x509.NewCertPool()
 		trusted.AddCert(before.Leaf)
 		cfg := w.config("press")
@@ -76,11 +74,9 @@ func TestWorker_RejectedWithoutTrustedCertificate(t *testing.T) {
 		trusted := x509.NewCertPool()
 		trusted.AddCert(node.Leaf)
 		trusted.AddCert(press.Leaf)
-		w := &fixture{t: t, net: newNetwork(), options: []grpc.ServerOption{grpc.Creds(credentials.NewTLS(&tls.Config{
+		w := serveNode(t, grpc.Creds(credentials.NewTLS(&tls.Config{
 			Certificates: []tls.Certificate{node}, ClientCAs: trusted, ClientAuth: tls.RequireAndVerifyClientCert,
-		}))}}
-		w.s = apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
-		w.serve("a", w.s)
+		})))
 		config := func(process string, own ...tls.Certificate) remote.Config {
 			cfg := w.config(process)
 			cfg.Dial = append(cfg.Dial, grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{

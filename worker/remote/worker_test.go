@@ -7,7 +7,6 @@ import (
 	"errors"
 	"log/slog"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -150,12 +149,7 @@ func TestWorker_WarnsWhenNoNodeIsReachable(t *testing.T) {
 
 func TestWorker_Drains(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		var starts atomic.Int32
-		work := scheduler.WithHandler(block, func(context.Context, int) (int, error) {
-			starts.Add(1)
-			time.Sleep(time.Minute)
-			return 1, nil
-		})
+		work, starts := countStarts(time.Minute, 1)
 		patient := scheduler.WithDrainTimeout(2 * time.Minute)
 		first := w.startWorker(w.config("first"), work, patient, scheduler.WithConcurrency(1))
 		f := apitest.Enqueue(t, w.s, block, 0)
@@ -165,9 +159,7 @@ func TestWorker_Drains(t *testing.T) {
 			t.Errorf("stop: %v", err)
 		}
 		result(w, f)
-		if run := apitest.Get(t, w.s, f.ID()); starts.Load() != 1 || run.Attempt != 1 {
-			t.Errorf("started %d times, attempt %d; want once", starts.Load(), run.Attempt)
-		}
+		w.wantStartedOnce(f.ID(), starts)
 
 		// After the drain timeout, the attempt is interrupted exactly once.
 		third := w.startWorker(w.config("third"), scheduler.WithDrainTimeout(time.Second), scheduler.WithHandler(echo,
@@ -262,21 +254,15 @@ func TestWorker_CancelLogsNoWarning(t *testing.T) {
 
 func TestWorker_BuffersResultsDuringPartition(t *testing.T) {
 	withNode(t, func(t *testing.T, w *fixture) {
-		var starts atomic.Int32
-		w.startWorker(w.config("worker"), scheduler.WithHandler(block, func(context.Context, int) (int, error) {
-			starts.Add(1)
-			time.Sleep(4 * time.Second)
-			return 1, nil
-		}))
+		work, starts := countStarts(4*time.Second, 1)
+		w.startWorker(w.config("worker"), work)
 		f := apitest.Enqueue(t, w.s, block, 0)
 		time.Sleep(time.Second)
 		w.partition("worker", "a", true)
 		time.Sleep(8 * time.Second)
 		w.partition("worker", "a", false)
 		result(w, f)
-		if run := apitest.Get(t, w.s, f.ID()); starts.Load() != 1 || run.Attempt != 1 {
-			t.Errorf("started %d times, attempt %d; want once", starts.Load(), run.Attempt)
-		}
+		w.wantStartedOnce(f.ID(), starts)
 	})
 }
 
