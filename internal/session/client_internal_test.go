@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -108,10 +109,14 @@ func (s *clientFixture) accept(t *testing.T, term uint64) *peer {
 	return p
 }
 
-func (s *clientFixture) ended() []error {
+// wantEnded checks the causes with which handlers were canceled so far.
+func (s *clientFixture) wantEnded(t *testing.T, want ...error) {
+	t.Helper()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return append([]error(nil), s.causes...)
+	if !slices.EqualFunc(s.causes, want, errors.Is) {
+		t.Fatalf("causes: got %v, want %v", s.causes, want)
+	}
 }
 
 // assignFrame returns a frame that assigns one run.
@@ -139,18 +144,12 @@ func TestClient_RedialsOnProtocolError(t *testing.T) {
 				p := s.accept(t, 1)
 				p.send(t, assignFrame("hang", 1))
 				_, _ = p.Write(data)
-				for { // until it hangs up
-					if _, err := p.in.next(); err != nil {
-						break
-					}
-				}
+				p.discard()
 				_, again := s.next(t)
 				if len(again.Held) != 1 || again.Held[0] != (Lease{store.RunID{1}, 2}) {
 					t.Fatalf("held: got %v, want the run that hangs", again.Held)
 				}
-				if got := s.ended(); len(got) != 0 {
-					t.Fatalf("handlers ended: %v", got)
-				}
+				s.wantEnded(t)
 			})
 		})
 	}
@@ -171,9 +170,7 @@ func TestClient_RejectsLowerTerm(t *testing.T) {
 			t.Fatalf("got %v, want EOF", err)
 		}
 		synctest.Wait()
-		if got := s.ended(); len(got) != 0 {
-			t.Fatalf("handlers ended: %v", got)
-		}
+		s.wantEnded(t)
 	})
 }
 
@@ -182,11 +179,7 @@ func TestClient_TimesOutSilentLeader(t *testing.T) {
 		s := newClientFixture(t)
 		p := s.accept(t, 1)
 		begin := time.Now()
-		for {
-			if _, err := p.in.next(); err != nil {
-				break
-			}
-		}
+		p.discard()
 		if got := time.Since(begin); got != defaultTimeout {
 			t.Fatalf("disconnected after %v, want %v", got, defaultTimeout)
 		}
@@ -200,13 +193,7 @@ func TestClient_EnforcesStartDeadline(t *testing.T) {
 		s := newClientFixture(t, func(c *ClientConfig) { c.DialTimeout = time.Minute })
 		p := s.accept(t, 1)
 		begin := time.Now()
-		go func() { // discards pings until p closes
-			for {
-				if _, err := p.in.next(); err != nil {
-					return
-				}
-			}
-		}()
+		go p.discard() // exits when p closes
 		n := byte(0)
 		assigned := func(at time.Duration, want int, reason string) {
 			t.Helper()
@@ -331,9 +318,7 @@ func TestClient_CancelsRunsWhenSessionEnds(t *testing.T) {
 			t.Fatalf("session: got %d, want 2", hello.Session)
 		}
 		synctest.Wait()
-		if got := s.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
-			t.Fatalf("causes: got %v, want ErrLeaseLost", got)
-		}
+		s.wantEnded(t, worker.ErrLeaseLost)
 	})
 }
 
@@ -354,9 +339,7 @@ func TestClient_CancelsExclusiveRunsAfterSuspend(t *testing.T) {
 		s.mu.Unlock()
 		_ = p.Close()
 		time.Sleep(time.Second)
-		if got := s.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
-			t.Errorf("causes: got %v, want ErrLeaseLost", got)
-		}
+		s.wantEnded(t, worker.ErrLeaseLost)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -160,6 +161,14 @@ func (r *fixture) ended() []error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return append([]error(nil), r.causes...)
+}
+
+// wantEnded checks the causes with which handlers were canceled so far.
+func (r *fixture) wantEnded(want ...error) {
+	r.t.Helper()
+	if got := r.ended(); !slices.EqualFunc(got, want, errors.Is) {
+		r.t.Fatalf("causes: got %v, want %v", got, want)
+	}
 }
 
 // lead replaces the leader.

@@ -123,6 +123,24 @@ func (k *serverFixture) connect(t *testing.T) *peer {
 	return p
 }
 
+// attach connects a worker and completes the handshake for session 1.
+func (k *serverFixture) attach(t *testing.T) *peer {
+	t.Helper()
+	p := k.connect(t)
+	p.send(t, &WorkerHandshakeRequest{Session: 1})
+	receive[*WorkerHandshakeResponse](t, p)
+	return p
+}
+
+// discard reads frames until the connection ends.
+func (p *peer) discard() {
+	for {
+		if _, err := p.in.next(); err != nil {
+			return
+		}
+	}
+}
+
 func (p *peer) send(t *testing.T, frames ...wireFrame) {
 	t.Helper()
 	for _, f := range frames {
@@ -234,9 +252,7 @@ func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
 	t.Run("on ping after a term change", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			p.send(t, &Ping{Sent: 5, Wall: 6})
 			if got := receive[*Pong](t, p); got.Sent != 5 || got.SentWall != 6 || got.At < got.Got {
 				t.Fatalf("pong: %+v", got)
@@ -254,9 +270,7 @@ func TestServer_RefusesInvalidSessionOrTerm(t *testing.T) {
 func TestServer_PongExcludesLockWait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
-		p := k.connect(t)
-		p.send(t, &WorkerHandshakeRequest{Session: 1})
-		receive[*WorkerHandshakeResponse](t, p)
+		p := k.attach(t)
 		synctest.Wait()
 		k.busy = 100 * time.Millisecond
 		got, wall := k.clock.now(), time.Now().UnixNano()
@@ -293,9 +307,7 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 	t.Run("write timeout", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			for n := range byte(100) { // must not block
 				k.d.assign(1, []dispatch.LeaseGrant{{Run: testRun(n, 100<<10)}})
 			}
@@ -321,9 +333,7 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 	t.Run("queue overflow", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			synctest.Wait()
 			k.d.assign(1, slices.Repeat([]dispatch.LeaseGrant{{Run: testRun(1, 0)}}, maxQueue+1))
 			p.wantEnd(t, ErrSlow)
@@ -334,9 +344,7 @@ func TestServer_DisconnectsSlowReader(t *testing.T) {
 func TestServer_BatchesMessagesInOrder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newServerFixture(t)
-		p := k.connect(t)
-		p.send(t, &WorkerHandshakeRequest{Session: 1})
-		receive[*WorkerHandshakeResponse](t, p)
+		p := k.attach(t)
 		var grants []dispatch.LeaseGrant
 		for n := range byte(200) {
 			r := testRun(n, int(n)*100)
@@ -389,9 +397,7 @@ func TestServer_Retire(t *testing.T) {
 				k.d.assign(session, []dispatch.LeaseGrant{{Run: testRun(1, 0)}})
 				return nil
 			}
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			p.send(t, new(DrainRequest), new(DrainRequest)) // idempotent
 			receive[*encodedRunAssignment](t, p)
 			receive[*DrainResponse](t, p)
@@ -404,9 +410,7 @@ func TestServer_Retire(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
 			k.retire = func(context.Context, uint64) error { return errors.New("not leading") }
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			p.send(t, new(DrainRequest))
 			if f, err := p.in.next(); err == nil {
 				t.Fatalf("got frame %#v, want a disconnect", f)
@@ -443,9 +447,7 @@ func TestServer_DisconnectsOnProtocolError(t *testing.T) {
 	t.Run("truncated frame", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			k := newServerFixture(t)
-			p := k.connect(t)
-			p.send(t, &WorkerHandshakeRequest{Session: 1})
-			receive[*WorkerHandshakeResponse](t, p)
+			p := k.attach(t)
 			_, _ = p.Write(encoded(t, new(Ping))[:7])
 			_ = p.Close()
 			p.wantEnd(t, io.ErrUnexpectedEOF)

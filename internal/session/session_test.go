@@ -61,9 +61,7 @@ func TestSession_Executes(t *testing.T) {
 			advance(time.Second)
 			r.wantState(stop[0], store.Canceled)
 			r.wantState(ids[0], store.Succeeded)
-			if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrCanceled) {
-				t.Fatalf("causes: got %v, want ErrCanceled", got)
-			}
+			r.wantEnded(worker.ErrCanceled)
 		})
 	})
 }
@@ -142,9 +140,7 @@ func TestSession_SurvivesLeaderChange(t *testing.T) {
 		r.wantState(running[0], store.Running)
 		r.wantState(next[0], store.Succeeded)
 		wantOnce(t, r)
-		if got := r.ended(); len(got) != 0 {
-			t.Fatalf("handlers ended: %v", got)
-		}
+		r.wantEnded()
 		r.stream().release()
 	})
 }
@@ -175,9 +171,7 @@ func TestSession_Partition(t *testing.T) {
 				t.Fatalf("last of %d starts came %v after the partition, want about %v", n, since, ttl)
 			}
 			r.wantState(running[0], store.Running)
-			if got := r.ended(); len(got) != 0 {
-				t.Fatalf("handlers ended: %v", got)
-			}
+			r.wantEnded()
 			r.heal()
 			advance(3 * time.Second)
 			r.wantState(running[0], store.Running)
@@ -234,9 +228,7 @@ func TestSession_Partition(t *testing.T) {
 			if got := r.run(running[0]); got.Fence != fence || got.Crashes != 0 {
 				t.Fatalf("got fence %d and %d crashes, want %d and none", got.Fence, got.Crashes, fence)
 			}
-			if got := r.ended(); len(got) != 0 {
-				t.Fatalf("handlers ended: %v", got)
-			}
+			r.wantEnded()
 		})
 	})
 	t.Run("TTL applies before the first connection", func(t *testing.T) {
@@ -275,9 +267,7 @@ func TestSession_CancelsUnknownLeaseOnAttach(t *testing.T) {
 		r.pool.Assign([]worker.Assignment{stray("hang")})
 		r.client.Redial()
 		advance(time.Second)
-		if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
-			t.Fatalf("causes: got %v, want ErrLeaseLost", got)
-		}
+		r.wantEnded(worker.ErrLeaseLost)
 		r.wantState(kept[0], store.Running)
 	})
 }
@@ -294,9 +284,7 @@ func TestSession_IgnoresDeposedLeader(t *testing.T) {
 		r.leader.term.Store(1) // impersonate the first leader
 		r.client.Redial()
 		advance(2 * time.Second)
-		if got := r.ended(); len(got) != 0 {
-			t.Fatalf("handlers ended: %v", got)
-		}
+		r.wantEnded()
 		r.leader.term.Store(2)
 		next := r.enqueue("work", 1, 0)
 		advance(2 * time.Second)
@@ -330,9 +318,7 @@ func TestSession_ReplacedByNewSession(t *testing.T) {
 		advance(time.Second)
 		r.must(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: "n"}})
 		advance(3 * time.Second)
-		if got := r.ended(); len(got) != 1 || !errors.Is(got[0], worker.ErrLeaseLost) {
-			t.Fatalf("causes: got %v, want ErrLeaseLost", got)
-		}
+		r.wantEnded(worker.ErrLeaseLost)
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		if len(r.gone) == 0 || r.gone[0] != r.session {

@@ -141,14 +141,11 @@ func TestWriter_ResumesAfterTornWrite(t *testing.T) {
 	to := archive.New(dir, "a")
 	w.run(20)
 	w.begin(to)
-	files, err := filepath.Glob(filepath.Join(dir, "*.log"))
-	if err != nil || len(files) != 1 {
-		t.Fatalf("segments: %v, %v", files, err)
-	}
-	before := size(t, files[0])
+	segment := onlySegment(t, dir)
+	before := size(t, segment)
 	w.run(3)
 	w.append(to)
-	whole, err := os.ReadFile(files[0])
+	whole, err := os.ReadFile(segment)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -159,9 +156,7 @@ func TestWriter_ResumesAfterTornWrite(t *testing.T) {
 	}
 	for cut := before; cut <= int64(len(whole)); cut += step {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, filepath.Base(files[0])), whole[:cut], 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, filepath.Join(dir, filepath.Base(segment)), whole[:cut])
 		again, err := archive.Resume(dir, "a")
 		if err != nil {
 			t.Fatalf("cut at %d: %v", cut, err)
@@ -184,6 +179,23 @@ func size(t *testing.T, path string) int64 {
 		t.Fatal(err)
 	}
 	return info.Size()
+}
+
+func writeFile(tb testing.TB, path string, data []byte) {
+	tb.Helper()
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+func flipBit(t *testing.T, path string, offset int64) {
+	t.Helper()
+	data, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[offset] ^= 1
+	writeFile(t, path, data)
 }
 
 func TestArchive_ReportsMissingRanges(t *testing.T) {
@@ -243,15 +255,8 @@ func TestArchive_ReportsCorruptSegment(t *testing.T) {
 	w.append(to)
 	w.begin(to)
 
-	b, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b[first+(int64(len(b))-first)/2] ^= 1
-	if err := os.WriteFile(path, b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	_, _, err = open(t, dir).State(t.Context(), w.time(19), ^uint64(0), nil, noCheck)
+	flipBit(t, path, first+(size(t, path)-first)/2)
+	_, _, err := open(t, dir).State(t.Context(), w.time(19), ^uint64(0), nil, noCheck)
 	if !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), path) {
 		t.Errorf("a flipped bit: got %v", err)
 	}
@@ -268,15 +273,9 @@ func TestArchive_ReportsCorruptLiveState(t *testing.T) {
 	dir := t.TempDir()
 	w.run(10)
 	w.begin(archive.New(dir, "a"))
-	b, err := os.ReadFile(onlySegment(t, dir))
-	if err != nil {
-		t.Fatal(err)
-	}
-	b[len(b)-1] ^= 1
-	if err := os.WriteFile(onlySegment(t, dir), b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), onlySegment(t, dir)) {
+	path := onlySegment(t, dir)
+	flipBit(t, path, size(t, path)-1)
+	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), path) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -300,12 +299,8 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 	w.run(10)
 	w.append(to)
 	w.run(20) // never archived
-	for _, index := range []int{10, 30} {
-		name := archive.FileName{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
-		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
+	w.addBackup(dir, 10)
+	w.addBackup(dir, 30)
 
 	newest := w.time(40).Add(time.Hour)
 	for _, test := range []struct {
@@ -323,9 +318,7 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 	if err != nil || len(segments) != 2 {
 		t.Fatalf("segments: %v, %v", segments, err)
 	}
-	if err := os.WriteFile(segments[1], []byte("damaged"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, segments[1], []byte("damaged"))
 	if _, _, err := open(t, dir).BackupFor(newest); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), segments[1]) {
 		t.Errorf("corrupt newest segment: got %v", err)
 	}
@@ -341,25 +334,15 @@ func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
 	to := archive.New(dir, "a")
 	w.run(10)
 	w.begin(to)
-	copied := archive.FileName{Started: w.time(10), Index: 10, Node: "a"}.File(archive.BackupSuffix)
-	if err := os.WriteFile(filepath.Join(dir, copied), nil, 0o600); err != nil {
-		t.Fatal(err)
-	}
+	w.addBackup(dir, 10)
 	w.run(5)
 	w.append(to)
 	whole := size(t, onlySegment(t, dir))
 	w.run(5)
 	w.append(to)
 
-	b, err := os.ReadFile(onlySegment(t, dir))
-	if err != nil {
-		t.Fatal(err)
-	}
-	b[whole+20] ^= 1 // in entry 16
-	if err := os.WriteFile(onlySegment(t, dir), b, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	_, _, err = open(t, dir).BackupFor(w.time(20).Add(time.Hour))
+	flipBit(t, onlySegment(t, dir), whole+20) // in entry 16
+	_, _, err := open(t, dir).BackupFor(w.time(20).Add(time.Hour))
 	if last := w.time(15).UTC().Format(time.RFC3339Nano); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), "changes after "+last+" may be lost") {
 		t.Errorf("latest state: got %v", err)
 	}
@@ -377,9 +360,7 @@ func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
 			if strings.ContainsAny(name, `:*?<>|"\\/`) {
 				t.Errorf("file name %s is invalid on Windows", name)
 			}
-			if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
+			writeFile(t, filepath.Join(dir, name), nil)
 		}
 	}
 	gone := func(node string) bool {
@@ -437,9 +418,7 @@ func FuzzOpen(f *testing.F) {
 	f.Add(whole[:len(whole)/2])
 	f.Fuzz(func(t *testing.T, data []byte) {
 		dir := t.TempDir()
-		if err := os.WriteFile(filepath.Join(dir, filepath.Base(files[0])), data, 0o600); err != nil {
-			t.Fatal(err)
-		}
+		writeFile(t, filepath.Join(dir, filepath.Base(files[0])), data)
 		_, _, _ = open(t, dir).State(t.Context(), time.Now(), ^uint64(0), nil, noCheck) // it may fail, and must not panic
 		if w, err := archive.Resume(dir, "a"); err == nil {
 			_ = w.Close()

@@ -18,9 +18,7 @@ import (
 func (w *fixture) addBackup(dir string, index int) {
 	w.tb.Helper()
 	name := archive.FileName{Started: w.time(index), Index: uint64(index), Node: "a"}.File(archive.BackupSuffix)
-	if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
-		w.tb.Fatal(err)
-	}
+	writeFile(w.tb, filepath.Join(dir, name), nil)
 }
 
 // segments writes n contiguous segments that start at 10, 20 and so on.

@@ -3,7 +3,6 @@ package archive_test
 import (
 	"bytes"
 	"errors"
-	"os"
 	"testing"
 	"time"
 
@@ -46,9 +45,7 @@ func TestArchive_RejectsNewerFileVersion(t *testing.T) {
 	dir, w := t.TempDir(), newFixture(t, 1)
 	w.run(10)
 	w.begin(archive.New(dir, "a"))
-	if err := os.WriteFile(onlySegment(t, dir), []byte("escapement log\x02\nanother layout"), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	writeFile(t, onlySegment(t, dir), []byte("escapement log\x02\nanother layout"))
 	if _, _, err := archive.Find(dir); !errors.Is(err, store.ErrNewer) {
 		t.Errorf("got %v, want ErrNewer", err)
 	}

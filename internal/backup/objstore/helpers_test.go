@@ -129,10 +129,7 @@ func (b *memBucket) options(more ...scheduler.Option) []scheduler.Option {
 // start starts a node and lets it upload its first snapshot.
 func (b *memBucket) start(dir string, more ...scheduler.Option) *scheduler.Scheduler {
 	b.t.Helper()
-	s, err := scheduler.New(b.options(append(more, scheduler.WithDataDir(dir))...)...)
-	noError(b.t, err)
-	noError(b.t, s.Start(b.t.Context()))
-	b.t.Cleanup(func() { apitest.Shutdown(b.t, s) })
+	s := apitest.Start(b.t, b.options(append(more, scheduler.WithDataDir(dir))...)...)
 	time.Sleep(time.Millisecond)
 	return s
 }
