@@ -99,18 +99,16 @@ func checkAcknowledged(s *Trace) (b Violations) {
 	enqueued := make(map[store.RunID]int)
 	ended := make(map[store.RunID]store.RunState)
 	made := make(map[store.RunID]*store.Run)
-	for i := range s.Applied {
-		for j := range s.Applied[i].Events {
-			switch e := &s.Applied[i].Events[j]; e.Kind {
-			case store.EventEnqueued:
-				enqueued[e.Run.ID]++
-				made[e.Run.ID] = e.Run
-			case store.EventFinished:
-				ended[e.Run.ID] = e.Run.State
-			case store.EventRescheduled:
-				delete(ended, e.Run.ID)
-			default:
-			}
+	for _, e := range s.events() {
+		switch e.Kind {
+		case store.EventEnqueued:
+			enqueued[e.Run.ID]++
+			made[e.Run.ID] = e.Run
+		case store.EventFinished:
+			ended[e.Run.ID] = e.Run.State
+		case store.EventRescheduled:
+			delete(ended, e.Run.ID)
+		default:
 		}
 	}
 
@@ -194,14 +192,15 @@ func checkResults(s *Trace) (b Violations) {
 	return b
 }
 
+type attemptKey struct {
+	run   store.RunID
+	fence uint64
+}
+
 // checkHandlers verifies that each attempt started only once, under a committed lease,
 // and that a run succeeded only if its handler did. Runs that succeed without a handler
 // are exempt: distributed locks, non-task steps, and workflows completed by their steps.
 func checkHandlers(s *Trace) (b Violations) {
-	type attemptKey struct {
-		run   store.RunID
-		fence uint64
-	}
 	began := make(map[attemptKey]string)
 	ended := make(map[attemptKey]bool)
 	for i := range s.HandlerEvents {
@@ -223,20 +222,16 @@ func checkHandlers(s *Trace) (b Violations) {
 			b.add("run %v was started at %v, before its lease was written", f.Run, f.At.Format(clockFormat))
 		}
 	}
-	for i := range s.Applied {
-		for j := range s.Applied[i].Events {
-			e := &s.Applied[i].Events[j]
-			if e.Kind != store.EventFinished || e.Run.State != store.Succeeded {
-				continue
-			}
-			if e.Run.Spec.Task == store.Locks { // a client holds the lock
-				continue
-			}
-			byLog := e.Fence == 0 && (e.Run.Steps() != nil || e.Run.Step != nil && e.Run.Step.Kind != store.StepTask)
-			if !byLog && !ended[attemptKey{e.Run.ID, e.Fence}] {
-				b.add("run %v succeeded under fence %d, but no handler returned success", e.Run.ID, e.Fence)
-			}
-
+	for _, e := range s.events() {
+		if e.Kind != store.EventFinished || e.Run.State != store.Succeeded {
+			continue
+		}
+		if e.Run.Spec.Task == store.Locks { // a client holds the lock
+			continue
+		}
+		byLog := e.Fence == 0 && (e.Run.Steps() != nil || e.Run.Step != nil && e.Run.Step.Kind != store.StepTask)
+		if !byLog && !ended[attemptKey{e.Run.ID, e.Fence}] {
+			b.add("run %v succeeded under fence %d, but no handler returned success", e.Run.ID, e.Fence)
 		}
 	}
 	return b

@@ -64,15 +64,12 @@ func followAdmissions(s *Trace, leased func(m *runAdmissionModel, index uint64, 
 		queues: make(queueAndTenantSettings), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),
 		byKey: make(map[store.KeyID][]store.RunID), exempts: make(map[store.RunID]bool),
 	}
-	for i := range s.Applied {
-		for j := range s.Applied[i].Events {
-			e := &s.Applied[i].Events[j]
-			if m.queues.follow(e); e.Run == nil {
-				continue
-			}
-			if m.follow(e); e.Kind == store.EventLeased && m.queued[e.Run.ID] != nil {
-				leased(m, s.Applied[i].Index, e.Run)
-			}
+	for a, e := range s.events() {
+		if m.queues.follow(e); e.Run == nil {
+			continue
+		}
+		if m.follow(e); e.Kind == store.EventLeased && m.queued[e.Run.ID] != nil {
+			leased(m, a.Index, e.Run)
 		}
 	}
 }

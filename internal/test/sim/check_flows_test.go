@@ -27,7 +27,7 @@ func workflowHistory(t *testing.T) *sim.History {
 
 // pausedEnd finishes a paused run and then retries it.
 func (a *historyBuilder) pausedEnd(n byte) {
-	id := a.id(n)
+	id := runID(n)
 	a.enqueue(n, "", sim.RunInput{Kind: sim.AlwaysFails, N: int(n)})
 	fence := a.lease(id)
 	a.commit(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id}})
@@ -57,17 +57,17 @@ func simpleWorkflow() sim.RunInput {
 // flow runs a workflow's steps in sequence, using run IDs from n on.
 func (a *historyBuilder) flow(n byte, w sim.RunInput, failing string) {
 	a.enqueue(n, "", w)
-	run := a.id(n)
+	run := runID(n)
 	fence := a.lease(run)
 
 	add := &store.AddSteps{Run: run, Fence: fence, Specs: [][]byte{a.spec.Encode()}}
 	follow, names := store.RunID{}, make(map[store.RunID]string)
 	for i, s := range w.StepPlans() {
 		step := store.NewStep{
-			Run: store.NewRun{ID: a.id(n + 1 + byte(i)), Input: input(s.Work)}, Step: store.Step{Name: s.Name, When: s.When},
+			Run: store.NewRun{ID: runID(n + 1 + byte(i)), Input: input(s.Work)}, Step: store.Step{Name: s.Name, When: s.When},
 		}
 		for _, need := range s.Needs {
-			step.Step.Needs = append(step.Step.Needs, a.id(n+1+byte(need)))
+			step.Step.Needs = append(step.Step.Needs, runID(n+1+byte(need)))
 		}
 		add.Steps = append(add.Steps, step)
 		if names[step.Run.ID] = s.Name; s.When == store.StepNow {

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -12,8 +14,10 @@ type heldLease struct {
 // that fencing tokens increase, and that no lease ends without a command that ends it.
 func checkLeases(s *Trace) (b Violations) {
 	m := leaseModel{leases: make(map[store.RunID]heldLease), states: make(map[store.RunID]store.RunState), out: &b}
-	for i := range s.Applied {
-		m.entry(&s.Applied[i])
+	for a, e := range s.events() {
+		if e.Run != nil {
+			m.event(a, e)
+		}
 	}
 	return b
 }
@@ -25,30 +29,24 @@ type leaseModel struct {
 	out    *Violations
 }
 
-func (m *leaseModel) entry(a *AppliedEntry) {
-	for i := range a.Events {
-		e := &a.Events[i]
-		if e.Run == nil {
-			continue
+func (m *leaseModel) event(a *AppliedEntry, e *store.Event) {
+	id := e.Run.ID
+	state, known := m.states[id]
+	switch e.Kind {
+	case store.EventEnqueued:
+		if known {
+			m.out.add("entry %d enqueues run %v, which is %v", a.Index, id, state)
 		}
-		id := e.Run.ID
-		state, known := m.states[id]
-		switch e.Kind {
-		case store.EventEnqueued:
-			if known {
-				m.out.add("entry %d enqueues run %v, which is %v", a.Index, id, state)
-			}
-			m.states[id] = store.Scheduled
-		case store.EventLeased:
-			m.lease(a, e, state)
-		case store.EventRescheduled, store.EventFinished:
-			m.end(a, e, state)
-		case store.EventCheckpointed:
-			if state != store.Running {
-				m.out.add("entry %d checkpoints run %v, which is %v", a.Index, id, state)
-			}
-		default:
+		m.states[id] = store.Scheduled
+	case store.EventLeased:
+		m.lease(a, e, state)
+	case store.EventRescheduled, store.EventFinished:
+		m.end(a, e, state)
+	case store.EventCheckpointed:
+		if state != store.Running {
+			m.out.add("entry %d checkpoints run %v, which is %v", a.Index, id, state)
 		}
+	default:
 	}
 }
 
@@ -146,10 +144,8 @@ func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 				return true
 			}
 		case store.KindExpire:
-			for _, r := range c.Expire.Runs {
-				if r == id && (e.Run.State == store.Expired || e.Outcome == store.OutcomeTimedOut) {
-					return true
-				}
+			if slices.Contains(c.Expire.Runs, id) && (e.Run.State == store.Expired || e.Outcome == store.OutcomeTimedOut) {
+				return true
 			}
 		default:
 		}
@@ -176,25 +172,21 @@ func checkUniques(s *Trace) (b Violations) {
 
 	holds := make(map[string]uniqueKeyHolder)
 	live := make(map[store.RunID]bool)
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			if e.Run == nil {
-				continue
-			}
-			id := e.Run.ID
-			begins := e.Kind == store.EventEnqueued || e.Kind == store.EventRescheduled && !live[id]
-			if begins && e.Run.More != nil && e.Run.More.Unique != "" {
-				key := e.Run.Spec.Task + " " + e.Run.More.Unique
-				h, held := holds[key]
-				if held && h.by != id && (live[h.by] || h.until > a.Elapsed) {
-					b.add("entry %d enqueues run %v with key %q, which run %v holds", a.Index, id, key, h.by)
-				}
-				holds[key] = uniqueKeyHolder{id, e.Run.More.UniqueUntil}
-			}
-			live[id] = e.Kind != store.EventFinished
+	for a, e := range s.events() {
+		if e.Run == nil {
+			continue
 		}
+		id := e.Run.ID
+		begins := e.Kind == store.EventEnqueued || e.Kind == store.EventRescheduled && !live[id]
+		if begins && e.Run.More != nil && e.Run.More.Unique != "" {
+			key := e.Run.Spec.Task + " " + e.Run.More.Unique
+			h, held := holds[key]
+			if held && h.by != id && (live[h.by] || h.until > a.Elapsed) {
+				b.add("entry %d enqueues run %v with key %q, which run %v holds", a.Index, id, key, h.by)
+			}
+			holds[key] = uniqueKeyHolder{id, e.Run.More.UniqueUntil}
+		}
+		live[id] = e.Kind != store.EventFinished
 	}
 	return b
 }

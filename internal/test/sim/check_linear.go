@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -85,12 +86,7 @@ func checkLinearizable(s *Trace) (b Violations) {
 }
 
 func enqueuedByClient(ops []porcupine.Operation) bool {
-	for _, op := range ops {
-		if op.Input.(linearizabilityInput).op == OpEnqueue {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ops, func(op porcupine.Operation) bool { return op.Input.(linearizabilityInput).op == OpEnqueue })
 }
 
 // addEnds adds an opEnd operation to histories for each run completion in the Raft log.

@@ -26,11 +26,8 @@ func (s *Trace) overlaps(b *Violations) *overlapPolicyModel {
 		gone:      make(map[string]uint64),
 		displaced: make(map[store.RunID]bool), out: b,
 	}
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			m.event(a, &a.Events[j])
-		}
+	for a, e := range s.events() {
+		m.event(a, e)
 	}
 	return m
 }
@@ -179,20 +176,17 @@ func (m *overlapPolicyModel) start(a *AppliedEntry, e *store.Event, o *scheduleM
 // checkPauses verifies that a paused schedule starts only manual runs.
 func checkPauses(s *Trace) (b Violations) {
 	paused := make(map[string]bool)
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			switch e := &a.Events[j]; e.Kind {
-			case store.EventScheduleSet:
-				paused[e.Schedule.ID] = e.Schedule.Paused
-			case store.EventScheduleGone:
-				delete(paused, e.Schedule.ID)
-			case store.EventEnqueued:
-				if m := e.Run.More; m != nil && m.Nominal != 0 && paused[m.Schedule] {
-					b.add("entry %d enqueues run %v of schedule %q, which is paused", a.Index, e.Run.ID, m.Schedule)
-				}
-			default:
+	for a, e := range s.events() {
+		switch e.Kind {
+		case store.EventScheduleSet:
+			paused[e.Schedule.ID] = e.Schedule.Paused
+		case store.EventScheduleGone:
+			delete(paused, e.Schedule.ID)
+		case store.EventEnqueued:
+			if m := e.Run.More; m != nil && m.Nominal != 0 && paused[m.Schedule] {
+				b.add("entry %d enqueues run %v of schedule %q, which is paused", a.Index, e.Run.ID, m.Schedule)
 			}
+		default:
 		}
 	}
 	return b
@@ -207,22 +201,18 @@ func checkCalendars(s *Trace) (b Violations) {
 	}
 
 	calendars := make(map[string]calendarExclusionVersion)
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			if e.Kind == store.EventCalendarSet {
-				calendars[e.Calendar.Name] = calendarExclusionVersion{e.Calendar.Except, a.Batch.Wall}
-			}
-			if e.Kind != store.EventTick || e.Tick.Outcome != store.TickRan {
-				continue
-			}
-			for _, x := range e.Schedule.Trigger.Except {
-				c := calendars[x.Calendar]
-				after := e.Tick.From > c.since+int64(2*releaseAhead)
-				if after && slices.ContainsFunc(c.spans, func(x store.Exclusion) bool { return excludes(x, e.Tick.From) }) {
-					b.add("entry %d: schedule %q: tick %s ran although calendar %q excludes it", a.Index, e.Schedule.ID, formatTime(e.Tick.From), x.Calendar)
-				}
+	for a, e := range s.events() {
+		if e.Kind == store.EventCalendarSet {
+			calendars[e.Calendar.Name] = calendarExclusionVersion{e.Calendar.Except, a.Batch.Wall}
+		}
+		if e.Kind != store.EventTick || e.Tick.Outcome != store.TickRan {
+			continue
+		}
+		for _, x := range e.Schedule.Trigger.Except {
+			c := calendars[x.Calendar]
+			after := e.Tick.From > c.since+int64(2*releaseAhead)
+			if after && slices.ContainsFunc(c.spans, func(x store.Exclusion) bool { return excludes(x, e.Tick.From) }) {
+				b.add("entry %d: schedule %q: tick %s ran although calendar %q excludes it", a.Index, e.Schedule.ID, formatTime(e.Tick.From), x.Calendar)
 			}
 		}
 	}

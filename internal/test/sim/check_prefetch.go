@@ -16,11 +16,9 @@ func checkPrefetchLimit(s *Trace) (b Violations) {
 		limit uint32
 	}
 	var limits []concurrencyLimitChange
-	for i := range s.Applied {
-		for _, e := range s.Applied[i].Events {
-			if e.Kind == store.EventQueueSet && e.Queue.Name == wide {
-				limits = append(limits, concurrencyLimitChange{s.Applied[i].At, e.Queue.Limit})
-			}
+	for a, e := range s.events() {
+		if e.Kind == store.EventQueueSet && e.Queue.Name == wide {
+			limits = append(limits, concurrencyLimitChange{a.At, e.Queue.Limit})
 		}
 	}
 

@@ -17,52 +17,48 @@ func checkQueues(s *Trace) (b Violations) {
 	counts := make(map[store.RunID]bool)
 	busy := make(map[string]int) // by queue, and by key
 	wants := make(map[store.RunID]*store.Run)
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			if queues.follow(e); e.Run == nil {
-				continue
-			}
+	for a, e := range s.events() {
+		if queues.follow(e); e.Run == nil {
+			continue
+		}
 
-			id, name := e.Run.ID, e.Run.Spec.Queue
-			if e.Kind == store.EventResumed || e.Kind == store.EventRescheduled || e.Kind == store.EventFinished {
-				delete(wants, id)
-			}
+		id, name := e.Run.ID, e.Run.Spec.Queue
+		if e.Kind == store.EventResumed || e.Kind == store.EventRescheduled || e.Kind == store.EventFinished {
+			delete(wants, id)
+		}
 
-			switch q := queues[name]; e.Kind {
-			case store.EventLeased, store.EventResumed:
-				if e.Kind == store.EventLeased && couldResume(wants, queues, name, busy) {
-					b.add("entry %d leases run %v of queue %q ahead of a resuming run", a.Index, id, name)
-				}
-				counts[id] = true
-				busy[name]++
-				tenant := queues.of(store.TenantQueue(e.Run.Spec.Tenant))
-				if busy[tenant.Name]++; tenant.Limit > 0 && busy[tenant.Name] > int(tenant.Limit) {
-					b.add("entry %d starts or resumes run %v of tenant %q: %d running, limit %d", a.Index, id, e.Run.Spec.Tenant, busy[tenant.Name], tenant.Limit)
-				}
-				if key := e.Run.KeyID().Name(); key != "" {
-					if busy[key]++; q.KeyLimit > 0 && busy[key] > int(q.KeyLimit) {
-						b.add("entry %d starts or resumes run %v of key %q: %d running, limit %d", a.Index, id, e.Run.Key, busy[key], q.KeyLimit)
-					}
-				}
-				if (q.Paused || tenant.Paused) && e.Kind == store.EventLeased {
-					b.add("entry %d leases run %v of queue %q and tenant %q, one of which is paused", a.Index, id, name, e.Run.Spec.Tenant)
-				}
-				if q.Limit > 0 && name != wide && busy[name] > int(q.Limit) {
-					b.add("entry %d starts or resumes run %v of queue %q: %d running, limit %d", a.Index, id, name, busy[name], q.Limit)
-				}
-			case store.EventResuming:
-				wants[id] = e.Run
-			case store.EventFinished, store.EventRescheduled, store.EventYielded:
-				if counts[id] {
-					delete(counts, id)
-					busy[name]--
-					busy[store.TenantQueue(e.Run.Spec.Tenant)]--
-					busy[e.Run.KeyID().Name()]--
-				}
-			default:
+		switch q := queues[name]; e.Kind {
+		case store.EventLeased, store.EventResumed:
+			if e.Kind == store.EventLeased && couldResume(wants, queues, name, busy) {
+				b.add("entry %d leases run %v of queue %q ahead of a resuming run", a.Index, id, name)
 			}
+			counts[id] = true
+			busy[name]++
+			tenant := queues.of(store.TenantQueue(e.Run.Spec.Tenant))
+			if busy[tenant.Name]++; tenant.Limit > 0 && busy[tenant.Name] > int(tenant.Limit) {
+				b.add("entry %d starts or resumes run %v of tenant %q: %d running, limit %d", a.Index, id, e.Run.Spec.Tenant, busy[tenant.Name], tenant.Limit)
+			}
+			if key := e.Run.KeyID().Name(); key != "" {
+				if busy[key]++; q.KeyLimit > 0 && busy[key] > int(q.KeyLimit) {
+					b.add("entry %d starts or resumes run %v of key %q: %d running, limit %d", a.Index, id, e.Run.Key, busy[key], q.KeyLimit)
+				}
+			}
+			if (q.Paused || tenant.Paused) && e.Kind == store.EventLeased {
+				b.add("entry %d leases run %v of queue %q and tenant %q, one of which is paused", a.Index, id, name, e.Run.Spec.Tenant)
+			}
+			if q.Limit > 0 && name != wide && busy[name] > int(q.Limit) {
+				b.add("entry %d starts or resumes run %v of queue %q: %d running, limit %d", a.Index, id, name, busy[name], q.Limit)
+			}
+		case store.EventResuming:
+			wants[id] = e.Run
+		case store.EventFinished, store.EventRescheduled, store.EventYielded:
+			if counts[id] {
+				delete(counts, id)
+				busy[name]--
+				busy[store.TenantQueue(e.Run.Spec.Tenant)]--
+				busy[e.Run.KeyID().Name()]--
+			}
+		default:
 		}
 	}
 	return b
@@ -99,31 +95,28 @@ func checkRates(s *Trace) (b Violations) {
 		}
 	}
 
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			switch e := &a.Events[j]; e.Kind {
-			case store.EventQueueSet, store.EventTenantSet:
-				if was := queues[e.Queue.Name]; was.Rate != e.Queue.Rate || was.KeyRate != e.Queue.KeyRate || was.Like != e.Queue.Like { // resets the window
-					maps.DeleteFunc(starts, func(key string, _ []int64) bool {
-						return key == e.Queue.Name || strings.HasPrefix(key, e.Queue.Name+"\x00") || e.Kind == store.EventTenantSet && key[0] == 0
-					})
-				}
-				queues.follow(e)
-			case store.EventLeased:
-				q := queues[e.Run.Spec.Queue]
-				start(a, e.Run, q.Name, q.Rate, e.Run.Spec.Cost)
-				start(a, e.Run, e.Run.KeyID().Name(), q.KeyRate, e.Run.Spec.Cost)
-				tenant := store.TenantQueue(e.Run.Spec.Tenant)
-				start(a, e.Run, tenant, queues.of(tenant).Rate, 1)
-			case store.EventRescheduled:
-				if e.Outcome.ReturnsStart() {
-					for _, key := range limitScopes(e.Run) {
-						returned[key] = append(returned[key], perUnit(a, e.Run.Spec.Cost)...)
-					}
-				}
-			default:
+	for a, e := range s.events() {
+		switch e.Kind {
+		case store.EventQueueSet, store.EventTenantSet:
+			if was := queues[e.Queue.Name]; was.Rate != e.Queue.Rate || was.KeyRate != e.Queue.KeyRate || was.Like != e.Queue.Like { // resets the window
+				maps.DeleteFunc(starts, func(key string, _ []int64) bool {
+					return key == e.Queue.Name || strings.HasPrefix(key, e.Queue.Name+"\x00") || e.Kind == store.EventTenantSet && key[0] == 0
+				})
 			}
+			queues.follow(e)
+		case store.EventLeased:
+			q := queues[e.Run.Spec.Queue]
+			start(a, e.Run, q.Name, q.Rate, e.Run.Spec.Cost)
+			start(a, e.Run, e.Run.KeyID().Name(), q.KeyRate, e.Run.Spec.Cost)
+			tenant := store.TenantQueue(e.Run.Spec.Tenant)
+			start(a, e.Run, tenant, queues.of(tenant).Rate, 1)
+		case store.EventRescheduled:
+			if e.Outcome.ReturnsStart() {
+				for _, key := range limitScopes(e.Run) {
+					returned[key] = append(returned[key], perUnit(a, e.Run.Spec.Cost)...)
+				}
+			}
+		default:
 		}
 	}
 	return b
@@ -144,14 +137,11 @@ func checkPermits(s *Trace) (b Violations) {
 	}
 
 	changes := make(map[uint64][]concurrencyPermitChange) // by fence
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			switch e := &a.Events[j]; e.Kind {
-			case store.EventYielded, store.EventResuming, store.EventResumed:
-				changes[e.Fence] = append(changes[e.Fence], concurrencyPermitChange{a.At, e.Run.Place})
-			default:
-			}
+	for a, e := range s.events() {
+		switch e.Kind {
+		case store.EventYielded, store.EventResuming, store.EventResumed:
+			changes[e.Fence] = append(changes[e.Fence], concurrencyPermitChange{a.At, e.Run.Place})
+		default:
 		}
 	}
 

@@ -19,29 +19,25 @@ func checkQuotas(s *Trace) (b Violations) {
 		waiting[store.TenantQueue(r.Spec.Tenant)] += n
 	}
 
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			switch {
-			case e.Kind == store.EventQueueSet, e.Kind == store.EventTenantSet:
-				set.follow(e)
-			case e.Run == nil:
-			case e.Kind == store.EventEnqueued && !waits[e.Run.ID]:
-				for _, name := range []string{e.Run.Spec.Queue, store.TenantQueue(e.Run.Spec.Tenant)} {
-					if maximum := int(set.of(name).MaxWaiting); maximum > 0 && waiting[name] >= maximum && e.Run.Step == nil {
-						b.add("entry %d admits run %v to %q with %d pending, limit %d", a.Index, e.Run.ID, name, waiting[name], maximum)
-					}
+	for a, e := range s.events() {
+		switch {
+		case e.Kind == store.EventQueueSet, e.Kind == store.EventTenantSet:
+			set.follow(e)
+		case e.Run == nil:
+		case e.Kind == store.EventEnqueued && !waits[e.Run.ID]:
+			for _, name := range []string{e.Run.Spec.Queue, store.TenantQueue(e.Run.Spec.Tenant)} {
+				if maximum := int(set.of(name).MaxWaiting); maximum > 0 && waiting[name] >= maximum && e.Run.Step == nil {
+					b.add("entry %d admits run %v to %q with %d pending, limit %d", a.Index, e.Run.ID, name, waiting[name], maximum)
 				}
-				count(e.Run, +1)
-			case e.Previous != nil && waits[e.Run.ID]: // may have changed its queue
-				count(e.Previous, -1)
-				count(e.Run, +1)
-			case e.Run.State == store.Scheduled && !waits[e.Run.ID]:
-				count(e.Run, +1)
-			case e.Run.State != store.Scheduled && waits[e.Run.ID]:
-				count(e.Run, -1)
 			}
+			count(e.Run, +1)
+		case e.Previous != nil && waits[e.Run.ID]: // may have changed its queue
+			count(e.Previous, -1)
+			count(e.Run, +1)
+		case e.Run.State == store.Scheduled && !waits[e.Run.ID]:
+			count(e.Run, +1)
+		case e.Run.State != store.Scheduled && waits[e.Run.ID]:
+			count(e.Run, -1)
 		}
 	}
 	return b
@@ -97,25 +93,22 @@ func checkCalls(s *Trace) (b Violations) {
 // one run per cooldown period.
 func checkBreakers(s *Trace) (b Violations) {
 	shut := make(map[string]store.Shut)
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			switch e := &a.Events[j]; e.Kind {
-			case store.EventQueueSet:
-				shut[e.Queue.Name] = e.Queue.Shut
-			case store.EventLeased:
-				now := shut[e.Run.Spec.Queue]
-				if now.Pause == 0 {
-					continue
-				}
-				if now.Until > a.Elapsed {
-					b.add("entry %d leases run %v of queue %q, whose breaker is tripped for another %v",
-						a.Index, e.Run.ID, e.Run.Spec.Queue, time.Duration(now.Until-a.Elapsed))
-				}
-				now.Until = a.Elapsed + now.Pause
-				shut[e.Run.Spec.Queue] = now
-			default:
+	for a, e := range s.events() {
+		switch e.Kind {
+		case store.EventQueueSet:
+			shut[e.Queue.Name] = e.Queue.Shut
+		case store.EventLeased:
+			now := shut[e.Run.Spec.Queue]
+			if now.Pause == 0 {
+				continue
 			}
+			if now.Until > a.Elapsed {
+				b.add("entry %d leases run %v of queue %q, whose breaker is tripped for another %v",
+					a.Index, e.Run.ID, e.Run.Spec.Queue, time.Duration(now.Until-a.Elapsed))
+			}
+			now.Until = a.Elapsed + now.Pause
+			shut[e.Run.Spec.Queue] = now
+		default:
 		}
 	}
 	return b

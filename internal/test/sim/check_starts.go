@@ -92,17 +92,15 @@ func (b *Violations) checkPace(a *AppliedEntry, c *store.StartCommand, next map[
 func checkStarts(s *Trace) (b Violations) {
 	there := make(map[store.RunID]bool)
 	filled := make(map[string][]int64)
-	for i := range s.Applied {
-		for j := range s.Applied[i].Events {
-			switch e := &s.Applied[i].Events[j]; e.Kind {
-			case store.EventEnqueued:
-				there[e.Run.ID] = true
-			case store.EventTick:
-				if e.Tick.Backfill && e.Tick.Outcome == store.TickRan {
-					filled[e.Schedule.ID] = append(filled[e.Schedule.ID], e.Tick.From)
-				}
-			default:
+	for _, e := range s.events() {
+		switch e.Kind {
+		case store.EventEnqueued:
+			there[e.Run.ID] = true
+		case store.EventTick:
+			if e.Tick.Backfill && e.Tick.Outcome == store.TickRan {
+				filled[e.Schedule.ID] = append(filled[e.Schedule.ID], e.Tick.From)
 			}
+		default:
 		}
 	}
 
@@ -228,24 +226,20 @@ func definition(sc *store.Schedule) []byte {
 // for other runs. A manually triggered run may have 24 hours instead, which happens if
 // one log entry creates both the schedule and the run.
 func checkTimeouts(s *Trace) (b Violations) {
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			if e.Kind != store.EventLeased {
+	for a, e := range s.events() {
+		if e.Kind != store.EventLeased {
+			continue
+		}
+		ns, _ := e.Run.Timeout()
+		got, want := time.Duration(ns), time.Duration(0)
+		if m := e.Run.More; m != nil && m.Schedule != "" {
+			want = time.Hour
+			if m.Nominal == 0 && got == 24*time.Hour {
 				continue
 			}
-			ns, _ := e.Run.Timeout()
-			got, want := time.Duration(ns), time.Duration(0)
-			if m := e.Run.More; m != nil && m.Schedule != "" {
-				want = time.Hour
-				if m.Nominal == 0 && got == 24*time.Hour {
-					continue
-				}
-			}
-			if got != want {
-				b.add("entry %d: run %v has timeout %v, want %v", a.Index, e.Run.ID, got, want)
-			}
+		}
+		if got != want {
+			b.add("entry %d: run %v has timeout %v, want %v", a.Index, e.Run.ID, got, want)
 		}
 	}
 	return b
@@ -256,11 +250,6 @@ const cancelTimeout = time.Second
 
 // checkCancels verifies that the handler of a canceled or replaced run returns in time.
 func checkCancels(s *Trace) (b Violations) {
-	type attemptKey struct {
-		run   store.RunID
-		fence uint64
-	}
-
 	began, ended := make(map[attemptKey]time.Time), make(map[attemptKey]time.Time)
 	for i := range s.HandlerEvents {
 		f := &s.HandlerEvents[i]
@@ -271,25 +260,21 @@ func checkCancels(s *Trace) (b Violations) {
 		}
 	}
 
-	for i := range s.Applied {
-		a := &s.Applied[i]
+	for a, e := range s.events() {
 		if a.At.Before(s.Stable) || a.At.After(s.End) {
 			continue
 		}
-		for j := range a.Events {
-			e := &a.Events[j]
-			if e.Kind != store.EventFinished || e.Run.State != store.Canceled || e.Fence == 0 {
-				continue
-			}
-			w, err := decodeWork(e.Run.Input)
-			at := attemptKey{e.Run.ID, e.Fence}
-			start, has := began[at]
-			if err != nil || w.Kind == IgnoresCancel || !has || start.After(a.At) {
-				continue
-			}
-			if end, over := ended[at]; !over || end.After(a.At.Add(cancelTimeout)) {
-				b.add("run %v was canceled at %v, but its handler kept running", e.Run.ID, a.At.Format(clockFormat))
-			}
+		if e.Kind != store.EventFinished || e.Run.State != store.Canceled || e.Fence == 0 {
+			continue
+		}
+		w, err := decodeWork(e.Run.Input)
+		at := attemptKey{e.Run.ID, e.Fence}
+		start, has := began[at]
+		if err != nil || w.Kind == IgnoresCancel || !has || start.After(a.At) {
+			continue
+		}
+		if end, over := ended[at]; !over || end.After(a.At.Add(cancelTimeout)) {
+			b.add("run %v was canceled at %v, but its handler kept running", e.Run.ID, a.At.Format(clockFormat))
 		}
 	}
 	return b

@@ -15,6 +15,14 @@ func changeSchedule(s *sim.Trace, kind store.EventKind, n int, do func(sc *store
 	e.Schedule = &sc
 }
 
+// changeTick replaces the tick of the nth tick event with a modified copy.
+func changeTick(s *sim.Trace, n int, do func(t *store.Tick)) {
+	_, e := event(s, store.EventTick, n)
+	t := *e.Tick
+	do(&t)
+	e.Tick = &t
+}
+
 func scheduleMutations() []mutation {
 	call := func(s *sim.Trace, c sim.ClientCall) {
 		c.Begin, c.End, c.Outcome, c.Target = s.Stable, s.End, sim.Done, "s"
@@ -22,24 +30,15 @@ func scheduleMutations() []mutation {
 	}
 	return []mutation{
 		{"overlap", "is skipped, with 0 live runs", func(s *sim.Trace) {
-			_, e := event(s, store.EventTick, 3)
-			skipped := *e.Tick
-			skipped.Outcome = store.TickSkipped
-			e.Tick = &skipped
+			changeTick(s, 3, func(t *store.Tick) { t.Outcome = store.TickSkipped })
 			drop(s, store.EventEnqueued, 7) // its run
 		}},
 		{"overlap", "was skipped as overlapping, but no earlier run is executing", func(s *sim.Trace) {
-			_, e := event(s, store.EventTick, 3)
-			skipped := *e.Tick
-			skipped.Outcome = store.TickSkipped
-			e.Tick = &skipped
+			changeTick(s, 3, func(t *store.Tick) { t.Outcome = store.TickSkipped })
 		}},
 		{"overlap", "still delayed", func(s *sim.Trace) {
 			changeRun(s, store.EventEnqueued, 7, func(r *store.Run) { r.Due += 1e9 })
-			_, e := event(s, store.EventTick, 3)
-			merged := *e.Tick
-			merged.Outcome = store.TickMerged
-			e.Tick = &merged
+			changeTick(s, 3, func(t *store.Tick) { t.Outcome = store.TickMerged })
 		}},
 		{"overlap", "1 starts queued, limit 0", func(s *sim.Trace) {
 			changeSchedule(s, store.EventScheduleSet, 3, func(sc *store.Schedule) { sc.Waiting = []store.Wait{{Kind: store.WaitQueued}} })
@@ -87,10 +86,7 @@ func scheduleMutations() []mutation {
 		}},
 		{"ledger", "already ran", func(s *sim.Trace) {
 			repeat(s, store.EventTick, 2)
-			_, e := event(s, store.EventTick, 3)
-			again := *e.Tick
-			again.Backfill = true
-			e.Tick = &again
+			changeTick(s, 3, func(t *store.Tick) { t.Backfill = true })
 		}},
 	}
 }

@@ -174,28 +174,24 @@ func checkPreempted(s *Trace) (b Violations) {
 	}
 
 	times := make(map[store.RunID]int) // since the last checkpoint
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			if e.Kind == store.EventCheckpointed {
-				delete(times, e.Run.ID)
-			}
-			if e.Kind != store.EventRescheduled || !asked[e.Fence] || e.Outcome == store.OutcomeCrashed {
-				continue
-			}
+	for a, e := range s.events() {
+		if e.Kind == store.EventCheckpointed {
+			delete(times, e.Run.ID)
+		}
+		if e.Kind != store.EventRescheduled || !asked[e.Fence] || e.Outcome == store.OutcomeCrashed {
+			continue
+		}
 
-			lease, was := s.leaseOf(e.Fence)
-			worked := time.Duration(a.Elapsed - lease.Elapsed)
-			if times[e.Run.ID]++; times[e.Run.ID] > 3 {
-				b.add("entry %d: run %v was preempted %d times since its last checkpoint", a.Index, e.Run.ID, times[e.Run.ID])
-			}
-			if !was.Spec.Preemptible || was.Spec.Priority == store.Critical || worked < 10*time.Second {
-				b.add("entry %d: run %v was preempted after %v; preemptible: %v", a.Index, e.Run.ID, worked, was.Spec.Preemptible)
-			}
-			if e.Run.Failures > was.Failures || e.Run.Crashes > was.Crashes || e.Outcome != store.OutcomeInterrupted {
-				b.add("entry %d: preemption of run %v was counted as a failed attempt: %v", a.Index, e.Run.ID, e.Outcome)
-			}
+		lease, was := s.leaseOf(e.Fence)
+		worked := time.Duration(a.Elapsed - lease.Elapsed)
+		if times[e.Run.ID]++; times[e.Run.ID] > 3 {
+			b.add("entry %d: run %v was preempted %d times since its last checkpoint", a.Index, e.Run.ID, times[e.Run.ID])
+		}
+		if !was.Spec.Preemptible || was.Spec.Priority == store.Critical || worked < 10*time.Second {
+			b.add("entry %d: run %v was preempted after %v; preemptible: %v", a.Index, e.Run.ID, worked, was.Spec.Preemptible)
+		}
+		if e.Run.Failures > was.Failures || e.Run.Crashes > was.Crashes || e.Outcome != store.OutcomeInterrupted {
+			b.add("entry %d: preemption of run %v was counted as a failed attempt: %v", a.Index, e.Run.ID, e.Outcome)
 		}
 	}
 	return b

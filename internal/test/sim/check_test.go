@@ -64,15 +64,13 @@ func (a *historyBuilder) commit(cmds ...store.Command) {
 
 func (a *historyBuilder) pass(d time.Duration) { a.now = a.now.Add(d) }
 
-func (a *historyBuilder) id(n byte) store.RunID { return store.NewRunID(epoch, [10]byte{9: n}) }
-
 func input(w sim.RunInput) []byte {
 	b, _ := json.Marshal(w) // never fails
 	return b
 }
 
 func (a *historyBuilder) enqueue(n byte, key string, work sim.RunInput) {
-	id := a.id(n)
+	id := runID(n)
 	a.commit(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{a.spec.Encode()}, Runs: []store.NewRun{{ID: id, Input: input(work), Unique: key}},
 	}})
@@ -115,7 +113,7 @@ func complete(id store.RunID, fence uint64, o store.Outcome) store.Command {
 func (a *historyBuilder) tick(n byte) {
 	sc := a.st.Schedule("s")
 	a.now = time.Unix(0, sc.Next).UTC()
-	id := a.id(100 + n)
+	id := runID(100 + n)
 	a.commit(store.Command{Kind: store.KindTick, Tick: &store.TickCommand{
 		Schedule: "s", Version: sc.Version, Armed: sc.Next, Nominal: sc.Next, Run: id, Next: sc.Next + 1e9, Limit: int64(time.Hour),
 	}})
@@ -129,23 +127,23 @@ func validHistory(t *testing.T) *sim.History {
 	a := newHistoryBuilder(t)
 	plain := sim.RunInput{Kind: sim.Plain, N: 1}
 	a.enqueue(1, "", plain)
-	a.report(a.id(1), a.lease(a.id(1)), store.OutcomeSucceeded)
-	a.call(sim.ClientCall{Op: sim.OpGet, Runs: []store.RunID{a.id(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
+	a.report(runID(1), a.lease(runID(1)), store.OutcomeSucceeded)
+	a.call(sim.ClientCall{Op: sim.OpGet, Runs: []store.RunID{runID(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
 	a.enqueue(2, "key", plain)
 	a.enqueue(3, "", sim.RunInput{Kind: sim.Flaky, N: 3})
-	a.report(a.id(3), a.lease(a.id(3)), store.OutcomeFailed)
+	a.report(runID(3), a.lease(runID(3)), store.OutcomeFailed)
 	a.pass(5 * time.Second)
-	stale := a.lease(a.id(3))
-	a.commit(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: a.id(3), Fence: stale}})
+	stale := a.lease(runID(3))
+	a.commit(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: runID(3), Fence: stale}})
 	a.pass(5 * time.Second)
-	again := a.lease(a.id(3))
-	a.commit(complete(a.id(3), stale, store.OutcomeSucceeded)) // stale fence, no effect
-	a.report(a.id(3), again, store.OutcomeSucceeded)
-	a.commit(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: a.id(2)}})
-	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Done})
-	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{a.id(2)}, Outcome: sim.Conflict, Linearizable: true})
+	again := a.lease(runID(3))
+	a.commit(complete(runID(3), stale, store.OutcomeSucceeded)) // stale fence, no effect
+	a.report(runID(3), again, store.OutcomeSucceeded)
+	a.commit(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: runID(2)}})
+	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{runID(2)}, Outcome: sim.Done})
+	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{runID(2)}, Outcome: sim.Conflict, Linearizable: true})
 	a.enqueue(4, "key", plain) // the key is free again
-	a.report(a.id(4), a.lease(a.id(4)), store.OutcomeSucceeded)
+	a.report(runID(4), a.lease(runID(4)), store.OutcomeSucceeded)
 	a.commit(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{
 		Schedule: store.Schedule{
 			ID: "s", Spec: a.spec, Input: input(plain), Trigger: store.Trigger{Kind: store.TriggerCron, Expr: "* * * * * *"},
@@ -384,10 +382,7 @@ func mutations() []mutation {
 		}},
 		{"windows", "no run started", func(s *sim.Trace) { s.HandlerEvents = s.HandlerEvents[:len(s.HandlerEvents)-6] }},
 		{"windows", "is missed", func(s *sim.Trace) {
-			_, e := event(s, store.EventTick, 7)
-			missed := *e.Tick
-			missed.Outcome = store.TickMissed
-			e.Tick = &missed
+			changeTick(s, 7, func(t *store.Tick) { t.Outcome = store.TickMissed })
 		}},
 		{"early starts", "early by", func(s *sim.Trace) {
 			for i := range s.HandlerEvents {

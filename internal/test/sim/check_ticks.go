@@ -46,24 +46,20 @@ func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
 		return l
 	}
 
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			e := &a.Events[j]
-			switch e.Kind {
-			case store.EventScheduleSet:
-				for key, l := range all {
-					if key.id == e.Schedule.ID {
-						l.schedule = nil // unless it is on this clock
-					}
+	for a, e := range s.events() {
+		switch e.Kind {
+		case store.EventScheduleSet:
+			for key, l := range all {
+				if key.id == e.Schedule.ID {
+					l.schedule = nil // unless it is on this clock
 				}
-				of(e.Schedule).schedule = e.Schedule
-			case store.EventScheduleGone:
-				of(e.Schedule).schedule = nil
-			case store.EventTick:
-				of(e.Schedule).add(a, *e.Tick, b)
-			default:
 			}
+			of(e.Schedule).schedule = e.Schedule
+		case store.EventScheduleGone:
+			of(e.Schedule).schedule = nil
+		case store.EventTick:
+			of(e.Schedule).add(a, *e.Tick, b)
+		default:
 		}
 	}
 	return all
@@ -177,26 +173,23 @@ func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*tickHistory, b *Violations
 		}
 	}
 
-	for i := range s.Applied {
-		a := &s.Applied[i]
-		for j := range a.Events {
-			r := a.Events[j].Run
-			if a.Events[j].Kind != store.EventEnqueued || r.More == nil || r.More.Nominal == 0 {
-				continue
-			}
-			of, ok := ticks[r.ID]
-			if !ok || of.schedule != r.More.Schedule || of.nominal != r.More.Nominal {
-				b.add("entry %d: schedule %q: run %v of tick %s is not in the ledger", a.Index, r.More.Schedule, r.ID, formatTime(r.More.Nominal))
-				continue
-			}
-			delete(ticks, r.ID)
-			now := a.Elapsed
-			if of.clock == store.Wall {
-				now = a.Batch.Wall
-			}
-			if early := of.nominal - now - (r.Due - a.Elapsed); early > 0 && !waited(a, r) {
-				b.add("entry %d: schedule %q: run %v is due %v before its tick %s", a.Index, of.schedule, r.ID, time.Duration(early), formatTime(of.nominal))
-			}
+	for a, e := range s.events() {
+		r := e.Run
+		if e.Kind != store.EventEnqueued || r.More == nil || r.More.Nominal == 0 {
+			continue
+		}
+		of, ok := ticks[r.ID]
+		if !ok || of.schedule != r.More.Schedule || of.nominal != r.More.Nominal {
+			b.add("entry %d: schedule %q: run %v of tick %s is not in the ledger", a.Index, r.More.Schedule, r.ID, formatTime(r.More.Nominal))
+			continue
+		}
+		delete(ticks, r.ID)
+		now := a.Elapsed
+		if of.clock == store.Wall {
+			now = a.Batch.Wall
+		}
+		if early := of.nominal - now - (r.Due - a.Elapsed); early > 0 && !waited(a, r) {
+			b.add("entry %d: schedule %q: run %v is due %v before its tick %s", a.Index, of.schedule, r.ID, time.Duration(early), formatTime(of.nominal))
 		}
 	}
 

@@ -81,10 +81,7 @@ func Ahead(set []ClockOffsetAndDrift, from, to time.Time) time.Duration {
 		if i+1 < len(set) && set[i+1].From.Before(end) {
 			end = set[i+1].From
 		}
-		begin := s.From
-		if begin.Before(from) {
-			begin = from
-		}
+		begin := later(s.From, from)
 		if end.Before(begin) {
 			continue
 		}

@@ -32,10 +32,6 @@ const window = 1 << 20
 // retransmit is the maximum extra delay of a held packet after a partition heals.
 const retransmit = 200 * time.Millisecond
 
-func newOneWayPipe(n *Network, l networkLink) *oneWayPipe {
-	return &oneWayPipe{net: n, link: l}
-}
-
 // waitLocked returns a channel that is closed when the pipe's state changes.
 func (f *oneWayPipe) waitLocked() <-chan struct{} {
 	if f.changed == nil {
@@ -62,10 +58,7 @@ func (f *oneWayPipe) pushLocked(c packet) {
 
 // timeLocked sets c's arrival time to the link's delay plus more, keeping packet order.
 func (f *oneWayPipe) timeLocked(c *packet, more time.Duration) {
-	at := time.Now().Add(f.net.delayLocked(f.link) + more)
-	if at.Before(f.last) {
-		at = f.last
-	}
+	at := later(time.Now().Add(f.net.delayLocked(f.link)+more), f.last)
 	c.at, f.last = at, at
 }
 

@@ -469,9 +469,3 @@ func (m *durableLogState) remove(lo, hi uint64) {
 	m.logs = slices.Clone(m.logs[hi-m.first+1:])
 	m.first = hi + 1
 }
-
-// The types of Raft log entries that change the replicated state.
-const (
-	logCommand       = raft.LogCommand
-	logConfiguration = raft.LogConfiguration
-)

@@ -206,9 +206,9 @@ func (w *simulation) entry(index uint64, archives map[string]map[uint64]raft.Log
 	}
 
 	switch first.Type {
-	case logCommand:
+	case raft.LogCommand:
 		e.Data = first.Data
-	case logConfiguration:
+	case raft.LogConfiguration:
 		e.Config = true
 	default:
 	}

@@ -125,35 +125,29 @@ func (l *nodeProcess) load(ctx context.Context) {
 	for i := range clients + 3 {
 		c := &workloadClient{proc: l, rng: rand.New(rand.NewPCG(l.sim.o.Seed, uint64(l.node.starts)<<20|uint64(i)<<16|uint64(l.node.id[1])))}
 		l.clients.Go(func() {
-			if l.sim.o.Overload {
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.sim.o.Pace)))) {
-					c.overloadCall(ctx)
-				}
-				return
-			}
-			if i == clients || l.sim.o.Keep > 0 { // workflows of about ten runs each
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.sim.o.Pace)))) {
-					c.workflowCall(ctx)
-				}
-				return
-			}
-			if i == clients+2 { // bursts of short runs
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(64*l.sim.o.Pace)))) {
-					c.flood(ctx)
-				}
-				return
-			}
-			if i > clients { // contention for one lock
-				for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(8*l.sim.o.Pace)))) {
-					c.lock(ctx)
-				}
-				return
-			}
-			for clock.Sleep(ctx, time.Duration(c.rng.Int64N(int64(2*l.sim.o.Pace)))) {
-				c.call(ctx)
-				c.repeat(ctx)
+			switch {
+			case l.sim.o.Overload:
+				c.loop(ctx, 2, c.overloadCall)
+			case i == clients || l.sim.o.Keep > 0: // workflows of about ten runs each
+				c.loop(ctx, 8, c.workflowCall)
+			case i == clients+2: // bursts of short runs
+				c.loop(ctx, 64, c.flood)
+			case i > clients: // contention for one lock
+				c.loop(ctx, 8, c.lock)
+			default:
+				c.loop(ctx, 2, c.call, c.repeat)
 			}
 		})
+	}
+}
+
+// loop makes the calls in order, repeatedly, until ctx is done. Each round starts
+// with a random pause of up to maxPaces times [Options].Pace.
+func (c *workloadClient) loop(ctx context.Context, maxPaces int64, calls ...func(context.Context)) {
+	for clock.Sleep(ctx, time.Duration(c.rng.Int64N(maxPaces*int64(c.proc.sim.o.Pace)))) {
+		for _, call := range calls {
+			call(ctx)
+		}
 	}
 }
 

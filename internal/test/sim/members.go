@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -88,11 +89,7 @@ func (w *simulation) votes(n *node) bool {
 func checkSessions(s *Trace) (b Violations) {
 	open := make(map[uint64]string) // node by session
 	end := func(node string) {
-		for id, of := range open {
-			if of == node {
-				delete(open, id)
-			}
-		}
+		maps.DeleteFunc(open, func(_ uint64, of string) bool { return of == node })
 	}
 
 	for i := range s.Applied {

@@ -290,7 +290,7 @@ func (h *Host) establish(addr string) (net.Conn, error) {
 	}
 	near := &conn{host: h, local: simAddr(h.node + ":dialed"), remote: simAddr(l.at)}
 	far := &conn{host: l.host, local: simAddr(l.at), remote: near.local}
-	near.out, far.out = newOneWayPipe(n, there), newOneWayPipe(n, back)
+	near.out, far.out = &oneWayPipe{net: n, link: there}, &oneWayPipe{net: n, link: back}
 	near.in, far.in = far.out, near.out
 	near.peer, far.peer = far, near
 	select {

@@ -50,6 +50,13 @@ func read(t *testing.T, c net.Conn, n int) []byte {
 	return b
 }
 
+func wantReadError(t *testing.T, what string, c net.Conn, want error) {
+	t.Helper()
+	if _, err := c.Read(make([]byte, 1)); !errors.Is(err, want) {
+		t.Errorf("%s: got %v, want %v", what, err, want)
+	}
+}
+
 func write(t *testing.T, c net.Conn, s string) {
 	t.Helper()
 	if _, err := c.Write([]byte(s)); err != nil {
@@ -70,9 +77,7 @@ func TestNetwork_DeliversInOrderWithLatency(t *testing.T) {
 			t.Errorf("took: got %v, want %v", took, latency)
 		}
 		_ = a.Close()
-		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("read after the peer's close: got %v, want %v", err, io.EOF)
-		}
+		wantReadError(t, "read after the peer's close", b, io.EOF)
 		if _, err := b.Write([]byte("x")); !errors.Is(err, syscall.EPIPE) {
 			t.Errorf("write after the peer's close: got %v, want %v", err, syscall.EPIPE)
 		}
@@ -87,9 +92,7 @@ func TestNetwork_PartitionIsOneWay(t *testing.T) {
 		write(t, b, "ok")
 		read(t, a, 2)
 		_ = b.SetReadDeadline(time.Now().Add(time.Second))
-		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("read over the cut: got %v, want %v", err, os.ErrDeadlineExceeded)
-		}
+		wantReadError(t, "read over the cut", b, os.ErrDeadlineExceeded)
 		_ = b.SetReadDeadline(time.Time{})
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
@@ -109,9 +112,7 @@ func TestNetwork_PartitionHoldsDataInFlight(t *testing.T) {
 		write(t, a, "x")
 		n.SetCut("a", "b", true)
 		_ = b.SetReadDeadline(time.Now().Add(time.Hour))
-		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("read: got %v, want %v", err, os.ErrDeadlineExceeded)
-		}
+		wantReadError(t, "read", b, os.ErrDeadlineExceeded)
 	})
 }
 
@@ -119,9 +120,7 @@ func TestNetwork_KillResetsButPowerLossIsSilent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		_, host, a, b := pair(t)
 		host.Kill(false)
-		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-			t.Errorf("read from a killed process: got %v, want %v", err, syscall.ECONNRESET)
-		}
+		wantReadError(t, "read from a killed process", a, syscall.ECONNRESET)
 		if _, err := b.Read(make([]byte, 1)); err == nil {
 			t.Error("the killed process can still read")
 		}
@@ -134,16 +133,12 @@ func TestNetwork_KillResetsButPowerLossIsSilent(t *testing.T) {
 		host.Kill(true)
 		write(t, a, "anybody?")
 		_ = a.SetReadDeadline(time.Now().Add(time.Minute))
-		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			t.Errorf("read from a lost machine: got %v, want %v", err, os.ErrDeadlineExceeded)
-		}
+		wantReadError(t, "read from a lost machine", a, os.ErrDeadlineExceeded)
 		if _, err := n.Host("a").Dial(t.Context(), "b:1"); !errors.Is(err, os.ErrDeadlineExceeded) {
 			t.Errorf("dial a lost machine: got %v, want %v", err, os.ErrDeadlineExceeded)
 		}
 		n.Host("b")
-		if _, err := a.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-			t.Errorf("read once the machine is back: got %v, want %v", err, syscall.ECONNRESET)
-		}
+		wantReadError(t, "read once the machine is back", a, syscall.ECONNRESET)
 		if _, err := n.Host("a").Dial(t.Context(), "b:1"); !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("dial without a listener: got %v, want %v", err, syscall.ECONNREFUSED)
 		}
@@ -211,9 +206,7 @@ func TestNetwork_SeveredConnectionLosesResponse(t *testing.T) {
 			t.Errorf("arrived after %v, want %v to %v", took, latency, latency+late)
 		}
 		write(t, b, "answer")
-		if _, err := b.Read(make([]byte, 1)); !errors.Is(err, io.EOF) {
-			t.Errorf("read after the request: got %v, want %v", err, io.EOF)
-		}
+		wantReadError(t, "read after the request", b, io.EOF)
 		if n.Severed() != 1 {
 			t.Errorf("severed: got %d, want 1", n.Severed())
 		}

@@ -58,11 +58,9 @@ func (w *simulation) start(ctx context.Context, n *node) {
 	addr := fmt.Sprintf("%s:%d", n.id, 7000+number) // changes on every restart
 	w.net.SetName(n.id+".sim", addr)
 	peers := make(map[string]string)
-	for _, p := range w.nodes {
-		peers[p.id] = p.id + ".sim"
-	}
 	var join []string
 	for _, p := range w.nodes {
+		peers[p.id] = p.id + ".sim"
 		if n.joins && p != n {
 			join = append(join, p.id+".sim")
 		}

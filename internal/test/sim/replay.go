@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"time"
 
@@ -88,6 +89,20 @@ func (s *Trace) apply(e *CommittedEntry) error {
 		s.offsets[e.Term] = ahead
 	}
 	return nil
+}
+
+// events yields every event in log order, with the entry that produced it.
+func (s *Trace) events() iter.Seq2[*AppliedEntry, *store.Event] {
+	return func(yield func(*AppliedEntry, *store.Event) bool) {
+		for i := range s.Applied {
+			a := &s.Applied[i]
+			for j := range a.Events {
+				if !yield(a, &a.Events[j]) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // elapsedAt converts a simulation time to the cluster's elapsed time, in
