@@ -129,17 +129,7 @@ func captureImage(t *testing.T, bolt, drained bool) *dirImage {
 	}
 	p.kill()
 	h := new(crashtest.History)
-	for _, line := range p.lines {
-		var a crashtest.SuccessfulAPICall
-		if err := json.Unmarshal(line, &a); err != nil {
-			t.Fatal(err)
-		}
-		if a.Op == crashtest.OpEnded {
-			h.Seen = append(h.Seen, *a.Ended)
-		} else {
-			h.Acks = append(h.Acks, a)
-		}
-	}
+	p.addCallsTo(h)
 	raw, err := json.Marshal(h)
 	if err != nil {
 		t.Fatal(err)

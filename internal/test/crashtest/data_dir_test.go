@@ -19,16 +19,13 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-var echo = scheduler.NewTask[string, string]("echo")
-
-func echoHandler(_ context.Context, in string) (string, error) { return in, nil }
-
 func newEcho(t *testing.T, dir string, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
-	opts = append([]scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(echo, echoHandler)}, opts...)
+	opts = append([]scheduler.Option{scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes)}, opts...)
 	s, err := scheduler.New(opts...)
 	if err != nil {
 		t.Fatal(err)
@@ -36,41 +33,34 @@ func newEcho(t *testing.T, dir string, opts ...scheduler.Option) *scheduler.Sche
 	return s
 }
 
-// testContext returns the test's context, limited to testTimeout.
-func testContext(t *testing.T) context.Context {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	t.Cleanup(cancel)
-	return ctx
-}
-
 // startEcho starts a scheduler and shuts it down when the test ends.
 func startEcho(t *testing.T, dir string, opts ...scheduler.Option) *scheduler.Scheduler {
 	t.Helper()
 	s := newEcho(t, dir, opts...)
-	if err := s.Start(testContext(t)); err != nil {
+	if err := s.Start(apitest.Context(t)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Shutdown(context.WithoutCancel(t.Context())) })
 	return s
 }
 
+func mustShutdown(t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	if err := s.Shutdown(apitest.Context(t)); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // wantStartError checks that starting a scheduler on dir fails with want, and
 // returns the error.
 func wantStartError(t *testing.T, dir string, want error) error {
 	t.Helper()
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	s := newEcho(t, dir)
 	startErr := s.Start(ctx) // waits several seconds for a locked directory
-	if !errors.Is(startErr, want) {
-		t.Errorf("start: got %v, want %v", startErr, want)
-	}
-	if err := s.Start(ctx); !errors.Is(err, scheduler.ErrClosed) {
-		t.Errorf("start after a failed start: got %v, want %v", err, scheduler.ErrClosed)
-	}
-	if _, err := echo.Enqueue(ctx, s, "x"); !errors.Is(err, scheduler.ErrClosed) {
-		t.Errorf("call after a failed start: got %v, want %v", err, scheduler.ErrClosed)
-	}
+	apitest.WantErr(t, "start", startErr, want)
+	apitest.WantErr(t, "start after a failed start", s.Start(ctx), scheduler.ErrClosed)
+	apitest.WantErr(t, "call after a failed start", apitest.ErrOf(apitest.Echo.Enqueue(ctx, s, "x")), scheduler.ErrClosed)
 	if err := s.Shutdown(ctx); ctx.Err() != nil {
 		t.Errorf("shutdown after a failed start hangs: %v", err)
 	}
@@ -80,8 +70,8 @@ func wantStartError(t *testing.T, dir string, want error) error {
 // mustEcho runs the task to completion.
 func mustEcho(t *testing.T, s *scheduler.Scheduler, text string) scheduler.RunID {
 	t.Helper()
-	ctx := testContext(t)
-	f, err := echo.Enqueue(ctx, s, text)
+	ctx := apitest.Context(t)
+	f, err := apitest.Echo.Enqueue(ctx, s, text)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -97,7 +87,7 @@ func holdRole(c *harness.ParentProcessConn) error {
 	if err := c.Parse(&dir); err != nil {
 		return err
 	}
-	s, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithHandler(echo, echoHandler))
+	s, err := scheduler.New(scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
 	if err != nil {
 		return err
 	}
@@ -105,7 +95,7 @@ func holdRole(c *harness.ParentProcessConn) error {
 	if err := s.Start(ctx); err != nil {
 		return err
 	}
-	id, err := s.Enqueue(ctx, echo.With("held"))
+	id, err := s.Enqueue(ctx, apitest.Echo.With("held"))
 	if err != nil {
 		return err
 	}
@@ -135,7 +125,7 @@ func TestDataDir_LockedByAnotherProcess(t *testing.T) {
 				}
 			}
 			s := startEcho(t, dir)
-			if r, err := s.Await(testContext(t), id); err != nil || r.State != scheduler.Succeeded {
+			if r, err := s.Await(apitest.Context(t), id); err != nil || r.State != scheduler.Succeeded {
 				t.Errorf("lock holder's run: got %v, %v, want %v", r.State, err, scheduler.Succeeded)
 			}
 		})
@@ -182,9 +172,7 @@ func TestDataDir_NewerVersionRejectedAndUntouched(t *testing.T) {
 			dir := t.TempDir()
 			s := startEcho(t, dir)
 			mustEcho(t, s, "old")
-			if err := s.Shutdown(testContext(t)); err != nil {
-				t.Fatal(err)
-			}
+			mustShutdown(t, s)
 			path := filepath.Join(dir, "state.db")
 			db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: time.Second})
 			if err != nil {
@@ -220,15 +208,13 @@ func TestDataDir_ReadOnlyRejected(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	s := startEcho(t, dir)
 	id := mustEcho(t, s, "written")
-	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
+	mustShutdown(t, s)
 	writable, want := readOnly(t, dir)
 	_ = wantStartError(t, dir, want)
 	_ = wantStartError(t, filepath.Join(dir, "below"), want)
 	writable()
 	s = startEcho(t, dir)
-	if r, err := s.Get(testContext(t), id); err != nil || r.State != scheduler.Succeeded {
+	if r, err := s.Get(apitest.Context(t), id); err != nil || r.State != scheduler.Succeeded {
 		t.Errorf("run: got %v, %v, want %v", r.State, err, scheduler.Succeeded)
 	}
 }

@@ -9,12 +9,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -57,7 +59,7 @@ const dedicatedEnv = "ESCAPEMENT_CRASH_OWN"
 
 func fullDisk(t *testing.T, d *disk) {
 	t.Helper()
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	args := loadArgs{Dir: filepath.Join(d.dir, "data"), EventLog: filepath.Join(t.TempDir(), "events"), Generation: 1}
 	l := startLoad(ctx, t, args)
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
@@ -117,14 +119,9 @@ func fullDisk(t *testing.T, d *disk) {
 		t.Errorf("get on a full disk: got %v, %v, want %v", r.State, err, scheduler.Running)
 	}
 	close(l.release)
-	for ended := false; !ended; { // the handler returns even if its result cannot be stored
-		for _, f := range readEvents(t, args.EventLog) {
-			ended = ended || f.Run == held && f.Kind == crashtest.Ended
-		}
-		if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
-			t.Fatalf("running handler did not finish: %v", err)
-		}
-	}
+	eventually(t, "the running handler finishes", func(context.Context) bool { // even if its result cannot be stored
+		return slices.ContainsFunc(readEvents(t, args.EventLog), func(e crashtest.HandlerEvent) bool { return e.Run == held && e.Kind == crashtest.Ended })
+	})
 
 	d.free()
 	for attempt(crashtest.RunInput{Kind: crashtest.Plain, N: 1}, "") != nil {

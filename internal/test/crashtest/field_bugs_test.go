@@ -6,9 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,6 +19,7 @@ import (
 	"go.opentelemetry.io/otel/trace/noop"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
@@ -36,7 +37,7 @@ const shortPeriod = 10 * time.Millisecond // schedule period in scenario 22
 
 func newScenario(a scenarioArgs, report func(any)) (l *load, err error) {
 	l = &load{loadArgs: a.loadArgs, report: report, held: make(chan struct{}), release: make(chan struct{})}
-	if l.events, err = openEventLog(a.EventLog); err != nil {
+	if l.events, err = crashtest.OpenEventLog(a.EventLog, a.Generation); err != nil {
 		return nil, err
 	}
 	opts := []scheduler.Option{scheduler.WithDataDir(a.Dir), scheduler.WithHandler(job, l.handle)}
@@ -135,8 +136,7 @@ func scenarioRole(c *harness.ParentProcessConn) error {
 // newScenarioArgs returns the arguments for a scenario's first process.
 func newScenarioArgs(t *testing.T, row string) scenarioArgs {
 	t.Helper()
-	work := t.TempDir()
-	return scenarioArgs{Scenario: row, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}}
+	return scenarioArgs{Scenario: row, loadArgs: newLoadArgs(t.TempDir())}
 }
 
 func (a scenarioArgs) next() scenarioArgs {
@@ -169,12 +169,12 @@ func startInProcess(t *testing.T, a scenarioArgs) *load {
 		t.Fatal(err)
 	}
 	close(l.release)
-	if err := l.s.Start(testContext(t)); err != nil {
+	if err := l.s.Start(apitest.Context(t)); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		l.s.Shutdown(context.WithoutCancel(t.Context()))
-		l.events.f.Close()
+		l.events.Close()
 	})
 	return l
 }
@@ -182,7 +182,7 @@ func startInProcess(t *testing.T, a scenarioArgs) *load {
 // eventually waits until a condition holds.
 func eventually(t *testing.T, what string, ok func(ctx context.Context) bool) {
 	t.Helper()
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	for !ok(ctx) {
 		if harness.Sleep(ctx, 10*time.Millisecond) != nil {
 			t.Fatalf("timed out waiting until %s", what)
@@ -208,7 +208,7 @@ func TestFieldBug05_StuckRunning(t *testing.T) {
 	p.expect("held")
 	p.kill()
 	l := startInProcess(t, a.next())
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	all := ticks(ctx, t, l.s, "each")
 	first := slices.IndexFunc(all, func(tick scheduler.Tick) bool { return tick.Outcome == scheduler.TickRan }) // earlier ticks may be merged into it
 	r, err := l.s.Await(ctx, all[first].Run)
@@ -253,7 +253,7 @@ func TestFieldBug10_WorkerKilledWhileHoldingLease(t *testing.T) {
 				t.Fatal("the process did not kill itself")
 			}
 			l := startInProcess(t, a.next())
-			r, err := l.s.Await(testContext(t), id)
+			r, err := l.s.Await(apitest.Context(t), id)
 			if err != nil || r.State != scheduler.Succeeded || r.Attempt != 2 || r.Crashes != 1 {
 				t.Errorf("run: got %v on attempt %d after %d crashes, %v, want %v on attempt 2 after 1 crash",
 					r.State, r.Attempt, r.Crashes, err, scheduler.Succeeded)
@@ -275,8 +275,7 @@ func TestFieldBug09_LostOnRestart(t *testing.T) {
 	a := newScenarioArgs(t, "9")
 	for n := 0; ; n++ {
 		p := spawnScenario(t, a)
-		timer := time.NewTimer(200 * time.Millisecond)
-		<-timer.C
+		time.Sleep(200 * time.Millisecond)
 		if n%2 == 0 {
 			p.kill()
 		} else {
@@ -300,7 +299,7 @@ func TestFieldBug09_LostOnRestart(t *testing.T) {
 		}
 	}
 	l := startInProcess(t, a)
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	checkLedger(ctx, t, l)
 	all := ticks(ctx, t, l.s, "each")
 	checkCaughtUp(t, all) // on a slow machine, several ticks are due after a restart
@@ -340,22 +339,12 @@ func checkLedger(ctx context.Context, t *testing.T, l *load) {
 	t.Helper()
 	h := new(crashtest.History)
 	collect(ctx, t, l.s, h)
-	violations := (&crashtest.History{Ledgers: h.Ledgers, Runs: finishedRuns(h.Runs)}).Check()
-	for _, b := range violations {
+	maps.DeleteFunc(h.Runs, func(_ scheduler.RunID, r scheduler.Run) bool { return !r.State.Final() })
+	for _, b := range h.Check() {
 		if strings.Contains(b, "schedule") && !strings.Contains(b, "is lost") {
 			t.Error(b)
 		}
 	}
-}
-
-func finishedRuns(runs map[scheduler.RunID]scheduler.Run) map[scheduler.RunID]scheduler.Run {
-	finished := make(map[scheduler.RunID]scheduler.Run)
-	for id, r := range runs {
-		if r.State.Final() {
-			finished[id] = r
-		}
-	}
-	return finished
 }
 
 // The cluster is down at the only time a job is scheduled for.
@@ -372,8 +361,7 @@ func TestFieldBug09_DownAtNoon(t *testing.T) {
 				a.At, a.MaxAge = time.Now().Add(wait).Truncate(time.Millisecond), maxAge
 				spawnScenario(t, a).kill()
 			}
-			timer := time.NewTimer(time.Until(a.At) + 100*time.Millisecond)
-			<-timer.C
+			time.Sleep(time.Until(a.At) + 100*time.Millisecond)
 			l := startInProcess(t, a.next())
 			var all []scheduler.Tick
 			eventually(t, "the tick is decided", func(ctx context.Context) bool {
@@ -389,7 +377,7 @@ func TestFieldBug09_DownAtNoon(t *testing.T) {
 				}
 				return
 			}
-			r, err := l.s.Await(testContext(t), all[0].Run)
+			r, err := l.s.Await(apitest.Context(t), all[0].Run)
 			if err != nil || r.State != scheduler.Succeeded || !r.Nominal.Equal(a.At) {
 				t.Errorf("run: got %v of %v, %v, want %v of %v", r.State, r.Nominal, err, scheduler.Succeeded, a.At)
 			}
@@ -405,22 +393,19 @@ func TestFieldBug22_PauseAndResume(t *testing.T) {
 	t.Parallel()
 	a := newScenarioArgs(t, "22")
 	p := spawnScenario(t, a)
-	wait := func() {
-		timer := time.NewTimer(150 * shortPeriod)
-		<-timer.C
-	}
+	const gap = 150 * shortPeriod
 	p.send("pause each")
 	p.expect("<nil>")
-	wait()
+	time.Sleep(gap)
 	p.send("resume each")
 	p.expect("<nil>")
 	eventually(t, "the schedule runs after resuming", func(context.Context) bool { return len(readEvents(t, a.EventLog)) > 20 })
 	p.kill()
-	wait()
+	time.Sleep(gap)
 	before := len(readEvents(t, a.EventLog))
 	l := startInProcess(t, a.next())
 	eventually(t, "the schedule runs after the outage", func(context.Context) bool { return len(readEvents(t, a.EventLog)) > before+20 })
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	if err := l.s.PauseSchedule(ctx, "each"); err != nil {
 		t.Fatal(err)
 	}
@@ -455,17 +440,16 @@ func poisonRole(c *harness.ParentProcessConn) error {
 	if err := c.Parse(&a); err != nil {
 		return err
 	}
-	w, err := openEventLog(a.EventLog)
+	w, err := crashtest.OpenEventLog(a.EventLog, a.Generation)
 	if err != nil {
 		return err
 	}
 	s, err := scheduler.New(
 		scheduler.WithDataDir(a.Dir),
 		scheduler.WithConcurrency(a.Slots),
-		scheduler.WithHandler(echo, echoHandler),
+		scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 		scheduler.WithFunc(poison, func(ctx context.Context, _ string) error {
-			x := scheduler.Current(ctx)
-			w.add(crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: a.Generation})
+			w.Add(ctx, crashtest.HandlerEvent{Kind: crashtest.Started})
 			os.Exit(3)
 			return nil
 		}),
@@ -491,7 +475,7 @@ func poisonRole(c *harness.ParentProcessConn) error {
 				if a.Slots > 1 {
 					opts = []scheduler.RunOption{scheduler.In(shortPeriod)}
 				}
-				calls = append(calls, echo.With("well", opts...))
+				calls = append(calls, apitest.Echo.With("well", opts...))
 			}
 		}
 		if _, err := s.EnqueueMany(ctx, calls); err != nil {
@@ -516,11 +500,9 @@ func TestFieldBug16_PoisonJob(t *testing.T) {
 		attempts uint32
 		slots    int
 	}{{1, 4}, {3, 4}, {1, 1}, {3, 1}} {
-		attempts := c.attempts
-		t.Run(fmt.Sprintf("attempts_%d_slots_%d", attempts, c.slots), func(t *testing.T) {
+		t.Run(fmt.Sprintf("attempts_%d_slots_%d", c.attempts, c.slots), func(t *testing.T) {
 			t.Parallel()
-			work := t.TempDir()
-			a := poisonArgs{Attempts: attempts, Slots: c.slots, loadArgs: loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}}
+			a := poisonArgs{Attempts: c.attempts, Slots: c.slots, loadArgs: newLoadArgs(t.TempDir())}
 			for ; ; a.Generation++ {
 				p := spawn(t, "poison", a)
 				err := p.wait()
@@ -534,21 +516,19 @@ func TestFieldBug16_PoisonJob(t *testing.T) {
 					t.Fatal("poison run is retried indefinitely")
 				}
 			}
-			if got := len(readEvents(t, a.EventLog)); got != int(attempts) {
-				t.Errorf("poison run starts = %d, want %d", got, attempts)
+			if got := len(readEvents(t, a.EventLog)); got != int(c.attempts) {
+				t.Errorf("poison run starts = %d, want %d", got, c.attempts)
 			}
 			s := startEcho(t, a.Dir)
-			ctx := testContext(t)
+			ctx := apitest.Context(t)
 			healthy := 0
-			for r, err := range s.Runs(ctx, scheduler.RunFilter{}) {
+			for _, r := range apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{})) {
 				switch {
-				case err != nil:
-					t.Fatal(err)
-				case r.Task == echo.Name() && r.State == scheduler.Succeeded:
+				case r.Task == apitest.Echo.Name() && r.State == scheduler.Succeeded:
 					healthy++
 				case r.Task == poison.Name():
 					_, err := poison.Future(s, r.ID).Wait(ctx)
-					if r.State != scheduler.Failed || !errors.Is(err, scheduler.ErrWorkerLost) || r.Crashes != int(attempts) {
+					if r.State != scheduler.Failed || !errors.Is(err, scheduler.ErrWorkerLost) || r.Crashes != int(c.attempts) {
 						t.Errorf("poison run: got %v after %d crashes, %v, want %v and %v", r.State, r.Crashes, err, scheduler.Failed, scheduler.ErrWorkerLost)
 					}
 				}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -80,13 +81,11 @@ func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History)
 	p, drained := spawn(t, "load", args), false
 	switch rnd.IntN(8) {
 	case 0: // killed at any time, including startup
-		timer := time.NewTimer(time.Duration(rnd.IntN(int(400 * time.Millisecond))))
-		<-timer.C
+		time.Sleep(time.Duration(rnd.IntN(int(400 * time.Millisecond))))
 	case 1: // frozen for longer than the leader lease
 		p.awaitLines(1 + rnd.IntN(200))
 		p.Signal(syscall.SIGSTOP)
-		timer := time.NewTimer(time.Second + time.Duration(rnd.IntN(int(2*time.Second))))
-		<-timer.C
+		time.Sleep(time.Second + time.Duration(rnd.IntN(int(2*time.Second))))
 		p.Signal(syscall.SIGCONT)
 		n, _ := p.lineCount()
 		p.awaitLines(n + 1 + rnd.IntN(200))
@@ -108,10 +107,16 @@ func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History)
 	default:
 	}
 	p.kill()
+	p.addCallsTo(h)
+}
+
+// addCallsTo adds the calls that an exited load process reported to h.
+func (p *process) addCallsTo(h *crashtest.History) {
+	p.t.Helper()
 	for _, line := range p.lines {
 		var a crashtest.SuccessfulAPICall
 		if err := json.Unmarshal(line, &a); err != nil {
-			t.Fatalf("round %d: line %q: %v", args.Generation, line, err)
+			p.t.Fatalf("child %s sent %q: %v", p.name, line, err)
 		}
 		if a.Op == crashtest.OpEnded {
 			h.Seen = append(h.Seen, *a.Ended)
@@ -125,28 +130,17 @@ func runRound(t *testing.T, rnd *rand.Rand, args loadArgs, h *crashtest.History)
 // schedule has ticked and every run has finished, and records the final state.
 func recoverAndCollect(t *testing.T, args loadArgs, h *crashtest.History) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
+	ctx := apitest.Context(t)
 	l := startLoad(ctx, t, args)
 	before := make(map[string]int) // tick count by schedule
-	for sc, err := range l.s.Schedules(ctx) {
-		if err != nil {
+	for _, sc := range apitest.Collect(t, l.s.Schedules(ctx)) {
+		if err := l.s.ResumeSchedule(ctx, sc.ID); err != nil {
 			t.Fatal(err)
 		}
-		before[sc.ID] = 0
-	}
-	for id := range before {
-		if err := l.s.ResumeSchedule(ctx, id); err != nil {
-			t.Fatal(err)
-		}
-		before[id] = len(ticks(ctx, t, l.s, id))
+		before[sc.ID] = len(ticks(ctx, t, l.s, sc.ID))
 	}
 	for id, n := range before {
-		for len(ticks(ctx, t, l.s, id)) == n {
-			if err := harness.Sleep(ctx, 50*time.Millisecond); err != nil {
-				t.Fatalf("schedule %q is stalled: %v", id, err)
-			}
-		}
+		eventually(t, "schedule "+id+" ticks", func(ctx context.Context) bool { return len(ticks(ctx, t, l.s, id)) != n })
 	}
 	for id := range before {
 		if err := l.s.PauseSchedule(ctx, id); err != nil {
@@ -161,8 +155,7 @@ func recoverAndCollect(t *testing.T, args loadArgs, h *crashtest.History) {
 // checkCleanRestart verifies that a restart after a graceful shutdown changes nothing.
 func checkCleanRestart(t *testing.T, args loadArgs, h *crashtest.History) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
-	defer cancel()
+	ctx := apitest.Context(t)
 	l := startLoad(ctx, t, args)
 	for _, r := range h.Runs {
 		h.Seen = append(h.Seen, r)
@@ -198,7 +191,7 @@ func shutdown(ctx context.Context, t *testing.T, l *load) {
 	if err := l.s.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
-	l.events.f.Close()
+	l.events.Close()
 }
 
 // awaitIdle waits until no run is live.
@@ -228,15 +221,9 @@ func awaitIdle(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
 }
 
 // ticks returns a schedule's entire ledger.
-func ticks(ctx context.Context, t *testing.T, s *scheduler.Scheduler, id string) (all []scheduler.Tick) {
+func ticks(ctx context.Context, t *testing.T, s *scheduler.Scheduler, id string) []scheduler.Tick {
 	t.Helper()
-	for tick, err := range s.Ticks(ctx, id, time.Unix(0, 0), time.Unix(0, math.MaxInt64)) {
-		if err != nil {
-			t.Fatal(err)
-		}
-		all = append(all, tick)
-	}
-	return all
+	return apitest.Collect(t, s.Ticks(ctx, id, time.Unix(0, 0), time.Unix(0, math.MaxInt64)))
 }
 
 // onWallClock lists the schedules whose ticks follow the wall clock.
@@ -246,10 +233,7 @@ var onWallClock = map[string]bool{"second": true, "none": true, "young": true, "
 func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crashtest.History) {
 	t.Helper()
 	h.Runs, h.Ledgers = make(map[scheduler.RunID]scheduler.Run), nil
-	for r, err := range s.Runs(ctx, scheduler.RunFilter{}) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, r := range apitest.Collect(t, s.Runs(ctx, scheduler.RunFilter{})) {
 		if _, twice := h.Runs[r.ID]; twice {
 			t.Errorf("run %v is listed twice", r.ID)
 		}
@@ -266,20 +250,14 @@ func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crash
 		}
 	}
 	ended := make(map[scheduler.RunID]int)
-	for e, err := range s.Events(ctx, scheduler.EventFilter{}) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, e := range apitest.Collect(t, s.Events(ctx, scheduler.EventFilter{})) {
 		if e.Kind == "finished" {
 			if ended[e.Run]++; ended[e.Run] > 1 {
 				t.Errorf("run %v has %d finished events", e.Run, ended[e.Run])
 			}
 		}
 	}
-	for sc, err := range s.Schedules(ctx) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, sc := range apitest.Collect(t, s.Schedules(ctx)) {
 		l := crashtest.TickHistory{Schedule: sc.ID, Ticks: ticks(ctx, t, s, sc.ID)}
 		if onWallClock[sc.ID] {
 			l.Created = sc.Created

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
@@ -29,21 +30,12 @@ func TestStart_CanceledContextReleasesDataDir(t *testing.T) {
 	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
 	s := newEcho(t, dir)
-	if err := s.Start(canceled); !errors.Is(err, context.Canceled) {
-		t.Errorf("start: got %v, want %v", err, context.Canceled)
-	}
-	if err := s.Start(testContext(t)); !errors.Is(err, scheduler.ErrClosed) {
-		t.Errorf("start again: got %v, want %v", err, scheduler.ErrClosed)
-	}
-	_ = s.Shutdown(testContext(t)) // returns the start error
-	s = newEcho(t, dir)
-	if err := s.Start(testContext(t)); err != nil {
-		t.Fatalf("start a second scheduler: %v", err)
-	}
+	apitest.WantErr(t, "start", s.Start(canceled), context.Canceled)
+	apitest.WantErr(t, "start again", s.Start(apitest.Context(t)), scheduler.ErrClosed)
+	_ = s.Shutdown(apitest.Context(t)) // returns the start error
+	s = startEcho(t, dir)
 	mustEcho(t, s, "free")
-	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	mustShutdown(t, s)
 }
 
 // The directory is released no matter when the context is canceled.
@@ -60,21 +52,16 @@ func TestStart_ConcurrentCancellationIsAtomic(t *testing.T) {
 			t.Errorf("start: got %v, want %v", err, context.Canceled)
 		}
 		cancel()
-		_ = s.Shutdown(testContext(t))
+		_ = s.Shutdown(apitest.Context(t))
 	}
-	s := newEcho(t, dir)
-	if err := s.Start(testContext(t)); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	s := startEcho(t, dir)
+	mustShutdown(t, s)
 }
 
 func TestStart_OnlyOneConcurrentCallSucceeds(t *testing.T) {
 	checkLeaks(t)
 	s := newEcho(t, t.TempDir())
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	errs := make([]error, 8)
 	var starts sync.WaitGroup
 	for i := range errs {
@@ -93,9 +80,7 @@ func TestStart_OnlyOneConcurrentCallSucceeds(t *testing.T) {
 		t.Errorf("successful starts: got %d, want 1", n)
 	}
 	mustEcho(t, s, "once")
-	if err := s.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
+	mustShutdown(t, s)
 }
 
 func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
@@ -103,7 +88,7 @@ func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
 	dir := t.TempDir()
 	for range 10 {
 		s := newEcho(t, dir)
-		ctx := testContext(t)
+		ctx := apitest.Context(t)
 		after := time.Duration(rand.IntN(150)) * time.Millisecond
 		var calls sync.WaitGroup
 		calls.Go(func() {
@@ -121,26 +106,19 @@ func TestShutdown_ConcurrentWithStartAndShutdown(t *testing.T) {
 		}
 		calls.Wait()
 		_ = s.Shutdown(ctx)
-		if _, err := echo.Enqueue(ctx, s, "late"); !errors.Is(err, scheduler.ErrClosed) {
-			t.Errorf("call: got %v, want %v", err, scheduler.ErrClosed)
-		}
+		apitest.WantErr(t, "call", apitest.ErrOf(apitest.Echo.Enqueue(ctx, s, "late")), scheduler.ErrClosed)
 	}
-	s := newEcho(t, dir)
-	if err := s.Start(testContext(t)); err != nil {
-		t.Fatalf("directory is still locked: %v", err)
-	}
-	if err := s.Shutdown(testContext(t)); err != nil {
-		t.Error(err)
-	}
+	s := startEcho(t, dir)
+	mustShutdown(t, s)
 }
 
 func TestShutdown_Idempotent(t *testing.T) {
 	checkLeaks(t)
 	s := startEcho(t, t.TempDir())
-	if err := s.Shutdown(testContext(t)); err != nil {
+	if err := s.Shutdown(apitest.Context(t)); err != nil {
 		t.Errorf("first Shutdown: %v", err)
 	}
-	if err := s.Shutdown(testContext(t)); err != nil {
+	if err := s.Shutdown(apitest.Context(t)); err != nil {
 		t.Errorf("second Shutdown: %v", err)
 	}
 	canceled, cancel := context.WithCancel(t.Context())
@@ -163,7 +141,7 @@ func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 		<-release
 		return "too late", nil
 	}))
-	ctx := testContext(t)
+	ctx := apitest.Context(t)
 	f, err := stubborn.Enqueue(ctx, s, "x")
 	if err != nil {
 		t.Fatal(err)
@@ -187,16 +165,14 @@ func TestShutdown_AbandonsStuckHandler(t *testing.T) {
 	if r, err := s.Get(ctx, f.ID()); err != nil || string(r.Result) != `"second"` {
 		t.Errorf("result after the first handler returned = %s, %v, want the second handler's", r.Result, err)
 	}
-	if err := s.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
+	mustShutdown(t, s)
 }
 
 func TestShutdown_ReleasesWaitingCallers(t *testing.T) {
 	checkLeaks(t)
 	s := startEcho(t, t.TempDir(), scheduler.WithConcurrency(1))
-	ctx := testContext(t)
-	f, err := echo.Enqueue(ctx, s, "later", scheduler.In(testTimeout))
+	ctx := apitest.Context(t)
+	f, err := apitest.Echo.Enqueue(ctx, s, "later", scheduler.In(testTimeout))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,10 +181,6 @@ func TestShutdown_ReleasesWaitingCallers(t *testing.T) {
 		_, err := f.Wait(ctx)
 		waited <- err
 	}()
-	if err := s.Shutdown(ctx); err != nil {
-		t.Error(err)
-	}
-	if err := <-waited; !errors.Is(err, scheduler.ErrClosed) {
-		t.Errorf("wait: got %v, want %v", err, scheduler.ErrClosed)
-	}
+	mustShutdown(t, s)
+	apitest.WantErr(t, "wait", <-waited, scheduler.ErrClosed)
 }

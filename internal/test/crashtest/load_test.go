@@ -3,15 +3,13 @@
 package crashtest_test
 
 import (
-	"bufio"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"math/rand/v2"
-	"os"
 	"os/signal"
+	"path/filepath"
+	"slices"
 	"sync"
 	"syscall"
 	"testing"
@@ -23,48 +21,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// eventLog appends each handler event with a single write, so a kill cannot tear or
-// lose it.
-type eventLog struct{ f *os.File }
-
-func openEventLog(path string) (*eventLog, error) {
-	f, err := os.OpenFile(path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
-	return &eventLog{f}, err
-}
-
-func (l *eventLog) add(f crashtest.HandlerEvent) {
-	line, err := json.Marshal(f)
-	if err == nil {
-		_, err = l.f.Write(append(line, '\n'))
-	}
-	if err != nil {
-		panic(err)
-	}
-}
-
-func readEvents(t *testing.T, path string) (all []crashtest.HandlerEvent) {
+func readEvents(t *testing.T, path string) []crashtest.HandlerEvent {
 	t.Helper()
-	f, err := os.Open(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	} else if err != nil {
+	all, _, err := crashtest.ReadEvents(path, 0)
+	if err != nil {
 		t.Fatal(err)
 	}
-	defer f.Close()
-	for in := bufio.NewReader(f); ; {
-		line, err := in.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			return all
-		}
-		var event crashtest.HandlerEvent
-		if err == nil {
-			err = json.Unmarshal(line, &event)
-		}
-		if err != nil {
-			t.Fatalf("event %q: %v", line, err)
-		}
-		all = append(all, event)
-	}
+	return all
 }
 
 // loadArgs configures a child process.
@@ -75,10 +38,15 @@ type loadArgs struct {
 	Bolt          bool // use raft-boltdb for the log
 }
 
+// newLoadArgs returns the arguments for the first process whose files are in work.
+func newLoadArgs(work string) loadArgs {
+	return loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}
+}
+
 // A load is one process of the scheduler under test.
 type load struct {
 	loadArgs
-	events *eventLog
+	events *crashtest.EventLog
 	s      *scheduler.Scheduler
 	report func(any)
 
@@ -96,7 +64,7 @@ var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
 
 func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 	l = &load{loadArgs: a, report: report, held: make(chan struct{}), release: make(chan struct{})}
-	if l.events, err = openEventLog(a.EventLog); err != nil {
+	if l.events, err = crashtest.OpenEventLog(a.EventLog, a.Generation); err != nil {
 		return nil, err
 	}
 	second := func() scheduler.Trigger { return scheduler.Cron("* * * * * *") }
@@ -128,56 +96,14 @@ func tickOf(k crashtest.HandlerBehavior, n int) scheduler.Call {
 }
 
 func (l *load) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
-	x := scheduler.Current(ctx)
-	f := crashtest.HandlerEvent{
-		Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Queue: x.Run().Queue,
-		Generation: l.Generation, At: time.Now().UnixNano(), Due: x.Run().Due.UnixNano(),
-	}
-	if !x.Resume(&f.Step) {
-		f.Step = 0
-	}
-	l.events.add(f)
-	err := l.work(ctx, x, w, f)
-	f.Step, f.Due, f.At = 0, 0, time.Now().UnixNano()
-	if f.Kind = crashtest.Ended; err != nil {
-		f.Kind = crashtest.Failed
-	}
-	l.events.add(f)
-	return crashtest.RunResult{N: w.N, Fence: x.Fence()}, err
-}
-
-func (l *load) work(ctx context.Context, x *scheduler.Execution, w crashtest.RunInput, f crashtest.HandlerEvent) error {
-	switch w.Kind {
-	case crashtest.Plain:
-	case crashtest.Flaky:
-		if x.Attempt() <= 2 {
-			return errors.New("not yet")
-		}
-	case crashtest.Failing:
-		return scheduler.Permanent(errors.New("never"))
-	case crashtest.Slow:
-		return harness.Sleep(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
-	case crashtest.Held:
+	r := scheduler.Current(ctx).Run()
+	return l.events.Handle(ctx, w, crashtest.HandlerEvent{Queue: r.Queue, Due: r.Due.UnixNano()}, func() {
 		select {
 		case l.held <- struct{}{}:
 		case <-l.release:
 		}
 		<-l.release
-	case crashtest.Cancelable:
-		return harness.Sleep(ctx, time.Second)
-	case crashtest.Steps:
-		for f.Step++; f.Step <= 5; f.Step++ {
-			if err := x.Checkpoint(f.Step); err != nil {
-				return err
-			}
-			f.Kind = crashtest.Saved
-			l.events.add(f)
-			if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	})
 }
 
 // loadRole makes calls until it is killed, or drained by SIGTERM.
@@ -273,12 +199,9 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 	if _, held := errors.AsType[*scheduler.UniqueError](err); held {
 		return
 	}
-	for _, e := range also {
-		if errors.Is(err, e) {
-			return
-		}
+	if !slices.ContainsFunc(also, func(e error) bool { return errors.Is(err, e) }) {
+		panic(err)
 	}
-	panic(err)
 }
 
 func (l *load) enqueueOne(ctx context.Context, rnd *rand.Rand, n int) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
@@ -18,10 +19,9 @@ import (
 // payment allows a single attempt.
 var payment = scheduler.NewJob[int]("payment", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 
-func paymentHandler(w *eventLog, generation int) scheduler.Option {
+func paymentHandler(w *crashtest.EventLog) scheduler.Option {
 	return scheduler.WithFunc(payment, func(ctx context.Context, _ int) error {
-		x := scheduler.Current(ctx)
-		w.add(crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: generation})
+		w.Add(ctx, crashtest.HandlerEvent{Kind: crashtest.Started})
 		return nil
 	})
 }
@@ -32,11 +32,11 @@ func paymentsRole(c *harness.ParentProcessConn) error {
 	if err := c.Parse(&a); err != nil {
 		return err
 	}
-	w, err := openEventLog(a.EventLog)
+	w, err := crashtest.OpenEventLog(a.EventLog, a.Generation)
 	if err != nil {
 		return err
 	}
-	s, err := scheduler.New(scheduler.WithDataDir(a.Dir), paymentHandler(w, a.Generation))
+	s, err := scheduler.New(scheduler.WithDataDir(a.Dir), paymentHandler(w))
 	if err != nil {
 		return err
 	}
@@ -56,15 +56,13 @@ func paymentsRole(c *harness.ParentProcessConn) error {
 // them must neither fail nor run twice.
 func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 	t.Parallel()
-	work := t.TempDir()
-	a := loadArgs{Dir: filepath.Join(work, "data"), EventLog: filepath.Join(work, "events"), Generation: 1}
+	a := newLoadArgs(t.TempDir())
 	var journals []*node.PreviousProcessAttempts
 	kills := killRounds(t)
 	for range kills {
 		p := spawn(t, "payments", a)
 		p.expect("started")
-		timer := time.NewTimer(time.Duration(20+time.Now().UnixNano()%80) * time.Millisecond)
-		<-timer.C
+		time.Sleep(time.Duration(20+time.Now().UnixNano()%80) * time.Millisecond)
 		p.kill()
 		a.Generation++
 
@@ -80,11 +78,11 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 		_ = log.Close()
 		journals = append(journals, past)
 	}
-	w, err := openEventLog(a.EventLog)
+	w, err := crashtest.OpenEventLog(a.EventLog, a.Generation)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := startEcho(t, a.Dir, paymentHandler(w, a.Generation))
+	s := startEcho(t, a.Dir, paymentHandler(w))
 	eventually(t, "all payments have finished", func(ctx context.Context) bool {
 		st, err := s.Stats(ctx)
 		return err == nil && st.Live == 0
@@ -95,10 +93,7 @@ func TestKill_DoesNotFailUnstartedSingleAttemptRuns(t *testing.T) {
 		began[f.Run]++
 	}
 	all, failed, unstarted, repeated := 0, 0, 0, 0
-	for r, err := range s.Runs(testContext(t), scheduler.RunFilter{}) {
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, r := range apitest.Collect(t, s.Runs(apitest.Context(t), scheduler.RunFilter{})) {
 		all++
 		if began[r.ID] > 1 {
 			repeated++

@@ -9,12 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
 
 // testTimeout only detects hangs; no test measures against it.
-const testTimeout = 5 * time.Minute
+const testTimeout = apitest.HangTimeout
 
 func TestMain(m *testing.M) {
 	harness.Main(map[string]harness.SubprocessMainFunc{

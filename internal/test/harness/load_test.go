@@ -63,14 +63,11 @@ type node struct {
 	extra    nodeOptions
 	child    *harness.ParentProcessConn
 	s        *scheduler.Scheduler
+	events   *crashtest.EventLog
 	stopping atomic.Bool
-
-	mu     sync.Mutex
-	events *os.File
 }
 
-// eventLogPath names a node's handler event log. Each event is one write, so it
-// survives a kill intact.
+// eventLogPath names a node's handler event log.
 func eventLogPath(dir, id string) string { return filepath.Join(dir, id+".facts") }
 
 func nodeRole(c *harness.ParentProcessConn) (err error) {
@@ -78,7 +75,7 @@ func nodeRole(c *harness.ParentProcessConn) (err error) {
 	if err := errors.Join(c.Parse(&n.NodeArgs), json.Unmarshal(n.Extra, &n.extra)); err != nil {
 		return err
 	}
-	n.events, err = os.OpenFile(eventLogPath(filepath.Dir(n.Dir), n.ID), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	n.events, err = crashtest.OpenEventLog(eventLogPath(filepath.Dir(n.Dir), n.ID), n.Generation)
 	if err != nil {
 		return err
 	}
@@ -219,59 +216,8 @@ func (n *node) dump(ctx context.Context, o *command) error {
 	return os.WriteFile(o.Path, b, 0o600)
 }
 
-func (n *node) record(f crashtest.HandlerEvent) {
-	f.At = time.Now().UnixNano()
-	line, err := json.Marshal(f)
-	if err == nil {
-		n.mu.Lock()
-		defer n.mu.Unlock()
-		_, err = n.events.Write(append(line, '\n'))
-	}
-	if err != nil {
-		panic(err)
-	}
-}
-
 func (n *node) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
-	x := scheduler.Current(ctx)
-	f := crashtest.HandlerEvent{Kind: crashtest.Started, Run: x.ID(), Attempt: x.Attempt(), Fence: x.Fence(), Generation: n.Generation}
-	if !x.Resume(&f.Step) {
-		f.Step = 0
-	}
-	n.record(f)
-	err := n.work(ctx, x, w, f)
-	f.Step = 0
-	if f.Kind = crashtest.Ended; err != nil {
-		f.Kind = crashtest.Failed
-	}
-	n.record(f)
-	return crashtest.RunResult{N: w.N, Fence: x.Fence()}, err
-}
-
-func (n *node) work(ctx context.Context, x *scheduler.Execution, w crashtest.RunInput, f crashtest.HandlerEvent) error {
-	switch w.Kind {
-	case crashtest.Flaky:
-		if x.Attempt() <= 2 {
-			return errors.New("not yet")
-		}
-	case crashtest.Failing:
-		return scheduler.Permanent(errors.New("never"))
-	case crashtest.Slow:
-		return harness.Sleep(ctx, time.Duration(20+10*(w.N%9))*time.Millisecond)
-	case crashtest.Steps:
-		for f.Step++; f.Step <= 5; f.Step++ {
-			if err := x.Checkpoint(f.Step); err != nil {
-				return err
-			}
-			f.Kind = crashtest.Saved
-			n.record(f)
-			if err := harness.Sleep(ctx, 5*time.Millisecond); err != nil {
-				return err
-			}
-		}
-	default: // succeeds immediately
-	}
-	return nil
+	return n.events.Handle(ctx, w, crashtest.HandlerEvent{}, nil) // the load has no Held runs
 }
 
 // load makes calls until ctx is done. Calls in progress are not canceled.

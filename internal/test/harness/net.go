@@ -266,6 +266,7 @@ func (r *proxiedConn) wait(g *trafficBlocker) bool {
 }
 
 func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
+	defer r.close()
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buf)
@@ -274,12 +275,10 @@ func (r *proxiedConn) copy(to io.Writer, from io.Reader, g *trafficBlocker) {
 		}
 		if n > 0 {
 			if _, err := to.Write(buf[:n]); err != nil {
-				r.close()
 				return
 			}
 		}
 		if err != nil {
-			r.close()
 			return
 		}
 	}

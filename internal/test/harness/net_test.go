@@ -4,6 +4,7 @@ package harness_test
 
 import (
 	"bufio"
+	"io"
 	"net"
 	"testing"
 	"time"
@@ -11,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/harness"
 )
 
-// echo starts a line echo server and returns its address.
+// echo starts an echo server and returns its address.
 func echo(t *testing.T) string {
 	t.Helper()
 	ln, err := net.Listen("tcp", "127.0.0.1:0")
@@ -28,15 +29,7 @@ func echo(t *testing.T) string {
 			}
 			go func() {
 				defer conn.Close()
-				for in := bufio.NewReader(conn); ; {
-					line, err := in.ReadBytes('\n')
-					if err != nil {
-						return
-					}
-					if _, err := conn.Write(line); err != nil {
-						return
-					}
-				}
+				_, _ = io.Copy(conn, conn)
 			}()
 		}
 	}()

@@ -130,11 +130,7 @@ func (p *Process) Pid() int { return p.cmd.Process.Pid }
 
 // Send sends the child a command.
 func (p *Process) Send(v any) error {
-	line, err := json.Marshal(v)
-	if err == nil {
-		_, err = p.stdin.Write(append(line, '\n'))
-	}
-	return err
+	return json.NewEncoder(p.stdin).Encode(v)
 }
 
 // Signal sends a signal, ignoring a process that has exited.

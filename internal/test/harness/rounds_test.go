@@ -129,14 +129,14 @@ var faults = map[string]func(c *testCluster, rnd *rand.Rand){
 	},
 	"leader cannot send": func(c *testCluster, rnd *rand.Rand) {
 		id := c.leader()
-		for _, other := range c.others(id) {
+		for _, other := range without(c.ids, id) {
 			c.Cut(id, other)
 		}
 		c.sleep(rnd, 200, 4000)
 	},
 	"leader cannot receive": func(c *testCluster, rnd *rand.Rand) {
 		id := c.leader()
-		for _, other := range c.others(id) {
+		for _, other := range without(c.ids, id) {
 			c.Cut(other, id)
 		}
 		c.sleep(rnd, 200, 4000)
@@ -290,23 +290,19 @@ func (c *testCluster) await(what string, ids []string, cond func() bool) {
 			return
 		}
 		for _, id := range ids {
-			select {
-			case <-c.Process(id).Done():
+			if !c.isRunning(id) {
 				c.t.Fatalf("%s: node %s exited: %v", what, id, c.Process(id).Err())
-			default:
 			}
 		}
-		poll := time.NewTimer(100 * time.Millisecond)
 		select {
 		case <-more:
-		case <-poll.C:
+		case <-time.After(100 * time.Millisecond):
 		case <-timer.C:
 			for _, id := range c.ids {
 				c.Process(id).DumpStacks()
 			}
 			c.t.Fatalf("%s: timed out after %v", what, testTimeout)
 		}
-		poll.Stop()
 	}
 }
 
@@ -357,10 +353,6 @@ func (c *testCluster) leader() (id string) {
 		return false
 	})
 	return id
-}
-
-func (c *testCluster) others(id string) []string {
-	return slices.DeleteFunc(slices.Clone(c.ids), func(other string) bool { return other == id })
 }
 
 // follower returns a running non-leader. It may have to wait while two nodes both

@@ -3,11 +3,8 @@
 package harness_test
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/json"
-	"errors"
-	"io"
 	"maps"
 	"os"
 	"path/filepath"
@@ -149,7 +146,11 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 		}
 	}
 	for _, id := range c.ids {
-		h.Events = append(h.Events, c.readEvents(id)...)
+		events, next, err := crashtest.ReadEvents(eventLogPath(c.dir, id), c.read[id])
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		h.Events, c.read[id] = append(h.Events, events...), next
 	}
 	h.Events = slices.DeleteFunc(h.Events, func(f crashtest.HandlerEvent) bool {
 		// A thawed node may briefly continue an attempt whose lease it lost.
@@ -168,37 +169,6 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 		h.Ledgers = append(h.Ledgers, l)
 	}
 	return h
-}
-
-// readEvents returns a node's handler events since the last call.
-func (c *testCluster) readEvents(id string) (all []crashtest.HandlerEvent) {
-	c.t.Helper()
-	f, err := os.Open(eventLogPath(c.dir, id))
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
-	}
-	if err == nil {
-		_, err = f.Seek(c.read[id], io.SeekStart)
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	defer f.Close()
-	for in := bufio.NewReader(f); ; {
-		line, err := in.ReadBytes('\n')
-		if errors.Is(err, io.EOF) {
-			return all
-		}
-		var event crashtest.HandlerEvent
-		if err == nil {
-			err = json.Unmarshal(line, &event)
-		}
-		if err != nil {
-			c.t.Fatalf("node %s: event %q: %v", id, line, err)
-		}
-		c.read[id] += int64(len(line))
-		all = append(all, event)
-	}
 }
 
 // finishRound records what has been verified.
