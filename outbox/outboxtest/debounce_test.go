@@ -46,9 +46,7 @@ func TestRelay_DebouncesDelayedRows(t *testing.T) {
 				page := scheduler.Debounce("page", 10*time.Second)
 				ids := p.enqueue(t, publish.With("old", page), publish.With("new", page))
 				delay := fmt.Sprintf("UPDATE %s SET due = %d, tries = %d WHERE id = '%v'", p.table, time.Now().Add(tt.late).UnixMilli(), tt.tries, ids[0])
-				if _, err := p.db.ExecContext(t.Context(), delay); err != nil {
-					t.Fatal(err)
-				}
+				p.exec(t, delay)
 			})
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("got runs %q, want %q", got, tt.want)

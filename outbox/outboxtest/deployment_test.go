@@ -23,12 +23,7 @@ func TestRelay_BinlogFormats(t *testing.T) {
 	p := newFixture(t, shared(t, "MySQL", mariadb))
 	s := start(t, scheduler.WithHandler(ship, doShip))
 	enqueueAndRelay := func(format string) (stop func()) {
-		db, err := sql.Open(p.server.driver, p.server.dsn+"?binlog_format="+format)
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() { db.Close() })
-		session := &fixture{p.Box, p.table, db, p.server}
+		session := &fixture{p.Box, p.table, p.server.open(t, "?binlog_format="+format), p.server}
 		session.enqueue(t, ship.With(order{1}))
 		return session.relay(t, s)
 	}

@@ -19,6 +19,7 @@ import (
 	"go.opentelemetry.io/otel/sdk/metric/metricdata"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/outbox"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
@@ -165,10 +166,7 @@ func TestOnce_WarnsAboutReusedName(t *testing.T) {
 
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p = newSQLiteFixture(t)
-		f, err := ship.Enqueue(t.Context(), s.Scheduler, order{})
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, s.Scheduler, ship, order{})
 		if got, err := f.Wait(t.Context()); got != 31 || err != nil {
 			t.Errorf("Wait() = %d, %v; want 31", got, err)
 		}

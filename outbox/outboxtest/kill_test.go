@@ -154,9 +154,7 @@ func TestRelay_ExactlyOnceWhenKilled(t *testing.T) {
 			defer s.close()
 			p := newFixture(t, s)
 			for _, table := range []string{"_orders (n integer, run varchar(36))", "_charges (n integer)"} {
-				if _, err := p.db.ExecContext(t.Context(), "CREATE TABLE "+p.table+table); err != nil {
-					t.Fatal(err)
-				}
+				p.exec(t, "CREATE TABLE "+p.table+table)
 			}
 
 			address := harness.FreeAddress()

@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/outbox"
 )
 
@@ -105,11 +106,7 @@ func TestEnqueueMany_PreservesOrderAndOptions(t *testing.T) {
 			calls[i] = ship.With(order{i}, scheduler.At(at), scheduler.InQueue("parcels"), scheduler.Priority(scheduler.High),
 				scheduler.ForTenant("acme"), scheduler.Meta("order", fmt.Sprint(i)), scheduler.Unique(fmt.Sprint("order ", i)), scheduler.Timeout(time.Minute))
 		}
-		var ids []scheduler.RunID
-		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-			ids, err = p.EnqueueMany(ctx, tx, calls)
-			return err
-		})
+		ids := p.enqueue(t, calls...)
 
 		p.relay(t, s)
 		eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
@@ -119,10 +116,7 @@ func TestEnqueueMany_PreservesOrderAndOptions(t *testing.T) {
 			t.Fatal(err)
 		}
 		want, _ := s.Get(t.Context(), direct)
-		got, err := s.Get(t.Context(), ids[7])
-		if err != nil {
-			t.Fatal(err)
-		}
+		got := apitest.Get(t, s, ids[7])
 		want.ID, want.Created, want.UniqueKey = ids[7], got.Created, "order 7"
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("run mismatch (-direct +outbox):\n%s", diff)
@@ -134,11 +128,7 @@ func TestEnqueue_DelayCountsFromCall(t *testing.T) {
 	p := newFixture(t, shared(t, "SQLite", sqlite))
 	s := start(t, scheduler.WithHandler(ship, doShip))
 	before := time.Now()
-	var id scheduler.RunID
-	p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-		id, err = p.Enqueue(ctx, tx, ship.With(order{1}, scheduler.In(time.Hour)))
-		return err
-	})
+	id := p.enqueue(t, ship.With(order{1}, scheduler.In(time.Hour)))[0]
 	after := time.Now()
 	p.relay(t, s)
 	eventually(t, "there is a run", func() bool { return p.rows(t) == 0 })
@@ -164,11 +154,7 @@ func TestRelay_RedeliveryIsIdempotent(t *testing.T) {
 				}
 			}
 		}
-		var ids []scheduler.RunID
-		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-			ids, err = p.EnqueueMany(ctx, tx, calls)
-			return err
-		})
+		ids := p.enqueue(t, calls...)
 		p.relay(t, s)
 		eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
 		for _, id := range ids {
@@ -190,11 +176,7 @@ func TestRelay_Concurrent(t *testing.T) {
 		}
 		var ids []scheduler.RunID
 		for i := range 50 {
-			p.write(t, func(ctx context.Context, tx *sql.Tx) error {
-				some, err := p.EnqueueMany(ctx, tx, []scheduler.Call{ship.With(order{i}), ship.With(order{i})})
-				ids = append(ids, some...)
-				return err
-			})
+			ids = append(ids, p.enqueue(t, ship.With(order{i}), ship.With(order{i}))...)
 			p.Wake()
 		}
 		for _, id := range ids {
@@ -212,11 +194,7 @@ func TestRelay_RejectedRowDoesNotBlock(t *testing.T) {
 		s := start(t, scheduler.WithHandler(ship, doShip), scheduler.WithMaxPayload(1000))
 		lost := scheduler.NewJob[string]("lost")
 		calls := []scheduler.Call{lost.With("x"), ship.With(order{1}), scheduler.NewJob[string]("ship").With(string(make([]byte, 2000))), ship.With(order{2})}
-		var ids []scheduler.RunID
-		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-			ids, err = p.EnqueueMany(ctx, tx, calls)
-			return err
-		})
+		ids := p.enqueue(t, calls...)
 		p.relay(t, s)
 		eventually(t, "the valid rows are delivered", func() bool { return p.rows(t) == 2 })
 		for _, i := range []int{1, 3} {
@@ -272,9 +250,7 @@ func TestMigrate_QualifiedTableName(t *testing.T) {
 
 func TestOnce_AppliesOnceAcrossAttempts(t *testing.T) {
 	forEachDatabase(t, func(t *testing.T, p *fixture) {
-		if _, err := p.db.ExecContext(t.Context(), "CREATE TABLE "+p.table+"_stock (n integer)"); err != nil {
-			t.Fatal(err)
-		}
+		p.exec(t, "CREATE TABLE "+p.table+"_stock (n integer)")
 		tries := 0
 		quick := scheduler.Retry(scheduler.Backoff{Initial: time.Millisecond, Max: time.Millisecond})
 		book := scheduler.NewTask[order, int]("book", quick)
@@ -292,10 +268,7 @@ func TestOnce_AppliesOnceAcrossAttempts(t *testing.T) {
 			}
 			return left, err
 		}))
-		f, err := book.Enqueue(t.Context(), s, order{7})
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, s, book, order{7})
 		if left, err := f.Wait(t.Context()); left != 200 || err != nil {
 			t.Errorf("Wait() = %d, %v; want 200 from the second attempt", left, err)
 		}
@@ -317,10 +290,7 @@ func TestOnce_SurvivesWorkflowRetry(t *testing.T) {
 			}
 			return n, err
 		}), scheduler.WithHandler(shop, func(ctx context.Context, o order) (int, error) { return book.Step(ctx, "book", o).Wait(ctx) }))
-		f, err := shop.Enqueue(t.Context(), s, order{7})
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, s, shop, order{7})
 		if _, err := f.Wait(t.Context()); err == nil {
 			t.Fatal("Wait() succeeded, want an error")
 		}
@@ -345,10 +315,7 @@ func TestOnce_ConcurrentAttempts(t *testing.T) {
 				return "slow", second(outbox.Once(ctx, p.Box, p.db, "book", func(context.Context, *sql.Tx) (string, error) { return "fast", nil }))
 			})
 		}))
-		f, err := book.Enqueue(t.Context(), s, order{7})
-		if err != nil {
-			t.Fatal(err)
-		}
+		f := apitest.Enqueue(t, s, book, order{7})
 		if got, err := f.Wait(t.Context()); got != "fast" || err != nil {
 			t.Errorf("Wait() = %q, %v; want the first committed result", got, err)
 		}
@@ -374,10 +341,7 @@ func TestOnce_PrefersConcurrentResultToError(t *testing.T) {
 			})
 		}))
 		for n, want := range []string{"", "the last one"} {
-			f, err := book.Enqueue(t.Context(), s, order{n})
-			if err != nil {
-				t.Fatal(err)
-			}
+			f := apitest.Enqueue(t, s, book, order{n})
 			if got, err := f.Wait(t.Context()); got != want || (err == nil) != (want != "") {
 				t.Errorf("after %d other attempts: got %q, %v; want %q", n, got, err, want)
 			}
@@ -395,14 +359,11 @@ func TestRelay_ManyDuplicateKeys(t *testing.T) {
 			<-release
 			return o.N, nil
 		}), scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error { return p.Relay(ctx, p.db, s) }))
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
-			calls := make([]scheduler.Call, 600)
-			for i := range calls {
-				calls[i] = index.With(order{i}, scheduler.Unique(fmt.Sprint("key ", i%2*i)))
-			}
-			_, err := p.EnqueueMany(ctx, tx, calls)
-			return err
-		})
+		calls := make([]scheduler.Call, 600)
+		for i := range calls {
+			calls[i] = index.With(order{i}, scheduler.Unique(fmt.Sprint("key ", i%2*i)))
+		}
+		p.enqueue(t, calls...)
 		eventually(t, "the box is empty", func() bool { return p.rows(t) == 0 })
 		if st, err := s.Stats(t.Context()); err != nil || st.Live != 301 {
 			t.Errorf("there are %d runs, %v; want one for each of 301 keys", st.Live, err)

@@ -4,7 +4,6 @@ package outboxtest
 
 import (
 	"context"
-	"database/sql"
 	"errors"
 	"net"
 	"strings"
@@ -106,7 +105,7 @@ func TestRelay_ReadsLargeInputsOnce(t *testing.T) {
 	for i := range calls {
 		calls[i] = write.With(strings.Repeat("x", length))
 	}
-	p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.EnqueueMany(ctx, tx, calls)) })
+	p.enqueue(t, calls...)
 
 	cfg, err := pgx.ParseConfig(server.dsn)
 	if err != nil {

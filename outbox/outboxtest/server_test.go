@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -261,28 +262,27 @@ func forEachDatabase(t *testing.T, f func(t *testing.T, p *fixture)) {
 	}
 }
 
-var tables struct {
-	sync.Mutex
-	n int
-}
+var tables atomic.Int64 // number of fixtures created
 
 func newFixture(tb testing.TB, s *server, opts ...outbox.Option) *fixture {
 	tb.Helper()
-	tables.Lock()
-	tables.n++
-	table := fmt.Sprintf("box_%d", tables.n)
-	tables.Unlock()
+	table := fmt.Sprint("box_", tables.Add(1))
+	p := &fixture{outbox.New(s.database, append(opts, outbox.Table(table))...), table, s.open(tb, ""), s}
+	if err := p.Migrate(tb.Context(), p.db); err != nil {
+		tb.Fatal(err)
+	}
+	return p
+}
 
-	db, err := sql.Open(s.driver, s.dsn)
+// open connects to the server until the test ends. params is appended to the DSN.
+func (s *server) open(tb testing.TB, params string) *sql.DB {
+	tb.Helper()
+	db, err := sql.Open(s.driver, s.dsn+params)
 	if err != nil {
 		tb.Fatal(err)
 	}
 	tb.Cleanup(func() { db.Close() })
-	p := &fixture{outbox.New(s.database, append(opts, outbox.Table(table))...), table, db, s}
-	if err := p.Migrate(tb.Context(), db); err != nil {
-		tb.Fatal(err)
-	}
-	return p
+	return db
 }
 
 // write calls f with a transaction, and commits it.

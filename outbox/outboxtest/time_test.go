@@ -5,7 +5,6 @@ package outboxtest
 import (
 	"bytes"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -30,13 +29,8 @@ func newSQLiteFixture(t *testing.T) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := sql.Open(s.driver, s.dsn)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { db.Close() })
-	p := &fixture{outbox.New(outbox.SQLite), "escapement_outbox", db, s}
-	if err := p.Migrate(t.Context(), db); err != nil {
+	p := &fixture{outbox.New(outbox.SQLite), "escapement_outbox", s.open(t, ""), s}
+	if err := p.Migrate(t.Context(), p.db); err != nil {
 		t.Fatal(err)
 	}
 	return p
@@ -46,10 +40,7 @@ func TestRelay_SetsRowAsideAfterTenTries(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
 		p.relay(t, s.Scheduler)
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
-			_, err := p.Enqueue(ctx, tx, scheduler.NewJob[int]("lost").With(1))
-			return err
-		})
+		p.enqueue(t, scheduler.NewJob[int]("lost").With(1))
 
 		s.Advance(9 * time.Minute)
 		reasons := s.Health(t.Context()).Reasons
@@ -68,20 +59,15 @@ func TestRelay_SetsRowAsideAfterTenTries(t *testing.T) {
 func TestRelay_RetriesSetAsideRowsAtStartup(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
+		p.enqueue(t, ship.With(order{1}))
 		stop := p.relay(t, start(t))
 		s.Advance(time.Hour)
 		stop()
 
-		rename := func(from, to string) {
-			if _, err := p.db.ExecContext(t.Context(), "ALTER TABLE "+from+" RENAME TO "+to); err != nil {
-				t.Fatal(err)
-			}
-		}
-		rename("escapement_outbox", "away") // the database is briefly unavailable at startup
+		p.exec(t, "ALTER TABLE escapement_outbox RENAME TO away") // the database is briefly unavailable at startup
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Second)
-		rename("away", "escapement_outbox")
+		p.exec(t, "ALTER TABLE away RENAME TO escapement_outbox")
 		s.Advance(time.Minute)
 		s.WantRuns(t, "ship", 1)
 	}, scheduler.WithHandler(ship, doShip))
@@ -97,7 +83,7 @@ func TestRelay_FullQueueDoesNotBlock(t *testing.T) {
 		p := newSQLiteFixture(t)
 		calls := slices.Repeat([]scheduler.Call{ship.With(order{1}, scheduler.InQueue("small"))}, 20)
 		calls = append(calls, ship.With(order{2}))
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.EnqueueMany(ctx, tx, calls)) })
+		p.enqueue(t, calls...)
 
 		p.relay(t, s.Scheduler)
 		s.Advance(10 * time.Second)
@@ -129,11 +115,7 @@ func TestRelay_WarnsAboutInMemoryScheduler(t *testing.T) {
 func TestEnqueue_UnboundedDelay(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
-		var id scheduler.RunID
-		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-			id, err = p.Enqueue(ctx, tx, ship.With(order{1}, scheduler.In(math.MaxInt64)))
-			return err
-		})
+		id := p.enqueue(t, ship.With(order{1}, scheduler.In(math.MaxInt64)))[0]
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Hour)
 		if r, err := s.Get(t.Context(), id); err != nil || r.State != scheduler.Scheduled {
@@ -159,7 +141,7 @@ func TestRelay_ShrinksBatchOnTimeout(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
 		calls := slices.Repeat([]scheduler.Call{ship.With(order{1})}, 2000)
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.EnqueueMany(ctx, tx, calls)) })
+		p.enqueue(t, calls...)
 		p.relay(t, slowClient{s.Scheduler})
 		s.Advance(time.Minute)
 		s.WantRuns(t, "ship", len(calls))
@@ -169,14 +151,9 @@ func TestRelay_ShrinksBatchOnTimeout(t *testing.T) {
 func TestRelay_PrunesResultsInBatches(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
-		change := func(query string, args ...any) {
-			if _, err := p.db.ExecContext(t.Context(), query, args...); err != nil {
-				t.Fatal(err)
-			}
-		}
-		change(`WITH RECURSIVE old(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM old WHERE n < 25000)
+		p.exec(t, `WITH RECURSIVE old(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM old WHERE n < 25000)
 			INSERT INTO escapement_outbox_done (run, name, done, result) SELECT 'old', n, n, '1' FROM old`)
-		change("INSERT INTO escapement_outbox_done (run, name, done, result) VALUES ('new', '1', ?, '1')", time.Now().UnixMilli())
+		p.exec(t, "INSERT INTO escapement_outbox_done (run, name, done, result) VALUES ('new', '1', ?, '1')", time.Now().UnixMilli())
 		p.relay(t, s.Scheduler)
 		s.Advance(10 * time.Second)
 		var left int
@@ -185,9 +162,9 @@ func TestRelay_PrunesResultsInBatches(t *testing.T) {
 		}
 
 		// A pruning failure must not stop delivery.
-		change("DROP TABLE escapement_outbox_done")
+		p.exec(t, "DROP TABLE escapement_outbox_done")
 		s.Advance(2 * time.Minute)
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
+		p.enqueue(t, ship.With(order{1}))
 		s.Advance(10 * time.Second)
 		s.WantRuns(t, "ship", 1)
 		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, "expired outbox.Once results") {
@@ -214,9 +191,7 @@ func TestCodec_EncodesStoredRows(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
 		p.Box = outbox.New(outbox.SQLite, outbox.Codec(reverseCodec{}))
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error {
-			return second(p.Enqueue(ctx, tx, letter.With("a secret")))
-		})
+		p.enqueue(t, letter.With("a secret"))
 		var body []byte
 		if err := p.db.QueryRowContext(t.Context(), "SELECT body FROM escapement_outbox").Scan(&body); err != nil || bytes.Contains(body, []byte("secret")) {
 			t.Errorf("the row has %q, %v", body, err)
@@ -234,17 +209,11 @@ func TestCodec_EncodesStoredRows(t *testing.T) {
 func TestRelay_SetsAsideUnverifiableDelivery(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
-		var ids []scheduler.RunID
-		p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-			ids, err = p.EnqueueMany(ctx, tx, []scheduler.Call{ship.With(order{1}), ship.With(order{2})})
-			return err
-		})
+		ids := p.enqueue(t, ship.With(order{1}), ship.With(order{2}))
 		if _, err := s.Enqueue(t.Context(), ship.With(order{1}, scheduler.WithID(ids[0]))); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := p.db.ExecContext(t.Context(), "UPDATE escapement_outbox SET tried = ? WHERE id = ?", time.Now().UnixMilli(), ids[0].String()); err != nil {
-			t.Fatal(err)
-		}
+		p.exec(t, "UPDATE escapement_outbox SET tried = ? WHERE id = ?", time.Now().UnixMilli(), ids[0].String())
 		s.Advance(3 * time.Hour)
 		if _, err := s.Get(t.Context(), ids[0]); err == nil {
 			t.Fatal("the history still has the run")
@@ -273,15 +242,10 @@ func TestRelay_SetsAsideUnverifiableDelivery(t *testing.T) {
 func TestRelay_KeepsRetryingNewerFormat(t *testing.T) {
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		p := newSQLiteFixture(t)
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
+		p.enqueue(t, ship.With(order{1}))
 		var body []byte
 		if err := p.db.QueryRowContext(t.Context(), "SELECT body FROM escapement_outbox").Scan(&body); err != nil {
 			t.Fatal(err)
-		}
-		set := func(body []byte) {
-			p.write(t, func(ctx context.Context, tx *sql.Tx) error {
-				return second(tx.ExecContext(ctx, "UPDATE escapement_outbox SET body = ?", body))
-			})
 		}
 		batch, err := store.DecodeBatch(body)
 		if err != nil {
@@ -293,13 +257,13 @@ func TestRelay_KeepsRetryingNewerFormat(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		set(newer)
+		p.exec(t, "UPDATE escapement_outbox SET body = ?", newer)
 		p.relay(t, s.Scheduler)
 		s.Advance(time.Hour)
 		if reasons := fmt.Sprint(s.Health(t.Context()).Reasons); !strings.Contains(reasons, `task "ship"`) || !strings.Contains(reasons, "written by a newer build") {
 			t.Errorf("Health().Reasons = %s", reasons)
 		}
-		set(body) // as if the next relay were a newer one
+		p.exec(t, "UPDATE escapement_outbox SET body = ?", body) // as if the next relay were a newer one
 		s.Advance(time.Minute)
 		s.WantRuns(t, "ship", 1)
 	}, scheduler.WithHandler(ship, doShip))
@@ -318,10 +282,7 @@ func TestRelay_SurvivesLeaderFailure(t *testing.T) {
 		const orders = 200
 		ids := make([]scheduler.RunID, orders)
 		for n := range orders {
-			p.write(t, func(ctx context.Context, tx *sql.Tx) (err error) {
-				ids[n], err = p.Enqueue(ctx, tx, ship.With(order{n}))
-				return err
-			})
+			ids[n] = p.enqueue(t, ship.With(order{n}))[0]
 			if n == orders/2 {
 				leader := w.Leader()
 				w.Kill(leader)
@@ -356,19 +317,13 @@ func TestRelay_UsesDatabaseClock(t *testing.T) {
 		if p.server.database == outbox.SQLite {
 			t.Skip("SQLite uses the local clock")
 		}
-		p.write(t, func(ctx context.Context, tx *sql.Tx) error { return second(p.Enqueue(ctx, tx, ship.With(order{1}))) })
+		p.enqueue(t, ship.With(order{1}))
 		done := fmt.Sprintf("INSERT INTO %s_done (run, name, done, result) VALUES ('%v', 'pay', %d, '1')", p.table, scheduler.NewRunID(), time.Now().UnixMilli())
-		if _, err := p.db.ExecContext(t.Context(), done); err != nil {
-			t.Fatal(err)
-		}
+		p.exec(t, done)
 
 		synctest.Test(t, func(t *testing.T) {
 			time.Sleep(time.Until(time.Date(2100, 1, 1, 0, 0, 0, 0, time.UTC)))
-			db, err := sql.Open(p.server.driver, p.server.dsn)
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer db.Close()
+			db := p.server.open(t, "")
 			ctx, stop := context.WithTimeout(t.Context(), 5*time.Second)
 			defer stop()
 			if err := p.Relay(ctx, db, rejectingClient{}); err != nil {
