@@ -14,10 +14,7 @@ func TestAudit_ShowsDetailsAndFiltersByTarget(t *testing.T) {
 	deploy, review := scheduler.NewJob[int]("deploy"), scheduler.NewSignal[scheduler.Approval]("review")
 	s, address := serve(t, console.Config{}, scheduler.WithFunc(deploy, func(context.Context, int) error { return nil }),
 		scheduler.WithQueue("mail", scheduler.Queue{}), scheduler.WithQueue("media", scheduler.Queue{}))
-	runs, err := deploy.EnqueueMany(t.Context(), s, []int{1, 2}, scheduler.In(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	runs := enqueueMany(t, s, deploy, []int{1, 2}, scheduler.In(time.Hour))
 	ctx := scheduler.By(t.Context(), "operator", "maintenance")
 	if err := errors.Join(
 		s.PauseQueue(ctx, "mail"),

@@ -63,25 +63,67 @@ func TestMain(m *testing.M) {
 func serve(t *testing.T, config console.Config, options ...scheduler.Option) (*scheduler.Scheduler, string) {
 	t.Helper()
 	t.Parallel()
-	options = append([]scheduler.Option{scheduler.WithLogger(slog.New(slog.DiscardHandler))}, options...)
-	s, err := scheduler.New(options...)
+	s := start(t, options...)
+	mux := http.NewServeMux()
+	mux.Handle("/admin/jobs/", console.New(s, config))
+	return s, listen(t, mux).URL + "/admin/jobs/"
+}
+
+// start starts a scheduler that shuts down with the test.
+func start(t *testing.T, options ...scheduler.Option) *scheduler.Scheduler {
+	t.Helper()
+	s, err := scheduler.New(append([]scheduler.Option{scheduler.WithLogger(slog.New(slog.DiscardHandler))}, options...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	mux := http.NewServeMux()
-	mux.Handle("/admin/jobs/", console.New(s, config))
-	server := httptest.NewServer(mux)
 	t.Cleanup(func() {
-		server.CloseClientConnections()
-		server.Close()
 		if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
 			t.Error(err)
 		}
 	})
-	return s, server.URL + "/admin/jobs/"
+	return s
+}
+
+// listen serves h until the test ends.
+func listen(t *testing.T, h http.Handler) *httptest.Server {
+	t.Helper()
+	server := httptest.NewServer(h)
+	t.Cleanup(func() {
+		server.CloseClientConnections()
+		server.Close()
+	})
+	return server
+}
+
+func enqueue[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], in In, opts ...scheduler.RunOption) scheduler.Future[Out] {
+	t.Helper()
+	run, err := task.Enqueue(t.Context(), s, in, opts...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return run
+}
+
+func enqueueMany[In, Out any](t *testing.T, s *scheduler.Scheduler, task scheduler.Task[In, Out], inputs []In, opts ...scheduler.RunOption) []scheduler.Future[Out] {
+	t.Helper()
+	runs, err := task.EnqueueMany(t.Context(), s, inputs, opts...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return runs
+}
+
+// await waits until the runs have finished, whatever their outcome.
+func await[Out any](t *testing.T, s *scheduler.Scheduler, runs ...scheduler.Future[Out]) {
+	t.Helper()
+	for _, run := range runs {
+		if _, err := s.Await(t.Context(), run.ID()); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 // A page is a browser tab. Any script error in it fails the test.
@@ -155,12 +197,13 @@ func (p *page) recordError(ev any) {
 
 func (p *page) visit(path string) {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
-	defer stop()
-	if _, err := chromedp.Run(ctx, chromedp.Navigate(p.base+path)); err != nil {
-		p.t.Fatalf("visit %s: %v", path, err)
-	}
+	perform(p, "visit "+path, chromedp.Navigate(p.base+path))
 	p.waitFor("document.body.dataset.ready", "the page "+path)
+}
+
+func (p *page) resize(width, height int64) {
+	p.t.Helper()
+	perform(p, "resize the viewport", chromedp.EmulateViewport(width, height))
 }
 
 // waitFor waits until a JavaScript expression is true, evaluating it after every
@@ -251,22 +294,23 @@ func (p *page) tabTo(find, what string) {
 func (p *page) typeKeys(keys string) {
 	p.t.Helper()
 	for _, key := range keys {
-		ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
-		_, err := chromedp.Run(ctx, chromedp.KeyEvent(string(key)))
-		stop()
-		if err != nil {
-			p.t.Fatalf("press %q of %q: %v", key, keys, err)
-		}
+		perform(p, fmt.Sprintf("press %q of %q", key, keys), chromedp.KeyEvent(string(key)))
 	}
 }
 
 func eval[T any](p *page, expression string) T {
 	p.t.Helper()
+	return perform(p, "evaluate "+expression, chromedp.Evaluate[T](expression))
+}
+
+// perform runs a browser action. It fails the test on an error or after pageTimeout.
+func perform[T any](p *page, what string, action chromedp.Action[T]) T {
+	p.t.Helper()
 	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
 	defer stop()
-	answer, err := chromedp.Run(ctx, chromedp.Evaluate[T](expression))
+	result, err := chromedp.Run(ctx, action)
 	if err != nil {
-		p.t.Fatalf("evaluate %s: %v", expression, err)
+		p.t.Fatalf("%s: %v", what, err)
 	}
-	return answer
+	return result
 }

@@ -37,19 +37,8 @@ func retryAll(t *testing.T, keys bool) {
 	for i := range orders {
 		orders[i] = 80000 + i
 	}
-	runs, err := capture.EnqueueMany(t.Context(), s, orders)
-	if err != nil {
-		t.Fatal(err)
-	}
-	awaitAll := func() {
-		t.Helper()
-		for _, run := range runs {
-			if _, err := s.Await(t.Context(), run.ID()); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
-	awaitAll()
+	runs := enqueueMany(t, s, capture, orders)
+	await(t, s, runs...)
 
 	p := open(t, address)
 	p.keys = keys
@@ -60,7 +49,7 @@ func retryAll(t *testing.T, keys bool) {
 	p.press("Retry 300 runs")
 	p.waitForText("Stopped after 10 of 300")
 
-	awaitAll() // the operation stops at the first failure, so other retries may still be running
+	await(t, s, runs...) // the operation stops at the first failure, so other retries may still be running
 	fixed.Store(true)
 	p.press("Close")
 	p.press("Retry all …")
@@ -126,10 +115,7 @@ func TestRun_LinksToPendingApproval(t *testing.T) {
 		answer, err := goLive.Next(ctx).Wait(ctx)
 		return fmt.Sprint(version, answer.Approved), err
 	}))
-	run, err := publish.Enqueue(t.Context(), s, "v2")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, publish, "v2")
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String())
@@ -264,13 +250,8 @@ func TestPages_EscapeUntrustedText(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run, err := task.Enqueue(t.Context(), s, input, scheduler.Meta("order", hostile))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Await(t.Context(), run.ID()); err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, task, input, scheduler.Meta("order", hostile))
+	await(t, s, run)
 	mallory := scheduler.By(t.Context(), hostile, hostile)
 	if err := errors.Join(s.Schedule(mallory, hostile, scheduler.Every(time.Hour), task.With(input)), s.PauseQueue(mallory, hostile)); err != nil {
 		t.Fatal(err)

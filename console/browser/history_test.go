@@ -25,17 +25,7 @@ func TestHistoricalView_RestoresDeletedSchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 	defined := time.Now()
-	wait := func(until time.Time) {
-		t.Helper()
-		timer := time.NewTimer(time.Until(until))
-		defer timer.Stop()
-		select {
-		case <-timer.C:
-		case <-t.Context().Done():
-			t.Fatal(t.Context().Err())
-		}
-	}
-	wait(defined.Add(12 * time.Second)) // about three pixels on the timeline
+	time.Sleep(12 * time.Second) // about three pixels on the timeline
 	if err := s.DeleteSchedule(t.Context(), "digest"); err != nil {
 		t.Fatal(err)
 	}
@@ -50,11 +40,7 @@ func TestHistoricalView_RestoresDeletedSchedule(t *testing.T) {
 	p.dragTimeline(before)
 	p.waitForText("Historical view as of")
 	p.waitForText("Since deleted")
-	export, err := http.NewRequestWithContext(t.Context(), http.MethodGet, eval[string](p, `document.querySelector('a[href*="export"]').href`), http.NoBody)
-	if err != nil {
-		t.Fatal(err)
-	}
-	recording, err := http.DefaultClient.Do(export)
+	recording, err := http.Get(eval[string](p, `document.querySelector('a[href*="export"]').href`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,14 +68,10 @@ func (p *page) dragTimeline(to time.Time) {
 		const now = on.x + on.width / 2, minute = (now - box.x) / 60;
 		return [now, on.y + on.height / 2, now - ((Math.floor(Date.now() / 6e4) + 1) * 6e4 - %d) / 6e4 * minute];
 	})()`, to.UnixMilli()))
-	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
-	defer stop()
 	for _, do := range []struct {
 		kind input.DispatchMouseEventType
 		x    float64
 	}{{input.DispatchMouseEventTypeMousePressed, at[0]}, {input.DispatchMouseEventTypeMouseMoved, at[2]}, {input.DispatchMouseEventTypeMouseReleased, at[2]}} {
-		if _, err := chromedp.Run(ctx, chromedp.MouseEvent(do.kind, do.x, at[1], chromedp.ButtonLeft)); err != nil {
-			p.t.Fatalf("drag the timeline handle: %v", err)
-		}
+		perform(p, "drag the timeline handle", chromedp.MouseEvent(do.kind, do.x, at[1], chromedp.ButtonLeft))
 	}
 }

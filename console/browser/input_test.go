@@ -27,9 +27,7 @@ func TestRuns_FilterAcceptsKeySpellings(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithTasks("job"))
 
 	// Without any run, an introduction replaces the filter once the list has loaded.
-	if _, err := scheduler.NewTask[int, int]("job").Enqueue(t.Context(), s, 1); err != nil {
-		t.Fatal(err)
-	}
+	enqueue(t, s, scheduler.NewTask[int, int]("job"), 1)
 	p := open(t, address)
 	for typed, query := range map[string]string{
 		"state：failed": "state=failed", "State : Failed": "state=failed", "Meta.Order:A": "meta.Order=A", "constructor:x": "text=constructor%3Ax",

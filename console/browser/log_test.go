@@ -31,10 +31,7 @@ func TestRunLog_StreamsAndSearches(t *testing.T) {
 		}
 		return nil
 	}))
-	run, err := work.Enqueue(t.Context(), s, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, work, 1)
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String())

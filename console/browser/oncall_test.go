@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/escapement-go/scheduler"
@@ -73,15 +72,10 @@ func TestApproval_ShowsSubjectAndSendsNoteOnPhone(t *testing.T) {
 				scheduler.WithHandler(payroll, func(ctx context.Context, _ map[string]int) (scheduler.Approval, error) {
 					return finance.Next(ctx).Wait(ctx)
 				}))
-			run, err := payroll.Enqueue(t.Context(), s, map[string]int{"total": 91200})
-			if err != nil {
-				t.Fatal(err)
-			}
+			run := enqueue(t, s, payroll, map[string]int{"total": 91200})
 
 			p := open(t, address)
-			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(375, 667)); err != nil {
-				t.Fatal(err)
-			}
+			p.resize(375, 667)
 			p.visit("workflows/payroll/" + run.ID().String())
 			p.waitForText("total=91200")
 			for _, selector := range []string{".brand span", ".clock small", ".approval .primary"} {
@@ -111,9 +105,7 @@ func TestRuns_FilterByTimeRange(t *testing.T) {
 		scheduler.WithFunc(job, func(context.Context, int) error { return nil }))
 	ago := func(hours time.Duration) time.Time { return time.Now().UTC().Add(-hours * time.Hour) }
 	for _, at := range []time.Time{ago(0), ago(3), ago(50)} {
-		if _, err := job.Enqueue(t.Context(), s, 1, scheduler.WithID(scheduler.RunID(store.NewRunID(at, [10]byte{})))); err != nil {
-			t.Fatal(err)
-		}
+		enqueue(t, s, job, 1, scheduler.WithID(scheduler.RunID(store.NewRunID(at, [10]byte{}))))
 	}
 
 	p := open(t, address)
@@ -151,15 +143,8 @@ func TestPalette_TextSearchLeadsToRunAndWorker(t *testing.T) {
 	job := scheduler.NewJob[string]("capture", scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, address := serve(t, console.Config{}, scheduler.WithNodeID("pod-7"),
 		scheduler.WithFunc(job, func(context.Context, string) error { return errors.New("declined") }))
-	runs, err := job.EnqueueMany(t.Context(), s, []string{"ORD-4711", "ORD-4712"})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, run := range runs {
-		if _, err := s.Await(t.Context(), run.ID()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	runs := enqueueMany(t, s, job, []string{"ORD-4711", "ORD-4712"})
+	await(t, s, runs...)
 
 	p := open(t, address)
 	p.visit("")

@@ -36,10 +36,7 @@ func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 		scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}),
 		scheduler.WithSchedule("digest", scheduler.Cron("*/5 * * * *", scheduler.Zone("Europe/Berlin")), send.With("team@example.com")),
 		scheduler.WithSchedule("reports.of.all.branches.for.the.accounting.department", scheduler.Every(time.Hour), send.With("a@example.com")))
-	run, err := greet.Enqueue(t.Context(), s, "mei@example.com")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, greet, "mei@example.com")
 	if _, err := run.Wait(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -62,9 +59,7 @@ func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 			name, query string
 			width       int64
 		}{{"desktop", "?theme=light&lang=en", 1440}, {"phone", "?theme=dark&lang=zh", 390}} {
-			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(view.width, 844)); err != nil {
-				t.Fatal(err)
-			}
+			p.resize(view.width, 844)
 			p.visit(path + view.query)
 			p.waitFor("!document.querySelector('[aria-busy=true]')", "the data of "+path)
 			if over := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
@@ -75,9 +70,7 @@ func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 			}
 
 			// The layout must also adapt to a resize.
-			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(320, 844)); err != nil {
-				t.Fatal(err)
-			}
+			p.resize(320, 844)
 			p.waitFor("document.documentElement.scrollWidth <= innerWidth", path+" to fit a narrow window")
 		}
 	}
@@ -87,9 +80,7 @@ func TestPages_AreAccessibleAndResponsive(t *testing.T) {
 // horizontal overflow and WCAG violations.
 func (p *page) checkAccessibleOnPhone() {
 	p.t.Helper()
-	if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(320, 844)); err != nil {
-		p.t.Fatal(err)
-	}
+	p.resize(320, 844)
 	p.waitFor("document.documentElement.scrollWidth <= innerWidth", "the page to fit a phone")
 	for _, violation := range p.axeViolations() {
 		p.t.Error(violation)
@@ -99,16 +90,10 @@ func (p *page) checkAccessibleOnPhone() {
 // axeViolations returns the page's WCAG violations.
 func (p *page) axeViolations() []string {
 	p.t.Helper()
-	ctx, stop := context.WithTimeout(p.ctx, pageTimeout)
-	defer stop()
 	script := axe + `;
 		axe.run(document, { resultTypes: ['violations'], runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'] })
 			.then(r => r.violations.map(v => v.id + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 160)).join(' | ')))`
-	found, err := chromedp.Run(ctx, chromedp.Evaluate[[]string](script, chromedp.EvalAwaitPromise))
-	if err != nil {
-		p.t.Fatalf("run axe: %v", err)
-	}
-	return found
+	return perform(p, "run axe", chromedp.Evaluate[[]string](script, chromedp.EvalAwaitPromise))
 }
 
 // A full queue adds fair-share markers next to tenant names, which may be long.
@@ -118,14 +103,10 @@ func TestQueues_FullQueueFitsPhone(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}),
 		scheduler.WithFunc(hangs, func(context.Context, string) error { <-over; return nil }))
 	t.Cleanup(func() { close(over) }) // before the scheduler stops
-	if _, err := hangs.EnqueueMany(t.Context(), s, make([]string, 50)); err != nil {
-		t.Fatal(err)
-	}
+	enqueueMany(t, s, hangs, make([]string, 50))
 
 	p := open(t, address)
-	if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(390, 844)); err != nil {
-		t.Fatal(err)
-	}
+	p.resize(390, 844)
 	p.visit("queues?lang=zh")
 	p.waitFor("document.querySelector('.tenants .meter b')", "the fair-share marker")
 	if wide := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); wide > 0 {
@@ -172,9 +153,7 @@ func TestQueues_SetsOrderAndActiveLimit(t *testing.T) {
 func TestQueues_PausesTenantOnPhone(t *testing.T) {
 	s, address := serve(t, console.Config{}, scheduler.WithTenant("acme", scheduler.Tenant{Limit: 4}), scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}))
 	p := open(t, address)
-	if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(390, 844)); err != nil {
-		t.Fatal(err)
-	}
+	p.resize(390, 844)
 	p.visit("queues")
 	for _, list := range []string{".queues", ".tenants"} {
 		p.waitFor(fmt.Sprintf("document.querySelector('%s [aria-label=Pause]')?.checkVisibility()", list), "the Pause button in "+list)
@@ -201,10 +180,7 @@ func TestRun_TranslatesExplanation(t *testing.T) {
 			return hangs.Step(ctx, "pay", month).Wait(ctx)
 		}))
 	t.Cleanup(func() { close(over) }) // before the scheduler stops
-	run, err := salaries.Enqueue(t.Context(), s, "May")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, salaries, "May")
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String() + "?lang=zh")
@@ -222,10 +198,7 @@ func TestWorkflow_OffersRetryOnParentOnly(t *testing.T) {
 		scheduler.WithHandler(order, func(ctx context.Context, card string) (string, error) {
 			return charge.Step(ctx, "charge", card).Wait(ctx)
 		}))
-	run, err := order.Enqueue(t.Context(), s, "visa")
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, order, "visa")
 	if _, err := run.Wait(t.Context()); err == nil {
 		t.Fatal("workflow succeeded, want failure")
 	}
@@ -266,24 +239,15 @@ func TestPages_FitLongNames(t *testing.T) {
 	closing := scheduler.NewJob[string](name, scheduler.InQueue(name), scheduler.ForTenant(name), scheduler.Meta(name, name), scheduler.Retry(scheduler.Backoff{Attempts: 1}))
 	s, address := serve(t, console.Config{Title: name}, scheduler.WithQueue(name, scheduler.Queue{Limit: 4}),
 		scheduler.WithFunc(closing, func(context.Context, string) error { return errors.New(name) }))
-	runs, err := closing.EnqueueMany(t.Context(), s, make([]string, 20)) // enough failures to appear on the overview
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, run := range runs {
-		if _, err := s.Await(t.Context(), run.ID()); err != nil {
-			t.Fatal(err)
-		}
-	}
+	runs := enqueueMany(t, s, closing, make([]string, 20)) // enough failures to appear on the overview
+	await(t, s, runs...)
 
 	p := open(t, address)
 	for _, path := range []string{"", "queues", "runs/" + runs[0].ID().String()} {
 		p.visit(path)
 		p.waitForText(name)
 		for _, width := range []int64{1440, 1024, 390} {
-			if _, err := chromedp.Run(p.ctx, chromedp.EmulateViewport(width, 844)); err != nil {
-				t.Fatal(err)
-			}
+			p.resize(width, 844)
 			if over := eval[int](p, "document.documentElement.scrollWidth - innerWidth"); over > 0 {
 				t.Errorf("%q overflows by %d px at width %d", path, over, width)
 			}
@@ -309,13 +273,8 @@ func TestWorkflow_ScrollsToFailedStep(t *testing.T) {
 			}
 			return send.Step(ctx, "report", -1, scheduler.Needs(sent...)).Wait(ctx)
 		}))
-	run, err := all.Enqueue(t.Context(), s, 60)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := s.Await(t.Context(), run.ID()); err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, all, 60)
+	await(t, s, run)
 
 	p := open(t, address)
 	p.visit("workflows/email.all/" + run.ID().String())

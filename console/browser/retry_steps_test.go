@@ -34,10 +34,7 @@ func serveCanceledPayroll(t *testing.T, config console.Config, depth int) (p *pa
 			}
 			return err
 		}))
-	run, err := payroll.Enqueue(t.Context(), s, depth)
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, payroll, depth)
 	<-started
 	if err := s.Cancel(t.Context(), run.ID()); err != nil {
 		t.Fatal(err)
@@ -120,10 +117,7 @@ func TestRetrySteps_WithoutUnsuccessfulStepsPointsToRetry(t *testing.T) {
 			}
 			return ctx.Err()
 		}))
-	run, err := payroll.Enqueue(t.Context(), s, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, payroll, 0)
 	<-paid
 	if err := s.Cancel(t.Context(), run.ID()); err != nil {
 		t.Fatal(err)
@@ -166,10 +160,7 @@ func TestRetrySteps_RepeatsStepInterruptedByShutdown(t *testing.T) {
 	if err := s.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	run, err := payroll.Enqueue(t.Context(), s, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, payroll, 0)
 	<-started
 	expired, cancel := context.WithCancel(t.Context())
 	cancel()

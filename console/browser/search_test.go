@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net/http"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -30,14 +29,9 @@ func TestRuns_FindsOneAmongMany(t *testing.T) {
 		parcels[i] = fmt.Sprintf("to customer %d", i)
 	}
 	for range 10 {
-		if _, err := ship.EnqueueMany(t.Context(), s, parcels, scheduler.In(time.Hour)); err != nil {
-			t.Fatal(err)
-		}
+		enqueueMany(t, s, ship, parcels, scheduler.In(time.Hour))
 	}
-	run, err := ship.Enqueue(t.Context(), s, "to the lighthouse", scheduler.Meta("order", "4711"), scheduler.In(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, ship, "to the lighthouse", scheduler.Meta("order", "4711"), scheduler.In(time.Hour))
 	id := run.ID().String()
 
 	p := open(t, address)
@@ -68,9 +62,7 @@ func TestRuns_EmptyListUpdatesLive(t *testing.T) {
 	all.waitForText("No runs yet")
 	failed.visit("runs?state=failed")
 	failed.waitForText("No matches")
-	if _, err := ship.Enqueue(t.Context(), s, "the moon"); err != nil {
-		t.Fatal(err)
-	}
+	enqueue(t, s, ship, "the moon")
 	for _, p := range []*page{all, failed} {
 		p.waitForText("no way leads to the moon")
 	}
@@ -99,10 +91,7 @@ func TestAuthorization_HidesForbiddenActions(t *testing.T) {
 	for name, config := range map[string]console.Config{"read only": {ReadOnly: true}, "refused": {Authorize: onlyRead}} {
 		t.Run(name, func(t *testing.T) {
 			s, address := serve(t, config, scheduler.WithFunc(wait, func(context.Context, string) error { return nil }))
-			run, err := wait.Enqueue(t.Context(), s, "x", scheduler.In(time.Hour))
-			if err != nil {
-				t.Fatal(err)
-			}
+			run := enqueue(t, s, wait, "x", scheduler.In(time.Hour))
 			p := open(t, address)
 			p.visit("runs/" + run.ID().String())
 			p.waitForText("parcel.ship")
@@ -137,17 +126,10 @@ func TestLiveUpdates_SurviveFailover(t *testing.T) {
 	for i, s := range nodes {
 		consoles[i] = console.New(s, console.Config{})
 	}
-	balancer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { consoles[to.Load()].ServeHTTP(w, r) }))
-	t.Cleanup(func() {
-		balancer.CloseClientConnections()
-		balancer.Close()
-	})
+	balancer := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { consoles[to.Load()].ServeHTTP(w, r) }))
 	next := nodes[(leader+1)%3]
 
-	run, err := work.Enqueue(t.Context(), nodes[leader], "x", scheduler.In(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, nodes[leader], work, "x", scheduler.In(time.Hour))
 	p := open(t, balancer.URL+"/")
 	p.visit("runs/" + run.ID().String())
 	p.waitForText("Due in")
@@ -169,20 +151,8 @@ func TestLiveUpdates_SurviveFailover(t *testing.T) {
 }
 
 func TestOffline_KeepsCachedPages(t *testing.T) {
-	s, err := scheduler.New(scheduler.WithLogger(slog.New(slog.DiscardHandler)), scheduler.WithQueue("parcels", scheduler.Queue{Limit: 4}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := s.Start(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	server := httptest.NewServer(console.New(s, console.Config{}))
-	t.Cleanup(func() {
-		server.Close()
-		if err := s.Shutdown(context.WithoutCancel(t.Context())); err != nil {
-			t.Error(err)
-		}
-	})
+	s := start(t, scheduler.WithQueue("parcels", scheduler.Queue{Limit: 4}))
+	server := listen(t, console.New(s, console.Config{}))
 	p := open(t, server.URL+"/")
 	p.visit("queues")
 	p.press("Cluster")

@@ -37,19 +37,13 @@ func TestStoredErrors_RewordedInListsAndCleanupSteps(t *testing.T) {
 			refund.Step(ctx, "refund", 0, scheduler.Undo())
 			return scheduler.Permanent(errors.New("out of stock"))
 		}))
-	workflow, err := order.Enqueue(t.Context(), s, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	workflow := enqueue(t, s, order, 0)
 	_, _ = workflow.Wait(t.Context())
 	var failed scheduler.Run
 	for range 20 { // enough for an alert on the overview
-		run, err := refund.Enqueue(t.Context(), s, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		_, _ = run.Wait(t.Context())
-		if failed, err = s.Get(t.Context(), run.ID()); err != nil {
+		run := enqueue(t, s, refund, 0)
+		var err error
+		if failed, err = s.Await(t.Context(), run.ID()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -94,10 +88,7 @@ func TestStoredErrors_MatchDisplayOnRunPage(t *testing.T) {
 		{message.TotalTimeout, ""},
 		{strings.Repeat("canceled: ", 4) + "its run has ended", ""}, // beyond the nesting limit
 	} {
-		run, err := fail.Enqueue(t.Context(), s, tc.stored)
-		if err != nil {
-			t.Fatal(err)
-		}
+		run := enqueue(t, s, fail, tc.stored)
 		p.visit("runs/" + run.ID().String() + "?lang=en")
 		p.waitForError(message.Display(tc.stored))
 		p.visit("runs/" + run.ID().String() + "?lang=zh")

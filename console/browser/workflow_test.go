@@ -27,10 +27,7 @@ func TestWorkflow_RetriesFailedCompensation(t *testing.T) {
 			refund.Step(ctx, "refund", amount, scheduler.Undo())
 			return scheduler.Permanent(errors.New("out of stock"))
 		}))
-	run, err := order.Enqueue(t.Context(), s, 5)
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, order, 5)
 
 	p := open(t, address)
 	for _, path := range []string{"runs/", "workflows/order/"} {
@@ -61,10 +58,7 @@ func TestWorkflow_ShowsStateSignalsAndStepKinds(t *testing.T) {
 		}
 		return auction.ContinueAsNew(ctx, round+1)
 	}))
-	run, err := auction.Enqueue(t.Context(), s, 1, scheduler.In(time.Hour))
-	if err != nil {
-		t.Fatal(err)
-	}
+	run := enqueue(t, s, auction, 1, scheduler.In(time.Hour))
 	// Before the run starts, no wait exists that could reject these signals.
 	if err := errors.Join(
 		s.Signal(t.Context(), run.ID(), "bid", json.RawMessage(`"not a number"`)),
