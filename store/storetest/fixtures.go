@@ -101,22 +101,22 @@ type backendDump struct {
 	LiveRuns, FinalRows, TickRows, JournalFrom, JournalEnd int64
 }
 
+// newBackendDump returns the dump of a backend that holds only meta.
+func newBackendDump(meta *store.Meta) backendDump {
+	return backendDump{
+		Meta: encode(meta), Tasks: map[string]bool{},
+		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
+		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
+		Arrivals: map[string]string{}, Records: map[string]string{}, Paces: map[string]string{},
+	}
+}
+
 // dumpBackend dumps a backend, with the ticks and versions of schedules 1 to 9.
 func dumpBackend(tb testing.TB, b Backend) backendDump {
 	tb.Helper()
-	img, err := b.Image()
-	if err != nil {
-		tb.Fatalf("Image: %v", err)
-	}
-	c := backendDump{
-		Meta: encode(&img.Meta), Tasks: map[string]bool{},
-		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
-		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
-		Arrivals:      map[string]string{},
-		Records:       map[string]string{},
-		Paces:         map[string]string{},
-		Configuration: string(b.Configuration()),
-	}
+	img := image(tb, b)
+	c := newBackendDump(&img.Meta)
+	c.Configuration = string(b.Configuration())
 
 	for _, err := range []error{
 		img.Runs(func(r *store.Run) error { c.Runs[r.ID.String()] = encode(r); return nil }),
@@ -164,6 +164,15 @@ func collect[T any](tb testing.TB, seq func(func(T, error) bool), show func(T) s
 		all = append(all, show(rec))
 	}
 	return all
+}
+
+func image(tb testing.TB, b Backend) *store.Image {
+	tb.Helper()
+	img, err := b.Image()
+	if err != nil {
+		tb.Fatalf("Image: %v", err)
+	}
+	return img
 }
 
 func commit(tb testing.TB, b Backend, f *store.Flush) {

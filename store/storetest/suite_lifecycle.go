@@ -200,12 +200,8 @@ func testRestarts(t *testing.T, p Place) {
 
 func load(tb testing.TB, b Backend) *store.State {
 	tb.Helper()
-	img, err := b.Image()
-	if err != nil {
-		tb.Fatalf("Image: %v", err)
-	}
 	s := store.NewState()
-	if err := s.Load(img); err != nil {
+	if err := s.Load(image(tb, b)); err != nil {
 		tb.Fatalf("Load: %v", err)
 	}
 	return s

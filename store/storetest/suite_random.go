@@ -186,12 +186,8 @@ func (ref *runReferenceModel) check(t *testing.T, b Backend) {
 	if got := b.Stats(); got.LiveRuns != int64(len(ref.live)) || got.FinalRuns != int64(len(ref.final)) {
 		t.Fatalf("Stats() = %+v, want %d live and %d final runs", got, len(ref.live), len(ref.final))
 	}
-	img, err := b.Image()
-	if err != nil {
-		t.Fatal(err)
-	}
 	got, want := make(map[string]string), make(map[string]string)
-	if err := img.Runs(func(r *store.Run) error { got[r.ID.String()] = encode(r); return nil }); err != nil {
+	if err := image(t, b).Runs(func(r *store.Run) error { got[r.ID.String()] = encode(r); return nil }); err != nil {
 		t.Fatal(err)
 	}
 	for id, r := range ref.live {

@@ -14,14 +14,7 @@ import (
 func testEmpty(t *testing.T, p Place) {
 	b := p.Open(t, Bounds{})
 	defer closeBackend(t, b)
-	got := dumpBackend(t, b)
-	want := backendDump{
-		Meta: encode(&store.Meta{}), Tasks: map[string]bool{},
-		Runs: map[string]string{}, Schedules: map[string]string{}, Queues: map[string]string{},
-		Sessions: map[string]string{}, Uniques: map[string]string{}, Segments: map[string]string{}, Calendars: map[string]string{},
-		Arrivals: map[string]string{}, Records: map[string]string{}, Paces: map[string]string{},
-	}
-	checkEqual(t, "contents", got, want)
+	checkEqual(t, "contents", dumpBackend(t, b), newBackendDump(&store.Meta{}))
 	if c := b.Configuration(); c != nil {
 		t.Errorf("Configuration() = %q, want nil", c)
 	}

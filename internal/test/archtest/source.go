@@ -37,7 +37,20 @@ type SourceFile struct {
 func ReadSources(root fs.FS) (*token.FileSet, []SourceFile, error) {
 	fset := token.NewFileSet()
 	var sources []SourceFile
-	err := walkGo(root, func(file string, text []byte) error {
+	err := fs.WalkDir(root, ".", func(file string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir():
+			return enter(root, file)
+		case path.Ext(file) != ".go" || strings.HasPrefix(path.Base(file), "."):
+			return nil
+		}
+
+		text, err := fs.ReadFile(root, file)
+		if err != nil {
+			return err
+		}
 		tree, err := parser.ParseFile(fset, file, text, parser.SkipObjectResolution)
 		if err != nil {
 			return fmt.Errorf("archtest: %w", err)
@@ -130,25 +143,6 @@ func ForeignImports(t ImportPolicy, pkgs []Package, sources []SourceFile) []Pack
 		out[i].Imports = imports
 	}
 	return out
-}
-
-// walkGo calls visit for each Go file under root in lexical order.
-func walkGo(root fs.FS, visit func(file string, text []byte) error) error {
-	return fs.WalkDir(root, ".", func(file string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir():
-			return enter(root, file)
-		case path.Ext(file) != ".go" || strings.HasPrefix(path.Base(file), "."):
-			return nil
-		}
-		text, err := fs.ReadFile(root, file)
-		if err != nil {
-			return err
-		}
-		return visit(file, text)
-	})
 }
 
 // enter returns fs.SkipDir for directories that the go command ignores.

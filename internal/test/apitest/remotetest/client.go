@@ -10,7 +10,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
@@ -18,12 +17,7 @@ import (
 // loseResponse makes the client's next request take effect but return an error.
 func NewClient(t *testing.T, s *scheduler.Scheduler) (c *remote.Client, loseResponse func()) {
 	t.Helper()
-	network := sim.NewNetwork(1, sim.LinkConfig{})
-	listener, err := network.Host("node").Listen("node:rpc")
-	if err != nil {
-		t.Fatal(err)
-	}
-	serve(t, s, listener)
+	network := serve(t, s)
 
 	var lose atomic.Bool
 	intercept := func(ctx context.Context, method string, req, res any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption) error {
@@ -32,7 +26,7 @@ func NewClient(t *testing.T, s *scheduler.Scheduler) (c *remote.Client, loseResp
 		}
 		return status.Error(codes.Unavailable, "response lost")
 	}
-	c, err = remote.NewClient(remote.Config{
+	c, err := remote.NewClient(remote.Config{
 		Addresses: []string{"passthrough:///node:rpc"},
 		Dial:      []grpc.DialOption{grpc.WithContextDialer(network.Host("client").Dial), grpc.WithUnaryInterceptor(intercept)},
 	})

@@ -4,7 +4,6 @@ package remotetest
 
 import (
 	"context"
-	"net"
 	"sync"
 	"testing"
 	"time"
@@ -21,11 +20,7 @@ import (
 // partitions it from the scheduler, or heals the partition.
 func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option) (partition func(bool)) {
 	t.Helper()
-	network := sim.NewNetwork(1, sim.LinkConfig{})
-	listener, err := network.Host("node").Listen("node:rpc")
-	if err != nil {
-		t.Fatal(err)
-	}
+	network := serve(t, s)
 	w, err := remote.NewWorker(remote.Config{
 		Name:      scheduler.NewRunID().String(),
 		Addresses: []string{"passthrough:///node:rpc"},
@@ -34,7 +29,6 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 	if err != nil {
 		t.Fatal(err)
 	}
-	serve(t, s, listener)
 
 	ctx, stop := context.WithCancel(context.WithoutCancel(t.Context()))
 	var running sync.WaitGroup
@@ -55,8 +49,15 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 	}
 }
 
-func serve(t *testing.T, s *scheduler.Scheduler, listener net.Listener) {
+// serve exposes s at node:rpc on a new network until the test ends.
+func serve(t *testing.T, s *scheduler.Scheduler) *sim.Network {
 	t.Helper()
+	network := sim.NewNetwork(1, sim.LinkConfig{})
+	listener, err := network.Host("node").Listen("node:rpc")
+	if err != nil {
+		t.Fatal(err)
+	}
+
 	server := grpc.NewServer()
 	remote.Register(server, s)
 	var serving sync.WaitGroup
@@ -65,4 +66,5 @@ func serve(t *testing.T, s *scheduler.Scheduler, listener net.Listener) {
 		server.Stop()
 		serving.Wait()
 	})
+	return network
 }
