@@ -14,10 +14,10 @@ var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 // workflow, or a restore of a backup taken before the run started. To retry a workflow
 // step whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
 //
-// AtMostOnce overrides a task's default [Retry] and requires format level 2. Combining
-// it with [Preemptible], [Broadcast] or a Retry of several attempts is an
-// [*OptionConflictError]. So is calling a workflow function in the handler, because
-// workflow handlers are replayed; set the option on a step instead.
+// AtMostOnce overrides a task's default [Retry]. It requires format level 2; see
+// [ErrFormatLevel]. Combining it with [Preemptible], [Broadcast] or a Retry of several
+// attempts is an [*OptionConflictError]. Calling a workflow function in the handler
+// gives the same error, because workflows are replayed. Set the option on a step instead.
 func AtMostOnce() RunOption {
 	return runOption(func(s *runSettings) { s.spec.AtMostOnce = true })
 }

@@ -14,15 +14,14 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxReconnectWaits limits how long a broadcast waits for disconnected workers before
-// it selects them anyway. Each wait lasts one second.
+// maxReconnectWaits limits how many one-second waits a broadcast makes for workers
+// to reconnect. After that, it includes the disconnected workers among its targets.
 const maxReconnectWaits = 30
 
-// withBroadcast adds broadcast support to a task's handler h. A run created with
+// withBroadcast lets a task's handler h serve broadcasts too. A run created with
 // [Broadcast] executes [coordinateBroadcast], and any other run executes h.
-//
-// The coordinator is not a separate built-in task, because remote workers do not
-// execute those and a cluster may have no other workers.
+// Coordinating through a separate built-in task would not work. Remote workers never
+// execute built-in tasks, and a cluster may have only remote workers.
 func withBroadcast(h worker.Handler) worker.Handler {
 	coordinate := handler(coordinateBroadcast)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
@@ -85,9 +84,9 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 	return err
 }
 
-// runShards runs one workflow step (shard) per worker and returns the finished runs in
-// shard order. The coordinating run is suspended while it waits, to free its resources
-// for the shard that executes on the same worker.
+// runShards executes the task once on each worker selected for a [Broadcast]. Each
+// execution is a workflow step, called a shard. It returns the finished shards in order.
+// The coordinating run is suspended while it waits, to free its resources for shards.
 func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.Run, err error) {
 	labels := runspec.ReplaceLabel(c.flow.attempt.Run().Spec.Labels, runspec.BroadcastLabel)
 	ids := make([]store.RunID, len(c.workers))
@@ -118,11 +117,11 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 	return c.flow.SuspendUntilFinished(ctx, ids)
 }
 
-// declareShard declares the workflow step for one shard of a broadcast. The step
-// has the broadcast's input and options, and runs only on a worker with the given labels.
-//
-// [declareStep] is unsuitable because it treats futures in the input as
-// dependencies. Here, any such futures belong to another workflow.
+// declareShard declares the workflow step that does one worker's part of a [Broadcast].
+// The step has the broadcast's input and options, and needs a worker with these labels.
+// A broadcast can be a step of an outer workflow, so its input can hold a [Future] of
+// that workflow. [declareStep] is not used here because it would wrongly make the
+// new step depend on that future.
 func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, index int, labels []store.Pair) (store.RunID, error) {
 	run := c.flow.attempt.Run()
 	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}

@@ -33,8 +33,8 @@ func (c Calendar) MarshalJSON() ([]byte, error) {
 	return reconcile.MarshalExclusions(c.withSources())
 }
 
-// withSources returns the periods that c covers. Periods imported from an iCalendar
-// file include the file's original text.
+// withSources returns c's periods, with the original text of each imported
+// iCalendar file attached so that users can retrieve it.
 func (c Calendar) withSources() []store.Exclusion {
 	return reconcile.AttachICSSources(c.except, c.icsFiles)
 }
@@ -52,10 +52,10 @@ func Except(calendars ...Calendar) TriggerOption {
 }
 
 // WorkingDays lets a cron trigger fire on extra days, for example to add working
-// weekends to "0 9 * * MON-FRI". On any day that the calendars cover, even partly,
-// the trigger ignores its day-of-week field. The other fields and [Except] still
-// apply. The expression must restrict the day of the week, and the cluster must be
-// at format level 2.
+// weekends to "0 9 * * MON-FRI". If a calendar includes any part of a day, the trigger
+// ignores its day-of-week field for that whole day. The other fields and [Except] still
+// apply. The expression must restrict the day of the week. WorkingDays requires a
+// cluster upgraded to format level 2; see [ErrFormatLevel].
 func WorkingDays(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)
@@ -156,13 +156,13 @@ func WithCalendar(name string, c Calendar) Option {
 }
 
 // SetCalendar creates or replaces a named calendar, which must not contain a
-// [NamedCalendar]. Schedules that use it recompute their next tick immediately;
-// recorded outcomes do not change.
+// [NamedCalendar]. Schedules that use it recompute their next tick immediately.
+// The recorded outcomes of earlier ticks do not change.
 //
-// Avoid editing past dates. [Scheduler.Ticks] and pending catch-ups use the current
-// calendar to work out which ticks fell within a past time range.
+// Avoid editing past dates. [Scheduler.Ticks] and pending catch-ups work out past
+// ticks from the current calendar, so an edit can change which ticks they list or run.
 //
-// Errors: [ErrInvalid] and the common write errors.
+// Errors: [ErrInvalid] and the common write errors listed in the package documentation.
 func (s *Scheduler) SetCalendar(ctx context.Context, name string, c Calendar) (err error) {
 	defer annotate(&err, "set calendar %q", name)
 	c = Calendars(c)

@@ -14,23 +14,24 @@ import (
 // input and is due delay after that call; [DebounceMaxDelay] limits the total wait.
 // The key, of at most 255 bytes, is scoped to the task, queue and tenant.
 //
-// Runs of a key execute in order, and the last input is never lost:
+// Runs with the same key execute in order, and the last input is never lost:
 //   - Until the run is assigned to a worker, each call returns the run's ID and
 //     replaces the run's input and all options except [Key].
-//   - Later calls merge into one follow-up run, which waits for the first run. If the
-//     first run then returns an error and has no steps, it is canceled, not retried.
+//   - Later calls merge into one follow-up run, which waits for the first run. If
+//     the first run then returns an error, it is canceled instead of retried, unless
+//     it has declared workflow steps.
 //   - With a zero delay, the first call runs immediately and later ones cause
 //     exactly one more run.
 //
 // After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID] makes
-// the repeat idempotent for the cluster's next 250,000 runs and calls. If the original
-// call was merged, no run has its ID, so the repeat returns the key's newest unfinished
-// run. If there is none, the repeat returns [ErrConflict], and [Scheduler.EnqueueEach]
-// reports a duplicate of the run that the call was merged into.
+// repeating safe: the cluster remembers the ID for its next 250,000 runs and calls.
+// If the original call was merged into an existing run, the repeat returns the key's
+// newest unfinished run. If all have finished, the repeat returns [ErrConflict];
+// [Scheduler.EnqueueEach] instead reports a duplicate of the run that the call joined.
 //
-// Debounce requires format level 2. Using it with [Unique], [In], [At] or an
-// [ExpireAfter] within the delay, or for a step, schedule or [Signal.SendOrStart],
-// returns an [*OptionConflictError].
+// Debounce requires format level 2; see [ErrFormatLevel]. Using it with [Unique],
+// [In], [At] or an [ExpireAfter] within the delay returns an [*OptionConflictError].
+// So does using it for a step, a schedule or [Signal.SendOrStart].
 func Debounce(key string, delay time.Duration) RunOption {
 	return &debounceOption{Key: key, Delay: int64(delay)}
 }

@@ -61,7 +61,7 @@ type Declaration = Option
 // Deprecated: Use [Finding].
 type ScheduleFinding = Finding
 
-// Trial is the former name of Canary. Code that writes Canary(Trial{...}) still compiles.
+// Trial is the former name of Canary. Canary(Trial{...}) still compiles, as a conversion.
 //
 // Deprecated: Use [Canary] directly as a schedule option.
 type Trial = Canary
@@ -97,8 +97,8 @@ type LogKind = func(dir string) (cluster.LogStore, error)
 // Deprecated: Omit [WithLog].
 var LogSegments = cluster.LogSegments
 
-// isDefaultLog reports whether open is LogSegments, the only log store that may be
-// selected without a data directory.
+// isDefaultLog reports whether open is [LogSegments], the default kind of Raft log.
+// Selecting any other kind requires a data directory.
 func isDefaultLog(open LogKind) bool {
 	return reflect.ValueOf(open).Pointer() == reflect.ValueOf(LogSegments).Pointer()
 }
@@ -142,7 +142,9 @@ func (e *OverlapError) Error() string { return e.Reason }
 // Unwrap returns [ErrConflict].
 func (e *OverlapError) Unwrap() error { return ErrConflict }
 
-// As lets errors.As match an overlap conflict as an *OverlapError.
+// As keeps errors.As working for callers that use the deprecated [OverlapError].
+// When a schedule's overlap policy rejects a run, the error is a [UniqueError] whose
+// Key is empty. As converts only that error to an OverlapError.
 func (e errorWithExportedType) As(target any) bool {
 	overlap, wanted := target.(**OverlapError)
 	conflict, ok := e.typed.(*UniqueError) //nolint:errorlint // typed is never wrapped

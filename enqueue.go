@@ -54,7 +54,7 @@ type EnqueueResult struct {
 // An EnqueueOutcome is the effect of one call in [Scheduler.EnqueueEach].
 type EnqueueOutcome string
 
-// The outcomes of a call.
+// The possible outcomes of each item passed to [Scheduler.EnqueueEach].
 const (
 	EnqueueCreated   EnqueueOutcome = "created"   // it created a run
 	EnqueueDuplicate EnqueueOutcome = "duplicate" // it was skipped because its ID or [Unique] key is in use
@@ -64,9 +64,9 @@ const (
 // EnqueueEach is like [Scheduler.EnqueueMany], but skips duplicates instead of
 // rejecting the batch, and returns each call's result in order. A call is a duplicate
 // if a run or an earlier call has its [Unique] key or its ID ([WithID]). Skipped calls
-// do not count toward quotas.
+// do not count toward quotas. Any other error still rejects the whole batch.
 //
-// Any other error still rejects the whole batch. It requires format level 2.
+// Every node must support format level 2; see [ErrFormatLevel].
 func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueResult, error) {
 	runs, res, err := s.submit(ctx, calls, true)
 	if runs == nil || err != nil {
@@ -88,8 +88,8 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 }
 
 // submit enqueues calls in one Raft log entry and returns the runs with their IDs.
-// It also returns the runs with [ErrOutcomeUnknown], because they may have been
-// created. With any other error, runs is nil.
+// On error, runs is nil unless the error is [ErrOutcomeUnknown], which means that
+// the runs may have been created.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
@@ -115,7 +115,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	return e.Runs, res, err
 }
 
-// inheritTenant returns calls with missing tenants set to that of the run in ctx, if any.
+// inheritTenant gives each call without a tenant the tenant of the run in ctx, if any.
 func inheritTenant(ctx context.Context, calls []Call) []Call {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Spec.Tenant == "" {
@@ -130,9 +130,10 @@ func inheritTenant(ctx context.Context, calls []Call) []Call {
 	return calls
 }
 
-// newEnqueue validates calls and builds the command that enqueues them. Set
-// fromLocalHandler if ctx may belong to one of this scheduler's handlers. A call that
-// reuses the ID of that handler's run is then rejected.
+// newEnqueue builds the command that enqueues one run per [Call], after validating each.
+// Set fromLocalHandler if the caller is a handler running on this scheduler. A Call
+// that reuses the ID of that handler's own run then fails with [ErrInvalid]. Otherwise
+// it would fail with [ErrConflict], which looks as if an earlier enqueue had succeeded.
 func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHandler bool) (*store.Enqueue, error) {
 	calls = inheritTenant(ctx, calls)
 	caller := worker.Current(ctx)

@@ -80,8 +80,10 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError prepares a handler's error for storage. Decoding errors are normally
-// retried, so it makes them permanent for an [AtMostOnce] run, whose handler has run.
+// handlerError prepares a handler's error for storage. An error that means
+// "unreadable input" is retried even for an [AtMostOnce] run, since the handler
+// never started. But a started handler can return that error too. For an AtMostOnce
+// run, the error is then made permanent so that the handler does not run twice.
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -91,8 +93,8 @@ func handlerError(x *worker.Execution, err error) error {
 	return shortenRunErrors(err)
 }
 
-// callHandler calls a handler and commits the [Undo] and [Finally] steps it
-// declared, even if it panics.
+// callHandler calls handler f. Even if f panics, the [Undo] and [Finally] steps
+// that it declared are stored, so that they can run later.
 func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
@@ -205,11 +207,11 @@ func (x *Execution) Client() Client { return x.attempt.Host().(Client) }
 func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 
 // IdempotencyKey returns a key that external services can use to deduplicate the
-// run's side effects. It is the run's original ID, so it is stable across attempts.
+// run's side effects. The key is the run's ID, so it is stable across attempts.
 //
-// Retrying a workflow recreates its failed steps as new runs with their original
-// keys. A step gets a new key only if it, or a child workflow that contains it, was
-// compensated, was cleaned up by a [Finally] step or is repeated by [RepeatWithNeeds].
+// Retrying a workflow recreates its failed steps as new runs that keep the old keys. A
+// step gets a new key only if [RepeatWithNeeds] repeats it, or an [Undo] or [Finally]
+// step reverted it. If that step is a child workflow, all its steps get new keys too.
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.
@@ -242,10 +244,10 @@ func (x *Execution) ScheduledAt() time.Time {
 // Since is the ScheduledAt of the schedule's last successful run, so missed, skipped,
 // merged and failed ticks leave no gaps. The value is fixed when the run is
 // created, and is zero for unscheduled runs. Special cases:
-//   - Until a run succeeds, Since is the trigger time that precedes the schedule's first
-//     tick, or the schedule's creation time if that cannot be computed.
+//   - Until a run succeeds, Since is when the trigger would have fired before the
+//     schedule's first tick. If that is unknown, it is the schedule's creation time.
 //   - A backfilled run covers the period before its own tick.
-//   - The period of a late tick is empty if a later manual run has covered it.
+//   - If a tick runs late and a manual run has already covered it, its period is empty.
 //   - Since is zero if finding the previous tick would require a [Custom] trigger.
 //   - Periods can overlap under [OverlapAllow], and when a run is backfilled or
 //     manually retried after a later one succeeded.
@@ -322,14 +324,15 @@ func (x *Execution) String() string { return x.attempt.String() }
 // collects more runs. n is at most 1,000 and wait at most one minute.
 //
 // f returns one result per input, in order. Any error other than a [BatchError] fails
-// every run. Runs are retried, canceled and listed individually. A run that one more
-// error or crash would fail permanently executes alone, so that another run's input
-// cannot cause that failure.
+// every run. Runs are retried, canceled and listed individually. If one more error or
+// crash would fail a run permanently, the run executes alone, so that another run's
+// input cannot cause that failure.
 //
 // A batch occupies one [WithConcurrency] slot, but each run counts toward its queue's
-// limit. Only runs with equal [Timeout] and [Priority] share a batch. A worker fetches
-// few single-attempt runs in advance, so their batches are limited to about the
-// worker's concurrency. ctx is canceled once every run in the batch has been stopped.
+// limit. Only runs with equal [Timeout] and [Priority] share a batch. ctx is canceled
+// once every run in the batch has been stopped. Runs that allow only one attempt
+// would fail if their worker's machine were lost, so a worker fetches few of them in
+// advance. This limits a batch of such runs to about the worker's concurrency.
 //
 // Inside f, use [CurrentBatch]; [Current] returns nil. [WithMiddleware] wraps each
 // run rather than the batch.
@@ -354,7 +357,7 @@ func batchOption(handler func() Option) Option {
 	})
 }
 
-// maxBatch is the largest [WithBatch] size, well below the runs a worker can hold.
+// maxBatch limits a [WithBatch] size to far fewer runs than a worker can hold at once.
 const maxBatch = 1000
 
 // A BatchError reports partial failure from a [WithBatch] handler. It has one

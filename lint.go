@@ -43,7 +43,8 @@ type Finding struct {
 	cron.Finding
 }
 
-// String returns "schedules.yaml:3:5: digest: warning: either-day: ...".
+// String formats f as "file:line:column: schedule: severity: rule: text". It omits
+// the position or the schedule if that field is empty.
 func (f Finding) String() string {
 	text := f.Finding.String()
 	for _, s := range []string{f.Schedule, f.Where} {
@@ -158,9 +159,11 @@ func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconc
 	return p, started, err
 }
 
-// with returns the schedule declarations for a dry run of the options in declared.
-// Before Start, it adds all of c's declarations. After Start, it adds c's schedule files
-// and sources only if declared includes a file or source, as they are applied as one set.
+// with builds the configuration for a dry run, such as [Scheduler.Lint]. It applies
+// the schedule options in declared to a copy of c. Before Start, the copy keeps c's
+// own schedules. After Start, it omits them, with one exception. Schedule files and
+// [WithScheduleSource] sources are always applied as one set. So if the options
+// name a file or source, the copy keeps c's other files and sources.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil

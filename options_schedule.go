@@ -11,14 +11,15 @@ import (
 // WithSchedule declares a schedule, which is created or updated at startup; see
 // [Scheduler.Schedule].
 //
-// A declaration is applied only when it is new or has changed. Runtime edits, rollbacks
-// and canary outcomes therefore survive a restart with the same declaration, and the
-// difference is logged. A declared schedule that was deleted is recreated. A schedule
-// that is no longer declared keeps running unless [WithPrune] is set.
+// A declaration is applied only when it is new or has changed. A restart with the same
+// declaration therefore keeps runtime edits, rollbacks and canary rollouts. It only
+// logs that the stored schedule differs. A declared schedule that was deleted is
+// recreated. One that is no longer declared keeps running unless [WithPrune] is set.
 //
 // When a change is applied, runs that have never started, including catch-up runs,
-// receive the new input and options. Queued ticks still run after a trigger change,
-// unless the trigger switches between wall-clock times and an interval.
+// receive the new input and options. Ticks that came due under the old trigger and
+// are waiting to start still run. They are dropped only if the trigger changes from
+// wall-clock times ([Cron]) to an interval ([Every]), or the reverse.
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
@@ -41,9 +42,10 @@ func WithCron(name, expr string, f func(ctx context.Context) error, opts ...Sche
 	})
 }
 
-// WithZone sets the default IANA time zone for cron expressions in code, files and
-// calls. [Zone] and a TZ= prefix override it, and other triggers, including "@every
-// 90s", ignore it. The default is UTC.
+// WithZone sets the default IANA time zone for cron expressions. The default is UTC.
+// It applies to schedules from options such as [WithSchedule], from [WithScheduleFile],
+// and from methods such as [Scheduler.Schedule]. [Zone] and a TZ= prefix override it.
+// Other triggers, including "@every 90s", ignore it.
 //
 // The zone is stored with each schedule, so a change affects only schedules that
 // are declared again. Nodes that declare the same schedules must use the same zone.
@@ -79,9 +81,9 @@ func WithApp(name string, generation uint64) Option {
 // canceled and reported to [WithOnMissed].
 //
 // Each node prunes against its own declarations, so all nodes of an application
-// must declare the same schedules. Schedules from a later generation are kept. To
-// allow rollback, nothing is pruned while a node of an earlier generation is a
-// cluster member.
+// must declare the same schedules. Schedules declared by a newer release (a higher
+// generation in [WithApp]) are kept. To allow rollback, nothing is pruned while a
+// node of an older release is a cluster member.
 func WithPrune() Option {
 	return optionFunc(func(c *schedulerConfig) { c.prune = true })
 }

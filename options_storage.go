@@ -84,10 +84,11 @@ func WithMaxPayload(n int) Option {
 	})
 }
 
-// WithRunCache sets the size, in bytes, of the in-memory cache of pending runs and
-// their inputs. A run that does not fit still takes about 100 bytes of memory. Its
-// input and checkpoint are read from the data directory shortly before it starts.
-// Inputs not yet written to the database may take up to six times the cache size.
+// WithRunCache sets the size, in bytes, of the in-memory cache of pending runs
+// and their inputs. A run that does not fit still takes about 100 bytes of
+// memory. Its input and checkpoint are read from the data directory shortly
+// before it starts. Memory use can exceed the cache size: new inputs may take
+// up to six times that size until they are written to the database.
 //
 // The default is 8 MiB. It may differ between nodes, and has no effect without
 // [WithDataDir].

@@ -38,8 +38,9 @@ func Requires(label string, anyOf ...string) RunOption {
 // memory, while the run executes. Repeating a resource replaces the earlier amount,
 // and 0 removes it. See also [Execution.Units].
 //
-// A handler keeps its resources while it waits for another run, but releases them
-// if it is suspended.
+// A handler keeps its resources while it is blocked waiting for another run. During
+// a long wait, a workflow's handler is suspended: its goroutine exits, and the handler
+// is called again later. A suspended handler holds no resources.
 func Uses(resource string, n int) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckName("resource", resource))
@@ -59,9 +60,9 @@ func Uses(resource string, n int) RunOption {
 // Preemptible allows a [Critical] run to take this run's worker slot when none is
 // free. Use it for long tasks that can resume from a checkpoint.
 //
-// The handler's context is canceled with [ErrPreempted], and it has 10 seconds to
-// checkpoint and return. The run keeps its queue position and retry budget. A
-// handler that does not return keeps running, and another is preempted instead.
+// The handler's context is canceled with [ErrPreempted]. The handler has 10 seconds to
+// checkpoint and return. If it takes longer, it is left running and a different run is
+// preempted. A preempted run keeps its queue position and retry budget.
 // Runs are not preempted in their first 10 seconds or after three interruptions.
 func Preemptible() RunOption {
 	return runOption(func(s *runSettings) { s.spec.Preemptible = true })
@@ -69,11 +70,12 @@ func Preemptible() RunOption {
 
 // SetCanary tests a new release by routing a share of a task's runs to workers of
 // the given version, and the rest to other workers. A worker's version is its
-// "version" label ([WithLabel]) or, failing that, its [WithApp] generation.
+// "version" label ([WithLabel]) or else the release number passed to [WithApp].
 //
-// The canary gets all runs of the fraction c.Share of tenants, and of c.Tenants. Runs
-// without a tenant are selected individually, and retried on the same group of workers.
-// If either group has no live workers, the other takes its runs. c.Runs must be zero.
+// c.Share is the fraction of tenants whose runs all go to the new version. Tenants in
+// c.Tenants always go there. Runs without a tenant are selected individually, and
+// retried on the same group of workers. If either group has no live workers, the
+// other takes its runs. c.Runs must be zero.
 //
 // An attempt counts against the canary if it fails, exceeds c.MaxLatency or loses
 // its worker, unless the worker was draining or the handler was waiting for another
@@ -107,7 +109,8 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 	})
 }
 
-// EndCanary removes a task's canary, if any, so that all workers receive its runs.
+// EndCanary ends the trial of a new release that [Scheduler.SetCanary] started
+// for task, if any. Workers of every version then receive the task's runs.
 func (s *Scheduler) EndCanary(ctx context.Context, task string) (err error) {
 	defer annotate(&err, "end canary of task %q", task)
 	if err := s.check(); err != nil {

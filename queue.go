@@ -122,8 +122,8 @@ func (b Breaker) MarshalJSON() ([]byte, error) {
 	return json.Marshal(breakerJSON{b.Share, b.Min, b.Within.String()})
 }
 
-// UnmarshalJSON implements [json.Unmarshaler]. Within is a string like "1m".
-// Unknown fields are rejected.
+// UnmarshalJSON implements [json.Unmarshaler]. The "within" field is a duration
+// string such as "1m". Unknown fields are rejected.
 func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
 	var decoded breakerJSON
 	if err := decodeStrict(data, &decoded); err != nil {
@@ -309,9 +309,9 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 	return componentsOf(s).node.Replica.PutQueue(ctx, store.Queue{Name: name, Paused: paused, Known: name == DefaultQueue}, store.QueuePause)
 }
 
-// WithQueue declares a queue's configuration at startup. It is applied only when
-// the declaration is new or has changed, so [Scheduler.SetQueue] changes survive
-// restarts. Older generations ([WithApp]) do not overwrite it.
+// WithQueue declares a queue's configuration at startup. Only a new or changed
+// declaration is applied, so [Scheduler.SetQueue] changes survive restarts. An older
+// release of the application (see [WithApp]) does not overwrite a newer declaration.
 func WithQueue(name string, q Queue) Option {
 	rec, err := q.toStored(name)
 	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })

@@ -15,7 +15,8 @@ import (
 // and attempts, and may be one that is waiting to retry.
 //
 // [ExpireAfter] still counts from the enqueue. [TotalTimeout] counts from the new
-// due time if the run has never started. It requires format level 2.
+// due time if the run has never started. Reschedule requires every node to support
+// format level 2; see [ErrFormatLevel].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for no options or any other option;
 // [ErrOverloaded] if the new queue is full; [ErrConflict] if the run

@@ -23,10 +23,11 @@ type RouteCandidate struct {
 	MeanDuration      time.Duration // of the successful attempts; 0 if there are none
 }
 
-// WithRouter sets a custom routing strategy for queues that use the default,
-// [LeastLoaded]. A run goes to the highest-scoring worker that has a free slot, and
-// to the least-loaded one if scores are equal or all are busy. Scores never delay a
-// run, and do not override [Requires], [Uses], canaries or poor [Worker].Health.
+// WithRouter lets function r choose workers for runs by giving each worker a score.
+// It applies to queues that use the default routing strategy, [LeastLoaded]. A run
+// goes to the highest-scoring worker that has a free slot. If scores are equal or all
+// workers are busy, it goes to the least-loaded one. Scores never delay a run, and do
+// not override [Requires], [Uses], [Scheduler.SetCanary] or poor [Worker].Health.
 //
 // Once a second, the leader calls r for each task with more than one worker. The
 // calls are sequential and hold no locks, so r may query the scheduler. If r returns

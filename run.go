@@ -93,7 +93,8 @@ func runIDs(list []store.RunID) []RunID {
 // IsZero reports whether id is the zero RunID, which no run has.
 func (id RunID) IsZero() bool { return id == RunID{} }
 
-// Time returns the time in the ID, to the millisecond.
+// Time returns the run's enqueue time, to the millisecond. For a run created by a
+// schedule, it returns the time of the schedule's tick.
 func (id RunID) Time() time.Time { return store.RunID(id).Time() }
 
 // Compare orders IDs bytewise, and therefore by time.
@@ -365,8 +366,9 @@ func metaMap(pairs []store.Pair) map[string]string {
 	return meta
 }
 
-// timeOnClock converts at, a reading of clock c, to a time.Time. wall and elapsed are
-// the current wall and monotonic clock readings. All values are in nanoseconds.
+// timeOnClock converts a stored timestamp, at, to a time.Time. The timestamp is on
+// clock c, which is either the wall clock or the monotonic clock. Parameters wall and
+// elapsed are the current readings of those clocks. All values are in nanoseconds.
 func timeOnClock(c store.Clock, at, wall, elapsed int64) time.Time {
 	if c == store.Elapsed {
 		at += min(wall-elapsed, math.MaxInt64-at) // saturate for unbounded delays
@@ -374,7 +376,6 @@ func timeOnClock(c store.Clock, at, wall, elapsed int64) time.Time {
 	return timeFromNanos(at)
 }
 
-// timeFromNanos converts Unix nanoseconds to UTC, and 0 to the zero time.
 func timeFromNanos(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}

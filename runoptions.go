@@ -98,7 +98,7 @@ func (s *runSettings) encode() {
 	s.raw = bare.Encode()
 }
 
-// These options are distinct types so that [Call.withFastPath] can recognize them.
+// [Key] and [ForTenant] have their own types so that [Call.withFastPath] can detect them.
 type (
 	concurrencyKeyOption string
 	tenantOption         string
@@ -252,8 +252,8 @@ func Priority(class PriorityClass) RunOption {
 	})
 }
 
-// StartWithin controls priority aging: a waiting run's priority rises evenly and
-// reaches [Critical] after d. By default, it rises one class every 30 seconds.
+// StartWithin raises a waiting run's priority at a steady rate, so that it reaches
+// [Critical] after d. By default, a run moves up one [PriorityClass] every 30 seconds.
 // Priorities order runs only within a tenant.
 //
 // d is rounded up to 1, 2 or 5 times a power of ten, so 3s becomes 5s.
@@ -276,9 +276,9 @@ const NoTimeout time.Duration = store.NoTimeout
 
 // Timeout cancels each attempt's context after d, with cause [ErrTimeout].
 //
-// By default, only scheduled runs time out, so that a hung handler cannot block its
-// schedule. Such a run times out at the third tick after it starts or after an hour,
-// whichever is later. With a [Custom] trigger, the default is one day. If the schedule
+// By default, only runs created by a schedule time out, so that a hung handler cannot
+// block the schedule. The default limit lasts until the schedule has come due three more
+// times, and is at least an hour. With a [Custom] trigger, it is one day. If the schedule
 // has fewer than three ticks left, there is no default timeout.
 func Timeout(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
@@ -299,10 +299,10 @@ func Exclusive() RunOption {
 	return runOption(func(s *runSettings) { s.spec.Exclusive = true })
 }
 
-// TotalTimeout limits the whole run, including retries and steps, to d from when it
-// is due or, for a step, from when its dependencies succeed. The run then fails
-// with [ErrTimeout] regardless of its [Backoff]. [Undo] and [Finally] steps still
-// run and are not subject to d. The default is no limit.
+// TotalTimeout limits the whole run, including retries and steps, to d. After that the
+// run fails with [ErrTimeout] regardless of its [Backoff]. Timing starts when the run
+// is due. If the run is itself a step, timing starts when its dependencies succeed.
+// [Undo] and [Finally] steps still run and are not subject to d. The default is no limit.
 func TotalTimeout(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		if d <= 0 {
@@ -334,13 +334,14 @@ const NoJitter = 1e-300
 // Backoff configures retries. Retry n waits min(Initial × Factorⁿ⁻¹, Max),
 // reduced by a random fraction of up to Jitter. Zero fields use their defaults.
 //
-// Worker crashes are counted separately: a run fails after min(Attempts, 3) of them.
-// A single-attempt run therefore starts twice only if a graceful shutdown interrupts
-// it, which [AtMostOnce] also prevents. After a crash, check the run's side effects
-// before calling [Scheduler.RetryNow].
+// Worker crashes have their own counter. A run fails after three crashes, or after
+// Attempts crashes if that is fewer. After a crash, check the run's side effects
+// before calling [Scheduler.RetryNow]. With Attempts set to 1, a run still starts
+// again if a graceful shutdown interrupts it. Use [AtMostOnce] to prevent that too.
 //
-// Killing a process does not fail the runs it had leased but not started. A few such
-// runs may fail if the whole machine is lost.
+// A worker leases some runs before it can start them. Killing its process does not
+// fail those runs. Losing its whole machine can fail those on their last attempt, so
+// a worker leases only a few such runs in advance.
 type Backoff struct {
 	Initial  time.Duration // default 1 s
 	Max      time.Duration // default 1 h
@@ -380,8 +381,11 @@ func UniqueFor(d time.Duration) RunOption {
 }
 
 // UniquePerTenant scopes the [Unique] key to the run's tenant, so that each tenant can
-// use it. Scoped and unscoped keys never conflict, so prefer setting this on the task.
-// Passing it to a call without a key is an error. It requires format level 2.
+// use the same key. Passing it to a call that has no key is an error.
+//
+// Set it on the task, so that every call uses it. If one call has the option
+// and another does not, both create a run even though their keys are equal.
+// Every node must support format level 2; see [ErrFormatLevel].
 func UniquePerTenant() RunOption {
 	return runOption(func(s *runSettings) { s.spec.UniquePerTenant = true })
 }

@@ -48,8 +48,9 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 // canceled with [ErrCanceled] and its result is discarded. Side effects are not
 // reverted, except by [Undo] steps.
 //
-// A run that uses [Step], [Debounce] or a key in an ordered queue finishes only
-// when its handler returns. Cancel waits up to two seconds for that.
+// Some runs stay unfinished until their handler returns: those that use [Step] or
+// [Debounce], or have a [Key] in an ordered queue. Cancel waits up to two seconds
+// for such a run to finish.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
@@ -65,26 +66,28 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // with a new retry budget. If the run is still pending, RetryNow skips its delay or
 // backoff, and the backoff of its steps.
 //
-// A workflow, and any failed child workflow, repeats only these steps:
-//   - interrupted steps, and failed steps whose errors the handler never received
-//   - steps whose errors are wrapped in the handler's error; if there are none, the
-//     steps whose errors the handler received after declaring its last step
-//   - [Finally] steps and the steps they cleaned up
+// A workflow resumes, as does any failed child workflow. It repeats only:
+//   - Interrupted steps, and failed steps whose errors the handler never received.
+//   - Steps whose errors the handler returned or wrapped. If there are none, it repeats
+//     each failed step that the handler did not react to by declaring another step.
+//   - [Finally] steps and the steps they cleaned up.
 //
-// A workflow whose steps were compensated cannot resume; use [Scheduler.RunAgain].
+// A workflow whose [Undo] steps have run cannot resume; use [Scheduler.RunAgain].
 //
-// To retry a failed cleanup step ([Undo] or [Finally]), pass its ID. Passing the
-// workflow's ID retries only the steps in [Run].FailedCleanup, unless they are all
-// Finally steps and the workflow can resume. A retried cleanup step keeps its
-// idempotency key, leaves the workflow's state unchanged, and does not wait for
-// newer runs of the same schedule or key.
+// If cleanup steps (Undo or Finally) failed, as listed in [Run].FailedCleanup:
+//   - A cleanup step's ID retries that step.
+//   - The workflow's ID resumes the workflow if it can resume and no Undo step failed.
+//     Otherwise it retries only the failed cleanup steps.
+//
+// A retried cleanup step keeps its idempotency key and leaves the workflow's state
+// unchanged. It does not wait for newer runs of the same schedule or key.
 //
 // Unless its schedule allows overlap, a retried run waits for the schedule's active run,
 // even under [OverlapReplace]. Deleting the schedule cancels the waiting run.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
-// compensated, if retention may have deleted some of its steps, or if it would repeat
-// an [AtMostOnce] step with an unknown outcome, which needs [Scheduler.RetrySteps].
+// compensated, or if retention may have deleted some of its steps. Repeating an
+// [AtMostOnce] step with an unknown outcome is also rejected; use [Scheduler.RetrySteps].
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "retry run %v", id)
 	if err := s.checkAndSyncRun(ctx, id); err != nil {
@@ -122,9 +125,9 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 // f.Limit, and returns the number retried. It skips running, successful and deleted
 // runs, and is safe to repeat after an error. Set f.States or f.Retrying, or
 // delayed runs will also start immediately. Runs with [Run].OutcomeUnknown are
-// skipped too, because each needs checking.
+// skipped too: check whether each one took effect before you retry it.
 //
-// If some workflows cannot resume (see the errors of RetryNow), it
+// If some workflows cannot resume (see the errors of RetryNow), RetryMany
 // retries the rest and returns [ErrConflict] with their count and one ID.
 //
 // Other errors: [ErrInvalid] if f has no condition besides Limit, and those of
@@ -200,8 +203,8 @@ func changeMany(
 
 // RunAgain enqueues a new run with the task, input and options of an existing run
 // in any state. opts override the copied options. The new run is due immediately
-// and has no unique key, debounce key or schedule, so its [Execution.Since] is zero.
-// To resume a failed run instead, use [Scheduler.RetryNow].
+// and has no unique key, debounce key or schedule. As for any unscheduled run,
+// [Execution.Since] is zero. To resume a failed run instead, use [Scheduler.RetryNow].
 //
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; [ErrCorrupt] if the input was lost; those of [Scheduler.Enqueue].

@@ -20,8 +20,8 @@ import (
 )
 
 // A ScheduleOption configures a schedule. Every [TriggerOption] can be used as one,
-// as can every [RunOption] except [In], [At], [WithID], [Unique] and [Debounce]. It overrides
-// the same option on the trigger or call.
+// as can every [RunOption] except [In], [At], [WithID], [Unique] and [Debounce]. An
+// option passed this way overrides the same one on the schedule's [Trigger] or [Call].
 type ScheduleOption interface {
 	applySchedule(*scheduleBuilder)
 }
@@ -40,7 +40,7 @@ type scheduleBuilder struct {
 // run of the schedule is unfinished. Catch-up and backfilled ticks run
 // sequentially, except under [OverlapAllow].
 //
-// A run in retry backoff does not stall its schedule. At the next tick:
+// A run that is waiting to be retried does not stall its schedule. At the next tick:
 //
 //   - [OverlapSkip] retries the run immediately in place of a new run, which can
 //     exhaust its attempts sooner. RunNow is rejected; use [Scheduler.RetryNow].
@@ -50,9 +50,10 @@ type scheduleBuilder struct {
 //
 // Delays requested with [Snooze] or [RetryAfter] are not shortened.
 //
-// A handler that ignores cancellation keeps its worker slot. One schedule's stuck
-// handlers may hold an eighth of a worker's slots (at least two, or one if the worker has
-// under three). They are then logged, and the schedule's runs on that worker wait.
+// A handler that ignores cancellation keeps its worker slot, and is logged as stuck.
+// One schedule could fill a worker this way. A worker therefore stops starting a
+// schedule's runs while too many of that schedule's handlers are stuck. The limit is
+// an eighth of the worker's slots, but at least two. With one or two slots, it is one.
 type OverlapPolicy uint32
 
 // Overlap policies; see also [OverlapQueue].
@@ -129,7 +130,7 @@ func Paused() ScheduleOption {
 // directory's .yaml, .yml and .json files. The files and the iCalendar files they
 // reference are polled every second and reloaded once stable for a second. As with
 // [WithSchedule], only changed declarations are applied. The JSON Schema is
-// internal/schedule/schedfile/schedules.schema.json.
+// internal/schedfile/schedules.schema.json.
 //
 // If any file is invalid, nothing is applied, and the log and [Scheduler.Health]
 // report the line and column. An empty directory is an error, since it may be an
@@ -139,10 +140,13 @@ func Paused() ScheduleOption {
 // An entry can list steps instead of a task, defining a workflow without a handler.
 // A run keeps the steps it started with.
 //
-// The files share an owner and generation, by default those of [WithApp]. Files
-// from an older generation are ignored. Declaring a schedule that belongs to
-// another owner or to [WithSchedule] is an error. Removing an entry deletes the
-// schedule only if the files set prune or the application uses [WithPrune].
+// All the files share two settings, whose defaults come from [WithApp]:
+//   - "owner" names the application that the schedules belong to. Declaring a
+//     schedule that belongs to another owner or to [WithSchedule] is an error.
+//   - "generation" is a release number. Files from an older release are ignored.
+//
+// Removing an entry deletes the schedule only if the files set "prune" or the
+// application uses [WithPrune].
 func WithScheduleFile(path string) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		switch {
@@ -164,13 +168,14 @@ func WithStrictScheduleFiles() Option {
 	return optionFunc(func(c *schedulerConfig) { c.strictFiles = true })
 }
 
-// WithScheduleSource declares the schedules that f returns in [WithScheduleFile]
-// format, for example from a database table. Each node calls f at startup, every 10
-// seconds and before pruning. f must be safe for concurrent use and return within 5
-// seconds. name identifies it in logs and [Scheduler.Health].
+// WithScheduleSource declares the schedules that f returns in [WithScheduleFile] format,
+// for example from a database table. Each node calls f at startup, every 10 seconds and
+// before deleting schedules that are no longer declared. f must be safe for concurrent
+// use and return within 5 seconds. name identifies it in logs and [Scheduler.Health].
 //
-// Sources and files form one set with one owner and follow the same rules. While f
-// fails, its last result stays in effect.
+// The result is treated as one more schedule file and follows the same rules. In
+// particular, all sources and files must belong to the same application, which their
+// "owner" field names. While f fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("schedule source name", name))
@@ -260,12 +265,12 @@ func (c *schedulerConfig) finalizeSchedules() {
 // Schedule creates or updates a schedule. A changed definition becomes a new
 // version; an identical one has no effect.
 //
-// A new trigger takes effect from now: its earlier times are not caught up, and
-// outstanding ticks of the old trigger are recorded as missed. Existing runs are
-// unaffected, except that queued manual runs and backfills use the new input and options.
+// A new trigger fires only from now on. Ticks that were already due under the old
+// trigger, but have no run yet, are recorded as missed. Existing runs are unaffected.
+// However, manual runs and backfills that are still queued use the new input and options.
 //
-// Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask],
-// [ErrTriggerUnavailable] and the common write errors.
+// Errors: [ErrInvalid], [*cron.SyntaxError], [ErrUnknownTask], [ErrTriggerUnavailable]
+// and the common write errors listed in the package documentation.
 func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call Call, opts ...ScheduleOption) (err error) {
 	defer annotate(&err, "schedule %q", id)
 	if err := s.check(); err != nil {
@@ -292,13 +297,13 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 // [WithScheduleFile] entries and [Schedule.Definition].
 //
 // Omitted fields are unchanged, and null resets a field to its default. A new
-// trigger inherits compatible options, such as the zone. A new schedule requires a
-// task and a trigger. iCalendar data must be inline. A note set with [By] overrides
-// the note field.
+// trigger keeps the old trigger's compatible options, such as the zone. A new schedule
+// requires a task and a trigger. iCalendar data must be inline. A note set with [By]
+// overrides the note field.
 //
 // A nonzero version makes the update conditional: it returns [ErrConflict] if the
-// schedule has another version and [ErrNotFound] if it does not exist. Otherwise it
-// behaves like [Scheduler.Schedule].
+// schedule has another version and [ErrNotFound] if it does not exist. In all other
+// respects, DefineSchedule behaves like [Scheduler.Schedule].
 func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, fields json.RawMessage) (err error) {
 	defer annotate(&err, "define schedule %q", id)
 	if version < 0 {
@@ -413,8 +418,8 @@ func (s *Scheduler) PauseSchedule(ctx context.Context, id string) error {
 	return setPaused(ctx, s, "pause", id, true)
 }
 
-// ResumeSchedule resumes a paused schedule. [CatchUp] determines which ticks from
-// the pause run; the rest are recorded as paused. Errors: [ErrNotFound].
+// ResumeSchedule resumes a paused schedule. Ticks missed during the pause run if
+// [CatchUp] allows, and are otherwise recorded as paused. Errors: [ErrNotFound].
 func (s *Scheduler) ResumeSchedule(ctx context.Context, id string) error {
 	return setPaused(ctx, s, "resume", id, false)
 }
@@ -428,14 +433,14 @@ func setPaused(ctx context.Context, s *Scheduler, verb, id string, paused bool) 
 }
 
 // RunNow starts a manual run of a schedule, even a paused one, subject to its
-// overlap policy. The run has no tick history entry, [Run].Nominal is zero, and
-// [Execution.ScheduledAt] is the time of the call. A run queued by [OverlapQueue]
-// uses the definition current when it starts, and is canceled if the schedule is
-// deleted first.
+// overlap policy. The run belongs to no tick, so [Scheduler.Ticks] omits it and
+// [Run].Nominal, the tick's time, is zero. [Execution.ScheduledAt] is the time of the
+// call. A run queued by [OverlapQueue] uses the definition current when it starts,
+// and is canceled if the schedule is deleted first.
 //
 // Errors: [ErrNotFound]; a [*UniqueError] identifying the overlapping run; an
-// [*OverloadedError] if too many runs are pending; the common write errors.
-// [ErrOutcomeUnknown] is returned with the run's ID.
+// [*OverloadedError] if too many runs are pending; the common write errors listed in
+// the package documentation. [ErrOutcomeUnknown] is returned with the run's ID.
 func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error) {
 	defer annotate(&err, "run schedule %q now", id)
 	if err := s.check(); err != nil {
@@ -448,10 +453,13 @@ func (s *Scheduler) RunNow(ctx context.Context, id string) (run RunID, err error
 	return run, err
 }
 
-// DeleteSchedule deletes a schedule; no tick fires after it returns. Existing runs
-// continue, but queued manual runs, retries and backfills are canceled. The tick
-// history remains until retention removes it. A later schedule with the same ID
-// continues the version and tick histories, so no tick is repeated. Errors: [ErrNotFound].
+// DeleteSchedule deletes a schedule; no tick fires after it returns. It cancels work
+// that is still waiting for its turn in the schedule, whether from [Scheduler.RunNow],
+// [Scheduler.RetryNow] or [Scheduler.Backfill]. All other existing runs continue.
+//
+// The tick history remains until retention removes it. A later schedule with
+// the same ID continues the version and tick histories, so no tick is repeated.
+// Errors: [ErrNotFound].
 func (s *Scheduler) DeleteSchedule(ctx context.Context, id string) (err error) {
 	defer annotate(&err, "delete schedule %q", id)
 	if err := s.check(); err != nil {

@@ -34,8 +34,9 @@ type schedulerComponents struct {
 	reconciler *reconcile.Reconciler
 }
 
-// componentsOf is not a method, because exposing its result type in Scheduler's method
-// set would slow the build of every importing package; see [schedulerComponents].
+// componentsOf returns s's internal components. A method would slow users'
+// builds by making the result type reachable from [Scheduler]. Every importing
+// package would then instantiate the generic code that this type refers to.
 func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.
@@ -95,11 +96,11 @@ func (s *Scheduler) Start(ctx context.Context) (err error) {
 // and f may return at any time.
 //
 // At shutdown, after handlers finish, ctx is canceled with [ErrShutdown] and f can
-// make its final calls. Shutdown waits for f until its deadline, and at least one
-// second, so f must not wait for Shutdown.
+// make its final calls. f must not wait for Shutdown, because Shutdown waits for f.
+// That wait lasts until the shutdown deadline, but f always gets at least one second.
 //
-// If f fails or panics, [Scheduler.Run] shuts down and returns the error. A
-// scheduler started with Start keeps running and reports it in [Health].
+// If f fails or panics under [Scheduler.Run], Run shuts down and returns the error.
+// If you called Start instead, the scheduler continues and [Health] reports the error.
 func WithBackground(f func(ctx context.Context, s *Scheduler) error) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		if f == nil {
@@ -123,9 +124,9 @@ func (s *Scheduler) Ready() <-chan struct{} { return componentsOf(s).node.Ready(
 // A clustered node that finds no leader for 10 seconds after its handlers return
 // discards their uncommitted results, and those runs execute again.
 //
-// If a handler calls Shutdown, the call returns when ctx is done, and the shutdown
-// continues. If that ctx has no deadline, the call only returns [ErrInHandler]. A
-// handler can instead call Shutdown in a new goroutine with [context.WithoutCancel].
+// A handler that calls Shutdown must pass a ctx with a deadline, or the call does nothing
+// and returns [ErrInHandler]. The call returns when ctx is done, while the shutdown
+// continues. Alternatively, call it in a new goroutine with [context.WithoutCancel].
 func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 	defer annotate(&err, "shutdown")
 	return componentsOf(s).node.Shutdown(ctx)
@@ -307,8 +308,9 @@ func (s *Scheduler) check() error {
 	return componentsOf(s).node.Check()
 }
 
-// checkReadable returns an error if the scheduler is nil or cannot serve queries. Unlike
-// [Scheduler.check], it succeeds while Start waits for a leader and writes still fail.
+// checkReadable returns an error if the scheduler is nil or cannot serve queries.
+// Queries are allowed earlier than writes: while Start is still waiting for a leader,
+// they see the state last flushed to disk.
 func (s *Scheduler) checkReadable() error {
 	if s == nil {
 		return errNoClient

@@ -22,11 +22,14 @@ import (
 // signal is delivered to exactly one call of [Signal.Receive]. Until then it is buffered
 // and listed in [Run].UnreadSignals.
 //
-// A value that does not decode as T is either rejected with [ErrInvalid] or marked
-// undecodable in UnreadSignals. Receive keeps waiting, and its dependent steps do not
-// start. If checking a value requires the handler's code, the handler is replayed. The
-// check covers only the JSON structure if Receive was called inside a [Step] function,
-// or if the handler has returned; see [ValidateAfterReturn].
+// A value that does not decode as T is not delivered. Receive keeps waiting, and steps
+// that depend on it do not start. If the problem is detected while sending, the sender
+// gets [ErrInvalid]. If it is detected later, UnreadSignals marks the value undecodable.
+//
+// Some values can be decoded only by the run's handler, so the scheduler may call the
+// handler again to check them. In two cases it checks only the value's JSON structure:
+//   - Receive was called inside a [Step] function.
+//   - The handler has already returned; see [ValidateAfterReturn].
 type Signal[T any] struct {
 	name  string
 	shape string
@@ -76,13 +79,15 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 	return Future[T]{client: f.client, id: RunID(id)}
 }
 
-// ValidateAfterReturn makes [Signal.Receive] fully decode a signal that arrives after
-// the handler has returned, as is usual with [WithWorkflow]. By default only its JSON
-// structure is checked, so a malformed timestamp could reach the dependent steps.
+// ValidateAfterReturn makes a [Signal.Receive] step check that its signal
+// decodes, even after the workflow's handler has returned. A handler can declare
+// steps and return before they run, as with [WithWorkflow]. Only the handler can
+// fully decode a signal, so by default a later signal has just its JSON
+// structure checked. A malformed timestamp could then reach the dependent steps.
 //
-// To decode the signal, the handler is called again. It must declare the same steps and
-// have no other side effects. The option has no effect on other kinds of step, or until
-// every node supports format level 2; see [ErrFormatLevel].
+// With this option, the handler is called again to decode the signal. It must declare the
+// same steps and have no other side effects. The option has no effect on other kinds of
+// step, or until every node is upgraded to data format level 2; see [ErrFormatLevel].
 func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
@@ -100,10 +105,10 @@ func (sig Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
 	return d
 }
 
-// Next is like [Signal.Receive], but names the steps in call order: the signal's
-// name, then "name 2", "name 3" and so on. Prefer Receive unless the calls form a
-// simple loop. If calls are added, removed or reordered, or a retry takes another
-// branch, signals already received are replayed to the wrong calls.
+// Next is like [Signal.Receive], but names the waiting step automatically. For a signal
+// "paid", successive calls use "paid", "paid 2", "paid 3" and so on. Prefer Receive
+// unless the calls form a simple loop. If calls are added, removed or reordered, or a
+// retry takes another branch, signals already received are replayed to the wrong calls.
 func (sig Signal[T]) Next(ctx context.Context, opts ...StepOption) Future[T] {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
@@ -121,13 +126,15 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 	return sig
 }
 
-// Send sends a signal to a run. To target one [Signal.Receive] step, pass that step's
-// ID instead. The signal is buffered until the step's [Needs] have succeeded. If v is
-// an [Approval] with an empty By field, the author set on ctx by [By] is filled in.
+// Send sends value v to a run, which reads it with [Signal.Receive]. To address one
+// particular Receive step, pass that step's ID as run. The signal is buffered until the
+// receiving step's dependencies ([Needs]) have succeeded. If v is an [Approval] that
+// names no approver, Send fills in the author that the [By] function attached to ctx.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or the step already has
 // a signal (the error names that signal's sender and time); [ErrFormatLevel] if the
-// cluster does not support [Signal.WithKey] yet; the common write errors.
+// cluster does not support [Signal.WithKey] yet; the common write errors listed in
+// the package documentation.
 func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 	value, err := sig.encode(ctx, c, v)
 	if err != nil {
@@ -148,8 +155,8 @@ func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // buffered. It returns the ID of the run that got the signal.
 //
 // If the existing run's handler has already returned, SendOrStart waits for that run to
-// finish and then starts a new one. [Signal.WithKey] does not prevent this, because it
-// deduplicates signals only within one run.
+// finish and then starts a new one. The new run starts even if the signal is a
+// duplicate, because [Signal.WithKey] deduplicates signals only within one run.
 //
 // Errors: [ErrInvalid] if the call has neither option; [ErrConflict] if a
 // finished run still holds the key or ID; [ErrFormatLevel]; any error from

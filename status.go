@@ -30,8 +30,8 @@ type Health struct {
 	Offsite OffsiteHealth `json:"offsite,omitzero"`
 }
 
-// OffsiteHealth is the status of the backups of package offsite. It is zero on
-// nodes other than the leader.
+// OffsiteHealth is the status of the continuous backup to S3-compatible storage, which
+// the offsite package provides. It is zero on nodes other than the leader.
 type OffsiteHealth struct {
 	Snapshot time.Time `json:"snapshot,omitzero"` // time of the latest uploaded snapshot; zero if none
 	Synced   time.Time `json:"synced,omitzero"`   // all writes acknowledged before this time can be restored; zero without a snapshot
@@ -85,8 +85,9 @@ type Explanation struct {
 	Until time.Time `json:"-"`
 }
 
-// A Gate is a condition that a pending run must meet to start. The gates, in order,
-// and the reasons they close are:
+// A Gate is a condition that a pending run must meet to start. Below, "key" means the
+// run's [Key]. A run is "active" from its first start until it finishes, even while it
+// waits for a step or a retry. The gates, in order, and the reasons they close are:
 //
 //	needs                     a dependency of the step has not succeeded
 //	overlap                   an earlier run of the schedule is unfinished
@@ -98,7 +99,7 @@ type Explanation struct {
 //	queue_limit, key_limit    the queue or key is at its concurrency limit
 //	tenant_rate               the tenant is rate limited
 //	queue_rate, key_rate      the queue or key is rate limited
-//	clock                     expiry is undecided until the clock is verified
+//	clock                     a suspect clock jump made the run look expired or due
 //	handler                   no live worker handles the task
 //	labels, resources         no live worker meets the run's requirements
 //	due                       the run is not due yet
@@ -201,9 +202,9 @@ type EventFilter struct {
 // 16 MiB without a data directory.
 //
 // To see who changed what, set f.Kinds to "changed", "refused" or both. Unless f.Follow
-// is set, Events then reads the audit log, which retains 20,000 entries per category:
+// is set, Events then reads the audit log. That log keeps 20,000 entries per group:
 //   - denied requests
-//   - operations on a single run that have no note ([By]) and no console user
+//   - single-run operations made outside the web console and without a [By] note
 //   - all other changes
 //
 // Older events remain in the [WithBackups] archive, which is too costly to search
@@ -348,7 +349,7 @@ type QueueStats struct {
 	StrictRate bool `json:"strict_rate,omitzero"`
 }
 
-// Queue returns the configuration, to modify and pass to [Scheduler.SetQueue].
+// Queue returns the queue's settings. You can edit them and call [Scheduler.SetQueue].
 func (q *QueueStats) Queue() Queue {
 	return Queue{
 		Limit: q.Limit, KeyLimit: q.KeyLimit, Rate: q.Rate, KeyRate: q.KeyRate, MaxWaiting: q.MaxWaiting, Breaker: q.Breaker, Routing: q.Routing,
@@ -453,8 +454,8 @@ func (d Demand) Slots(within time.Duration) int {
 	return d.Running + min(max(int((d.Work+within-1)/within), 1), d.Ready)
 }
 
-// Demand queries the leader for each queue's demand, sorted by queue name. It
-// returns [ErrNoLeader] if there is no leader.
+// Demand queries the leader for each queue's need for workers, for autoscaling. The
+// list is sorted by queue name. It returns [ErrNoLeader] if there is no leader.
 func (s *Scheduler) Demand(ctx context.Context) (list []Demand, err error) {
 	defer annotate(&err, "demand")
 	if err := s.awaitReadable(ctx); err != nil {
@@ -526,7 +527,8 @@ func (s *Scheduler) Count(ctx context.Context, f RunFilter, by ...string) (count
 	return counts, nil
 }
 
-// A Histogram holds one duration per run, that of its last attempt, accurate to 1%.
+// A Histogram is a distribution of run durations, accurate to 1%. Only the last
+// attempt of each run is counted.
 type Histogram struct{ took store.Histogram }
 
 // N returns the number of samples, one per run that started and finished.

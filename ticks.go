@@ -92,10 +92,11 @@ func publicTick(row *store.Tick, zone *time.Location) Tick {
 	return t
 }
 
-// Ticks yields a schedule's tick history in order: the outcome of each firing time
-// in [from, to) that is still stored. A zero time means no bound. The times of
-// interval triggers are on the cluster's monotonic clock. Deleting a schedule does
-// not delete its history.
+// Ticks yields a schedule's tick history in order: the outcome of each firing
+// time in [from, to) that is still stored. A zero time means no bound. Deleting
+// a schedule does not delete its history. Interval triggers, such as [Every],
+// use the cluster's monotonic clock. Their tick times can therefore differ from
+// wall time after a system clock change or suspend.
 //
 // Errors: [ErrNotFound]; [ErrTriggerUnavailable] if listing a range of ticks needs
 // an unavailable [Custom] trigger.
@@ -156,18 +157,19 @@ func (s *Scheduler) ExplainTick(ctx context.Context, id string, at time.Time) (t
 	return tick, nil
 }
 
-// Backfill queues the ticks in [from, to) that never ran and returns their number.
-// They run sequentially, oldest first and at least pace apart. Regular ticks take
-// priority. The range may precede the schedule's creation.
+// Backfill queues a schedule's ticks in [from, to) that never ran, and returns their
+// number. They run sequentially, oldest first and at least pace apart. Regular ticks
+// take priority. The range may precede the schedule's creation.
 //
-// No tick runs twice: Backfill ignores future ticks, queued ticks, and ticks so old
-// that their history was deleted. It does run skipped, merged, missed and paused
-// ticks (see [TickOutcome]). A handler that uses [Execution.Since] has already
-// covered those, so backfill such a schedule only for times before it was created.
+// Skipped, merged, missed and paused ticks count as never run; see [TickOutcome].
+// No tick runs twice: Backfill ignores future ticks, queued ticks, and ticks so
+// old that their history was deleted. Some handlers process all data since their
+// last success ([Execution.Since]). Their next run already covers any missed
+// ticks. Backfill such a schedule only for times before it was created.
 //
-// Errors: [ErrNotFound]; [ErrInvalid] for an empty range, an interval trigger, or
-// more than 100,000 ticks or 1,024 separate spans; [ErrTriggerUnavailable]; the
-// common write errors listed in the package documentation.
+// Errors: [ErrNotFound]; [ErrInvalid] for an empty range, an interval trigger, or if
+// the ticks to queue exceed 100,000 or form more than 1,024 separate time ranges;
+// [ErrTriggerUnavailable]; the common write errors listed in the package documentation.
 func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time, pace time.Duration) (n int, err error) {
 	defer annotate(&err, "backfill schedule %q", id)
 	if pace < 0 {

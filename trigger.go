@@ -86,15 +86,15 @@ func Times(times ...time.Time) Trigger {
 // Custom returns a trigger whose firing times come from the function registered
 // under name with [WithTrigger] on at least one node. params is stored as JSON.
 //
-// The leader computes each tick in advance, locally or on a node that has the
+// The leader computes each firing time in advance, locally or on a node that has the
 // function. If the function is unavailable, panics or hangs, only this schedule is
-// blocked, as reported by the leader's [Scheduler.Health], [Scheduler.Ticks] and
-// [Scheduler.ExplainTick]. Calls that need the schedule's ticks return
-// [ErrTriggerUnavailable]. The function is retried at least every 30 seconds, and
-// the schedule's catch-up policy applies on recovery.
+// blocked. The leader reports that in [Scheduler.Health], [Scheduler.Ticks] and
+// [Scheduler.ExplainTick]. Calls that need the firing times return
+// [ErrTriggerUnavailable]. The function is retried at least every 30 seconds. Once it
+// works again, the schedule's catch-up policy handles the missed ticks.
 //
-// If a node declares a schedule whose trigger is unavailable, the node retries
-// until it succeeds, and reports the problem in its Health meanwhile.
+// If the function is unavailable when a node registers a schedule from its configuration,
+// the node retries until it succeeds. Meanwhile, its Health reports the problem.
 func Custom(name string, params any, opts ...TriggerOption) Trigger {
 	data, err := reconcile.Custom(name, params)
 	return newTrigger(data, err, opts)
@@ -141,9 +141,9 @@ func (t Trigger) With(opts ...TriggerOption) Trigger {
 	return t
 }
 
-// Zone sets the IANA time zone of a cron expression and its calendars ([Except]).
-// It also sets the display zone of a [Custom] trigger, which ignores [WithZone]. An
-// unknown zone is an error.
+// Zone sets the IANA time zone of a cron expression and its calendars ([Except]). An
+// unknown zone is an error. For a [Custom] trigger, Zone sets the zone in which firing
+// times are shown. The default from [WithZone] does not apply to custom triggers.
 func Zone(name string) TriggerOption {
 	return triggerOption(func(t *Trigger) { t.data.Zone = name })
 }

@@ -68,15 +68,17 @@ func Needs(steps ...interface{ ID() RunID }) StepOption {
 // Optional lets a [WithWorkflow] run succeed even if this step does not.
 func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Optional = true }) }
 
-// Undo makes a step a compensation. It runs only if its workflow fails or is
-// canceled, and only if all its dependencies ([Needs]) have succeeded.
-// Compensations run one at a time, in reverse order of declaration.
+// Undo makes a step a compensation, such as a refund. It runs only if its
+// workflow fails or is canceled, and only if all its dependencies ([Needs]) have
+// succeeded. Compensations run one at a time, in reverse order of declaration.
 //
-// Compensations first wait for the workflow's handler and all step handlers to
-// return or lose their worker. They wait at most ten minutes for a canceled handler.
-// A dependency that has started is not canceled with the workflow: it finishes its
-// attempt, so that the outcome is known. If a compensation has no dependencies, all
-// executing steps get ten minutes to finish before they are canceled.
+// Compensations start after the workflow's handler and all step handlers have returned
+// or lost their worker. The wait for a canceled handler is limited to ten minutes.
+//
+// A workflow can be canceled while a step is executing. If a compensation depends on
+// that step, the step may finish its attempt, to show whether there is work to revert.
+// A compensation without dependencies might revert any step. If there is one, every
+// executing step gets ten minutes to finish before it is canceled.
 //
 // If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
@@ -99,12 +101,12 @@ func Finally() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
 
-// Step declares a run of the task as a step of the calling handler's run, and
-// returns immediately. Futures within the input are the step's dependencies: it
-// starts once all have succeeded, and reads their results with Wait.
+// Step adds a run of the task as a step of the calling handler's run, and returns
+// immediately. Futures within the input are the step's dependencies: the step starts
+// once all have succeeded, and reads their results with Wait.
 //
-// The step is created before the handler's next scheduler call that blocks or
-// refers to it, or when the handler returns successfully.
+// The new step is buffered at first. It is submitted when the handler makes a scheduler
+// call that blocks or refers to the step, or when the handler returns successfully.
 //
 // The name identifies the step within its run. A replayed handler gets the existing
 // step, which does not run twice. The scheduler records some outcomes in steps of
@@ -274,9 +276,10 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 // Version lets a workflow's code change while runs are in flight: the handler
 // branches on the returned version number. A run that reaches the call for the
 // first time gets the value of latest. A run that passed this point before the call
-// was added gets 0. The number is recorded for replays and retries. A run may also
-// get 0 if it has steps that the handler no longer reaches, such as those of an
-// error branch taken before a retry.
+// was added gets 0. The number is recorded for replays and retries.
+//
+// A run's existing steps show whether it has passed this point. So if an earlier attempt
+// declared steps on another branch, such as an error path, a retry may also get 0.
 //
 // Start with latest = 1 and increment it with each change at the same place. Call
 // Version on the handler's own goroutine. A run that recorded a version above

@@ -203,8 +203,9 @@ func (f *workflowAttempt) EncodeResult(ctx context.Context, value []byte) ([]byt
 	return f.encode(ctx, Current(ctx).runWithoutOptions(), value)
 }
 
-// encode encodes a payload with the client's codec. It works even after a timeout
-// or cancellation, when the handler may still record results and declare cleanup steps.
+// encode encodes a payload with the client's [Codec], even if ctx is already done.
+// A handler may still save results and add cleanup steps after its attempt times out
+// or is canceled. The codec therefore gets a longer-lived context with ctx's values.
 func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
@@ -221,8 +222,8 @@ func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]by
 
 // abortUndecodable aborts the attempt because this version of the code cannot decode a
 // workflow step's recorded result. Another version may succeed, so the run is
-// retried without using up an attempt. On the handler's goroutine, it does
-// not return.
+// retried without using up an attempt. On the handler's goroutine, the call exits the
+// handler immediately. On other goroutines, it returns the error.
 func (f *workflowAttempt) abortUndecodable(step string, err error) error {
 	return f.AbortMismatch(fmt.Errorf("step %q has a result that the current code cannot read: %w", step, f.attempt.Unquoted(err)))
 }
@@ -264,9 +265,9 @@ func (f *workflowAttempt) finish(ctx context.Context, err error) (continued bool
 	return false, f.Finish(ctx, err, nil)
 }
 
-// checkAndSyncRun returns an error if the scheduler cannot serve queries. If id is
-// a workflow step that the calling handler has declared but not yet stored, it
-// stores the step so that the caller can look it up.
+// checkAndSyncRun prepares for a lookup of run id. It returns an error if the scheduler
+// cannot serve queries. The run may be a workflow step that the calling handler has
+// only buffered so far; if so, the step is stored first so that the lookup finds it.
 func (s *Scheduler) checkAndSyncRun(ctx context.Context, id RunID) error {
 	if err := s.checkReadable(); err != nil {
 		return err

@@ -7,16 +7,19 @@ import (
 )
 
 // UndoWithParent compensates a successful child workflow if its parent later fails
-// or is canceled. Set it on the step that starts the child. The child's [Undo]
-// steps then run in the parent's cleanup, at the position where the child was
-// declared. By default, they are skipped as soon as the child succeeds.
+// or is canceled. Set it on the step that starts the child. Without this option, a
+// child's [Undo] steps are skipped as soon as it succeeds.
+//
+// The child's Undo steps join the parent's cleanup, which runs in reverse order of
+// declaration. If the parent declares Undo step A, the child, and then Undo step B,
+// cleanup runs B, the child's Undo steps, and then A.
 //
 // The child stays [Succeeded], and its [Finally] steps still run when it
 // finishes. Its Undo steps are [Blocked] until the parent finishes. Set the
 // option at every level to compensate nested children.
 //
-// It cannot be combined with Undo or Finally, and requires format level 2 (see
-// [ErrFormatLevel]).
+// The option cannot be combined with Undo or Finally. Every node must be upgraded to
+// a release that supports it (format level 2); see [ErrFormatLevel].
 func UndoWithParent() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
@@ -27,19 +30,21 @@ func UndoWithParent() StepOption {
 // this option on the locking step, those dependents keep their results, and the
 // remaining work waits until the lock is acquired again.
 //
-// Unlike most options, it also applies to steps created before it was added.
+// Unlike most options, adding it to your code also affects steps that already exist.
 func KeepDependents() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.KeepDependents = true })
 }
 
-// RepeatWithNeeds makes [Scheduler.RetryNow] repeat a step, even a successful one,
-// if a [Finally] step has cleaned up any of its direct or indirect dependencies. For
-// example, the step installed software on a temporary machine that is now deleted.
-// The option overrides [KeepDependents] on the dependency.
+// RepeatWithNeeds marks a step whose work is lost when a dependency is cleaned up.
+// Suppose one step creates a machine, this step installs software on it, and a
+// [Finally] step deletes the machine. Retrying the workflow ([Scheduler.RetryNow]) then
+// repeats this step, even if it had succeeded. The dependency may be direct or
+// indirect, and [KeepDependents] on the dependency is overridden.
 //
-// The repeated step gets a new idempotency key, as it also does when its child
-// workflow starts over. Never use this option for a step such as a payment. Unlike
-// most options, it also applies to steps created before it was added.
+// The repeated step gets a new idempotency key, so never use this option for a
+// step such as a payment. In a child workflow, the step also gets a new key
+// whenever the child restarts from the beginning. Unlike most options, adding
+// it to your code also affects steps that already exist.
 func RepeatWithNeeds() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.repeat.WithNeeds = true })
 }

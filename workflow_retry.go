@@ -7,23 +7,25 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// RetrySteps retries a finished workflow like [Scheduler.RetryNow], and also
-// repeats the given unsuccessful steps even if the handler has handled their
+// RetrySteps retries a finished workflow like [Scheduler.RetryNow], and also repeats
+// the given unsuccessful steps, even if the workflow's code already dealt with their
 // failures. The steps may belong to child workflows. Include any steps that were
 // skipped because of those failures.
 //
-// Use it when a handler reacted to a failure with another step, such as an alert,
-// and then returned an unrelated error. Make sure the other step was not a fallback:
+// Use it when a handler reacted to a failure with a follow-up step, such as an alert,
+// and then returned an unrelated error. Make sure the follow-up was not a fallback:
 // if a second card has already paid, repeating the declined payment charges twice.
 //
-// Other workflow retries never repeat an [AtMostOnce] step that was interrupted, or
-// canceled after it started. Check the side effects of every such step, even a
-// [Finally] step, and then pass them all to RetrySteps.
+// An [AtMostOnce] step has an unknown outcome if it was interrupted, or canceled after
+// it started. A retry that would repeat such a step is rejected unless RetrySteps names
+// the step. Check the side effects of each one, even a [Finally] step, and pass them all.
 //
-// Errors: [ErrInvalid] without steps, with more than 10,000, for a step of another
-// run, or for an [Undo] or Finally step except as above; [ErrConflict] if a step or
-// its parent has succeeded, or the run is unfinished or has a failed Undo step;
-// [ErrFormatLevel]; those of RetryNow.
+// Errors: those of RetryNow, [ErrFormatLevel], and:
+//   - [ErrInvalid] for no steps, more than 10,000 steps, or a step of another run.
+//   - [ErrInvalid] for an [Undo] or Finally step, unless it is an AtMostOnce step with
+//     an unknown outcome.
+//   - [ErrConflict] if a step or its parent has succeeded.
+//   - [ErrConflict] if the run is unfinished or has a failed Undo step.
 func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
 	defer annotate(&err, "retry steps of run %v", run)
 	if err := s.checkAndSyncRun(ctx, run); err != nil {

@@ -18,16 +18,16 @@ import (
 // result. If the run did not succeed, the error is a [*RunError]. If the run was
 // replaced by [Task.ContinueAsNew], Wait waits for the replacement.
 //
-// In a workflow, once the handler has moved on to another step or wait, Wait has
-// the same outcome on every replay. That includes a missed deadline of ctx, so
-// test the returned error rather than ctx.Err. If the scheduler itself fails
-// during a wait for a step, the attempt ends and Wait does not return.
+// In a workflow, what Wait returned is recorded once the handler starts another step
+// or wait. When the handler is later replayed, Wait returns the same outcome, even a
+// timeout of ctx. So test the returned error rather than ctx.Err. If the scheduler
+// itself fails during a wait for a step, the attempt ends and Wait does not return.
 //
-// A waiting handler counts against neither its worker's nor its queue's concurrency
-// limit, so it may wait for runs in its own full queue. Wait returns only once both
-// have capacity again; the handler takes priority over runs that have not started.
-// That can take a while even after ctx is done. To limit the delay, set a [Timeout]
-// on the awaited run.
+// A waiting handler does not count against the concurrency limit of its worker or
+// queue, so it may wait for runs in its own full queue. Before Wait returns, the
+// worker and the queue must each have capacity for the handler again. The handler takes
+// priority over runs that have not started. Even so, Wait can block for a while after
+// ctx is done. To limit the delay, set a [Timeout] on the awaited run.
 func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	switch {
 	case f.value != nil:
@@ -157,10 +157,10 @@ func WaitAll[T any](ctx context.Context, futures []Future[T]) ([]T, error) {
 	return out, nil
 }
 
-// succeededSiblings speeds up [WaitAll] by reading the awaited runs under one lock. It
-// returns the local scheduler and one run per future. A run is nil unless it has
-// succeeded and is a step of the same workflow as the calling step. Both results are
-// nil if this fast path does not apply, as on a remote worker.
+// succeededSiblings is a fast path for a workflow step that calls [WaitAll]: it reads
+// all awaited runs under one lock. It returns this node's scheduler and one entry per
+// future. An entry is nil unless its run is a succeeded step of the same workflow.
+// Both results are nil if the fast path does not apply, as on a remote worker.
 func succeededSiblings[T any](ctx context.Context, futures []Future[T]) (*Scheduler, []*store.Run) {
 	x := worker.Current(ctx)
 	if x == nil || x.Run().Step == nil {

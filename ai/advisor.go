@@ -36,8 +36,8 @@ const (
 	keyWhat       = "what"
 )
 
-// An Advisor analyzes a scheduler and manages proposals. It is safe for
-// concurrent use.
+// An Advisor analyzes a scheduler and proposes changes, such as a new queue limit;
+// see [Proposal]. It is safe for concurrent use.
 type Advisor struct {
 	sched  *scheduler.Scheduler
 	cfg    *Config
@@ -109,12 +109,13 @@ func assemble(s *scheduler.Scheduler, c *Config) *Advisor {
 	return a
 }
 
-// Run performs background work every [Config.Every] until ctx is done, using at
-// most 0.5% of a CPU core. It stores statistics that outlive the run history,
-// creates proposals from rules, and monitors applied changes. Call it on every
-// node; only the leader does the work.
+// Run does the advisor's background work every [Config.Every] until ctx is done:
+//   - It stores run statistics, so that they outlast the runs' own history.
+//   - It looks for known problems and suggests fixes, each as a [Proposal].
+//   - It checks whether applied proposals have made things worse.
 //
-// Without Run, findings cover only the retained history and changes are not monitored.
+// Call it on every node; only the leader works, using at most 0.5% of a CPU core.
+// Without Run, the advisor analyzes only retained runs and checks no applied proposals.
 func (a *Advisor) Run(ctx context.Context) error {
 	next := time.NewTicker(a.cfg.Every)
 	defer next.Stop()
@@ -257,8 +258,8 @@ func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.Ra
 	return a.tools.call(ctx, c, name, input)
 }
 
-// Handler serves the advisor's JSON API, which the console uses. who identifies the
-// caller; if it returns an error, the response is 403.
+// Handler serves the advisor's JSON API, which the console uses. It calls who to
+// identify each request's caller, and responds 403 if who returns an error.
 //
 //	GET  findings
 //	GET  forecast?days=7
@@ -267,9 +268,14 @@ func (a *Advisor) Call(ctx context.Context, c Caller, name string, input json.Ra
 //	POST proposals/{id}/approve {"digest"}, …/try {"digest"}, …/reject {"why"}, …/revert
 //	POST ask {"text", "before"} or {"run"}
 //
-// ask streams steps as server-sent events, and ask?right=read prevents the model
-// from proposing changes. Deciding a proposal requires [Decide]. Cross-origin
-// writes and unknown parameters or fields are rejected.
+// To POST to a proposal, the caller needs the [Decide] permission. "digest" is the
+// [Proposal]'s Digest. The try endpoint tests the change on some runs; see [Advisor.Try].
+//
+// The ask endpoint queries the language model; "before" is the conversation so far. Each
+// [Step] of the answer is streamed as a server-sent event. Posting to ask?right=read
+// forbids the model to propose changes.
+//
+// Cross-origin writes and unknown parameters or fields are rejected.
 func (a *Advisor) Handler(who func(r *http.Request) (Caller, error)) http.Handler {
 	return a.api.handler(who)
 }

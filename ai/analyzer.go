@@ -146,8 +146,8 @@ func (a *ruleBasedAnalyzer) evaluate(ctx context.Context) ([]Finding, error) {
 	return slices.Clone(l.found), l.err
 }
 
-// resume runs the remaining analysis rules and stores their findings and first error
-// in l. It fails only if the rules' input cannot be loaded or ctx is done.
+// resume continues analysis pass l with the rules that have not run yet. Their findings
+// and first error go in l. It fails only if the input cannot be loaded or ctx is done.
 func (a *ruleBasedAnalyzer) resume(ctx context.Context, l *analysisPassState) (err error) {
 	if l.input == nil {
 		if l.input, err = a.loadInput(ctx); err != nil {

@@ -29,9 +29,9 @@ func (p *Proposal) withCanary() json.RawMessage {
 	return set.json()
 }
 
-// allowedFailures returns how many of a canary's trial runs may fail before the
-// failure rate is significantly worse than the baseline rate, before. It returns 0
-// if the baseline has too few runs.
+// allowedFailures returns how many runs may fail while a schedule change is on trial.
+// Any more would be significantly worse than the old failure rate, given as the
+// argument. The result is 0 if there were too few old runs to compare with.
 func allowedFailures(before stat.Share) (n int) {
 	if before.Of < canaryRuns {
 		return 0
@@ -42,8 +42,9 @@ func allowedFailures(before stat.Share) (n int) {
 	return n
 }
 
-// checkCanary updates a proposal once its canary has finished. It starts monitoring
-// the change if the canary was promoted, and otherwise marks it as reverted.
+// checkCanary updates a proposal once its canary has ended. A canary tests a proposed
+// schedule change on a share of the runs. If the scheduler adopted the change,
+// monitoring for regressions begins. If not, the proposal is closed as [Reverted].
 func (m *regressionMonitor) checkCanary(ctx context.Context, r records.Record[Proposal], sc *scheduler.Schedule, now time.Time) error {
 	p := &r.Value
 	if sc.Trial == p.Watch.Version {

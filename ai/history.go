@@ -25,8 +25,8 @@ const (
 	dayFinalAfter = 30 * time.Hour // by then, nearly all of a day's runs and retries have finished
 )
 
-// hourlyStatsRollup is an hourly snapshot of run duration statistics, keyed by
-// task. Each entry covers the preceding 6 and 24 hours.
+// hourlyStatsRollup maps each task to its run count and median run duration over
+// two windows: the last 6 hours and the last 24. There is one rollup per hour.
 type hourlyStatsRollup map[string]recentRunDurationStats
 
 // recentRunDurationStats holds the run count and median duration (µs) of the last 6
@@ -179,7 +179,6 @@ func (sh *statsHistory) lastDays(ctx context.Context, now time.Time, n int) (day
 	return append(days, d), err
 }
 
-// persist stores recent hourly and daily run statistics and deletes expired ones.
 func (sh *statsHistory) persist(ctx context.Context, now time.Time) error {
 	today := now.UTC().Truncate(24 * time.Hour)
 	errs := []error{sh.hours.persist(ctx, now.Truncate(time.Hour)), sh.hours.prune(ctx, now), sh.days.prune(ctx, now)}

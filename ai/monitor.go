@@ -11,7 +11,8 @@ import (
 	"github.com/escapement-go/scheduler/records"
 )
 
-// A Watch tracks an applied proposal while the advisor monitors it for regressions.
+// A Watch holds the data for checking whether a change made things worse. The
+// [Advisor] runs that check after one of its suggestions (a [Proposal]) is applied.
 type Watch struct {
 	Since   time.Time `json:"since"`
 	Version int       `json:"version,omitzero"` // resulting schedule version; 0 until applied

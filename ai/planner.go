@@ -70,8 +70,9 @@ var tunableFields = []string{
 // most double or halve, which limits the damage of a bad change.
 var numericFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after", "jitter", "catch_up_age", "catch_up_count", "catch_up_pace"}
 
-// canaryFields are the schedule fields that a change may try on only some runs. They
-// do not affect firing times, so the old and new schedule versions can alternate.
+// canaryFields lists the schedule fields that can be changed in a canary. In a canary,
+// some runs use the new settings while the rest keep the old ones. That works for
+// these fields because none of them affects when the schedule fires.
 var canaryFields = []string{"timeout", "attempts", "backoff", "max_backoff", "expire_after"}
 
 // planChange validates a schedule change and records its predicted effect in p.

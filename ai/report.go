@@ -20,7 +20,7 @@ type Subject struct {
 	Queue    string
 }
 
-// A Report is the analysis of a [Subject].
+// A Report holds what [Advisor.Analyze] found about a run, task, schedule or queue.
 type Report struct {
 	Text     string    `json:"text"` // plain-language summary
 	Findings []Finding `json:"findings,omitempty"`

@@ -82,9 +82,9 @@ type workerSpeed struct {
 	elsewhere int // attempts on other workers since then
 }
 
-// update adds one worker's recent attempts, c, to its statistics. total counts the
-// recent attempts on all workers. If this worker has long been idle while others ran
-// the task, update resets the statistics so that the router tries it again.
+// update folds a worker's recent results, c, into its measured speed and success
+// rate. total counts the recent attempts on all workers. If only other workers have
+// run the task for a long time, update clears s so that the router retries this one.
 func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	n := float64(c.Succeeded + c.Failed)
 	if n == 0 {
@@ -103,8 +103,8 @@ func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	}
 }
 
-// cost estimates the seconds per successful run. Differences below a millisecond
-// are treated as noise.
+// cost estimates the seconds that the worker needs per successful run, including
+// retries. Run durations under 1 ms count as 1 ms, since such differences are noise.
 func (s *workerSpeed) cost() float64 {
 	if s.successes == 0 {
 		return math.Inf(1)

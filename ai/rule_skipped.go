@@ -19,9 +19,9 @@ const (
 	minRecovered   = 0.5    // fraction of skipped ticks that a fix must recover
 )
 
-// checkSkippedTicks finds schedules that skip ticks because an earlier run is still
-// active, and suggests a fix. It also reports unsuitable timeouts, since that check
-// reads the same run history.
+// checkSkippedTicks finds schedules that miss their firing times (ticks) because an
+// earlier run is still active, and suggests a fix. It also uses the run history that
+// it loads to report timeouts that are too short or too long.
 func (a *ruleBasedAnalyzer) checkSkippedTicks(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
 	scanned := 0
 	for i := range s.schedules {
@@ -56,9 +56,9 @@ func (a *ruleBasedAnalyzer) checkSkippedTicks(ctx context.Context, s *scheduleAn
 	return found, nil
 }
 
-// hasSkipped reports whether the previous analysis found that the schedule skipped
-// ticks. Such a schedule must be checked again even if its run statistics look
-// normal, because they omit hung attempts that were later retried.
+// hasSkipped reports whether the last check of this schedule found skipped ticks. If so,
+// the schedule is checked again even if its run statistics look normal. They can mislead:
+// an attempt may hang and block ticks, yet leave no trace in them once it is retried.
 func (a *ruleBasedAnalyzer) hasSkipped(id string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -146,8 +146,8 @@ func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *sched
 	return w, nil
 }
 
-// occupancy returns how long r took from its first start to its end (or now),
-// including retries, and whether it succeeded.
+// occupancy returns r's duration, including retries, and whether r succeeded. An
+// unfinished run is measured up to now.
 func occupancy(r *scheduler.Run, now time.Time) stat.Start {
 	started, ended := r.Started, r.Finished
 	if len(r.Attempts) > 0 && !r.Attempts[0].Started.IsZero() {
@@ -165,9 +165,9 @@ func occupancy(r *scheduler.Run, now time.Time) stat.Start {
 	return stat.Start{Took: ended.Sub(started), Good: r.State == scheduler.Succeeded}
 }
 
-// policyOf reads the overlap policy and timeout from a schedule definition, for
-// simulation with [stat.Replay]. An unset timeout stays zero, because the default
-// timeout has already limited the recorded run durations.
+// policyOf reads a schedule definition's overlap policy and timeout for [stat.Replay].
+// An unset timeout stays zero. The simulation need not apply the default timeout,
+// because it uses the durations of real runs, which were already subject to it.
 func policyOf(definition json.RawMessage) (p stat.Policy) {
 	var d struct{ Overlap, Timeout string }
 	_ = json.Unmarshal(definition, &d) // always valid
@@ -209,8 +209,9 @@ func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week wee
 	return nil
 }
 
-// helps reports whether a simulated change avoids enough skipped ticks without
-// terminating more runs.
+// helps reports whether a simulated schedule change is worth proposing. The change must
+// prevent at least half of the skipped ticks, and at least one. It also must not cut off
+// additional successful runs, as a timeout that is too short would.
 func helps(before, after stat.Outcome) bool {
 	return after.Ended <= before.Ended && float64(before.Skipped-after.Skipped) >= max(minRecovered*float64(before.Skipped), 1)
 }

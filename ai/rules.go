@@ -157,9 +157,9 @@ func (a *ruleBasedAnalyzer) checkDurations(ctx context.Context, s *scheduleAnaly
 	return append(found, rare...), err
 }
 
-// addOnset appends facts about when a task's run duration changed. It finds the
-// hour of the last day in which the median crossed threshold, in nanoseconds. As
-// possible causes, it lists the schedules changed and the workers started around then.
+// addOnset appends facts about when a task's runs became slower or faster. It searches
+// the past 24 hours for the hour when their median duration last crossed threshold (ns).
+// As possible causes, it lists the schedules changed and the workers started around then.
 func (a *ruleBasedAnalyzer) addOnset(ctx context.Context, s *scheduleAnalysisInput, task string, threshold float64, facts []Fact) ([]Fact, error) {
 	day := scheduler.RunFilter{Tasks: []string{task}, States: succeeded, From: s.now.Add(-24 * time.Hour).Truncate(time.Hour)}
 	hours, err := a.sched.Count(ctx, day, "hour")

@@ -88,9 +88,10 @@ func (sg *fixSuggester) approveByPolicy(ctx context.Context, p Proposal, past []
 
 const policyApprover = "policy" // approver name for [Config.Approve]
 
-// suppresses reports whether d should not be proposed because of p, an existing
-// proposal for the same schedule or queue. An open or monitored p suppresses any
-// draft. A recently closed p suppresses only similar drafts.
+// suppresses reports whether proposal p makes the new suggestion d redundant. They must
+// target the same schedule or queue, and one of these must hold:
+//   - p is awaiting review, or was applied and is still being monitored.
+//   - p resembles d and was closed recently, but not for being outdated ([Stale]).
 func (p *Proposal) suppresses(d *Draft, now time.Time) bool {
 	if p.Schedule != d.Schedule || p.Queue != d.Queue {
 		return false

@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// newCPUBudget returns the CPU budget that all of the advisor's analysis shares. It
-// allows 0.5% of a core, because more than 1% affects the p99 latency of runs. Up to
-// four idle seconds are saved as credit, so a 20 ms burst of work takes about 250 ms.
+// newCPUBudget returns the CPU limit that all of the advisor's analysis shares. Analysis
+// pauses regularly to average 0.5% of a core; over 1% affects the p99 latency of runs.
+// At that rate, 20 ms of work needs four seconds of pauses. To keep occasional work
+// fast, up to four seconds of earlier idle time count as pauses already taken.
 func newCPUBudget() *cpubudget.Budget {
 	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }

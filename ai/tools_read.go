@@ -34,8 +34,6 @@ func allTenants(t Tool) Tool {
 	return t
 }
 
-// visibleSchedule returns a schedule, or [scheduler.ErrNotFound] if it is outside
-// the caller's tenant.
 func (ts *toolset) visibleSchedule(ctx context.Context, c Caller, id string) (scheduler.Schedule, error) {
 	sc, err := findSchedule(ctx, ts.sched, id)
 	if err == nil && c.Tenant != "" && sc.Tenant != c.Tenant {

@@ -76,7 +76,7 @@ func (n *Node) Image(ctx context.Context, fn func(img *store.Image) error) error
 // its data directory at startup.
 const TemporaryFiles = tempFilePattern
 
-// MaxHeldBack is the most extra log, in bytes, retained for a lagging archive.
+// MaxHeldBack limits the extra bytes of Raft log kept because they are not yet archived.
 const MaxHeldBack = 1 << 30
 
 // truncationLimit returns the index up to which the log may be truncated. Normally

@@ -18,14 +18,14 @@ import (
 // however many commands it holds, so the next batch accumulates while the previous
 // one is written. An idle node commits a single command immediately.
 //
-//	callers ─▶ proposalQueue ─▶ sender: take, stamp, Prepare, encode ─▶ Raft
-//	   ▲                                                             │
-//	   └───────────────── apply goroutine: deliver ◀─────────────────┘
+//	callers ─▶ proposalQueue ─▶ sender: timestamp, Setup.Prepare, encode ─▶ Raft
+//	   ▲                                                                     │
+//	   └───────────────────── apply goroutine: deliver ◀─────────────────────┘
 //
-// Setup.Depth senders share one token. The holder builds an entry and submits it,
-// which blocks until Raft's main loop is free. Entries are therefore built as late
-// as possible and reach the log in timestamp order. The apply goroutine delivers
-// results; a sender reports only failures.
+// The sender goroutines, [Setup].Depth in number, take turns. Each builds an entry and
+// submits it, which blocks until Raft's main loop is free. Entries are therefore built
+// as late as possible and reach the log in timestamp order. The apply goroutine
+// delivers results; a sender reports only failures.
 //
 // DESIGN.md lists the rejected alternatives.
 type commandBatcher struct {
@@ -175,10 +175,11 @@ func (b *commandBatcher) release(p *pendingProposal) {
 	b.pool.Put(p)
 }
 
-// addsWork reports whether commands of this kind must wait when flushing to Storage
-// falls behind. Three kinds never wait: KindComplete, which reduces the backlog;
-// KindYield, because a running handler is waiting for it; and KindStopSession,
-// whose worker may soon be killed.
+// addsWork reports whether a kind of command is treated as new work. New work must
+// wait when writes to [Storage] fall behind. Three kinds are exempt:
+//   - KindComplete reports a handler's result, which reduces the backlog.
+//   - KindYield frees or reclaims a run's concurrency slot, and blocks its handler.
+//   - KindStopSession comes from a stopping worker, which may soon be killed.
 func addsWork(kind store.Kind) bool {
 	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
 }
@@ -254,8 +255,9 @@ func (b *commandBatcher) enqueue(cmd store.Command, forwarded bool) (*pendingPro
 	return p, nil
 }
 
-// admit queues p and reports whether it is first in its queue. If overload is not
-// nil, admit fails with that error, unless this node will forward p to the leader.
+// admit queues command p for a later batch. The result first is true if the queue was
+// empty. A non-nil overload means that this node is too busy, and admit returns it as
+// the error. A follower that will pass p on to the leader ignores overload.
 func (b *commandBatcher) admit(p *pendingProposal, forwarded bool, overload *OverloadedError) (first bool, err error) {
 	fault := b.node.flusher.fault.Load()
 	b.mu.Lock()

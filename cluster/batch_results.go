@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// claim returns the in-flight batch that was encoded as data, a committed log entry.
-// It matches by memory address, so it returns nil for another node's entry. The
-// caller must deliver the returned batch's results.
+// claim takes the bytes of a committed log entry and returns the in-flight batch that
+// produced them. It matches by memory address, so it returns nil for another node's
+// entry. The caller must deliver the returned batch's results.
 func (b *commandBatcher) claim(data []byte) *proposalBatch {
 	if len(data) == 0 {
 		return nil
@@ -45,8 +45,8 @@ func (b *commandBatcher) deliver(bt *proposalBatch, results []store.Result) {
 	}
 }
 
-// finish stops tracking the in-flight batch bt. If bt has not been applied, finish
-// fails its commands with err and returns true. Such a batch may still commit later.
+// finish stops tracking the in-flight batch bt and reports whether it was still
+// unapplied. If so, its callers receive err, although Raft may yet commit the batch.
 func (b *commandBatcher) finish(bt *proposalBatch, err error) (dropped bool) {
 	b.mu.Lock()
 	claimed, abandoned := bt.claimed, bt.abandoned
@@ -90,8 +90,9 @@ func classifyRaftError(err error) error {
 	return outcomeUnknown(err)
 }
 
-// lead directs batches to the local Raft, r, after this node becomes leader. It
-// also schedules a call to the Prepare hook, even if no command is queued.
+// lead makes the batcher submit commands to the local Raft, r. Call it when this node
+// becomes leader. It starts a batch right away, even with nothing queued, because the
+// [Setup].Prepare hook may have commands of its own to append to that batch.
 func (b *commandBatcher) lead(r *raft.Raft) {
 	b.mu.Lock()
 	b.raft, b.rejectErr, b.kicked = r, nil, true
@@ -100,8 +101,9 @@ func (b *commandBatcher) lead(r *raft.Raft) {
 	chansync.Notify(b.wakeup)
 }
 
-// reject fails queued and future commands with err. In-flight batches continue. If
-// err is ErrNotLeader, a follower connected to the leader forwards commands instead.
+// reject makes queued and future commands fail with err. Batches already submitted to
+// Raft continue. As an exception, ErrNotLeader fails nothing on a follower that is
+// connected to the leader, because that follower can forward its commands.
 func (b *commandBatcher) reject(err error) {
 	b.mu.Lock()
 	var waiting []*pendingProposal
@@ -114,8 +116,9 @@ func (b *commandBatcher) reject(err error) {
 	failAll(waiting, err)
 }
 
-// rejectThrottled fails the queued commands that backpressure can delay, such as
-// enqueues. It does nothing on a follower that can forward them to the leader.
+// rejectThrottled fails the queued commands that add work, such as enqueues, with err.
+// It is called when Storage fails, since those commands may be waiting for Storage to
+// catch up. A follower connected to the leader keeps them, since it can forward them.
 func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
 	var throttled []*pendingProposal

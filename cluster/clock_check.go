@@ -94,9 +94,10 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// downtimeBaseline returns the metadata from which to measure the cluster's downtime.
-// With several voters it omits Known, the last synchronized clock reading, which
-// may be older than log timestamps that the peers have verified.
+// downtimeBaseline returns a copy of the metadata, for measuring how long the cluster
+// was down. Downtime is measured from Known, a saved clock reading, or else from the
+// last log entry's timestamp. With several Raft voters, the copy omits Known, because
+// peers have verified the log's timestamp and it may be more recent.
 func (c *clockSkewChecker) downtimeBaseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()

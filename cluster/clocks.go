@@ -39,10 +39,10 @@ type clusterClockReading struct {
 
 func (r *clusterClockReading) elapsedAt(now time.Time) int64 { return r.elapsed + int64(now.Sub(r.at)) }
 
-// observe updates a follower's estimate of the cluster's clocks from a peer's
-// readings. The readings are up to roundTrip ns old, so the true monotonic time lies in
-// [elapsed, elapsed+roundTrip]. The estimate moves only if it is outside that range,
-// which corrects drift without adding network delay.
+// observe updates a follower's copy of the cluster clock from a peer's readings.
+// They are up to roundTrip ns old, so the true elapsed time lies in
+// [elapsed, elapsed+roundTrip]. The follower's elapsed time is adjusted only if it is
+// outside that range. This corrects drift without adding network delay.
 func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 	if elapsed == 0 || roundTrip < 0 {
 		return
@@ -60,17 +60,17 @@ func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 	c.anchor.Store(&clusterClockReading{elapsed, wall, node, now})
 }
 
-// maxUnverifiedLeap is the longest cluster downtime, in ns, that is added to the
-// cluster's monotonic clock without checking the wall clock that measured it.
+// maxUnverifiedLeap is the longest cluster downtime, in ns, that is trusted as measured.
+// A longer one must be verified, because the wall clock may have been wrong.
 const maxUnverifiedLeap = int64(time.Second)
 
 // start initializes the cluster's monotonic clock on a new leader that has applied
 // all entries. Normally the clock continues from the previous leader's reading.
 //
-// After a full cluster restart there is no such reading, so start adds the wall
-// time that has passed since the last log entry. That entry's timestamp may be
-// wrong. If the local wall clock is verified, start therefore prefers to measure
-// from m.Known, the last trusted timestamp.
+// After a full cluster restart, no node has that reading, so start adds the downtime to
+// the last logged value. The downtime is the wall time since the last log entry, whose
+// timestamp may be wrong. m.Known, if set, is a reliable reading from before the outage.
+// start measures from it instead, provided that the local wall clock is verified too.
 func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -100,7 +100,7 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.anchor.Store(next)
 }
 
-// stop is called when leadership ends, so that peers' clock readings are accepted again.
+// stop lets the clock follow peers' readings again, once this node is no longer leader.
 func (c *clusterClock) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -112,13 +112,15 @@ func (c *clusterClock) stop() {
 	c.leapEnd.Store(0)
 }
 
-// leapRecorded reports whether the log includes this node's last leap, if any. A leap
-// adds unverified downtime to the cluster's monotonic clock after a full restart.
+// leapRecorded reports whether the Raft log has recorded this node's leap. A leap is
+// a forward jump of the cluster's monotonic clock, made after a full restart to cover
+// the estimated downtime. The result is also true if this node has no unverified leap.
 func (c *clusterClock) leapRecorded() bool { return c.lastElapsed.Load() >= c.leapEnd.Load() }
 
-// needsSyncPoint reports whether to save b's timestamps in m.Known, the trusted
-// clock reading from which downtime is measured after a restart. A new reading is
-// needed if there is none, or if the wall and monotonic clocks have drifted apart.
+// needsSyncPoint reports whether the cluster should save a fresh clock reading. m.Known
+// holds one trusted pair of wall and monotonic times, for measuring downtime after a
+// restart. A fresh pair is needed if there is none, or if the two clocks have since
+// drifted apart. The current times come from b, a new log entry.
 func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	if m.Leap != nil || c.leapEnd.Load() != 0 {
 		return false // the old reading is needed to correct the downtime
@@ -132,8 +134,8 @@ func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	return abs(drift) > maxUnverifiedLeap/10
 }
 
-// synchronized reports whether the wall clock is synchronized, for example by NTP.
-// A negative result is cached for a second to avoid a system call per log entry.
+// synchronized reports whether the wall clock is synchronized, for example by NTP. To
+// avoid a system call per log entry, it caches false for a second, timed by b.Elapsed.
 func (c *clusterClock) synchronized(b *store.Batch) bool {
 	if age := b.Elapsed - c.unsyncedAt.Load(); age >= 0 && age < int64(time.Second) {
 		return false
@@ -145,9 +147,10 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp sets the timestamps and clock flags of the new log entry b, given the current
-// metadata m. The flag b.Known marks the timestamps as trusted. b.Leap records or
-// corrects the downtime that was estimated after a full cluster restart.
+// stamp writes the current wall and monotonic times into b, a new log entry. It sets
+// b.Known if nodes should save those times as a reference for measuring future downtime.
+// After a full cluster restart, the length of the outage is only an estimate. b.Leap then
+// marks that estimate as unverified, verified or being corrected; see [store.Leap].
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
@@ -161,8 +164,10 @@ func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	}
 }
 
-// settle computes by how much the cluster's downtime was overestimated at restart,
-// so that the next log entry can correct it. Call it once the wall clock is verified.
+// settle rechecks the downtime estimated at the last full cluster restart. Call it once
+// the wall clock can be trusted. If that clock was an hour fast at the restart, the
+// estimate was an hour too long. settle saves this excess, and the next log entry
+// carries it to all nodes so that they can correct for it.
 func (c *clusterClock) settle(m *store.Meta) {
 	wall, elapsed := c.now()
 	excess := m.FalseLeap(store.Moment{Wall: wall, Elapsed: elapsed})
@@ -183,9 +188,9 @@ func (c *clusterClock) elapsed() int64 {
 	return 0
 }
 
-// elapsedForPeers returns the cluster's monotonic time to send to peers, or 0 to send
-// none. After a full cluster restart, that time includes an estimate of the
-// downtime. Peers must not adopt the estimate before the log records it.
+// elapsedForPeers returns the [clusterClock] reading to send to peers. After a full
+// cluster restart, the reading can include an unverified estimate of the downtime.
+// Peers must not adopt it before the log records it, so until then the result is 0.
 func (c *clusterClock) elapsedForPeers() int64 {
 	if !c.leapRecorded() {
 		return 0

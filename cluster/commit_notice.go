@@ -11,13 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
-// followerCommitNotifier notifies followers as soon as an entry commits. Raft alone would
+// followerCommitNotifier tells followers as soon as an entry commits. Raft alone would
 // wait for the next entry or up to 100 ms, which delays reads on followers.
 //
-// The notice is an empty AppendEntries request. It carries the term of the
-// committed entry, so it is valid however late it arrives. Using Raft's current
-// term would be unsafe: if another node leads that term, the notice would make it
-// step down.
+// The notice is an empty AppendEntries request. It carries the committed entry's term,
+// which this node led, so it stays valid however late it arrives. Raft's current term
+// would be unsafe, because another node may have been elected by then. That new leader
+// would receive a request in its own term and step down.
 type followerCommitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
@@ -78,7 +78,8 @@ func (r *commitIndexSender) send() {
 	}
 }
 
-// begin marks a notice to follower id as in flight, or returns false if one already is.
+// begin reserves the right to send the commit index to follower id. It returns false
+// if an earlier send to that follower has not finished.
 func (r *commitIndexSender) begin(id raft.ServerID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -94,7 +95,7 @@ func (r *commitIndexSender) end(id raft.ServerID) {
 	r.inflight[id] = false
 }
 
-// Commit notices are retried because a slow follower may not have the entry yet.
+// Retry settings for reporting a commit to a follower that still lacks the log entry.
 const (
 	noticeRetryDelay  = 5 * time.Millisecond
 	maxNoticeAttempts = 10

@@ -8,14 +8,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// expediteElection shortens failover by making Raft check for missed heartbeats as
-// soon as the leader is overdue. It runs until ctx is done.
+// expediteElection makes Raft notice a dead leader sooner. It runs until ctx is done.
 //
-// On its own, Raft checks at random intervals of one to two heartbeat timeouts. A
-// voter rejects pre-votes until its own check fails, so failover takes two or three
-// timeouts. The randomness exists to avoid split votes. Here voters avoid them by
-// checking in ID order, a quarter timeout apart. That gap is larger than the
-// difference in when they received their last heartbeat.
+// Raft checks for missed heartbeats at random intervals of one to two timeouts. A voter
+// supports an election only after noticing the loss itself, so failover takes two or
+// three timeouts. expediteElection forces the check as soon as the leader is overdue.
+//
+// To avoid split votes, voters check in ID order, a quarter timeout apart. That gap is
+// large enough even though their last heartbeats arrived at slightly different times.
 func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time.Duration) {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
@@ -37,9 +37,9 @@ func expediteElection(ctx context.Context, r *raft.Raft, id string, timeout time
 	}
 }
 
-// checkLeader triggers Raft's heartbeat check once the leader has been silent for
-// timeout plus a per-voter delay that avoids split votes. It returns the time to
-// wait before the next call.
+// checkLeader makes Raft check whether to start an election once the leader has been
+// silent for timeout, plus a delay that differs per voter to avoid split votes. It
+// returns the time to wait before the next call.
 func checkLeader(r *raft.Raft, id string, timeout time.Duration) time.Duration {
 	_, leader := r.LeaderWithID()
 	rank := electionRank(r.GetConfiguration().Configuration(), id, string(leader))

@@ -7,9 +7,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Thresholds for unflushed payload bytes ([store.State.DirtyBytes]), as multiples of
-// the payload cache size ([store.Eviction].CacheBytes). A row limit alone is not
-// enough, because a flush holds all its payloads in memory, even evicted ones.
+// These thresholds limit the memory needed to flush changed runs to disk. A flush holds
+// all their payloads, such as inputs, in memory at once, so limiting the number of runs
+// is not enough. Each threshold is a multiple of [store.Eviction].CacheBytes, and is
+// compared with the unflushed payload size, [store.State.DirtyBytes].
 const (
 	flushNowAt    = 2 // flush without delay
 	blockIntakeAt = 4 // block calls that add work
@@ -17,9 +18,9 @@ const (
 )
 
 // LoadPayloads replaces each element of runs with a complete record, reloading any
-// input or checkpoint that was evicted from memory (see [Setup].Eviction). If an
-// element's payload is outdated, it becomes the run's current record, or nil if the
-// run was pruned. LoadPayloads reads Storage, so do not call it under the state's lock.
+// input or checkpoint evicted from memory (see [Setup].Eviction). If that data has
+// since changed, the element is set to the run's current record, or to nil if the run
+// was pruned. LoadPayloads reads Storage, so do not call it under the state's lock.
 //
 // It fails with [store.ErrCorrupt], [ErrClosed] or an error from Storage.
 func (n *Node) LoadPayloads(runs []*store.Run) error {

@@ -98,8 +98,10 @@ func (f *stateFlusher) noteChange(st *store.State) {
 	}
 }
 
-// rowThresholds returns two counts of unflushed records. At urgent, a flush starts
-// before flushInterval is over. At lag, the pause between flushes is also minimized.
+// rowThresholds returns the two backlog sizes, in unflushed records, at which flushing
+// speeds up. Normally the flusher waits flushInterval before a flush, and rests afterward
+// to leave disk time for the Raft log. A backlog of size urgent removes the wait. A
+// backlog of size lag also cuts the rest to a minimum.
 func (f *stateFlusher) rowThresholds() (urgent, lag int) {
 	limit := f.node.cfg.MaxUnflushed
 	return min(flushRows, limit/2), min(flushLag, limit/4*3)
@@ -121,8 +123,6 @@ func (f *stateFlusher) applyPaused() bool {
 	return f.fault.Load() != nil && f.overLimit(blockApplyAt)
 }
 
-// overLimit reports whether the unflushed changes have reached MaxUnflushed rows or
-// exceed the given multiple of the payload cache size.
 func (f *stateFlusher) overLimit(cacheMultiple int64) bool {
 	return f.rows.Load() >= int64(f.node.cfg.MaxUnflushed) || f.exceedsCacheMultiple(f.dirtyBytes.Load(), cacheMultiple)
 }
@@ -284,7 +284,6 @@ func (f *stateFlusher) recordFailure(err error) {
 	f.node.batcher.rejectThrottled(f.node.storageRejection(fault))
 }
 
-// clearFailureLocked marks Storage as working after a successful write.
 func (f *stateFlusher) clearFailureLocked() {
 	if f.fault.Swap(nil) != nil {
 		f.node.log.Info("storage recovered", keyFailures, f.failures)

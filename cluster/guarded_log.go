@@ -11,22 +11,21 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// faultHandlingLogStore wraps the log to contain disk faults. Unprotected, Raft would lead
-// again without an entry whose write failed, trust a retried fsync whose pages the
-// kernel has dropped, or panic on its own goroutine.
+// faultHandlingLogStore shields Raft from disk faults in its log. Without it, Raft
+// could become leader again while missing an entry that it failed to write, trust a
+// retried fsync after the kernel dropped the data, or panic on its own goroutine.
 //
 // The first fault permanently disables the log. Raft keeps running
 // harmlessly until the supervisor restarts it on a reopened log.
 //
-//   - Once it is disabled, all writes fail, so no vote is granted and no entry stored.
+//   - A disabled log fails all writes, so no vote is granted and no entry stored.
 //   - Raft panics if it cannot save a term or read a committed entry, so the wrapper
 //     pretends to save terms and substitutes no-ops for entries. This is safe
 //     because nothing is voted for, applied or sent afterward.
-//   - Raft keeps its old last index after installing a snapshot
-//     (hashicorp/raft#697). If the log reached the snapshot's index, the wrapper
+//   - Raft still uses its old last index after a snapshot replaces the log
+//     (hashicorp/raft#697). If that index is at or past the snapshot's, the wrapper
 //     disables the log to force a restart.
-//   - A hung write also disables the log, since Raft would wait forever and
-//     remain leader.
+//   - A hung write also disables the log, or Raft would wait forever as leader.
 type faultHandlingLogStore struct {
 	inner LogStore
 	size  *logSizeEstimator
@@ -49,7 +48,7 @@ type faultHandlingLogStore struct {
 
 var errLogDisabled = errors.New("Raft log is disabled after a failed write")
 
-// errStaleTail forces a restart of Raft when its cached last index is a deleted entry.
+// errStaleTail disables the log so that Raft restarts and rereads its last index.
 var errStaleTail = errors.New("Raft must restart because an installed snapshot discarded the log's tail")
 
 func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*faultHandlingLogStore, error) {
@@ -128,9 +127,9 @@ func (s *faultHandlingLogStore) beginInstall(index uint64) error {
 	return s.SetUint64(installedKey, index)
 }
 
-// finishInstall arranges a Raft restart if the log ends at or after index, the index
-// of a snapshot just installed. Raft is about to empty the log, but would keep using
-// its cached position of the last entry.
+// finishInstall is called after a snapshot at index is installed. Raft then empties
+// the log but still caches the position of the old last entry. If that entry is at or
+// after index, Raft would keep using it, so finishInstall arranges a Raft restart.
 func (s *faultHandlingLogStore) finishInstall(index uint64) {
 	last, err := s.inner.LastIndex()
 	switch {
@@ -159,7 +158,7 @@ func (s *faultHandlingLogStore) Set(key, value []byte) error {
 }
 
 // SetUint64 implements [raft.StableStore]. Once Raft is running, a failure to save
-// the term is not returned, because Raft would panic.
+// the term disables the log but returns nil, because Raft would panic on an error.
 func (s *faultHandlingLogStore) SetUint64(key []byte, n uint64) error {
 	err := s.write("save term", func() error { return s.inner.SetUint64(key, n) })
 
@@ -200,8 +199,10 @@ func (s *faultHandlingLogStore) suppressIdleWakeups() (end func()) {
 
 func (s *faultHandlingLogStore) LastIndex() (uint64, error) { return s.inner.LastIndex() }
 
-// GetLog implements [raft.LogStore]. It disables the log if an entry that should
-// exist is missing or unreadable.
+// GetLog implements [raft.LogStore]. Once Raft is running, it panics if it cannot read
+// a committed entry. So if an entry is corrupt or lost, GetLog hides the error and
+// returns a no-op entry instead. It also disables the log: all later writes fail and
+// all later reads return no-ops, so nothing is applied past the bad entry.
 func (s *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
 	if released := s.idleReadsBlocked.Load(); released != nil && !s.awaitsApply(index) {
 		<-*released

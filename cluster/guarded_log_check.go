@@ -6,12 +6,13 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// installedKey is the stable store key for the index of the last snapshot that this
-// node began to install. Storage may be ahead of the log only at that index.
+// installedKey is the Raft stable store key for the index of the last snapshot that this
+// node began to install. Saved state that is newer than the Raft log normally indicates
+// corruption. At this index it is accepted, because the snapshot explains it.
 var installedKey = []byte("escapement.installed")
 
-// checkConsistency returns ErrDamaged unless the log is consistent with Storage, covers all
-// applied entries and has a plausible term.
+// checkConsistency returns ErrDamaged if the Raft log does not continue from the last
+// entry flushed to Storage, lacks applied entries, or has an implausibly high term.
 func (s *faultHandlingLogStore) checkConsistency(at flushedLogPosition, applied uint64) error {
 	if err := s.checkStorage(at.index, at.term); err != nil {
 		return err

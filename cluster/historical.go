@@ -30,9 +30,9 @@ func Still(ctx context.Context, cfg Setup, state *store.State, rejection error) 
 	return n, nil
 }
 
-// Rehearse makes a read-only historical node (see [Still]) writable until end is
-// called. Proposals are then applied immediately, in memory. The caller replays
-// history by advancing the Clock and calling [Node.Enter].
+// Rehearse lets the caller replay history on a read-only node created by [Still].
+// Until end is called, the node accepts writes and applies them immediately, in memory.
+// To replay, advance the node's Clock and apply commands with [Node.Enter].
 func (n *Node) Rehearse() (end func()) {
 	n.replaying.Store(true)
 	return func() { n.replaying.Store(false) }

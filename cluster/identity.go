@@ -85,9 +85,10 @@ func (m *connManager) claimID(meta *store.Meta, req *handshakeRequest) bool {
 	return true
 }
 
-// idInUse probes the other known addresses of the connecting peer's node ID, and
-// reports whether a different process responds with that ID. If recorded is true,
-// only a process whose data directory ID equals incarnation counts.
+// idInUse reports whether another live process already has the node ID that a connecting
+// peer claims. It probes the ID's other known addresses. incarnation identifies the data
+// directory registered for the ID, and recorded is true if the peer has that directory.
+// Such a peer has priority: a rival then counts only if it reports the same directory.
 func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, probeTimeout)
 	defer cancel()

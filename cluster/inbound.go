@@ -64,10 +64,10 @@ func (t *raftTransport) hasEntriesThrough(index, term uint64) bool {
 	return index <= t.applied() || t.guard.hasEntry(index, term)
 }
 
-// skipSnapshot discards a snapshot that this node does not need, and passes Raft a
-// heartbeat in its place. The sender takes the response as proof that it is still
-// the leader. To keep that proof fresh, Raft gets the heartbeat only after the
-// whole snapshot has been read.
+// skipSnapshot discards a snapshot that this node does not need. The leader still expects
+// a reply, so skipSnapshot gives the local Raft a fake heartbeat and relays the response.
+// The leader treats that reply as proof that this node still follows it. This could
+// change during a long transfer, so skipSnapshot reads the whole snapshot first.
 func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)

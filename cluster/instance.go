@@ -29,7 +29,6 @@ func (inst *raftInstance) members() raft.Configuration {
 	return inst.raft.GetConfiguration().Configuration()
 }
 
-// latestMembers returns Raft's latest membership, which is empty if Raft is not running.
 func (n *Node) latestMembers() raft.Configuration {
 	if inst := n.inst.Load(); inst != nil {
 		return inst.members()
@@ -37,9 +36,9 @@ func (n *Node) latestMembers() raft.Configuration {
 	return raft.Configuration{}
 }
 
-// await calls start to begin a Raft operation, and waits until it completes, ctx is
-// done or the log fails. An unfinished operation delays [raftInstance.stop], because
-// Raft would never complete it after shutdown.
+// await calls start to begin a Raft operation, and waits for the result. It gives up if
+// ctx is done or a disk fault disables the Raft log, but the operation continues.
+// [raftInstance.stop] waits for the operation, which would hang if Raft shut down first.
 func (inst *raftInstance) await(ctx context.Context, start func() raft.Future) error {
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown
@@ -189,8 +188,8 @@ func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 	return g.bootstrap(members)
 }
 
-// bootstrap writes the first log entry. Unlike raft.BootstrapCluster, it resumes
-// after a crash between its two writes.
+// bootstrap stores the initial term, then a first log entry that lists the members.
+// Unlike raft.BootstrapCluster, it can be rerun after a crash between the two writes.
 func (s *faultHandlingLogStore) bootstrap(members []string) error {
 	term, err := s.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {

@@ -18,9 +18,9 @@ import (
 // leaderConnector maintains the connection that carries this node's calls and
 // status to the leader.
 //
-// Raft heartbeats do not prove that the leader is reachable, because the leader
-// dials those connections. Raft also reports no leader while the local disk is
-// failing or after this node's removal; the connector then queries the peers.
+// Raft heartbeats prove only that the leader can dial this node, not the reverse.
+// While the local disk is failing, or after this node is removed, Raft reports no
+// leader at all. The connector then queries the peers to find the leader.
 type leaderConnector struct {
 	node       *Node
 	leaderHint atomic.Pointer[string] // the leader according to peers
@@ -132,8 +132,9 @@ type unavailableReason struct {
 	warnAfter time.Duration
 }
 
-// recordResult records why the node is unavailable after an attempt to reach its
-// peers, or halts the node if err shows that it can never rejoin.
+// recordResult updates the node's availability after it tried to reach the leader. The
+// node is marked unavailable if a reason is given, and available if not. A transient
+// error changes nothing. If err shows that the node can never rejoin, the node halts.
 func (c *leaderConnector) recordResult(err error, unavailable unavailableReason) {
 	n := c.node
 	switch {
@@ -185,8 +186,8 @@ func (c *leaderConnector) discoverLeader() (leader string, unavailable unavailab
 }
 
 // knownPeers returns the addresses of all known peers by node ID, with Config.Join
-// under the key "". It includes the configured peers, because all members recorded
-// in the log and the state may have been replaced.
+// under the key "". It includes the configured peers in case this node's membership
+// records are so old that every member in them has been replaced.
 func (c *leaderConnector) knownPeers() map[string][]string {
 	n := c.node
 	peers := make(map[string][]string)
@@ -209,10 +210,11 @@ func (c *leaderConnector) knownPeers() map[string][]string {
 // errPeerLostData means that a member is running with an empty data directory.
 var errPeerLostData = errors.New("peer has lost its data")
 
-// queryPeer asks one peer for the leader's ID and checks that this node is still a member.
+// queryPeer asks a peer for the leader's ID and checks that this node is still a member.
 //
-// It connects as if to join, because that makes the peer record this node's
-// address. Otherwise the leader could never reach a non-voter whose address has changed.
+// It connects as streamJoin, a connection type that makes the peer record this node's
+// address. A non-voter whose address has changed depends on this: the leader has no
+// other way to learn where to reach it.
 func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []string) (leader string, err error) {
 	n := c.node
 	lastErr := errors.New("peer has no known address")

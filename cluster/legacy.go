@@ -9,12 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// trimLegacyLog removes the first entry from a log in the legacy format; see
-// [store.Legacy].
+// trimLegacyLog deletes entry 1 from a Raft log written by the first release; see
+// [store.Legacy]. This forces new members to start from a snapshot instead of
+// replaying the log.
 //
-// Legacy entries carry no format marker, so a new member that replayed the log from
-// the start would apply them by the wrong rules. Without the first entry it has to
-// install a snapshot, which does record the format.
+// Replay would be unsafe. The old entries do not state their format, so a new member
+// would apply them by the wrong rules. A snapshot does state its format.
 func (n *Node) trimLegacyLog() (err error) {
 	if n.replica.meta().Legacy == nil {
 		return nil
@@ -50,9 +50,10 @@ func (n *Node) trimLegacyLog() (err error) {
 	return log.DeleteRange(1, 1)
 }
 
-// storeBootstrapEntry copies the initial members from the first log entry into
-// Storage, so that the migration from the legacy format can delete that entry. It
-// is for a Storage that was never flushed. If the log is empty, it resets Storage.
+// storeBootstrapEntry preserves the cluster's initial member list before
+// [Node.trimLegacyLog] deletes the first Raft log entry, which holds that list. It copies
+// the list to [Storage], the database of applied state. Call it only if no entry has been
+// applied yet. If the log is empty, it resets the stored [store.Meta] to its zero value.
 func (n *Node) storeBootstrapEntry(log LogStore, empty bool) error {
 	var flush store.Flush
 	var members []byte

@@ -12,9 +12,9 @@ func (n *Node) AtLevel(level uint16) bool {
 	return level <= store.Level1 || n.activeLevel() >= level
 }
 
-// RequireLevel returns a [store.LevelError] naming the feature unless the given
-// data format version is active. Before rejecting, a cluster member catches up with
-// the leader, so it can also return the errors of [Node.Confirmed].
+// RequireLevel returns a [store.LevelError] naming feature if the active data format
+// version is below level. Before returning that error, a cluster member catches up
+// with the leader. Catching up can fail with the errors of [Node.Confirmed].
 func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) error {
 	if n.AtLevel(level) {
 		return nil
@@ -33,7 +33,6 @@ func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) e
 	return nil
 }
 
-// requireCommandLevel is like RequireLevel, for the features that cmd uses.
 func (n *Node) requireCommandLevel(ctx context.Context, cmd store.Command) error {
 	level, feature := cmd.RequiredLevel()
 	return n.RequireLevel(ctx, level, feature)

@@ -6,9 +6,10 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// minTrailing is the minimum number of flushed entries to keep in the log. If a
-// follower has more conflicting entries than the leader's log holds, Raft sends it
-// snapshots forever (hashicorp/raft#697).
+// minTrailing is how many old Raft log entries are kept although [Storage] already has
+// their effects. A follower's last entries can conflict with the leader's, and the leader
+// must then resend from before the conflict. If its log does not reach back that far,
+// Raft sends the follower snapshots forever (hashicorp/raft#697).
 const minTrailing = 1024
 
 // truncateStep limits the entries deleted at once, so that appends are not blocked

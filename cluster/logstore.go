@@ -58,8 +58,8 @@ func (s *logStoreOpener) open() (log LogStore, err error) {
 	return log, nil
 }
 
-// lockReleaseTimeout is how long to wait for the log's file lock, which a killed
-// process may still hold after its lock on Storage has been released.
+// lockReleaseTimeout is how long to wait for the Raft log's file lock. A killed
+// process may release that lock later than the one on its database ([Storage]).
 const lockReleaseTimeout = time.Second
 
 func (s *logStoreOpener) openWhenUnlocked() (log LogStore, err error) {

@@ -55,8 +55,9 @@ func (m *memoryLogStore) GetLog(index uint64, log *raft.Log) error {
 
 func (m *memoryLogStore) StoreLog(log *raft.Log) error { return m.StoreLogs([]*raft.Log{log}) }
 
-// StoreLogs implements [raft.LogStore]. An entry overwrites the log from its index
-// on. After a gap, earlier entries are discarded.
+// StoreLogs implements [raft.LogStore], keeping the stored indexes consecutive. If the
+// log holds entries 1 to 5, storing entry 4 replaces both 4 and 5. Storing entry 9
+// would leave a gap, so the whole log is discarded and restarts at 9.
 func (m *memoryLogStore) StoreLogs(logs []*raft.Log) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -29,19 +29,19 @@ const (
 // Node is a cluster member. It commits commands to the Raft log and applies them to
 // the state. Its methods are safe for concurrent use.
 //
-//	           ┌─────────── log fault: probe, reopen ──────────┐
-//	           ▼                                               │
-//	Open ─▶ following ── elected, all applied ──▶ leading ─────┤
-//	           ▲                                     │         │
-//	           └────────── leadership lost ──────────┘         │
-//	any ── an entry cannot be applied ──▶ parked               │
-//	any ── Shutdown ──▶ closed  ◀──────────────────────────────┘
+//	           ┌─── log fault: probe disk, reopen ───┐
+//	           ▼                                     │
+//	Open ─▶ following ── elected, all applied ──▶ leading
+//	           ▲                                     │
+//	           └────────── leadership lost ──────────┘
+//	any ── an entry cannot be applied ──▶ halted permanently ([Node.Parked])
+//	any ── Shutdown ──▶ closed
 //
 // The Raft library cannot recover from a failed write, so after a disk fault the
 // node reopens the log and restarts Raft while callers wait.
 //
-// A command is batched, committed by Raft, applied by the replica and persisted by
-// the flusher. A single node runs no networking components.
+// A command is batched, committed by Raft, applied to the state and then flushed to
+// storage. A single node runs no networking components.
 type Node struct {
 	cfg Setup
 	log *slog.Logger
@@ -268,8 +268,9 @@ func (n *Node) Applied() uint64 { return n.replica.applied.Load() }
 // follower, the latter is an estimate. It takes no lock and is safe to call from hooks.
 func (n *Node) Now() (wall, elapsed int64) { return n.clocks.now() }
 
-// LeaderNow is like [Node.Now] but estimates the leader's wall clock. Use it for
-// time-of-day decisions, since a follower's clock may be arbitrarily wrong.
+// LeaderNow returns an estimate of the leader's wall time, in Unix nanoseconds. Use it
+// for time-of-day decisions, since a follower's own clock may be arbitrarily wrong.
+// elapsed is the cluster's monotonic time in nanoseconds, as in [Node.Now].
 func (n *Node) LeaderNow() (wall, elapsed int64) {
 	wall, elapsed = n.Now()
 	if n.Leading() {
@@ -282,9 +283,9 @@ func (n *Node) LeaderNow() (wall, elapsed int64) {
 	return wall, elapsed
 }
 
-// Kick schedules a call to [Setup].Prepare even if no commands are queued. Nothing
-// is committed unless Prepare adds a command. It never blocks, does nothing on a
-// follower, and is safe to call from hooks.
+// Kick lets the [Setup].Prepare callback add commands to the Raft log even when the
+// leader has nothing else to write. If Prepare adds none, nothing is committed. Kick
+// never blocks, does nothing on a follower, and is safe to call from Setup's callbacks.
 func (n *Node) Kick() { n.batcher.kick() }
 
 // Flush writes all applied changes to Storage. It returns [ErrStorage], [ErrParked]

@@ -23,8 +23,8 @@ type peerQueryConn struct {
 // as it may be delivered twice.
 //
 // It fails with [ErrNotMember] for an unknown node, [ErrClosed], the error of ctx
-// or a connection error. Errors from OnAsk keep their identity if they are call
-// errors such as [ErrOverloaded] or [ErrStorage].
+// or a connection error. An error from a remote OnAsk still matches [errors.Is] only
+// for errors that the protocol encodes, such as [ErrOverloaded] and [ErrStorage].
 func (n *Node) AskNode(ctx context.Context, id string, query []byte) ([]byte, error) {
 	if n.cfg.ID == id {
 		return n.cfg.handleQuery(query)

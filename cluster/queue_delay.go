@@ -10,10 +10,11 @@ type proposalStallDetector struct {
 }
 
 // Strain estimates how long a command that adds work, such as an enqueue, waits to
-// enter the log. It is 0 while all waiting commands fit in one batch, since
-// shedding so few would not help a slow disk.
+// enter the Raft log. Callers use it to decide when to reject new work. It is 0 while
+// all waiting commands fit in one batch, as rejecting so few would not help a slow disk.
 //
-// Poll it regularly: a stall is timed from the first poll that sees it.
+// If the queue of commands stops moving, Strain reports at least how long it has been
+// stuck. That time counts from the first call that notices, so call Strain regularly.
 func (n *Node) Strain() time.Duration {
 	b := n.batcher
 	b.mu.Lock()

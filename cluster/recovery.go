@@ -13,9 +13,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ReadLog yields the entries after at.Index in a stopped node's log, committed or
+// ReadLog yields the entries after at.Index in a stopped node's Raft log, committed or
 // not. It fails with [ErrDamaged] if the log does not continue from that position.
-// Like [Open], it empties a log that an installed snapshot has superseded.
+//
+// ReadLog can modify the log. A crash while installing a snapshot can leave an obsolete
+// log behind. Like [Open], ReadLog first deletes all entries of such a log.
 func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		g, err := newFaultHandlingLogStore(log, DefaultTrailingBytes)
@@ -40,8 +42,8 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 	}
 }
 
-// LogContains reports whether log holds the last batch of commands that was applied
-// to the state whose metadata is at. It compares timestamps, because an unrelated
+// LogContains takes a state's metadata and reports whether log holds the last batch of
+// commands applied to that state. It compares timestamps, because an unrelated
 // cluster's log can have the same index and term.
 func LogContains(log LogStore, at store.Meta) bool {
 	for index := at.Index; index > 0; index-- {
@@ -80,8 +82,10 @@ func readReplacedClusters(dir string) ([]string, error) {
 	return strings.Fields(string(ids)), err
 }
 
-// loadFences reads the IDs of the clusters that this node replaced in a disaster
-// recovery. It returns [ErrNotMember] if the node's own cluster was replaced.
+// loadFences loads the files that keep an obsolete cluster from running again. Disaster
+// recovery builds a new cluster from one node, and shuts out ("fences") the others. If
+// this node was fenced, loadFences returns [ErrNotMember]. Otherwise it reads the IDs of
+// obsolete clusters, so that this node can reject their connections.
 func (n *Node) loadFences() (err error) {
 	if n.cfg.Dir == "" {
 		return nil

@@ -23,13 +23,13 @@ const (
 )
 
 // Repair rebuilds the corrupt records of unfinished runs in Storage, and reports
-// whether it rebuilt any. cause is the error from a failed read; Repair does
-// nothing unless it is [store.ErrCorrupt]. It requires [Setup].Eviction with a
-// boltstore as its Source. Flushes and [Node.LoadPayloads] repair automatically.
+// whether it rebuilt any. It does nothing unless cause, the error from a failed read,
+// is [store.ErrCorrupt]. [Setup].Eviction.Source must be a boltstore. Repair also
+// happens automatically during a flush and in [Node.LoadPayloads].
 //
-// A corrupt payload that is no longer in memory is fetched with
-// [Setup].FindPayloads. If no copy is found, a single node marks it as lost (see
-// [store.Run.PayloadLost]). If the search fails or the node has peers, the repair
+// If a corrupt payload is no longer in memory, [Setup].FindPayloads searches for a
+// copy. If there is none, a node without peers marks the payload as lost (see
+// [store.Run.PayloadLost]). If the node has peers or the search fails, the repair
 // fails instead, and a later read or flush retries it.
 func (n *Node) Repair(ctx context.Context, cause error) bool {
 	if !errors.Is(cause, store.ErrCorrupt) || n.flusher.commitLock.Lock(ctx) != nil {

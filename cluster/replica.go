@@ -14,11 +14,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// replica owns the local state and calls the Setup hooks on it.
+// replica holds this node's copy of the replicated state. It also calls the callbacks
+// configured in [Setup], such as OnApply.
 //
-// Only Raft's apply goroutine changes the state. Hooks run under the same lock, so
-// indexes they maintain are always consistent with it. A slow hook or reader
-// therefore blocks the log; see [Walk].
+// Only Raft's apply goroutine changes the state. It holds mu across both the change and
+// the callback, so indexes that callbacks maintain always match the state. A slow
+// callback or reader therefore delays log entries; use [Walk] for long reads.
 type replica struct {
 	cfg      *Setup
 	clocks   *clusterClock
@@ -222,7 +223,7 @@ func (r *replica) setLeading(leading bool, beforeHook func()) (ok bool) {
 	return ok
 }
 
-// notifyDropped calls Setup.OnDrop when a proposed entry failed or may have failed.
+// notifyDropped reports to Setup.OnDrop that a proposed log entry may not have committed.
 func (r *replica) notifyDropped() {
 	if r.cfg.OnDrop == nil {
 		return

@@ -33,7 +33,9 @@ func Restored(dir string, meta store.Meta, nodeID string) (configuration []byte,
 	return RestoredLog(log, meta, nodeID)
 }
 
-// RestoredLog is like [Restored] for an open log.
+// RestoredLog lets a node start from a restored backup. It writes the backup's term and
+// index to the given Raft log, which must be open and empty. It returns the Raft
+// configuration to store, with nodeID as the only member; see [Restored].
 func RestoredLog(log LogStore, meta store.Meta, nodeID string) (configuration []byte, err error) {
 	last, err := log.LastIndex()
 	if err != nil {

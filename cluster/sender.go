@@ -122,16 +122,16 @@ func (b *commandBatcher) takeBatch() (bt *proposalBatch, r *raft.Raft, remote *p
 	return bt, b.raft, b.remote
 }
 
-// sharedBatchFactor times MaxBatchBytes is the largest batch that may combine run
-// results with one large command. Above that size, sharing an fsync saves little.
+// sharedBatchFactor limits an oversized batch, as a multiple of MaxBatchBytes. A
+// batch may exceed MaxBatchBytes so that workers' results and one large command are
+// written with a single fsync. Above this limit, saving an fsync gains little.
 const sharedBatchFactor = 4
 
-// intakeCapacityLocked returns how many bytes of new work, such as enqueues, a batch
-// may take. remaining is the space left after adding run results, and may be negative.
+// intakeCapacityLocked returns how many bytes of new work, such as enqueues, may join
+// a batch. Workers' results go in first. remaining is the space left, possibly negative.
 //
-// If no more results are waiting, the batch may exceed its normal size to fit one
-// command of new work. Otherwise bulk enqueues and their results would go in
-// alternate batches, doubling the fsyncs.
+// A bulk enqueue may not fit in that space, and sending it separately would cost a
+// second fsync. So if no more results are waiting, the batch may grow to fit it.
 func (b *commandBatcher) intakeCapacityLocked(remaining int) int {
 	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
 		return remaining
@@ -185,9 +185,9 @@ func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raf
 	return r.ApplyLog(raft.Log{Data: data, Extensions: checksum(data)}, 0), nil
 }
 
-// awaitPrevious waits until the previous batch has committed. Otherwise Raft may
-// write the next entry before applying that batch, delaying workers by an fsync. It
-// does nothing in a cluster, where waiting would cost a round trip per entry.
+// awaitPrevious waits for the previous batch to commit, if there is no cluster. Raft
+// might otherwise write the new batch to disk before applying the previous one, which
+// delays workers. In a cluster it returns at once, as each wait would cost a round trip.
 func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	if b.node.cfg.Cluster != nil {
 		return
@@ -204,8 +204,9 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 	}
 }
 
-// markSubmitted records data as the encoding of bt, so that its log entry can be
-// recognized when applied. If s has been replaced, it returns false: do not send bt.
+// markSubmitted records that batch bt is about to go to Raft, encoded as data. The node
+// later uses data to match the applied log entry to the batch. If a newer pool of sender
+// goroutines has replaced pool s, it returns false and the batch must not be sent.
 func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

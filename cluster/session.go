@@ -101,10 +101,10 @@ func (n *Node) OpenSession(ctx context.Context, open store.OpenSession) (uint64,
 // sequence number until the outcome is known or ctx is done. The node takes
 // ownership of cmd, even on error.
 //
-// [ErrOutcomeUnknown] means that the command may have been committed. Otherwise it
-// had no effect after [ErrOverloaded], [ErrStorage], [ErrNoSession], [ErrTooLarge],
-// [ErrParked], [ErrClosed] or the error of ctx. After a result of
-// [store.CodeSessionGone], reopen the session.
+// If the error matches [ErrOutcomeUnknown], the command may have been committed.
+// Otherwise, these errors mean that it had no effect: [ErrOverloaded], [ErrStorage],
+// [ErrNoSession], [ErrTooLarge], [ErrParked], [ErrClosed] and the error of ctx.
+// If the result is [store.CodeSessionGone], call [Node.OpenSession] again.
 func (n *Node) Call(ctx context.Context, cmd store.Command) (store.Result, error) {
 	s := n.session.Load()
 	if s == nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Storage persists the state asynchronously, behind the log. The node owns it after
-// [Open] succeeds and closes it in [Node.Shutdown].
+// Storage persists the replicated state asynchronously, so it may lag the Raft log.
+// The node owns the Storage after [Open] succeeds and closes it in [Node.Shutdown].
 //
 // Methods are never called concurrently, except Backup with Commit.
 type Storage interface {
@@ -234,8 +234,6 @@ func (c Setup) withDefaults() (Setup, error) {
 	return c, errors.Join(errs...)
 }
 
-// withTimeouts returns a private copy of c with defaults, using the given timeouts
-// where c sets none.
 func (c *Config) withTimeouts(heartbeat, election, lease time.Duration) *Config {
 	clone := *c
 	clone.Peers, clone.Join = slices.Clone(clone.Peers), slices.Clone(clone.Join)
@@ -244,5 +242,6 @@ func (c *Config) withTimeouts(heartbeat, election, lease time.Duration) *Config 
 	return &clone
 }
 
-// singleNodeTimeout keeps Raft's timers from waking an idle single node.
+// singleNodeTimeout is the default for Raft's heartbeat, election and leader lease
+// timeouts when there is no cluster. It is long so that an idle node rarely wakes.
 const singleNodeTimeout = time.Hour

@@ -89,7 +89,7 @@ func (s *snapshotStore) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error
 	return meta, tempFile{f}, nil
 }
 
-// copyTo writes a snapshot of Storage to f and rewinds it.
+// copyTo writes a snapshot of the node's [Storage] to f, then seeks to the start of f.
 func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
 	s.node.flusher.snapshotMu.RLock()
 	defer s.node.flusher.snapshotMu.RUnlock()
@@ -116,7 +116,9 @@ func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64,
 	}}, nil
 }
 
-// snapshotSink receives a leader's snapshot. Local snapshots write no data to it.
+// A snapshotSink saves a snapshot sent by the leader to a temporary file. Raft also
+// creates a sink when this node takes its own snapshot. Nothing is written to that
+// sink, because the node only needs to flush its state to [Storage].
 type snapshotSink struct {
 	store *snapshotStore
 	meta  raft.SnapshotMeta

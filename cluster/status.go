@@ -114,15 +114,14 @@ func (n *Node) leader() (id, address string) {
 	return id, n.conns.preferredAddress(id)
 }
 
-// raftRunning reports whether Raft has started and its log has not failed.
 func (n *Node) raftRunning() bool {
 	inst := n.inst.Load()
 	return inst != nil && !inst.guard.disabled.Load()
 }
 
-// Stalled reports whether a disk fault keeps this node from applying the entries
-// that another node commits as leader. Calls are still forwarded, but reads that
-// need those entries block until the disk recovers.
+// Stalled reports whether this node is a follower that cannot apply new log entries
+// because of a disk fault. The node still forwards calls to the leader, but reads
+// that need the new entries block until the disk recovers.
 func (n *Node) Stalled() bool {
 	if n.health.fault() == nil || n.raftRunning() && !n.flusher.applyPaused() {
 		return false

@@ -48,7 +48,7 @@ func (s *raftSupervisor) open() (*raftInstance, error) {
 	return inst, nil
 }
 
-// run supervises inst and replaces it after each log fault. A nil inst is a no-op.
+// run supervises inst and restarts Raft whenever its log store fails. inst may be nil.
 func (s *raftSupervisor) run(inst *raftInstance) {
 	n := s.node
 	for inst != nil {

@@ -98,8 +98,6 @@ func (t *raftTransport) recordAck(id raft.ServerID, a leadershipAck) {
 	}
 }
 
-// ackedSince reports whether a peer acknowledged a request sent in the given term,
-// no earlier than the given time.
 func (t *raftTransport) ackedSince(id raft.ServerID, term uint64, since time.Time) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -34,7 +34,6 @@ func (s Scope) contains(tenant, queue string) bool {
 	return matchesAny(s.Tenants, tenant) && matchesAny(s.Queues, queue)
 }
 
-// matchesAny reports whether name is in names. An empty list matches every name.
 func matchesAny(names []string, name string) bool {
 	return len(names) == 0 || slices.Contains(names, name)
 }

@@ -59,8 +59,9 @@ func (a *httpRequestGuard) begin(route apiRoute, w http.ResponseWriter, r *http.
 	}
 }
 
-// check enforces CSRF protection, content type, read-only mode and the write rate
-// limit. It then waits for this node to apply the changes that the client has seen.
+// check enforces CSRF protection, content type, read-only mode and the write rate limit.
+// The client's previous request may have gone to a node with newer data, so check also
+// waits briefly for this node to catch up.
 func (a *httpRequestGuard) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {

@@ -46,9 +46,10 @@ func evaluateAlerts(in *alertRuleInput) []Need {
 	return alerts
 }
 
-// covers reports whether alert n makes the alert other redundant. That is so if other
-// is a health warning that names n's task or schedule, or if other reports a
-// schedule's failed runs and n gives the cause of that task's failures.
+// covers reports whether one alert (a [Need]) makes another redundant. The other alert
+// is redundant in two cases:
+//   - It is a health warning that names the task or schedule that alert n is about.
+//   - It reports failed scheduled runs of a task, and alert n says why that task fails.
 func (n *Need) covers(other *Need) bool {
 	switch other.Kind {
 	case "health":

@@ -41,7 +41,8 @@ type Demands struct {
 	Queues []Demand `json:"queues"`
 }
 
-// A Demand is the JSON form of [scheduler.Demand].
+// A Demand describes how much worker capacity a queue needs, for use by an autoscaler.
+// It is the JSON form of [scheduler.Demand].
 type Demand struct {
 	Queue   string `json:"queue"`
 	Slots   int    `json:"slots"`
@@ -88,8 +89,8 @@ type tenantInput struct {
 	Body tenantLimits `body:""`
 }
 
-// tenantLimits replaces the settings of a [scheduler.Tenant]. Omitted fields are
-// inherited from the tenant that the "like" field names.
+// tenantLimits is the request body that replaces a [scheduler.Tenant]'s settings.
+// Omitted fields are inherited from the tenant that the "like" field names.
 type tenantLimits struct {
 	Like         string         `json:"like,omitempty"`          // tenant to inherit from, such as a pricing tier
 	Weight       int            `json:"weight,omitempty"`        // fair-share weight

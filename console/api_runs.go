@@ -132,7 +132,8 @@ type Tally struct {
 	Counts []Count `json:"counts"` // ordered by time, then largest first
 }
 
-// A Count is the size of one group of runs. Only the grouping fields are set.
+// A Count holds the statistics of one group of runs. The fields from Time to Cause
+// identify the group, and are set only if the request grouped by them.
 type Count struct {
 	Time   time.Time `json:"time,omitzero"`
 	State  string    `json:"state,omitempty"`

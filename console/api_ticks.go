@@ -102,7 +102,7 @@ type forecastQuery struct {
 	To   time.Time `query:"to"`   // default: a day later
 }
 
-// A Forecast counts upcoming ticks across all schedules, omitting empty minutes.
+// A Forecast counts all schedules' upcoming ticks per minute, omitting empty minutes.
 type Forecast struct {
 	Counts []Load `json:"counts"`
 	Most   Load   `json:"most,omitzero"` // the busiest minute

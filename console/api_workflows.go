@@ -7,7 +7,7 @@ type Workflows struct {
 	Workflows []WorkflowTask `json:"workflows"`
 }
 
-// A WorkflowTask is a workflow with its recent runs.
+// A WorkflowTask summarizes a workflow definition and lists its recent runs.
 type WorkflowTask struct {
 	Task     string `json:"task"`
 	Schedule string `json:"schedule,omitempty"` // set if a schedule, rather than a handler, defines the steps

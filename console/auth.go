@@ -46,7 +46,8 @@ func secretMatches(secret, given string) bool {
 	return secret != "" && subtle.ConstantTimeCompare(want[:], got[:]) == 1
 }
 
-// credentialUser is the default [Config.User] when a password or token is configured.
+// credentialUser returns the basic auth user name, or a placeholder if there is none.
+// It is the default [Config.User] when a password or token is configured.
 func credentialUser(r *http.Request) string {
 	name, _, basic := r.BasicAuth()
 	switch {
@@ -93,8 +94,9 @@ func checkLocal(r *http.Request) error {
 }
 
 // isInboundLink reports whether a browser is following a link from another site.
-// Such a request has a foreign Referer, but that does not indicate a proxy, and the
-// other site cannot read the response.
+// [checkLocal] normally takes another site's Referer as a sign of a remote client, but
+// a local user who clicks a link sends one too. Allowing that request is safe, because
+// the linking site cannot read the response.
 func isInboundLink(r *http.Request) bool {
 	site := r.Header.Get("Sec-Fetch-Site") // "none" if the user initiated the request
 	return r.Method == http.MethodGet && r.Header.Get("Sec-Fetch-Mode") == "navigate" && (site == "cross-site" || site == "none")

@@ -40,7 +40,7 @@ func invalid(format string, args ...any) error {
 	return &invalidRequestError{fmt.Errorf(format, args...)}
 }
 
-// invalidField is like invalid and sets [Problem.In] to a field of the body.
+// invalidField returns a validation error whose [Problem.In] names a request body field.
 func invalidField(field, format string, args ...any) error {
 	return &invalidRequestError{&httpbind.FieldError{Field: field, Err: fmt.Errorf(format, args...)}}
 }

@@ -20,8 +20,9 @@ type bulkActionHTTPHandler struct {
 	keys   *idempotencyTable
 }
 
-// target returns the resource to authorize for a bulk action. It includes a task,
-// queue, tenant or schedule only if the filter selects exactly one.
+// target returns the [Target] against which the caller's permission is checked. If
+// the bulk action's filter names exactly one task, the Target names that task. With no
+// task or several, the field is empty. Queue, tenant and schedule work the same way.
 func (in *bulkActionInput) target(*apiHandlers, *apiRequest) (Target, error) {
 	return in.asTarget(), nil
 }
@@ -148,7 +149,6 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	return out, nil
 }
 
-// authorizeBulk checks that the user has both the [Bulk] permission and action.
 func (q *apiRequest) authorizeBulk(action Action, target Target) error {
 	if err := q.authorize(Bulk, target); err != nil {
 		return err

@@ -275,7 +275,6 @@ func (b *bulkOperationRunner) add(op *bulkOperation) (added bool, err error) {
 	return true, nil
 }
 
-// prune deletes the records of bulk operations that have not been updated for a day.
 func (b *bulkOperationRunner) prune(ctx context.Context) {
 	for r, err := range b.records.All(ctx) {
 		if err == nil && time.Since(r.Changed) > 24*time.Hour {

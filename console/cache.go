@@ -122,7 +122,6 @@ func (c *untypedCachedValue) refresh(ctx context.Context, budget *cacheRefreshBu
 	return nil
 }
 
-// finish records the outcome of a cache refresh and wakes its waiters.
 func (c *untypedCachedValue) finish(refreshDone chan struct{}, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -160,8 +159,6 @@ func (q *apiRequest) awaitRefresh(refreshDone <-chan struct{}) bool {
 	return false
 }
 
-// allowPartial marks the response as partial and returns nil if err is errCacheLoading (a
-// cache is still loading). Other errors are returned unchanged.
 func (q *apiRequest) allowPartial(err error) error {
 	if errors.Is(err, errCacheLoading) {
 		q.partial = true

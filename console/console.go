@@ -41,9 +41,9 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 }
 
 // A router is the console's entry point. Every API request passes through the same
-// stages, so no handler can skip one:
-//
-//	authenticate → admission.check → selectView → admit → handler
+// stages, so no handler can skip one: authentication, general checks such as CSRF
+// ([httpRequestGuard.check]), the choice of live or historical data, and finally
+// input validation and authorization ([apiHandlers.admit]).
 type router struct {
 	config    *Config
 	mux       *http.ServeMux // matches paths relative to the mount point

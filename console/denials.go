@@ -60,9 +60,10 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	}
 }
 
-// count records a denied request and reports whether to log it now, as the first for
-// target. It also returns the counter's name: target, or the shared name "" once too
-// many targets are tracked. If too many keys are tracked, the denial is dropped.
+// count records an access denial, so that repeats can be logged together later. It
+// returns the target name to log, and whether the denial is new and should be logged now.
+// Once key has maxDenialTargets targets, further targets share the name "". Once
+// maxDenialKeys keys are tracked, a denial with a new key is not logged.
 func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

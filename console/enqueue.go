@@ -24,7 +24,6 @@ func (in *enqueueInput) target(v *apiHandlers, _ *apiRequest) (Target, error) {
 	return in.Body.asTarget(), nil
 }
 
-// applyDefaults resolves the task and fills in its default queue and tenant.
 func (req *enqueueRequest) applyDefaults(sched *scheduler.Scheduler) {
 	task, defaults := internals.Task(sched, cmp.Or(req.Task, req.Name))
 	req.task = task.(scheduler.Task[json.RawMessage, json.RawMessage])
@@ -76,9 +75,10 @@ func (req *enqueueRequest) matches(r *scheduler.Run) bool {
 	return r.Task == req.asTarget().Task && (r.DebouncedCalls > 1 && r.DebounceKey == req.Debounce || sameJSON(r.Input, req.input()))
 }
 
-// buildResponse turns the id and err returned by an enqueue into an API response. key
-// is the run ID derived from the idempotency key. If a run with that ID already exists
-// and matchesRequest accepts it, the request is a retry and that run is returned.
+// buildResponse builds the API response to an enqueue request. key is the run ID that
+// the request asked for. id and err are what the scheduler returned. A retried request
+// asks for the same run ID again, which causes a conflict. The response is then the
+// existing run, if matchesRequest confirms that it came from the same request.
 func (h *enqueueHTTPHandler) buildResponse(q *apiRequest, key, id scheduler.RunID, matchesRequest func(*scheduler.Run) bool, err error) (Run, error) {
 	switch {
 	case errors.Is(err, scheduler.ErrOutcomeUnknown):
@@ -125,7 +125,6 @@ func isIDConflict(err error) bool {
 	return errors.Is(err, scheduler.ErrConflict) && !errors.As(err, new(*scheduler.UniqueError))
 }
 
-// runAgain enqueues a copy of a run.
 func (h *enqueueHTTPHandler) runAgain(q *apiRequest, in runPathParams) (Run, error) {
 	id, err := h.keys.resolve(q)
 	if err != nil {

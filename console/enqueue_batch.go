@@ -65,11 +65,11 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Ru
 	return out, nil
 }
 
-// batchKey converts a batch's idempotency key to the ID from which its run IDs are derived.
+// batchKey turns the request's idempotency key into a base ID for [batchRunID].
 //
-// For compatibility, it accepts a UUIDv7 key that is older than keyLifetime. If
-// that key has already created runs, it is used as is. Otherwise it is mapped to a
-// new ID, like a key that is not a UUID.
+// A UUIDv7 key normally serves as the base ID itself, and expires after [keyLifetime].
+// For compatibility, batches still accept an expired key. If the batch's first run
+// exists, that key remains the base ID. Otherwise batchKey stores a new ID for the key.
 func (h *enqueueHTTPHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {
@@ -108,9 +108,10 @@ func (h *enqueueHTTPHandler) findOriginalBatch(q *apiRequest, key scheduler.RunI
 	return out, nil
 }
 
-// enqueueEach enqueues a batch of runs and reports an outcome for each. A run whose
-// ID or unique key is in use is skipped without failing the rest. key is the ID
-// from which the run IDs were derived, and is used to recognize a retried request.
+// enqueueEach enqueues a batch of runs and reports an outcome for each. It skips a
+// duplicate run instead of failing the whole batch. key is the base ID from which
+// [batchRunID] computes each run's ID. If a run with the computed ID already exists,
+// the request is a retry, and that run is reported as created.
 func (h *enqueueHTTPHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {

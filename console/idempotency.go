@@ -48,9 +48,9 @@ func newIdempotencyTable(s *scheduler.Scheduler) *idempotencyTable {
 // resolve returns the run or operation ID for a request's idempotency key, or a new
 // ID if it has no key.
 //
-// It rejects a UUIDv7 older than keyLifetime. The only record of such a key is the
-// run or operation that it created. That may have been deleted since, and a retry
-// would then look like a new request and run twice.
+// A key that is a UUIDv7 becomes the ID itself and is not stored separately. It is
+// rejected if older than keyLifetime: its run or operation may have been deleted by
+// then, so a retry would look like a new request and run twice.
 func (t *idempotencyTable) resolve(q *apiRequest) (scheduler.RunID, error) {
 	if q.idempotencyKey() == "" {
 		return scheduler.NewRunID(), nil

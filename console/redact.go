@@ -26,7 +26,7 @@ const (
 // secretWords mark a field as secret wherever they occur in its name.
 var secretWords = []string{"token", "password", "passwd", "secret", "authorization", "cookie", "apikey", "privatekey", "credential"}
 
-// secretNames mark a field as secret only as its whole name: "key" but not "keyboard".
+// secretNames lists secret field names that must match in full: "key", not "keyboard".
 var secretNames = map[string]bool{"key": true, "card": true, "cardnumber": true, "pin": true, "cvc": true, "cvv": true, "auth": true, "pwd": true}
 
 var stripSeparators = strings.NewReplacer("_", "", "-", "", " ", "")
@@ -119,7 +119,6 @@ var (
 	secretAssignment = regexp.MustCompile(`(?i)\b((?:[a-z_-]*(?:token|password|passwd|secret|api[_-]?key))["']?\s*[=:]\s*["']?)[^\s"'&,;]+`)
 )
 
-// maskText redacts secrets in an error message or log line.
 func maskText(text string) string {
 	if text == "" {
 		return ""

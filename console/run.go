@@ -55,7 +55,9 @@ var scopedGateReasons = map[string]string{
 	"worker": message.RedactedWorkersBusy, "queue_active": message.RedactedMaxActive,
 }
 
-// explainRun explains a run, omitting secrets and out-of-scope runs.
+// explainRun reports why a run has not started, how it is progressing or how it
+// finished. It redacts secrets in the explanation. For a user who may see only some
+// tenants or queues, it also removes details that could reveal other runs.
 func explainRun(q *apiRequest, sched *scheduler.Scheduler, id scheduler.RunID) (scheduler.Explanation, error) {
 	e, err := sched.Explain(q.ctx(), id)
 	if !q.scope.unrestricted() {

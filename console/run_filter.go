@@ -30,7 +30,6 @@ type runMatcher struct {
 	withDurations  bool                                                 // include duration percentiles in counts
 }
 
-// scopeMatcher returns a matcher for all runs that the caller may see.
 func (q *apiRequest) scopeMatcher() runMatcher {
 	return runMatcher{RunFilter: scheduler.RunFilter{Queues: q.scope.Queues, Tenants: q.scope.Tenants}}
 }

@@ -16,7 +16,7 @@ type restoreScheduleInput struct {
 	historical scheduler.Schedule // set by target
 }
 
-// restoreScheduleRequest specifies the time to restore a schedule from.
+// restoreScheduleRequest asks to restore a schedule as it was at time At.
 type restoreScheduleRequest struct {
 	At time.Time `json:"at"`
 }

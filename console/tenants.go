@@ -30,7 +30,7 @@ func (h *tenantHTTPHandler) get(q *apiRequest, in tenantPathParams) (scheduler.T
 	return scheduler.TenantStats{}, cmp.Or(err, scheduler.ErrNotFound)
 }
 
-// errTenantScope keeps tenants from raising their own quotas.
+// errTenantScope rejects limit changes by restricted users, who could raise their quota.
 var errTenantScope = fmt.Errorf("%w: changing tenant limits requires an unrestricted scope", errForbidden)
 
 func (h *tenantHTTPHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {

@@ -103,9 +103,9 @@ func unmaskFields(dec *json.Decoder, stored json.RawMessage, found func(start, e
 	return same && n == len(storedItems), nil
 }
 
-// unmaskList is [unmaskValue] for a JSON array. Elements are matched by index, so
-// reordering could restore the wrong secret. It therefore rejects a placeholder if the
-// rest of its element, or the array's length, differs from the stored version.
+// unmaskList is [unmaskValue] for a JSON array: it finds the stored secret behind each
+// redacted value. It matches elements by index, so reordering could restore the wrong
+// secret. It therefore fails if a secret's element or the array's length has changed.
 func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end int64, value json.RawMessage)) (same bool, err error) {
 	var storedItems []json.RawMessage
 	_ = json.Unmarshal(stored, &storedItems)
@@ -136,8 +136,8 @@ func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end
 	return same && n == len(storedItems), nil
 }
 
-// unmaskSteps restores redacted secrets in workflow steps, matching them by name
-// and task so that they can be reordered.
+// unmaskSteps replaces redacted secrets in the workflow steps that a client sent with
+// the stored values. Steps are paired by name and task, so the client may reorder them.
 func unmaskSteps(sent, stored json.RawMessage) (json.RawMessage, error) {
 	steps, prev := parseSteps(sent), parseSteps(stored)
 	if steps == nil {

@@ -38,7 +38,7 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	}
 }
 
-// observeReadiness reports a problem if this node is unexpectedly not ready.
+// observeReadiness reports a problem if this node is not ready, except during shutdown.
 func (e *alertEvaluator) observeReadiness(ctx context.Context) (active notify.ActiveProblems[Need], _ error) {
 	switch h := e.sched.Health(ctx); {
 	case slices.Contains(h.Reasons, message.NodeShuttingDown):

@@ -54,8 +54,6 @@ func (n *webhookNotifier) run(ctx context.Context) {
 	wg.Wait()
 }
 
-// isSettledLeader reports whether this node is healthy and has been the leader for at
-// least takeoverDelay.
 func (n *webhookNotifier) isSettledLeader(ctx context.Context) bool {
 	h := n.sched.Health(ctx)
 	// Abs tolerates a clock that was set back since the election.

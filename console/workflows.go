@@ -56,7 +56,8 @@ type workflowTaskCache struct {
 	refreshed  time.Time
 }
 
-// list returns one entry per workflow task and one per schedule that lists its own steps.
+// list returns one entry per workflow, whether a task's handler or a schedule file
+// defines its steps.
 func (idx *workflowTaskCache) list(ctx context.Context) (list []WorkflowTask, err error) {
 	names, err := idx.names(ctx)
 	for _, name := range names {
@@ -155,7 +156,7 @@ func (h *workflowHTTPHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Work
 	return w, nil
 }
 
-// taskNames returns the tasks of schedules and of the last week's runs.
+// taskNames lists the tasks that have a schedule or had a run in the last week.
 func (idx *workflowTaskCache) taskNames(ctx context.Context) ([]string, error) {
 	names := make(map[string]bool)
 	for s, err := range idx.sched.Schedules(ctx) {

@@ -145,7 +145,9 @@ func (g *Graph) insert(after int32, nodes []int32) {
 	g.relabel(after, before, len(nodes))
 }
 
-// labelBefore returns the exclusive upper bound on the sort keys of nodes before n.
+// labelBefore returns the exclusive upper limit for the label (sort key) of a node
+// inserted just before node n. Normally that is the label of node n. If n is root, the
+// dummy node that ends the list, the limit is the end of the label range.
 func (g *Graph) labelBefore(n int32) uint64 {
 	if n == root {
 		return 1 << labelBits
@@ -180,8 +182,9 @@ func (g *Graph) relabel(after, before int32, n int) {
 	}
 }
 
-// spread gives n consecutive nodes of the topological order the sort keys label,
-// label+step, label+2*step and so on.
+// spread assigns evenly spaced labels (sort keys) to n consecutive nodes in the
+// topological order. The first node, from, gets the given label. Each following
+// node's label is step higher than the one before.
 func (g *Graph) spread(from int32, n int, label, step uint64) {
 	for range n {
 		g.order[from].label = label

@@ -5,12 +5,12 @@ import (
 	"math/bits"
 )
 
-// Dimensions of the hierarchical timing wheel. Level 0 has 600 slots of 100 ms. Slots
-// are 20 s at level 1 and 64 times longer at each higher level, up to 10.6 years. The
-// top level covers the whole int64 range.
+// Dimensions of the hierarchical timing wheel. Each level groups timers into slots by
+// due time. One slot covers 100 ms at level 0, 20 s at level 1, and 64 times more at
+// each further level. The top level's 10.6-year slots span the whole int64 range.
 //
-// Each level spans at least three slots of the level above. That leaves room to move
-// a slot's timers down gradually, before the slot's time begins.
+// Timers move down a level early and a few at a time, so the lower level needs spare
+// room. Each level is therefore as long as at least three slots of the level above.
 const (
 	tickNanos       = 100_000_000
 	levelCount      = 6
@@ -150,9 +150,10 @@ func (lv *timingWheelLevels) updateCascadedUntil() {
 	}
 }
 
-// cascade moves timers to finer wheel levels as their due time approaches. On each
-// level, finest first, it empties the slots numbered below tick's slot plus ahead.
-// It moves at most steps timers (no limit if negative) and reports whether it finished.
+// cascade moves timers that are nearly due down to wheel levels with narrower slots.
+// tick is the current time. On each level, an ahead of 1 empties the slots up to and
+// including the current one, and 2 also empties the next. cascade moves at most steps
+// timers (no limit if negative) and reports whether it finished.
 func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
 	defer w.updateCascadedUntil()
 	for l := range levelCount {
@@ -180,9 +181,9 @@ func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
 	return true
 }
 
-// drain moves up to steps timers (all, if steps is negative) from a wheel slot to finer
-// levels. head is the head of the slot's list. It returns steps minus the number moved;
-// if that is 0, the slot may not be empty yet.
+// drain moves timers to finer levels from the wheel slot whose list starts at head.
+// steps is the most that it may move; a negative value means no limit. It returns
+// the unused part of steps. A result of 0 means that the slot may still hold timers.
 func (w *Wheel[P]) drain(head uint32, steps int) int {
 	var batch [64]uint32
 	for steps != 0 {

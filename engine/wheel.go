@@ -48,7 +48,8 @@ func (w *Wheel[P]) resetSlots(now int64) {
 func (w *Wheel[P]) Len() int { return w.n }
 
 // Set adds a timer and returns its handle. due is in nanoseconds and may be in the past.
-// Set is O(1), except for timers due within 0.2 seconds: it is O(log n) for n of those.
+// Set is normally O(1). A timer due within 0.2 seconds goes into a heap instead, which
+// costs O(log n) in the size of that heap.
 func (w *Wheel[P]) Set(due int64, p P) Handle {
 	i := w.alloc()
 	w.seq++
@@ -74,9 +75,10 @@ func (w *Wheel[P]) Cancel(h Handle) bool {
 // Pop removes and returns the earliest timer due at or before now. If there is
 // none, ok is false, and [Wheel.Next] reports when to call Pop again.
 //
-// It is O(log n) in the number of timers due within 0.2 seconds. If now jumps forward,
-// the cost is proportional to the timers that became due. now may also move backward;
-// until Reset, timers due before the latest now seen then cost O(log n) to set.
+// Timers due within 0.2 seconds are kept in a heap, and Pop is O(log n) in its size.
+// If now jumps forward, the cost is proportional to the timers that became due.
+// now may also move backward, say from 10:05 to 10:00. Setting a timer that is due
+// between those times then costs O(log n), until [Wheel.Reset] is called.
 func (w *Wheel[P]) Pop(now int64) (p P, due int64, ok bool) {
 	if t := tickOf(now); t > w.tick {
 		w.tick, w.cascadePending = t, true

@@ -53,8 +53,8 @@ type Config struct {
 	Retention time.Duration
 }
 
-// WithBackups streams backups to an object store. It requires
-// [scheduler.WithDataDir] and is independent of [scheduler.WithBackups]. In a
+// WithBackups streams backups to an object store. It requires [scheduler.WithDataDir].
+// It works with or without [scheduler.WithBackups], which backs up to a directory. In a
 // cluster, give every node the same configuration, since only the leader uploads.
 //
 // A slow or failing store never blocks runs or calls. Failures are logged, retried

@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// root provides access to scheduler internals.
+// root lets this package reach the internals behind package scheduler's public types.
 var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
 
 // A Box is an outbox table in your database. It is safe for concurrent use.
@@ -102,14 +102,15 @@ func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.R
 	return nil, f(ctx, query, args...)
 }
 
-// Enqueue inserts a call in tx and returns its run ID. A relay creates the run
-// after tx commits, so no scheduler needs to be reachable now.
+// Enqueue adds a row to the outbox in tx, requesting a run of call. It returns the ID
+// that the run will have. A relay creates the run after tx commits, so no scheduler
+// needs to be reachable now. A [scheduler.In] delay starts now, by the local clock.
 //
-// [scheduler.In] counts from this call, using the local clock. A call with
-// [scheduler.Unique] is dropped if another run holds the key when it is relayed,
-// even one that started before tx. The relay logs and counts such duplicates. To
-// process every commit, use [scheduler.Debounce]. The ID of a dropped or merged call
-// never becomes a run.
+// If another run holds the row's [scheduler.Unique] key, the relay drops, logs and
+// counts the row. That other run may have read the database before tx committed, and
+// so missed the changes. If a run must follow every commit, use [scheduler.Debounce]
+// instead. If the row is dropped, or Debounce merges it into another run, no run ever
+// has the returned ID.
 //
 // Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge] and database
 // errors. Others, such as an unknown task, surface in [Box.Relay].

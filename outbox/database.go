@@ -24,11 +24,11 @@ const (
 // times in Unix milliseconds on the database's clock:
 //
 //	id     run ID
-//	body   encoded call, followed by timestamps if it is debounced
-//	due    when a relay may next claim it; neverDue once retries are exhausted
-//	tried  first delivery that may have created the run; 0 if none
-//	tries  number of rejections
-//	reason last rejection
+//	body   encoded call; a debounced call has timestamps appended
+//	due    when a relay may next claim the row; neverDue once retries are exhausted
+//	tried  time of the first delivery that may have created the run; 0 if none
+//	tries  how many times the scheduler rejected the call
+//	reason error message of the last rejection
 //
 // The second table holds the results of [Once].
 //

@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/telemetry"
 )
 
-// dropDuplicates handles the rejection of rows[0], whose unique key belongs to the run
-// holder. It marks every row with the same task and key as a duplicate, since all were
-// committed before the rejection. It returns the remaining rows.
+// dropDuplicates marks every row with the same task and unique key as rows[0] as a
+// duplicate, and returns the other rows. The scheduler has just rejected rows[0]
+// because another run, holder, has that key. The matching rows were already in the
+// outbox table at that moment, so they would have been rejected too.
 func dropDuplicates(rows []*claimedRow, holder scheduler.RunID) []*claimedRow {
 	first := rows[0]
 	return slices.DeleteFunc(rows, func(r *claimedRow) bool {

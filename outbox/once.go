@@ -16,8 +16,10 @@ type sqlQuerier interface {
 
 // Once applies a handler's database writes exactly once across all attempts of a
 // run. It calls f in a transaction and commits f's result with it. Later attempts
-// return that result without calling f. name distinguishes calls within a run:
-// reusing one returns the first result, and logs a warning within one attempt.
+// return that result without calling f.
+//
+// Each Once call in a run needs its own name. A call that reuses a name returns the
+// first call's result. If both calls are in the same attempt, Once logs a warning.
 //
 // f must have no side effects outside tx and must not commit. An error rolls tx
 // back. Outside a handler, Once only wraps f in a transaction.

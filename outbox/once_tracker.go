@@ -10,11 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// An idempotencyKeyTracker detects [Once] names that are reused within an attempt,
-// typically by a loop whose later iterations are then skipped.
+// An idempotencyKeyTracker detects an attempt that calls [Once] twice with the same name.
+// This typically happens in a loop, where Once then skips all work after the first call.
 //
-// An attempt's entries are removed when the attempt is garbage collected, because the
-// context passed to Once may be done earlier or later than the attempt ends.
+// An attempt's counts are removed when the attempt is garbage collected. Cleanup cannot
+// rely on Once's context, which may be done before or after the attempt ends.
 type idempotencyKeyTracker struct {
 	mu     sync.Mutex // guards counts
 	counts map[weak.Pointer[worker.Execution]]map[idempotencyKey]int
@@ -26,7 +26,8 @@ type idempotencyKey struct {
 	name string
 }
 
-// record counts a successful [Once] call and warns the first time an attempt reuses name.
+// record counts successful [Once] calls to detect a name used twice in one attempt. It
+// logs a warning on the second use, because Once does not run that call's function.
 func (t *idempotencyKeyTracker) record(ctx context.Context, db *sql.DB, name string) {
 	if x := worker.Current(ctx); x != nil && t.increment(x, idempotencyKey{db, name}) == 2 {
 		x.Logger().WarnContext(ctx, "outbox.Once name reused within an attempt; returning the first result without repeating the writes", keyName, name)

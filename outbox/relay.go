@@ -50,8 +50,10 @@ type relay struct {
 
 // Relay delivers committed outbox rows to a scheduler or remote client until ctx is
 // done, then returns nil. Run it with [scheduler.WithBackground] in one or more
-// processes. Relays share the work and take over a dead relay's rows after 15
-// seconds. Delivered rows are deleted, so the scheduler needs [scheduler.WithDataDir].
+// processes. Relays share the work and take over a dead relay's rows after 15 seconds.
+//
+// A row is deleted once delivered, leaving the scheduler with the only copy. Use
+// [scheduler.WithDataDir], or the scheduler loses those runs when it exits.
 //
 // Relay polls every 20 ms while busy, every second while idle, and on [Box.Wake].
 // Database and scheduler errors are logged and retried every second. If to is a
@@ -59,11 +61,13 @@ type relay struct {
 //
 // A rejected row stays in the table and never blocks others. Temporary rejections,
 // such as a full queue, are retried indefinitely with backoff up to a minute. A row
-// with an unknown task or invalid input is tried ten times over nine minutes, and
-// after that once whenever a relay starts. A row is not retried if an interrupted
-// delivery may have created its run and the scheduler's history no longer goes back
-// far enough to check. To retry a row manually, set its due, tried and tries columns
-// to 0.
+// with an unknown task or invalid input is tried ten times over nine minutes. It then
+// gets one more try each time a relay starts.
+//
+// A delivery can be interrupted after creating the run but before deleting the row.
+// The next delivery therefore checks the scheduler's history for that run. If the
+// history no longer goes back far enough, the row is not retried, since it could run
+// twice. To retry any row manually, set its due, tried and tries columns to 0.
 //
 // Relay returns [scheduler.ErrInvalid] for invalid arguments.
 func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error {
@@ -173,8 +177,8 @@ func (r *relay) relayBatch(ctx context.Context) (int, error) {
 	return len(rows), r.deliver(context.WithoutCancel(ctx), rows)
 }
 
-// maintain syncs the clock, refreshes the list of rejected rows and prunes old
-// [Once] results. A pruning failure does not stop delivery.
+// maintain reads the database's clock, lists the outbox rows that the scheduler rejected,
+// and deletes expired results of [Once]. A failed deletion does not stop delivery.
 func (r *relay) maintain(ctx context.Context) error {
 	if err := r.syncClock(ctx); err != nil {
 		return err

@@ -73,8 +73,8 @@ func (r *relay) claimRows(ctx context.Context) ([]claimedRow, error) {
 	return rows, tx.Commit()
 }
 
-// readDue selects due outbox rows and then loads their bodies. A single query would
-// transfer all 1,000 bodies even if only a few fit, and could time out.
+// readDue selects a batch of due outbox rows, then loads their bodies. A single query
+// would also transfer the bodies that do not fit in maxBatchBytes, and could time out.
 func (r *relay) readDue(ctx context.Context, tx *sql.Tx, now time.Time) ([]claimedRow, error) {
 	rows, err := r.selectDue(ctx, tx, now)
 	if err != nil || len(rows) == 0 {
@@ -145,7 +145,8 @@ func (r *relay) deliver(ctx context.Context, rows []claimedRow) error {
 	return errors.Join(err, r.recordOutcomes(recordCtx, rows))
 }
 
-// errDeferred marks a row that was claimed but not submitted.
+// errDeferred marks an outbox row that the relay reserved for delivery but has not
+// sent to the scheduler. A later batch picks the row up again.
 var errDeferred = errors.New("delivery deferred to the next batch")
 
 // enqueue submits outbox rows strictly in order and records each outcome in its
@@ -234,8 +235,10 @@ func (r *relay) recordOutcomes(ctx context.Context, rows []claimedRow) error {
 	return err
 }
 
-// resetTriedSQL clears an outbox row's "tried" timestamp after a delivery that
-// certainly created no run. A timestamp set by an earlier delivery is kept.
+// resetTriedSQL undoes the "tried" timestamp that a relay sets on an outbox row before
+// delivering it. A nonzero timestamp warns that the row's run may already exist. Use
+// this SQL after a delivery that certainly created no run. The parameter is the time
+// that delivery claimed the row, so a timestamp from an earlier delivery is kept.
 const resetTriedSQL = "tried = CASE WHEN tried = ? THEN 0 ELSE tried END"
 
 // execRows executes a SQL statement that ends in WHERE, appending a match on the rows' IDs.

@@ -14,8 +14,8 @@ import (
 // inserted, and another when it is first claimed. Each is a space followed by decimal
 // Unix microseconds. Columns would require a migration of existing tables.
 
-// withTimestamp returns a SQL expression that appends the current time to the
-// binary expression body.
+// withTimestamp returns a SQL expression that appends the current time to body.
+// body is itself a SQL expression, whose value is a byte string.
 func (b *Box) withTimestamp(body string) string {
 	switch b.database {
 	case Postgres:

@@ -38,8 +38,8 @@ type Record[T any] struct {
 	Changed time.Time
 }
 
-// Open returns a handle to a space whose values are JSON-encoded Ts. Spaces need
-// not be created, and s may be started later.
+// Open returns a handle to a [Space], a namespace of key-value records. Values are Ts
+// stored as JSON. A space need not be created first, and s may be started later.
 func Open[T any](s *scheduler.Scheduler, space string) *Space[T] { return &Space[T]{s, space} }
 
 // Get returns the record with the given key, or [scheduler.ErrNotFound].

@@ -85,8 +85,9 @@ func (o *Options) progress(step string, done, total int64) {
 // then Index. A corrupt state.db is rebuilt from the log if the log is still
 // complete, and otherwise from [Options.Backups] followed by the log.
 //
-// Keep the node's ID and address: members of the old cluster halt permanently when
-// they connect to it. A majority of them that cannot reach it would keep running.
+// Give the recovered node its old ID and address, so that members of the old cluster
+// connect to it and halt permanently. If a majority of the old members cannot reach
+// the recovered node, the old cluster keeps running.
 func Recover(ctx context.Context, dir, source string, opts Options) (*Report, error) {
 	if !isDataDir(source) {
 		return nil, opError("recover", source, fmt.Errorf("not a data directory; for a backup, run `escapement restore`: %w", store.ErrInvalid))

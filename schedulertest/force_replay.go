@@ -8,18 +8,20 @@ import (
 	"github.com/escapement-go/scheduler/internal/workflow"
 )
 
-// ForceReplay returns an option that restarts a workflow handler from the top
-// after each of its waits and inline steps. In production that only happens
-// after a long wait, a crash or a deploy, so ordinary tests miss handlers that
-// do not replay correctly. Pass it to [Run], [scheduler.New] or a remote worker.
+// ForceReplay returns an option that tests whether workflow handlers replay correctly.
+// It restarts a handler from the top after each wait and each [scheduler.Step] call.
+// In production that only happens after a long wait, a crash or a deploy, so ordinary
+// tests miss replay bugs. Pass it to [Run], [scheduler.New] or a remote worker.
 //
-// The test fails if a handler succeeds without declaring a step that it declared
-// before a restart, as when it branches on the time or on a random number. Side
+// The test fails if a restarted handler succeeds but leaves out a step that it had
+// before the restart. Branching on the time or a random number can cause that. Side
 // effects outside of steps are repeated, so the test's assertions can detect them.
 //
-// Restarts use no attempts and no virtual time. A handler is not restarted while an
-// inline step is executing. Nor is it restarted after a wait that ran on another
-// goroutine, had its own deadline, or was for a run that is not a step.
+// Restarts use no attempts and no virtual time. There is no restart:
+//   - while the function passed to a Step call is executing
+//   - after a wait on a goroutine other than the handler's
+//   - after a wait with its own deadline
+//   - after a wait for a run that is not a step of the workflow
 func ForceReplay(tb testing.TB) scheduler.Option {
 	tb.Helper()
 	replayer := &workflow.Replayer{Report: func(err error) { tb.Error(err) }}

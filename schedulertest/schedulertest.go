@@ -72,9 +72,9 @@ func (s *Scheduler) Advance(d time.Duration) {
 	synctest.Wait()
 }
 
-// Outage shuts the scheduler down within [scheduler.WithDrainTimeout], advances the
-// clock by d and restarts it with the same options. It requires
-// [scheduler.WithDataDir], with any path.
+// Outage shuts the scheduler down, advances the clock by d and restarts it with the same
+// options. Shutdown waits up to the timeout set by [scheduler.WithDrainTimeout]. Outage
+// requires [scheduler.WithDataDir], whose path is replaced by a temporary directory.
 func (s *Scheduler) Outage(d time.Duration) {
 	s.t.Helper()
 	if s.Health(s.t.Context()).Volatile {

@@ -226,8 +226,8 @@ func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 	h.requeue(r, n, outcome)
 }
 
-// requeue makes a run pending again. It then cancels the run if its parent workflow
-// has failed or was canceled, or if a newer debounced run replaces it.
+// requeue makes run r pending again, replacing it with its updated copy n. It cancels
+// the run if its workflow failed or was canceled, or if debouncing has superseded it.
 func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	h.runs.requeue(r, n, outcome)
 	h.finalizer.cancelIfOrphaned(n.ID)
@@ -236,8 +236,9 @@ func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	}
 }
 
-// maxFreeInterrupts prevents endless restarts. Losing a worker while its handler waits
-// for another run counts as a crash only after the run was interrupted this many times.
+// maxFreeInterrupts stops a run from restarting forever. Losing a worker counts toward
+// a run's crash limit, [Spec.CrashBudget], but normally not if the handler was only
+// waiting for another run. That exemption ends after this many interruptions.
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.

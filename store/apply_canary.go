@@ -2,12 +2,10 @@ package store
 
 import "fmt"
 
-// Reverted is the prefix of [ScheduleVersion].Trial, the outcome of a canary, when
-// that schedule version was rolled back.
+// Reverted marks a schedule version whose canary was rolled back. The
+// [ScheduleVersion].Trial field of such a version starts with this string.
 const Reverted = "reverted"
 
-// sameConfig reports whether two canaries have the same configuration, ignoring their
-// version, authorship and progress.
 func (c *Canary) sameConfig(other *Canary) bool {
 	a, b := *c, *other
 	for _, x := range []*Canary{&a, &b} {
@@ -24,8 +22,9 @@ func (sc *Schedule) usesCanary(nominal int64) bool {
 	return sc.Canary != nil && uint32((h^h>>32)%1000) < sc.Canary.Share
 }
 
-// startCanary makes a share of the ticks of the existing schedule, old, use the new
-// definition n. The two may differ only in run options, input and metadata.
+// startCanary starts trying out a new version of a schedule on a share of its ticks;
+// see [Canary]. The other ticks keep using the current definition, old. The new
+// definition n may change only the run options, input and metadata.
 func (h *scheduleCommandHandler) startCanary(old, n *Schedule, p *PutSchedule) Result {
 	c := *p.Canary
 	same := n.definition()
@@ -93,8 +92,10 @@ func (h *scheduleCommandHandler) resolveCanary(n *Schedule, promote bool, reason
 	n.Canary, n.ChangedAt = nil, h.meta.Wall
 }
 
-// scoreCanary counts the finished run r toward the canary thresholds of schedule n,
-// and promotes or reverts the canary once a threshold is reached.
+// scoreCanary counts the finished run r for or against its schedule's [Canary], a new
+// version being tried on a share of the ticks. Canceled runs and runs of other
+// versions are ignored. The canary is reverted after too many failed or slow runs.
+// Otherwise it becomes the active version once enough runs have finished.
 func (h *scheduleCommandHandler) scoreCanary(n *Schedule, r *Run) {
 	c := n.Canary
 	if c == nil || r.More.Version != c.Version || r.State == Canceled {

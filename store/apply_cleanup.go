@@ -18,8 +18,9 @@ func (s *Step) Owner() RunID {
 	return s.Parent
 }
 
-// path returns a key that sorts a workflow's steps in declaration order. The key is the
-// step's number. For a step taken over from child workflows, their numbers come first.
+// path returns a key that sorts a workflow's steps in declaration order, normally just
+// the step's number. A child workflow that succeeds hands its undo steps to its parent;
+// see [Adoption]. If the child is step 3, the child's step 2 then has the key [3, 2].
 func (s *Step) path() []uint32 {
 	if s.Adoption != nil {
 		return s.Adoption.Path
@@ -66,14 +67,14 @@ func (r *Run) MayBlockOthers() bool {
 }
 
 // Unresolved reports whether the cleanup step still counts as failed, meaning that
-// no retry of it has succeeded. step must be the current record of the run c.Run.
+// no retry of it has succeeded. step must be that step's current record (ID c.Run).
 func (c *FailedCleanup) Unresolved(step *Run) bool {
 	retried := step.More != nil && step.More.Revived > 0
 	return step.State != Succeeded && (!c.Late || retried || step.cleanupFailed())
 }
 
-// insertCleanup adds r to its workflow's list of cleanup steps in declaration
-// order, the same order that a state loaded from disk has.
+// insertCleanup adds r to its workflow's list of cleanup steps. It keeps the list in
+// declaration order, so that the order is the same after reloading from disk.
 func (s *stepIndex) insertCleanup(r *Run) {
 	group := s.ensure(r.Step.Owner())
 	group.add(r)
@@ -91,8 +92,8 @@ func (f *runFinalizer) updateSteps(r *Run, change func(*Steps)) {
 	f.runs.publish(r, &n, EventSteps)
 }
 
-// neededByCleanup reports whether a cleanup step needs the result of step. A needed
-// step that has started may finish even if its workflow fails or is canceled.
+// neededByCleanup reports whether an Undo or Finally step needs step's result. If so,
+// step is allowed to finish once started, even if its workflow fails or is canceled.
 func (f *runFinalizer) neededByCleanup(step *Run) bool {
 	return f.stepIndex.neededBy(step, StepUndo) || f.AtLevel(Level2) && f.stepIndex.neededBy(step, StepFinally)
 }
@@ -116,9 +117,11 @@ func (f *runFinalizer) transferCompensation(child *Run, group *workflowStepSet) 
 	})
 }
 
-// propagateToOwner updates a workflow after one of its steps has finished. The workflow
-// inherits the step's failed cleanups and waits for the step's canceled handlers to
-// stop. Finishing a non-cleanup step is progress: it resets the workflow's failure count.
+// propagateToOwner updates a workflow after one of its steps has finished. The step
+// may be a child workflow with steps of its own. The owning workflow:
+//   - records failed cleanup steps, whether this step or steps nested in it
+//   - waits for canceled handlers of this step or nested steps to return
+//   - resets its failure count if an ordinary step finished, since that is progress
 func (f *runFinalizer) propagateToOwner(step *Run) {
 	leases := f.stepIndex.stillRevoked(f.stepIndex.leasesForOwner[step.ID])
 	delete(f.stepIndex.leasesForOwner, step.ID)
@@ -159,8 +162,8 @@ func (f *runFinalizer) propagateToOwner(step *Run) {
 	f.runs.publish(owner, &n, EventSteps)
 }
 
-// checkCleanupRetry rejects a retry that would execute the work of a run and its
-// cleanup concurrently.
+// checkCleanupRetry rejects a retry that would let a workflow execute at the same
+// time as one of its own cleanup steps.
 func (f *runFinalizer) checkCleanupRetry(row *Run) Result {
 	if f.stepIndex.LateSteps(row.ID) > 0 {
 		return Result{Code: CodeConflict, Run: row.ID, Text: "its cleanup is being retried"}
@@ -173,9 +176,10 @@ func (f *runFinalizer) checkCleanupRetry(row *Run) Result {
 	return Result{}
 }
 
-// retryCleanup requeues a finished cleanup step. It never reopens a finished workflow,
-// because that would report the workflow's outcome twice, and would fail if a newer
-// run has taken the workflow's unique key or schedule.
+// retryCleanup requeues a cleanup step that failed or was canceled. If the step's
+// workflow has finished, the workflow is not reopened. A reopened workflow would report
+// its outcome twice. It could also conflict with a newer run that has the same unique
+// key or belongs to the same schedule.
 func (f *runFinalizer) retryCleanup(n *Run) {
 	step := *n.Step
 	step.node = &stepGraphNode{run: n.ID}
@@ -217,8 +221,9 @@ func (f *runFinalizer) startNextCleanupRetry(owner RunID) {
 	f.unblock(next)
 }
 
-// HoldsKey reports whether the run still counts against its queue's per-key
-// concurrency limit while it cleans up, so that the next run with its key must wait.
+// HoldsKey reports whether a workflow run keeps its concurrency key while its cleanup
+// (Undo or Finally) steps execute. If so, the run still counts against its queue's
+// per-key limit, and the next run with that key must wait.
 func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
 
 // mayHoldKey reports whether workflow r should keep counting against its per-key
@@ -237,15 +242,17 @@ func (f *runFinalizer) mayHoldKey(r *Run) bool {
 	return true
 }
 
-// waitsForUnrelated reports whether r's handler is waiting although r has no
-// unfinished steps, so it must be waiting for a run outside its workflow.
+// waitsForUnrelated reports whether r's handler is waiting for a run outside its own
+// workflow. That is inferred when the handler waits but none of r's steps is unfinished.
 func (s *stepIndex) waitsForUnrelated(r *Run) bool {
 	group := s.byParent[r.ID]
 	return r.Place == PlaceYielded && (group == nil || group.live == 0)
 }
 
-// releaseKeys releases the concurrency keys that a run and its ancestors hold
-// during cleanup, to avoid a deadlock; see [runFinalizer.mayHoldKey].
+// releaseKeys prevents a deadlock during a workflow's cleanup. A workflow can keep its
+// concurrency key until its cleanup steps finish; see [runFinalizer.mayHoldKey]. If
+// the cleanup waits for a run that needs the same key, neither can proceed. To avoid
+// that, releaseKeys makes run id and all its enclosing workflows give up their keys.
 func (f *runFinalizer) releaseKeys(id RunID) {
 	for r := f.runs.LiveRun(id); r != nil; r = f.runs.LiveRun(r.Step.Owner()) {
 		if r.HoldsKey() {
@@ -257,8 +264,8 @@ func (f *runFinalizer) releaseKeys(id RunID) {
 	}
 }
 
-// BlockingStep returns the innermost live step that a run is waiting for, or
-// nil if there is none.
+// BlockingStep returns the unfinished workflow step that a run is waiting for, or nil.
+// If that step is itself waiting for a step, it follows the chain to the last one.
 func (s *stepIndex) BlockingStep(id RunID) (step *Run) {
 	for r := s.runs.LiveRun(id); r != nil; {
 		if r, _ = s.OpenSteps(r); r == nil || r.Step.When != StepNow && !r.unblocked() {

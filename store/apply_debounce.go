@@ -101,10 +101,10 @@ func (f *runFinalizer) cancelIfSuperseded(id RunID) {
 	}
 }
 
-// releaseDebounceKey is called when the debounced run r finishes, to unblock the
-// next run with the same key. If r used continue-as-new, continuation is its
-// successor, not yet stored. The successor then takes over the key, and the next
-// run keeps waiting.
+// releaseDebounceKey unblocks the next run with r's debounce key, now that r has
+// finished. A handler can finish by moving its work to a fresh run (ContinueAsNew).
+// If r did, continuation is that fresh run, not yet stored. The key then passes to
+// continuation, and the waiting run stays blocked.
 func (f *runFinalizer) releaseDebounceKey(r, continuation *Run) {
 	var successor RunID
 	if continuation != nil {

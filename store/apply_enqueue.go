@@ -99,8 +99,8 @@ func (h *enqueueCommandHandler) retryNow(c *RunCommand) Result {
 	return Result{}
 }
 
-// expedite makes a pending run, and any of its steps that await a retry, due now. A run
-// still waits for its steps and for earlier runs with the same schedule or debounce key.
+// expedite skips a pending run's remaining delay and its steps' retry delays. It does not
+// skip waiting for steps, or for earlier runs with the same schedule or debounce key.
 func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	switch n, more := h.finalizer.expedite(r, true); {
 	case more:
@@ -178,8 +178,8 @@ func (h *enqueueCommandHandler) checkRetry(c *RunCommand) Result {
 	return Result{}
 }
 
-// retryFinished requeues a finished run with the same ID, input and attempt history. c
-// must have passed checkRetry.
+// retryFinished requeues a finished run. The run keeps its ID, input and attempt
+// history. The command must have passed checkRetry.
 func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	n := *c.Row
 	n.Spec = h.specs.internSpec(n.Spec)
@@ -246,8 +246,9 @@ func (c *duplicateRunChecker) repeatsID(i int) bool {
 	return duplicate
 }
 
-// claimKey returns the ID of the first run in the enqueue command that uses the given
-// unique key. If the key is still unused, it assigns the key to id and returns false.
+// claimKey detects a unique key that appears twice in one enqueue command. If an
+// earlier run in the command claimed key, it returns that run's ID and true.
+// Otherwise it claims key for run id and returns false.
 func (c *duplicateRunChecker) claimKey(key string, id RunID) (RunID, bool) {
 	if first, held := c.holders[key]; held {
 		return first, true

@@ -16,10 +16,12 @@ func (e *Enqueue) debounces() bool {
 }
 
 // plan validates all of e.Runs before any is added, so no rollback is needed. On
-// success, [Result].Runs identifies the items that reuse an existing run.
+// success, [Result].Runs gives the existing run for each duplicate or debounced item.
 //
-// Generated run IDs cannot collide. So plan searches the recent runs for a duplicate
-// only if a caller chose an ID, in e or in a command applied after log index e.AsOf.
+// The sender of e guarantees that the new run IDs were unused at log index e.AsOf.
+// Another command could have taken one of them since. Generated IDs never collide with
+// each other, so that can only happen when a user chose an ID. plan therefore searches
+// the recently added runs only if e, or a command after e.AsOf, has user-chosen IDs.
 func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
 	named := e.Named || e.AsOf < h.meta.Named
 	if named && e.AsOf < h.meta.Forgotten {
@@ -75,18 +77,20 @@ func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplic
 	return seen.claimKey(uniqueKey(spec.Task, key), n.ID)
 }
 
-// batchDebounceTargetRun tracks the earlier items of an [Enqueue] that share a debounce key.
+// batchDebounceTargetRun lets requests in the same [Enqueue] batch merge into one run when
+// they share a debounce key. It describes that key's requests checked so far.
 type batchDebounceTargetRun struct {
 	run     RunID // the run that they create or update
 	relayed RunID // the highest [relayRank] among those from an outbox
 }
 
-// debounceTarget returns the existing run that the debounced enqueue request n
-// should update, or the zero ID if a new run is needed. The code is OK unless n
-// must be dropped:
+// debounceTarget picks the existing run whose input the debounced request n should
+// replace. It returns the zero ID if n needs a new run. With a Code other than OK,
+// the caller must drop n:
 //
-//   - [CodeStale]: applying n could overwrite newer input.
-//   - [CodeConflict]: n was already applied, and all runs with its key have finished.
+//   - [CodeStale]: n is a repeat or arrived late, so it could overwrite newer input.
+//   - [CodeConflict]: n was already applied, and no unfinished run has its debounce
+//     key. The caller treats this like any other enqueue that reuses a run ID.
 func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *duplicateRunChecker) (RunID, Code) {
 	hash := h.uniques.debounced.hash(spec, n.Debounce.Key)
 	earlier := seen.debounced[hash]

@@ -28,8 +28,8 @@ type runFinalizer struct {
 	batched      int     // steps canceled or expedited in bulk by this entry
 }
 
-// cancelRun cancels a run on request and records who asked. Distributed locks are also
-// stored as runs. A held lock is not canceled, because its holder must stop first.
+// cancelRun cancels a run on request and records who asked. A run that represents a
+// held distributed lock ([Locks]) is not canceled, because the holder must stop first.
 func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
 	r := f.runs.LiveRun(c.ID)
 	if r == nil {
@@ -176,8 +176,9 @@ func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
 	}
 }
 
-// finalize removes the unfinished run r and adds its finished copy n to the history. It
-// releases r's unique and debounce keys, updates r's schedule and starts any successor.
+// finalize moves run r to the history, storing n, a copy of r in its final state. It
+// releases the run's unique and debounce keys and reports the outcome to its schedule.
+// If the handler asked to continue in a new run, finalize starts that run.
 func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = f.meta.Wall, f.meta.Index, PlaceHeld
 	f.transferRevoked(r, n, outcome)
@@ -261,8 +262,8 @@ func (f *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	return true
 }
 
-// cancelUnusedWaits cancels those steps that wait for a signal and have no
-// dependents. Once the handler has returned, they could block the run forever.
+// cancelUnusedWaits cancels each step that waits for a signal, unless another step needs
+// it. After the workflow's handler returns, such a wait could keep the run open forever.
 func (f *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	for _, id := range steps {
 		if r := f.stepIndex.liveStep(id); r != nil && r.Step.Kind == StepSignal && !f.stepIndex.hasDependents(r) {
@@ -271,12 +272,12 @@ func (f *runFinalizer) cancelUnusedWaits(steps []RunID) {
 	}
 }
 
-// cancelSteps cancels up to limit steps of a failed or canceled workflow, and
-// returns limit minus the number canceled.
+// cancelSteps cancels up to limit steps of a failed or canceled workflow. It returns
+// limit minus the number canceled.
 //
-// It spares a started step whose result a cleanup step needs, even one that is
-// suspended or retrying. If a compensation step at any depth lists no dependencies,
-// it could need any result, so every executing step is spared.
+// A step that has started is left to finish if a cleanup step (undo or finally) depends
+// on its result. An undo step that lists no dependencies might read any result. If there
+// is such an undo step, every Running step is left to finish.
 func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining int) {
 	blanketUndo := f.stepIndex.hasBlanketUndo(group)
 	for _, id := range group.steps {
@@ -309,8 +310,9 @@ func (f *runFinalizer) orphaned(r *Run) bool {
 	return parent == nil || parent.Steps().Ending > Succeeded
 }
 
-// blocksCleanup reports whether r is a non-cleanup step, at any depth, of a failed
-// or canceled run. Cleanup waits for such a step, so it is not retried.
+// blocksCleanup reports whether retrying run r would delay a workflow's cleanup.
+// A failed or canceled workflow waits for its ordinary steps before it cleans up.
+// The result is true for those steps, and for ordinary steps nested inside them.
 func (f *runFinalizer) blocksCleanup(r *Run) bool {
 	for ; r != nil && r.Step != nil && r.Step.When == StepNow; r = f.runs.LiveRun(r.Step.Parent) {
 		if f.orphaned(r) {
@@ -340,8 +342,8 @@ func (f *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 	return n, false
 }
 
-// cancelIfOrphaned cancels a pending step of a failed or canceled run, unless a
-// cleanup step needs its result.
+// cancelIfOrphaned cancels step id if its workflow has failed or was canceled. It spares
+// the step if it is running, or if one of the workflow's cleanup steps needs its result.
 func (f *runFinalizer) cancelIfOrphaned(id RunID) {
 	if r := f.runs.LiveRun(id); r != nil && r.State != Running && f.orphaned(r) && !f.neededByCleanup(r) {
 		f.cancel(r, canceledWithParent)

@@ -2,7 +2,8 @@ package store
 
 import "slices"
 
-// propagate updates the dependents and parents of finished steps until no more finish.
+// propagate notifies the dependents and parent of each step that just finished. That can
+// finish more steps, so it repeats until none are left.
 func (f *runFinalizer) propagate() {
 	if len(f.stopped) > 0 {
 		f.processStoppedHandlers()
@@ -84,8 +85,9 @@ func (f *runFinalizer) unblock(r *Run) {
 	}
 }
 
-// makeDue sets, in place, the due time and deadlines of a step whose dependencies have
-// succeeded. Steps that sleep or wait for a signal get only the deadlines.
+// makeDue sets when step r may start and when it times out, modifying r. Call it only
+// after r's dependencies have succeeded. A step that sleeps or waits for a signal never
+// goes to a worker, so only its timeouts are set.
 func (f *runFinalizer) makeDue(r *Run) {
 	due := f.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > f.meta.Wall
@@ -206,8 +208,8 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 	f.finalize(r, &n, 0)
 }
 
-// recordCleanup notes on workflow r that the given cleanup step is about to undo some
-// of r's work, so that a retry of r does not rely on that work.
+// recordCleanup notes in workflow r that a cleanup step is about to revert some of its
+// work. Otherwise a retry of the workflow would assume that the work is still in place.
 func (f *runFinalizer) recordCleanup(r *Run, step *Step) {
 	switch undoes := step.When == StepUndo; {
 	case undoes && !r.Steps().Undone:

@@ -9,7 +9,7 @@ import "slices"
 // that purpose. One that has returned may not expect another call, so it is
 // replayed only with [GuardReplay].
 
-// Guard returns how this step validates a signal before accepting it.
+// Guard returns the check that a signal must pass before this step accepts it.
 func (s *Step) Guard() SignalGuard {
 	if s.More == nil {
 		return GuardNone
@@ -17,8 +17,8 @@ func (s *Step) Guard() SignalGuard {
 	return s.More.Guard
 }
 
-// needsVerdict reports whether the workflow's handler must confirm that it can
-// decode message before the waiting step r accepts it.
+// needsVerdict reports whether step r, which waits for a signal, must hold message back
+// until the workflow's handler confirms that it is decodable; see [SignalGuard].
 func (r *Run) needsVerdict(message *Signal) bool {
 	switch guard := r.Step.Guard(); {
 	case guard == GuardNone, r.Step.Nested: // a replay may skip a nested wait
@@ -32,14 +32,16 @@ func (r *Run) needsVerdict(message *Signal) bool {
 	}
 }
 
-// canGetVerdict reports whether the workflow's handler can still be invoked to
-// validate a signal for the given step.
+// canGetVerdict reports whether a workflow's handler can still be asked to validate a
+// signal. The argument is the step that waits for the signal. A handler that has already
+// returned successfully is called again only if that step allows it with [GuardReplay].
 func (f *runFinalizer) canGetVerdict(wait *Run) bool {
 	return wait.Step.Guard() == GuardReplay || f.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 
-// acceptUnvalidatedSignals accepts the signals that a workflow's handler left
-// unvalidated when it returned, unless the handler can be invoked again to validate them.
+// acceptUnvalidatedSignals keeps a workflow's signals from being held forever. Some
+// signals are held until the handler confirms that it can decode them. If the handler
+// has returned and cannot be called again, they are accepted without confirmation.
 func (f *runFinalizer) acceptUnvalidatedSignals(run *Run) {
 	for _, held := range run.Waits().Held {
 		if wait := f.stepIndex.liveStep(held.Step); wait == nil || !f.canGetVerdict(wait) {
@@ -48,8 +50,9 @@ func (f *runFinalizer) acceptUnvalidatedSignals(run *Run) {
 	}
 }
 
-// receiveSignal completes wait, a workflow step, with the signal it was waiting for. If
-// the handler must validate the signal first, it stores the signal and wakes the handler.
+// receiveSignal delivers a signal to the workflow step that is waiting for it. The step
+// completes, unless the workflow's handler must validate the signal first. In that case
+// the signal is stored on the step and the handler is woken.
 func (f *runFinalizer) receiveSignal(wait *Run, message Signal) {
 	if !wait.needsVerdict(&message) || !f.canGetVerdict(wait) {
 		f.completeWait(wait, message)
@@ -72,9 +75,10 @@ func (f *runFinalizer) receiveSignal(wait *Run, message Signal) {
 	f.wakeForVerdict(wait.Step.Parent)
 }
 
-// wakeForVerdict reschedules a workflow whose handler is suspended or has returned,
-// so that it validates a new signal. It does so once per signal, to avoid a busy
-// loop if newly deployed code no longer waits for that signal.
+// wakeForVerdict runs a workflow's handler again so that it can accept or reject a new
+// signal. Only the handler has the Go type needed to decode the signal's value.
+// Each signal wakes the handler only once. After a deploy, the handler may no longer
+// read that signal, and waking it until it responds would loop forever.
 func (f *runFinalizer) wakeForVerdict(id RunID) {
 	r := f.runs.LiveRun(id)
 	if r == nil || !r.Waits().WakeHandler || !r.suspended() || f.cleaningUp(r) {

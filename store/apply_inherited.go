@@ -9,11 +9,13 @@ func (s *Step) Inherited() *InheritedOutcome {
 	return s.More.Inherited
 }
 
-// skipsExecution reports whether the step is to finish with an inherited outcome
-// rather than start.
+// skipsExecution reports whether the step, instead of starting, will reuse its outcome
+// from an earlier execution of its workflow.
 func (s *Step) skipsExecution() bool { return s.Kind != StepValue && s.Inherited() != nil }
 
-// validInheritance reports whether the step can finish with its inherited outcome, if any.
+// validInheritance reports whether the step's [InheritedOutcome], if any, is allowed.
+// A restarted workflow can reuse a step's unsuccessful outcome instead of executing the
+// step again. Unfinished or successful outcomes are invalid, as are cleanup steps.
 func (s *Step) validInheritance() bool {
 	return !s.skipsExecution() || s.When == StepNow && s.Inherited().State.Final()
 }

@@ -51,8 +51,8 @@ func (h *stepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
 	return r, OK
 }
 
-// amendFinished updates the history record of the finished run n with steps that
-// arrived after it was canceled. It emits no event: the outcome is unchanged.
+// amendFinished updates the history of n, a finished workflow run, with steps that its
+// handler reported after being canceled. It emits no event: the outcome is unchanged.
 func (h *stepCommandHandler) amendFinished(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {

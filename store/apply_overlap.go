@@ -15,9 +15,9 @@ const (
 	decisionReplace                       // replaces the live runs
 )
 
-// checkOverlap applies the schedule's overlap policy to a new tick, manual start or
-// retry. blocker is an unfinished run that it overlaps, if any. For starts that are
-// already queued, use [Schedule.Room].
+// checkOverlap uses the schedule's overlap policy to decide what happens to a new tick,
+// manual start or retry. blocker is an unfinished run of the schedule that is in the way,
+// if any. To check whether an item already in sc.Waiting may start, use [Schedule.Room].
 func (sc *Schedule) checkOverlap(kind WaitKind) (blocker RunID, decision overlapPolicyDecision) {
 	if !sc.Contended() {
 		return RunID{}, decisionStart
@@ -46,7 +46,9 @@ func (sc *Schedule) skipReason() string {
 
 const maxWaiting = 4096
 
-// queueStart adds w to the schedule's pending starts, sorted by kind, then by arrival.
+// queueStart adds w to the schedule's backlog of work that cannot start yet. The
+// backlog is sorted by the reason for waiting ([WaitKind]); for example, manual starts
+// precede missed ticks. Entries with the same reason stay in arrival order.
 func (sc *Schedule) queueStart(w Wait) {
 	at, _ := slices.BinarySearchFunc(sc.Waiting, w.Kind+1, func(o Wait, k WaitKind) int { return cmp.Compare(o.Kind, k) })
 	sc.Waiting = slices.Concat(sc.Waiting[:at], []Wait{w}, sc.Waiting[at:])

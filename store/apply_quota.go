@@ -84,8 +84,9 @@ func (t *queueTable) fullReason(q *queueState, added int) string {
 	return fmt.Sprintf("%s has %d runs waiting, and may have %d", q.displayName(), q.waiting, limit)
 }
 
-// lowPriorityLimit returns how many pending runs the queue may have before it rejects
-// low-priority ones. It is 0 (no limit) for a tenant, or if r has no low-priority runs.
+// lowPriorityLimit returns the number of pending runs at which a queue starts to reject
+// low-priority runs. It returns 0 (no limit) for a tenant's quota, or if none of the
+// runs being enqueued has low priority.
 func (r *quotaIncrement) lowPriorityLimit() int {
 	if _, isTenant := r.q.OfTenant(); isTenant || !r.hasLowPriority {
 		return 0

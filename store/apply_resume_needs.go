@@ -2,9 +2,10 @@ package store
 
 import "slices"
 
-// validateResumeAfter checks the child workflows that u retries. They may depend only
-// on unfinished, non-cleanup steps of their parent, run. These include the steps in
-// added, which the same command adds or retries.
+// validateResumeAfter validates the dependencies in u.ResumeAfter. When the workflow
+// identified by run is retried, its child workflows may wait for other steps before
+// resuming. Each dependency must be an unfinished, non-cleanup step of that workflow.
+// Steps that the same command creates or retries also count; the map added lists them.
 func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
@@ -23,8 +24,9 @@ func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added
 	return Result{}
 }
 
-// blockResumed makes a retried child workflow wait for its new dependencies, or
-// skips it if one of them has failed.
+// blockResumed makes a child workflow wait for its dependencies when its parent is
+// retried. The run argument is the parent, after.Run.ID is the child, and
+// after.Step.Needs lists the dependencies. If one has failed, the child is skipped.
 func (h *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := h.runs.LiveRun(after.Run.ID)
 	if !r.isStepOf(run) || r.State != Scheduled || r.Due == Never {

@@ -18,13 +18,14 @@ import (
 // waits for its outcome. That is done only where the next run of its key must
 // wait too; see [State.BlocksKey].
 
-// StopTimeout is how long the scheduler waits for a handler that ignores
-// cancellation. After that, the workflow's cleanup or the next run with the same
-// ordering or debounce key starts anyway.
+// StopTimeout is how long the scheduler waits for work to stop, in two situations:
 //
-// It also limits how long a step may continue after its workflow has failed or was
-// canceled, unless a compensation step needs its result. Replicas must agree on the
-// value, so it is part of the format.
+//   - A handler ignores cancellation. After the timeout, the workflow's cleanup or the
+//     next run with the same ordering or debounce key starts anyway.
+//   - A step keeps going after its workflow failed or was canceled. After the timeout,
+//     the step is canceled, unless a compensation (undo) step depends on it.
+//
+// All replicas must use the same value, so changing it changes the data format.
 const StopTimeout = 10 * time.Minute
 
 type revokedLeaseEntry struct {
@@ -32,8 +33,9 @@ type revokedLeaseEntry struct {
 	holder RunID // the run that lists the lease
 }
 
-// Revoked reports whether l is a canceled or timed-out attempt whose handler has
-// not stopped yet, and so may be delaying a workflow's cleanup.
+// Revoked reports whether the store is still waiting for the handler that held lease l
+// to stop. A cancellation or timeout revokes a lease at once, but the handler executes
+// until it notices. Meanwhile, its workflow's cleanup steps do not start.
 func (s *stepIndex) Revoked(l RevokedLease) bool {
 	entry, ok := s.revoked[l.Fence]
 	return ok && entry.RevokedLease == l
@@ -87,8 +89,8 @@ func (s *stepIndex) stillRevoked(leases []RevokedLease) (remaining []RevokedLeas
 	return remaining
 }
 
-// revokedBy returns the lease that is revoked when the running run r is canceled or
-// times out. It returns nil for other outcomes and before [Level2].
+// revokedBy returns a slice holding r's lease if r is running and outcome is a cancel
+// or timeout. It returns nil otherwise, or if the data format is older than [Level2].
 func (f *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	if r.State != Running || outcome != OutcomeCanceled && outcome != OutcomeTimedOut || !f.AtLevel(Level2) {
 		return nil
@@ -96,10 +98,11 @@ func (f *runFinalizer) revokedBy(r *Run, outcome Outcome) []RevokedLease {
 	return []RevokedLease{{r.ID, r.Fence, r.Session}}
 }
 
-// BlocksKey reports whether later runs with the same key must wait for the
-// unfinished run r. That is the case if r is debounced or has a key in an ordered
-// queue. To prevent overlap, such a run does not finish on cancellation until its
-// handler and those of its steps have stopped.
+// BlocksKey reports whether later runs with the same key must wait for the unfinished
+// run r. This applies to a debounce key, and to a concurrency key in an ordered queue.
+//
+// If such a run is canceled, it stays unfinished until its handler and its steps'
+// handlers have stopped. This keeps the next run from overlapping it.
 func (t *runTable) BlocksKey(r *Run) bool {
 	if r.DebounceState() != nil {
 		return true
@@ -107,9 +110,9 @@ func (t *runTable) BlocksKey(r *Run) bool {
 	return t.queues.admissionQueues > 0 && r.Key != "" && !r.admissionExempt() && t.queues.peek(r.Spec.Queue).Ordered
 }
 
-// keyAwaitsHandlers reports whether r must wait for its own or its steps' canceled
-// handlers to stop before it finishes. Otherwise the next run with the same ordering or
-// debounce key could overlap them. outcome is how r's attempt ended.
+// keyAwaitsHandlers reports whether r cannot finish yet because a canceled handler, of r
+// or of one of its steps, may still be running. Waiting keeps the next run with the same
+// ordering or debounce key from overlapping it. outcome is how r's attempt ended.
 func (f *runFinalizer) keyAwaitsHandlers(r *Run, outcome Outcome) bool {
 	stopping := len(f.revokedBy(r, outcome)) > 0
 	if st := r.Steps(); st != nil {
@@ -134,9 +137,10 @@ func (f *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	f.stepIndex.indexRevoked(id, leases...)
 }
 
-// transferRevoked removes the canceled but still executing handlers of run r from n,
-// its final record. If r is a workflow step, its parent takes over waiting for them.
-// Otherwise they are no longer tracked.
+// transferRevoked makes a parent workflow wait for the canceled handlers that its
+// finishing step r leaves behind. Their leases were revoked, but they may still be
+// executing, so the parent's cleanup must not start yet. If r has no parent, the leases
+// are forgotten. Either way, they are removed from n, the finished copy of r.
 func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -156,8 +160,8 @@ func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 	}
 }
 
-// handlerStopped records that the handler of a revoked lease has returned or
-// was lost. Other leases are ignored.
+// handlerStopped ends the wait, if any, for the canceled or timed-out handler that held
+// lease l. It is called when the handler returns or its worker is lost.
 func (f *runFinalizer) handlerStopped(l RevokedLease) {
 	if !f.stepIndex.Revoked(l) {
 		return
@@ -179,8 +183,8 @@ func (f *runFinalizer) processStoppedHandlers() {
 	f.stopped = f.stopped[:0]
 }
 
-// stopDeadline returns the monotonic time, in ns, at which cleanup stops waiting for
-// canceled handlers, or 0 if the run's outcome is not decided yet.
+// stopDeadline returns when a workflow stops waiting for canceled handlers to return and
+// runs its cleanup steps anyway, in monotonic ns. It is 0 until the workflow is ending.
 func (r *Run) stopDeadline() int64 {
 	if st := r.Steps(); st != nil && st.Ending != 0 {
 		return st.StopBy
@@ -188,12 +192,13 @@ func (r *Run) stopDeadline() int64 {
 	return 0
 }
 
-// stopWaiting unblocks the cleanup of workflow r after [StopTimeout]. It stops
-// waiting for canceled handlers to return. Unless r succeeded, it also cancels
-// steps that are still in progress, except those that a compensation step depends on.
+// stopWaiting forces workflow r to move on to its cleanup steps once [StopTimeout] has
+// passed. The workflow no longer waits for canceled handlers to return. Unless it
+// succeeded, its started steps are canceled, except those that an undo step depends on.
 //
-// If r was waiting for no handler or step, its cleanup may be deadlocked on r's own
-// concurrency key, so the key is released; see [runFinalizer.mayHoldKey].
+// A workflow may keep its concurrency key during cleanup; see [runFinalizer.mayHoldKey].
+// If the timeout passed with no handler or ordinary step to wait for, the cleanup may
+// be deadlocked on that key. In that case the workflow releases the key.
 func (f *runFinalizer) stopWaiting(r *Run) {
 	f.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	f.updateSteps(r, func(st *Steps) {
@@ -224,8 +229,9 @@ func (s *stepIndex) hasWork(id RunID) bool {
 	return false
 }
 
-// acceptsRevoked reports whether a canceled handler that is still executing may add
-// these steps. It may record cleanup steps and completed inline steps, but no new work.
+// acceptsRevoked reports whether to accept a.Steps from a handler that is still
+// executing after its run r was canceled. Such a handler may not start new work. It may
+// only add cleanup steps, or record the results of steps that it executed inline.
 func (h *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
 	entry := h.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)

@@ -106,8 +106,10 @@ func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 	return Result{}
 }
 
-// create initializes the new schedule n. If a deleted schedule had the same ID, n
-// inherits its internal number, versions and processed ticks, so that no tick runs twice.
+// create initializes the new schedule n, whose first tick is at time next. The before
+// argument is the start of the period that the first run processes; 0 means now.
+// If a deleted schedule had the same ID, the new one continues its version numbers and
+// tick history, so that no tick fires twice.
 func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = h.meta.Wall, next
 	if n.Paused {
@@ -137,8 +139,9 @@ func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.Done = cmp.Or(before, now)
 }
 
-// redefine turns the new definition n into the next version of old, keeping the tick
-// history and dropping any canary. next is the first tick of n's trigger.
+// redefine applies an update to the schedule old. On entry, n holds only the new
+// definition. On return, n is the complete updated schedule, with the tick history kept
+// and any [Canary] version discarded. next is the time of the new trigger's first tick.
 func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	def, app, gen, sum := n.definition(), n.App, n.Gen, n.Declared
 	*n = *old
@@ -200,8 +203,9 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll reports whether the updated schedule sc certainly allows all overdue ticks
-// of its previous version, old, to run late. When in doubt, it returns false.
+// catchesUpAll reports whether all overdue ticks may still run after a schedule update.
+// old is the schedule before the update, and sc is the schedule after it. The result is
+// true only if sc's limits on missed ticks (MaxAge, MaxCount) certainly exclude none.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	overdue := old.undecidedSpans(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
@@ -244,9 +248,10 @@ func sameRequirements(a, b *Spec) bool {
 	return a.Task == b.Task && a.Queue == b.Queue && a.Tenant == b.Tenant && a.Key == b.Key && a.Priority == b.Priority && slices.Equal(a.Uses, b.Uses)
 }
 
-// switchTrigger restarts n's tick tracking at the current time after a trigger
-// change. Wall-clock and interval triggers keep separate tick histories, so
-// changing from one kind to the other also swaps the history.
+// switchTrigger prepares the tick history of schedule n for a new trigger that takes
+// effect now. old is the schedule before the change. Wall-clock triggers and interval
+// triggers use different clocks, so each kind has its own history. If the kind changes,
+// the previous history is saved in case the schedule switches back.
 func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	oldClock, newClock := old.Trigger.TickClock(), n.Trigger.TickClock()
 	if oldClock != newClock {
@@ -271,9 +276,10 @@ func (h *scheduleCommandHandler) switchTrigger(n, old *Schedule) {
 	n.startDecidedSpan(h.now(newClock))
 }
 
-// redeclare records which application declared the schedule sc, when the declaration
-// requires no update. If the application has rolled back to the active definition,
-// redeclare also reverts the schedule's canary version.
+// redeclare handles a declaration that needs no new version of schedule sc, as when an
+// application restarts. It stores which application and release made the declaration.
+// The schedule may be testing a new definition on some of its ticks; see [Canary]. If
+// the application goes back to declaring the previous definition, that test is reverted.
 func (h *scheduleCommandHandler) redeclare(sc, declared *Schedule) {
 	n := *sc
 	n.setDeclaration(declared.App, declared.Gen, declared.Declared)
@@ -314,9 +320,9 @@ func (h *scheduleCommandHandler) pause(p *PauseSchedule) Result {
 	return Result{N: h.lastImminentStart(old)}
 }
 
-// lastImminentStart returns for how many ns a run of sc may still start after the
-// schedule is paused or deleted. That can happen because runs are created slightly
-// before they are due. It returns 0 if there is no such run.
+// lastImminentStart returns the time, in ns, until the last imminent run of schedule sc
+// is due, or 0 if there is none. Runs are created slightly before they are due, so one
+// can still start just after its schedule is paused or deleted.
 func (h *scheduleCommandHandler) lastImminentStart(sc *Schedule) (ns uint64) {
 	for _, id := range sc.Live {
 		r := h.runs.LiveRun(id)
@@ -346,8 +352,9 @@ func (h *scheduleCommandHandler) dropQueuedTicks(n *Schedule, reason string) {
 	n.Waiting = requested
 }
 
-// dropOverdueTicks records the overdue ticks of schedule n as missed or paused. It is
-// called before n's trigger is removed.
+// dropOverdueTicks gives up on the ticks of schedule n that are due but have not fired.
+// It is called when the schedule is deleted or its trigger is replaced. The tick history
+// shows those ticks as [TickMissed], or as [TickPaused] if the schedule was paused.
 func (h *scheduleCommandHandler) dropOverdueTicks(n *Schedule, reason string) {
 	now := h.now(n.Trigger.TickClock())
 	if n.Next == 0 || n.Next > now {
@@ -401,8 +408,10 @@ func (h *scheduleCommandHandler) setFailureStreak(r *Run) {
 	}
 }
 
-// removeFinishedRun removes r from its schedule's active runs. This may set the
-// next tick of the schedule or its dependents, and promote or revert a canary.
+// removeFinishedRun removes the finished run r from its schedule's active runs.
+// A schedule with a fixed delay between runs may then get its next tick. If the run
+// succeeded, schedules that depend on this schedule may get a tick too. If the run
+// tested a new schedule version ([Canary]), that version may be promoted or reverted.
 func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	old := h.schedules.scheduleOf(r)
 	if old == nil {
@@ -446,8 +455,8 @@ func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	}
 }
 
-// recordSuccessInTombstone records a successful run of a deleted schedule. If the
-// schedule is recreated, its runs then skip the time range that r has processed.
+// recordSuccessInTombstone updates a deleted schedule's last success time if its run r
+// succeeded. If the schedule is recreated, it then continues from that time.
 func (h *scheduleCommandHandler) recordSuccessInTombstone(r *Run) {
 	if r.State != Succeeded || r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
@@ -476,8 +485,8 @@ func (h *scheduleCommandHandler) addRetriedRun(r *Run) {
 	h.schedules.publish(&n)
 }
 
-// addRetriedRunToTombstone records a retried run of a deleted schedule. If the
-// schedule is recreated, it then counts r among its unfinished runs.
+// addRetriedRunToTombstone adds the retried run r to the record of its deleted
+// schedule. If the schedule is recreated, r counts as one of its unfinished runs.
 func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	if r.More == nil || h.schedules.deleted[r.More.Schedule] == nil {
 		return
@@ -487,16 +496,18 @@ func (h *scheduleCommandHandler) addRetriedRunToTombstone(r *Run) {
 	h.schedules.setDeleted(&n)
 }
 
-// advanceLastSuccess sets n.Done, the scheduled time of the latest successful run, to
-// nominal. n.Done moves back only if a wrong clock had put it in the future.
+// advanceLastSuccess updates n.Done, the scheduled time of the schedule's latest
+// successful run. nominal is the scheduled time of a run that has just succeeded.
+// n.Done only moves forward, unless a wrong clock had set it to a time in the future.
 func (h *scheduleCommandHandler) advanceLastSuccess(n *Schedule, nominal int64) {
 	if nominal > n.Done || n.Done > h.now(n.Trigger.TickClock())+maxLeaseLead {
 		n.Done = nominal
 	}
 }
 
-// nominalTime returns a run's scheduled time, or its creation time if it was started
-// manually, on the clock that the schedule's trigger uses.
+// nominalTime returns the time for which run r was scheduled. For a manually started
+// run, it returns the creation time. The result is wall-clock or monotonic time,
+// depending on the schedule's trigger; see [Trigger.TickClock].
 func (h *scheduleCommandHandler) nominalTime(sc *Schedule, r *Run) int64 {
 	if r.More.Nominal != 0 {
 		return r.More.Nominal

@@ -86,18 +86,18 @@ func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
 	return h.buffer(r, message)
 }
 
-// bypassesHandler reports whether a signal for the waiting step could take effect, such
-// as by starting other steps, before the workflow's handler reads it. Such a signal must
-// be validated on arrival. The handler validates all other signals, because a deploy
-// may change the expected type.
+// bypassesHandler reports whether the store must check a signal's type on arrival. The
+// arguments are the workflow and its step that waits for the signal. Normally the handler
+// checks the type, because a deploy may change the type that it expects. That fails if
+// the handler has returned, or if the signal would start other steps without the handler.
 func (h *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }
 
 // CheckSignal checks that a signal's value has the type that run id is waiting for,
-// without changing the state. [State.Apply] normally does this, but cannot read a
-// value that a payload codec has encoded. In that case, call CheckSignal with the
-// plain value first, and on success copy [Result].Run to [Signal].CheckedFor.
+// without changing the state. [State.Apply] cannot check a value that a payload codec
+// has encoded, so call CheckSignal with the plain value first. On success, copy
+// [Result].Run to [Signal].CheckedFor, which shows Apply that the check was done.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
 	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {

@@ -120,8 +120,9 @@ func (s *scheduledRunCreator) startQueued(c *StartCommand) Result {
 	return Result{}
 }
 
-// startRun unblocks a run that the overlap policy had queued. A manual run takes
-// the schedule's current input and options; a retried run keeps its own.
+// startRun starts the run w.Run, which had to wait for an earlier run of schedule n.
+// The schedule may have changed during that wait. A manually started run takes the
+// schedule's current input and options, but a retried run keeps its own.
 func (s *scheduledRunCreator) startRun(n *Schedule, w *Wait, start RunNow) {
 	r := s.runs.LiveRun(w.Run)
 	next := r.mutableCopy()
@@ -176,16 +177,17 @@ func (s *scheduledRunCreator) queuedTickExpired(sc *Schedule, w *Wait, tick int6
 	return sc.queuedTickExpired(w, s.now(sc.TriggerOf(w).TickClock())-tick)
 }
 
-// queuedTickExpired reports whether a queued tick, late ns overdue, is too old to run.
+// queuedTickExpired reports whether the schedule's tick w has waited too long to run.
+// late is how overdue the tick is, in ns.
 func (sc *Schedule) queuedTickExpired(w *Wait, late int64) bool {
 	limit := sc.Spec.ExpireAfter
 	return sc.tooOld(w, late) || w.Kind.OfTrigger() && limit > 0 && late >= limit
 }
 
 // BlockingQuota reports whether the schedule's next queued tick cannot start
-// because its queue or tenant has reached MaxWaiting. If so, it returns the name of
-// the queue, or the tenant's [TenantQueue]. A tick that is too late to run does not
-// count as blocked.
+// because its queue or tenant has reached MaxWaiting. If so, queue names the full
+// queue. For a tenant, it is the reserved name that [TenantQueue] returns. A tick
+// that is too late to run does not count as blocked.
 func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked bool) {
 	if !s.queueTable.hasQuotas || len(sc.Waiting) == 0 || sc.Waiting[0].Kind.OfRun() {
 		return "", false
@@ -206,9 +208,9 @@ func (s *State) BlockingQuota(sc *Schedule, now Moment) (queue string, blocked b
 	return "", false
 }
 
-// tooOld reports whether w is a catch-up tick that is older than the schedule's
-// MaxAge. late is the tick's age in ns. The result is always false under
-// CatchUpAll, which checks the age only when it queues the tick.
+// tooOld reports whether a missed tick in the backlog entry w is now too old to run.
+// late is the tick's age in ns, and the limit is the schedule's MaxAge. Under CatchUpAll
+// the result is always false, because that policy checks the age when queuing the tick.
 func (sc *Schedule) tooOld(w *Wait, late int64) bool {
 	return w.Kind == WaitMissed && sc.CatchUp != CatchUpAll && sc.MaxAge > 0 && late > sc.MaxAge
 }
@@ -283,8 +285,9 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 // a catch-up. It is longer than a leader election takes.
 const catchUpThreshold = int64(10e9)
 
-// cancelCatchUp cancels the unstarted catch-up runs of a deleted schedule. After an
-// outage, they are created before the restarted program can delete the schedule.
+// cancelCatchUp cancels the unstarted catch-up runs of a schedule that is being deleted.
+// After an outage, the scheduler creates runs for the ticks that it missed. This can
+// happen before the application has had a chance to delete a schedule it no longer wants.
 func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)
@@ -324,17 +327,18 @@ func (s *scheduledRunCreator) newRun(sc *Schedule, req RunNow) *Run {
 	return r
 }
 
-// clampPeriod prevents a time range from being processed twice. A scheduled run
-// covers the period from the schedule's last success to its own tick. If a manual
-// run has already succeeded after r's tick, r's period is made empty. Successes
-// dated in the future by a wrong clock are ignored.
+// clampPeriod prevents a time range from being processed twice. A scheduled run processes
+// the period from the schedule's last success to the run's own tick. Suppose the 10:00
+// tick is delayed, and a manual run from 10:05 succeeds first. That run covered the whole
+// period, so the tick's run r gets an empty one. Successes that a wrong clock dated in
+// the future are ignored.
 func (s *scheduledRunCreator) clampPeriod(n *Schedule, r *Run) {
 	if m := r.More; m.Since == 0 && n.Done >= m.Nominal && n.Done <= s.now(n.Trigger.TickClock())+maxLeaseLead {
 		m.Since = m.Nominal
 	}
 }
 
-// addRun stores the new run r and lists it as active in schedule n, which the caller stores.
+// addRun stores the new run r and adds it to schedule n. The caller must store n.
 func (s *scheduledRunCreator) addRun(n *Schedule, r *Run) {
 	r.setDeadline(r.Due)
 	s.runs.publish(nil, r, EventEnqueued)
@@ -350,8 +354,8 @@ func (s *scheduledRunCreator) queueRun(n *Schedule, r *Run, notBefore int64) {
 }
 
 // replaceLive implements [OverlapReplace]: it cancels the active and queued runs of
-// schedule n, which the caller then stores. It returns false if their replacement must
-// wait for their cleanup steps.
+// schedule n. It returns false if the new run must wait for the canceled runs' cleanup
+// steps. It modifies n, so the caller must store n afterward.
 func (s *scheduledRunCreator) replaceLive(n *Schedule) (free bool) {
 	const reason = "canceled: a later run of its schedule took its place"
 	var cleaning []RunID

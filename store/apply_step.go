@@ -217,9 +217,10 @@ func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStep
 	}
 }
 
-// suspend ends the lease of workflow r and blocks it on the steps in rep.Awaits. n
-// is the copy of r to update and store. Only r's own unfinished, non-cleanup steps
-// can wake it, so other IDs are ignored. If none remain, the run is due immediately.
+// suspend ends the lease of workflow r so that it can wait for the steps in rep.Awaits.
+// It stores the change in n, a copy of r. The workflow resumes when all those steps have
+// finished, which may be at once. With rep.AwaitsAny, one finished step is enough.
+// Cleanup steps and other workflows' steps cannot be awaited, and count as finished.
 func (h *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.cloneMore()
 	st := n.editSteps()
@@ -239,9 +240,10 @@ func (h *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 	h.finalizer.wakeForVerdict(n.ID)
 }
 
-// delegateResult records that workflow n takes its result from the step rep.Follow. It
-// returns false if that step has already finished but the report lacks its result.
-// The handler must then be replayed to read the result.
+// delegateResult makes workflow n use the result of one of its steps as its own. rep is
+// the worker's report of the attempt, and rep.Follow is the step that the handler chose.
+// It returns false if that step has finished but the report lacks the step's result.
+// The handler must then be replayed so that it can read the result.
 func (h *stepCommandHandler) delegateResult(n *Run, rep *Report) bool {
 	if !rep.Followed && h.runs.LiveRun(rep.Follow) == nil {
 		return false
@@ -251,8 +253,8 @@ func (h *stepCommandHandler) delegateResult(n *Run, rep *Report) bool {
 	return true
 }
 
-// canDelegateResult reports whether workflow r can adopt the result of the run id, which
-// must be finished or a non-cleanup step of r.
+// canDelegateResult reports whether workflow r may use the result of run id as its own.
+// Any finished run is allowed. An unfinished run must be a non-cleanup step of r.
 func (h *stepCommandHandler) canDelegateResult(r *Run, id RunID) bool {
 	other := h.runs.LiveRun(id)
 	return other == nil || other.isStepOf(r.ID) && other.Step.When == StepNow

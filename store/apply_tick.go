@@ -160,9 +160,11 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, decision overl
 }
 
 // expedite keeps a long retry backoff from stalling a schedule. live lists the runs that
-// block a tick. If none is executing, expedite makes the first due within delay ns,
-// unless its handler chose its due time or its input is undecodable (which needs a
-// deploy). status describes what the blocking run waits for, or is "" if it is executing.
+// block the schedule's new tick. If none is executing, expedite makes the first one due
+// within delay ns. It returns that run and a status message for the tick history.
+// The due time is kept if the handler chose it, or if the run's input cannot be decoded.
+//
+// If a run is executing, expedite only returns that run and an empty status.
 func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (blocker RunID, status string) {
 	var r *Run
 	for _, id := range live {

@@ -1,16 +1,17 @@
 package store
 
-// tickOutcomeRecorder records exactly one outcome per schedule tick, both in the
-// tick history and in [Schedule].Decided. Its methods modify a schedule copy that
-// the caller stores.
+// tickOutcomeRecorder records what happened at each of a schedule's ticks, exactly once.
+// It adds the outcome to the history and marks the tick as processed in
+// [Schedule].Decided. Its methods modify a copy of the schedule, which the caller stores.
 type tickOutcomeRecorder struct {
 	*stateMachineContext
 	history *historySegmentTable
 }
 
-// record adds the outcome t to the tick history of schedule n, and marks its ticks
-// as processed so that they cannot fire again. Missed ticks are marked only
-// provisionally, since they may still fire if the clock is set back; see [Tick.LetGo].
+// record writes t, the outcome of one or more ticks, to the history of schedule n.
+// Normally it also marks those ticks so that they never fire again. Missed ticks are not
+// marked, because a wrong clock may have jumped over them. They can still fire if the
+// clock is set back. [Tick.LetGo] defines exactly which outcomes are left unmarked.
 func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	r.emitTick(n, &t)
 
@@ -26,7 +27,8 @@ func (r *tickOutcomeRecorder) record(n *Schedule, t Tick) {
 	n.markDecided(t)
 }
 
-// write adds to the tick history the outcome of ticks already marked as processed.
+// write adds the outcome of the tick range t to schedule n's history. The ticks must
+// already be marked as processed, for example by [tickOutcomeRecorder.reserve].
 func (r *tickOutcomeRecorder) write(n *Schedule, t Tick) {
 	r.emitTick(n, &t)
 	r.writeRow(t)
@@ -55,9 +57,11 @@ func (r *tickOutcomeRecorder) writeRow(t Tick) {
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitProvisional returns the history rows to write for the tick outcome t. They
-// overwrite provisional outcomes of the same ticks, such as "missed", which it removes
-// from n.Loose. Rows are keyed by end time, so t is split wherever an old row ends.
+// splitProvisional returns the history rows that record t, the outcome of a range of
+// ticks. A tick recorded as missed can still fire if the clock is set back, so its
+// outcome is provisional. n.Loose lists such outcomes, and this method removes those that
+// t replaces. Rows are keyed by end time, so to overwrite a provisional row, t is split
+// where that row ends.
 func (r *tickOutcomeRecorder) splitProvisional(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// canceledWithParent is the error of a step whose run failed or was canceled.
+// canceledWithParent is the error of a step whose workflow failed or was canceled.
 const canceledWithParent = "canceled: its run has ended"
 
 // CanceledWithParent reports whether a step was canceled only because its workflow
@@ -15,7 +15,8 @@ func (r *Run) CanceledWithParent() bool {
 	return r.State == Canceled && r.More != nil && strings.HasPrefix(r.More.Error, canceledWithParent)
 }
 
-// usesWaits reports whether c uses the [Level2] fields that track a workflow's waits.
+// usesWaits reports whether command c records details of a workflow's wait for a step
+// or signal, such as a [WaitUpdate]. Storing those details requires format [Level2].
 func usesWaits(c *Command) bool {
 	return c.Steps != nil && (c.Steps.Waits != nil || slices.ContainsFunc(c.Steps.Steps, func(n NewStep) bool {
 		return n.Step.More != nil || n.Step.Marker || n.Step.Nested
@@ -32,11 +33,12 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// validateWaitUpdate validates a.Waits, the changes to what workflow r is waiting for.
-// If the attempt has lost its lease, only a.Waits.Handled will be applied.
+// validateWaitUpdate validates the [WaitUpdate], if any, that the command carries for
+// workflow r. If the workflow is no longer running, most checks are skipped, because
+// only the update's Handled field will be applied.
 //
-// needable is the set of steps that the command's new steps may depend on. Child
-// workflows that a.Waits retries are added to it.
+// The update may resume child workflows, and new steps in the same command may depend
+// on them. Those children are therefore added to needable, the allowed dependencies.
 func (h *stepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -144,8 +146,9 @@ func (h *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	}
 }
 
-// resumeChild requeues a retried child workflow, and marks its outcome as not yet
-// handled by the parent.
+// resumeChild queues the finished child workflow n to run again. The parent workflow
+// tracks which of its steps' outcomes it has already handled. The child will produce a
+// new outcome, so it is marked as unhandled again.
 func (f *runFinalizer) resumeChild(n *Run) {
 	parent, step := f.runs.LiveRun(n.Step.Parent), *n.Step
 	step.More, step.node = step.More.Clone(), f.stepIndex.ensure(n.ID).parent
@@ -187,11 +190,11 @@ func (s *stepIndex) stopAwaiting(r *Run) {
 	}
 }
 
-// CanContinue reports whether the run may use continue-as-new. Steps and scheduled
-// runs may not, because their parent or schedule would consider the work complete.
+// CanContinue reports whether the run may use continue-as-new, which finishes the run
+// and carries on its work in a new run. Workflow steps and scheduled runs may not. Their
+// parent or schedule would see the first run finish and assume that the work is done.
 func (r *Run) CanContinue() bool { return r.Step == nil && (r.More == nil || r.More.Schedule == "") }
 
-// continuesAsNew reports whether the run succeeded with a continue-as-new request.
 func (r *Run) continuesAsNew() bool {
 	next := r.Waits().Next
 	return next != nil && next.Fence == r.Fence && r.Becomes() == Succeeded
@@ -218,8 +221,8 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 	return next
 }
 
-// startSuccessor enqueues the run that a continue-as-new request creates. It
-// replaces an existing run, so no quota applies.
+// startSuccessor enqueues next, the run that a finishing run requested with
+// ContinueAsNew. No quota applies, because next takes the finishing run's place.
 func (f *runFinalizer) startSuccessor(next *Run) {
 	if next.More.Unique != "" {
 		f.uniques.acquire(next)
@@ -231,8 +234,9 @@ func (f *runFinalizer) startSuccessor(next *Run) {
 	}
 }
 
-// cancelSuccessor handles canceling r after it requested continue-as-new but before
-// its cleanup is done: the next run will be canceled as soon as it is created.
+// cancelSuccessor cancels a run that does not exist yet. Workflow r has used
+// continue-as-new, which creates a successor only after r's cleanup steps finish. The
+// reason is stored on r, and the successor is canceled as soon as it is created.
 func (f *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	f.updateSteps(f.setPaused(r, false), func(st *Steps) {
 		w := st.editWaits()

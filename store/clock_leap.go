@@ -6,15 +6,12 @@ import (
 	"slices"
 )
 
-// A Leap is an unverified estimate of how long the whole cluster was down. It is
-// added to the monotonic ([Elapsed]) clock, but measured by a wall clock, which may
-// be wrong.
+// A Leap is an unverified estimate of how long the whole cluster was down.
 //
-//	…─── entry ┤ no node runs ├ entry ─── unverified ─── settled ───…
-//	         From             To
-//
-// Runs that became due between From and To start immediately. Expiry and retention
-// are irreversible, so they wait until the estimate is verified ("settled").
+// After such an outage, the cluster's monotonic clock ([Elapsed]) jumps forward to make
+// up the lost time. The size of the jump comes from a wall clock, which may be wrong.
+// Runs that became due in the skipped time start immediately. Expiry and retention
+// cannot be undone, so they wait until the leap is settled, which means verified.
 type Leap struct {
 	Wall int64  `msg:"w"` // ns wall, of the last entry before it
 	Term uint64 `msg:"t"` // leader term of the last span
@@ -24,15 +21,17 @@ type Leap struct {
 	Over []Span `msg:"o"`
 }
 
-// Passed reports whether the monotonic time t falls within the unverified downtime,
-// and so may not really have been reached. It is false for a nil Leap.
+// Passed reports whether the monotonic clock skipped time t when it jumped forward
+// after a cluster outage. The jump is only an estimate, so a deadline at t may not
+// really have been reached yet. A nil Leap returns false.
 func (l *Leap) Passed(t int64) bool { return l != nil && l.outageIndex(t) >= 0 }
 
 func (l *Leap) outageIndex(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
 
-// To returns the monotonic time at which the estimated downtime ended.
+// To returns the monotonic time at which the cluster's latest outage ended. A [Leap]
+// covers several outages if the cluster stopped again before its downtime was verified.
 func (l *Leap) To() int64 { return l.Over[len(l.Over)-1].To }
 
 // A Moment is a simultaneous reading of the wall and monotonic clocks, in ns.
@@ -44,11 +43,12 @@ type Moment struct {
 // Ahead returns Wall minus Elapsed, which is constant while both clocks are correct.
 func (m Moment) Ahead() int64 { return m.Wall - m.Elapsed }
 
-// FalseLeap returns by how many ns m.Leap overestimated the cluster's downtime.
-// now must come from a wall clock that is known to be correct.
+// FalseLeap returns how many ns too far the monotonic clock jumped after a cluster
+// outage, or 0 if it did not overshoot. m.Leap describes the jump. The argument now
+// must come from a wall clock that is known to be correct.
 //
-// It compares now with a clock reading from before the outage: the trusted reading
-// m.Known if there is one, or else the timestamp of the last entry before the outage.
+// FalseLeap compares now with m.Known, the last trusted clock reading before the outage.
+// If m.Known is nil, it uses the timestamp of the last Raft log entry before the outage.
 func (m *Meta) FalseLeap(now Moment) int64 {
 	before := Moment{m.Leap.Wall, m.Leap.Over[0].From}
 	if m.Known != nil {
@@ -57,17 +57,18 @@ func (m *Meta) FalseLeap(now Moment) int64 {
 	return max(before.Ahead()-now.Ahead(), 0)
 }
 
-// A clockJumpAdjuster compensates for overestimated downtime (see [Leap]). The
-// monotonic clock cannot go back, so stored times are moved forward instead.
+// A clockJumpAdjuster corrects stored times after the cluster overestimated how long it
+// was down and advanced its monotonic clock too far (see [Leap]). That clock cannot go
+// back, so deadlines and event times are moved forward to match.
 type clockJumpAdjuster struct {
 	*Leap
 	shifts []int64 // shift in ns for each span of the leap
 }
 
-// newAdjuster returns an adjuster that corrects stored times after the cluster's
-// downtime was overestimated by excess ns. The excess is assigned to the outages, latest
-// first, each up to its length. A time within an outage is postponed by the excess
-// assigned to that outage and all later ones.
+// newAdjuster returns an adjuster for a clock that jumped too far after the outages in
+// l. The clock cannot go back, so the adjuster moves stored times forward to match. The
+// argument excess is the total error in ns. It is attributed to the latest outage, up to
+// that outage's length, then to the outage before, and so on.
 func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
@@ -80,9 +81,9 @@ func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	return c
 }
 
-// shift returns the deadline t, postponed to make up for an erroneous forward jump
-// of the monotonic clock. A deadline that the clock jumped over always moves. A
-// later deadline moves only if old is true, meaning that it was set before the jump.
+// shift returns deadline t, corrected for a clock that jumped too far ahead. A deadline
+// that the clock skipped is always postponed. A later deadline is postponed only if it
+// was set before the jump, which the caller indicates by passing old = true.
 func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	by := int64(0)
 	if i := c.outageIndex(t); i >= 0 {
@@ -93,8 +94,9 @@ func (c *clockJumpAdjuster) shift(t int64, old bool) int64 {
 	return t + min(by, math.MaxInt64-t)
 }
 
-// shiftPast moves the monotonic time t of a past event forward, so that overestimated
-// downtime does not count toward the event's age.
+// shiftPast returns the corrected monotonic time of an event that happened at t. If the
+// clock later jumped an hour too far ([Leap]), the event looks an hour older than it
+// is. Moving t forward by that hour restores the event's true age.
 func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 	for i, s := range c.Over {
 		if t <= s.From {
@@ -106,9 +108,10 @@ func (c *clockJumpAdjuster) shiftPast(t int64) int64 {
 
 func (c *clockJumpAdjuster) precedesJump(wall int64) bool { return wall <= c.Wall }
 
-// A LeapCorrection tracks the adjustment of unfinished runs for overestimated
-// downtime (see [Leap]). From [Level2] on, each log entry adjusts one batch of runs
-// in ID order, because a flush holds the payloads of all changed runs in memory.
+// A LeapCorrection tracks progress in correcting the timestamps of unfinished runs after
+// the cluster overestimated how long it was down (see [Leap]). From format [Level2] on,
+// each log entry corrects only one batch of runs, in ID order. This limits memory use,
+// because writing changed runs to disk holds all their payloads in memory.
 type LeapCorrection struct {
 	Leap   *Leap `msg:"j"`
 	Excess int64 `msg:"f"` // ns by which the leap was too long
@@ -116,16 +119,17 @@ type LeapCorrection struct {
 	Last   RunID `msg:"i"` // runs with higher IDs are not yet adjusted
 }
 
-// correctionBatchBytes limits the total size of runs whose times one log entry corrects.
+// correctionBatchBytes limits the bytes of runs that one log entry rewrites during a
+// [LeapCorrection], which fixes deadlines after the cluster's clock jumped too far.
 const correctionBatchBytes = 8 << 20
 
-// CorrectingLeap reports whether run times are being adjusted for overestimated
-// downtime ([LeapCorrection]). Meanwhile the leader must keep appending log
-// entries, and should start no runs.
+// CorrectingLeap reports whether runs' timestamps are being corrected because the
+// cluster overestimated how long it was down (see [LeapCorrection]). Meanwhile the
+// leader must keep appending log entries, and should start no runs.
 func (s *stateMachineContext) CorrectingLeap() bool { return s.meta.Correction != nil }
 
-// correctLeap starts correcting stored times for overestimated downtime, after a
-// full restart with a wrong wall clock. It leaves unfinished runs to correctRuns.
+// correctLeap fixes stored times after a wrong wall clock made a full cluster outage
+// seem longer than it was ([Leap]). correctRuns fixes unfinished runs later, in batches.
 func (s *State) correctLeap(p *LeapCorrection) {
 	s.meta.Correction = p
 	c := p.Leap.newAdjuster(p.Excess)
@@ -135,7 +139,9 @@ func (s *State) correctLeap(p *LeapCorrection) {
 	s.historySegmentTable.correctLeap(c)
 }
 
-// correctRuns adjusts the next batch of runs for a clock jump, until none is left.
+// correctRuns postpones the deadlines of the next batch of unfinished runs. They would
+// otherwise arrive early, because the cluster's clock jumped too far after an outage.
+// s.meta.Correction records the progress, and is cleared after the last batch.
 func (s *State) correctRuns() {
 	p := *s.meta.Correction
 	c, size := p.Leap.newAdjuster(p.Excess), int64(0)
@@ -159,7 +165,6 @@ func (s *State) correctRuns() {
 	s.meta.Correction = nil
 }
 
-// updateExpiry copies the expiry time of r's unique key into the table, if r holds one.
 func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	if r.More == nil || r.More.Unique == "" {
 		return
@@ -169,8 +174,10 @@ func (t *uniqueKeyTable) updateExpiry(r *Run) {
 	}
 }
 
-// correctFinishing adjusts the times of a run that finishes before a [LeapCorrection]
-// reaches it, including its unique key's expiry. It returns r or an adjusted copy.
+// correctFinishing keeps a finishing run from missing a clock correction. After the
+// clock jumps too far ahead, a [LeapCorrection] postpones deadlines in batches, but only
+// for unfinished runs. If it has not reached run r yet, r and its unique key's expiry
+// are corrected now. The result is a corrected copy, or r if nothing changed.
 func (t *uniqueKeyTable) correctFinishing(r *Run) *Run {
 	if p := t.meta.Correction; p != nil && p.Last.Compare(r.ID) < 0 {
 		r = cmp.Or(p.Leap.newAdjuster(p.Excess).adjustRun(r, p.At, t.runs), r)
@@ -218,8 +225,10 @@ func (t *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 	t.sortByLastWrite()
 }
 
-// adjustRun returns a copy of r with its times corrected for the clock jump, or nil if
-// none changes. A retry due after the jump is not moved: its time may be correct already.
+// adjustRun postpones run r's due time and deadlines after the clock jumped too far
+// ahead. It returns a corrected copy, or nil if nothing changes. A retry that is due
+// after the time the clock jumped to keeps its due time. That time may have been
+// computed from the new clock, and would then be right already.
 func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
@@ -273,9 +282,10 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 	}
 }
 
-// predatesLeap reports whether r's deadline t was certainly set before the clock
-// jumped. offset is the timeout, in ns, from which t was computed. The run's creation
-// time is not enough: steps, manual runs and rescheduled runs may get deadlines later.
+// predatesLeap reports whether run r's deadline t was certainly set before the clock
+// jumped. Usually r's creation time decides this, but a step, manual run or rescheduled
+// run can get its deadline later. For these, t minus offset shows when the countdown
+// began, where offset is the length of the timeout in ns.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step
@@ -292,8 +302,6 @@ func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	return true
 }
 
-// armedBeforeLeap reports whether the schedule's next tick was computed before the
-// clock jump.
 func (c *clockJumpAdjuster) armedBeforeLeap(sc *Schedule) bool {
 	since := func(to int64) bool { return to > c.Over[0].From }
 	return c.precedesJump(sc.ChangedAt) &&

@@ -23,11 +23,13 @@ type Batch struct {
 	Known bool     `msg:"k,omitempty"` // Wall comes from a synchronized clock; see [Meta].Known
 }
 
-// LeapNews specifies how a log entry affects the estimate of how long the cluster
-// was down ([Leap]). An entry can add to the estimate, verify it or continue correcting it.
+// LeapNews specifies a log entry's role in fixing the clock after all nodes were down.
+// One entry advances the clock by the estimated downtime ([Leap]). Later entries verify
+// the estimate and, if it was too high, postpone the runs' deadlines to match.
 type LeapNews uint8
 
-// The values of LeapNews.
+// The stages of fixing the clock after all nodes were down. The clock is advanced by the
+// estimated downtime, the estimate is verified, and any error is corrected.
 const (
 	_              LeapNews = iota
 	LeapInDoubt             // Batch.Elapsed includes unverified downtime
@@ -261,18 +263,20 @@ type Checkpoint struct {
 	Data  []byte `msg:"d"`
 }
 
-// Yield is the command that releases a run's concurrency permit while its handler waits
-// for another run. With Back set, it requests the permit back, ahead of runs that have
-// yet to start; [Run].Place shows when the permit is granted. Yield is idempotent, and
-// is rejected if Fence, the attempt's fencing token, is stale.
+// Yield is the command that releases or reclaims a run's concurrency permit. A handler
+// releases its permit while it waits for another run, and so stops counting against
+// concurrency limits. It then sends Yield with Back set to reclaim the permit, ahead of
+// runs that have not started. It may continue once [Run].Place is [PlaceHeld].
+//
+// Yield is idempotent. It is rejected if Fence, the lease's fencing token, is stale.
 type Yield struct {
 	Run   RunID  `msg:"i"`
 	Fence uint64 `msg:"g"`
 	Back  bool   `msg:"b,omitempty"`
 }
 
-// RunCommand identifies a run to cancel, retry, pause or resume. For a finished run
-// it carries the stored record, because Apply never reads the disk.
+// RunCommand identifies a run to cancel, retry, pause or resume. If the run has
+// finished, Row holds a copy of it, because [State.Apply] never reads the disk.
 type RunCommand struct {
 	ID      RunID      `msg:"i"`
 	Row     *Run       `msg:"r,omitempty"`
@@ -323,22 +327,23 @@ type PutCalendar struct {
 	Delete   bool     `msg:"d,omitempty"`
 }
 
-// PauseSchedule pauses or resumes a schedule. The outcomes of ticks that fall
-// within the pause are recorded on resume.
+// PauseSchedule pauses or resumes a schedule. Ticks that come due during the pause get
+// no run. They are recorded as [TickPaused] when the schedule resumes.
 //
-// Runs are sent to workers slightly early, so one may still start just after a
-// pause. Result.N is how long that remains possible, in ns.
+// Runs are sent to workers slightly early, so one may still start just after a pause.
+// The command's [Result] reports, in its N field, for how many ns that can happen.
 type PauseSchedule struct {
 	ID     string `msg:"i"`
 	Paused bool   `msg:"p,omitempty"`
 }
 
-// DeleteSchedule removes a schedule; its runs continue. Result.N is for how many ns a
-// run that was already sent to a worker may still start.
+// DeleteSchedule removes a schedule. It cancels the runs that are waiting their turn
+// because the schedule forbids overlap. Other runs continue, and one already sent to a
+// worker may still start. The N field of the [Result] gives that window, in ns.
 //
-// If App and Gen identify the requesting application and its generation, the command
-// also cancels unstarted catch-up runs. It is then rejected if another application or
-// a newer generation last declared the schedule.
+// App and Gen optionally give the requesting application's name and release number. If
+// App is set, unstarted runs for overdue ticks are canceled too. The command is then
+// rejected if another application, or a later release, last declared the schedule.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
@@ -367,10 +372,9 @@ type TickCommand struct {
 }
 
 // StartCommand starts work that a schedule had postponed, for example because its
-// previous run was still active. It applies to the first item in
-// [Schedule].Waiting. If the item is an existing run, that run is unblocked. If it
-// is a range of ticks, a run is created for each element of Ticks, as far as the
-// overlap policy allows.
+// previous run was still active. It applies to the first [Wait] in the backlog,
+// [Schedule].Waiting. If that Wait is an existing run, the run is unblocked. Otherwise a
+// run is created for each element of Ticks, until the overlap policy allows no more.
 type StartCommand struct {
 	Schedule string   `msg:"s"`
 	Wait     Wait     `msg:"w"` // must equal Schedule.Waiting[0]
@@ -387,9 +391,9 @@ type RunNow struct {
 	Before   int64  `msg:"b,omitempty"` // start of the run's period, if not [Schedule].Done
 }
 
-// Backfill queues a schedule's past ticks that did not run. The fields Version and
-// Before hold the schedule's version and backfill count as the caller read them. If
-// those have changed, the list of ticks may be outdated, so the command is rejected.
+// Backfill queues a schedule's past ticks that did not run. Version and Before are the
+// schedule's version and its number of earlier backfills, as the caller read them. If
+// either has changed, the list of ticks may be outdated, so the command is rejected.
 type Backfill struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`
@@ -406,8 +410,8 @@ type DecidedSpan struct {
 	Reason  string      `msg:"r,omitempty"`
 }
 
-// Rearm reschedules the next ticks of schedules after the wall clock was set back
-// or a calendar changed. Stale elements are ignored.
+// Rearm reschedules the next ticks of schedules after the wall clock was set back or a
+// calendar changed. It skips schedules that have changed since the command was built.
 type Rearm struct {
 	Ticks []RearmTick `msg:"t"`
 }
@@ -426,8 +430,8 @@ type RearmTick struct {
 // OpenSession registers a node or worker and its tasks, and returns the session ID
 // as Result.N. It ends earlier sessions of the same node or worker.
 //
-// If Below is not 0, the command is rejected when the node has a session with an ID
-// of at least Below. This keeps a delayed request from ending a newer session.
+// A nonzero Below keeps a delayed request from ending a newer session: the command
+// is rejected unless all of the node's existing session IDs are less than Below.
 type OpenSession struct {
 	Node  string   `msg:"n"`
 	Tasks []string `msg:"t,omitempty"`  // tasks it has handlers for

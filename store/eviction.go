@@ -41,9 +41,9 @@ const (
 )
 
 // NewEvictingState is like [NewState], but the state drops pending runs' payloads
-// from memory as e specifies. Its owner passes each flush through
-// [Eviction.LoadFlush] before the commit, and to [State.Evict] afterward. A nil e
-// disables eviction.
+// from memory as e specifies. A nil e disables eviction. The caller must pass each
+// [Flush] through [Eviction.LoadFlush] before writing it to disk, and to
+// [State.Evict] afterward.
 func NewEvictingState(e *Eviction) *State {
 	s := NewState()
 	s.runTable.eviction = e
@@ -58,7 +58,6 @@ func (e *Eviction) inlineBytes() int {
 	return min(maxInlineBytes, e.CacheBytes>>10)
 }
 
-// evictableBytes returns len(payload), or 0 if it is too small or already evicted.
 func (e *Eviction) evictableBytes(payload []byte) int {
 	if len(payload) <= e.inlineBytes() || isPlaceholder(payload) {
 		return 0
@@ -80,7 +79,7 @@ func (e *Eviction) savings(r *Run) int {
 }
 
 // flushBytes returns the payload size that a changed run adds to [State.DirtyBytes].
-// Small payloads count as 0, because a flush's run limit already bounds their total.
+// Small payloads count as 0: the limit on unflushed runs already bounds their total.
 func (e *Eviction) flushBytes(r *Run) int {
 	if e == nil || r == nil || r.PayloadBytes() <= e.inlineBytes() {
 		return 0
@@ -105,9 +104,9 @@ func (e *Eviction) spill(r *Run) error {
 // write, including evicted ones. It is 0 unless the state evicts runs.
 func (t *runTable) DirtyBytes() int { return t.dirty.payloadBytes }
 
-// Evict frees the memory of pending runs that the completed flush f wrote, until
-// the cache is within its limit. It does a bounded amount of work and reports
-// whether to call it again. Log entries may be applied between calls.
+// Evict frees the memory of the pending runs in f, which must already be on disk. It
+// stops once memory use is within [Eviction].CacheBytes. Each call does limited work
+// and reports whether to call again. Log entries may be applied between calls.
 func (t *runTable) Evict(f *Flush) (more bool) {
 	for work := 0; t.eviction != nil && t.cachedBytes > t.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
 		if work >= evictStepBytes {
@@ -126,9 +125,11 @@ func (t *runTable) Evict(f *Flush) (more bool) {
 	return false
 }
 
-// Spill limits the memory of a state that is never flushed, by saving pending runs
-// through [Eviction].Spill and evicting them. Call it after each log entry, before
-// the state is shared. [State.UnflushedRuns] may omit unfinished runs afterward.
+// Spill frees memory while a log is replayed into a [State] that is never flushed to
+// disk. When memory use is high, it evicts pending runs. It first saves their large
+// payloads through the callback in [Eviction], so that they can be read back. Evicted
+// runs may be missing from [State.UnflushedRuns], although they were never flushed. Call
+// Spill after each log entry, before the state is shared.
 func (t *runTable) Spill() error {
 	// The last term amortizes the pass over the finished runs, which accumulate.
 	if t.eviction == nil || t.cachedBytes/2 <= t.eviction.CacheBytes+8*len(t.dirty.Runs) {

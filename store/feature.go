@@ -17,7 +17,7 @@ const (
 	Level2 = 2
 )
 
-// ErrFormatLevel is wrapped by [LevelError].
+// ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].
 var ErrFormatLevel = errors.New("cluster format level is too low")
 
 // A LevelError reports that a feature is unavailable until every node of the
@@ -47,9 +47,9 @@ type versionGatedFeature struct {
 	usedBy func(*Command) bool
 }
 
-// features lists what must stay out of the log until its level is active. An
-// older node would stop at an unknown kind, and would skip an unknown field and
-// diverge.
+// features lists the commands and fields that must stay out of the Raft log until all
+// nodes are upgraded to support them. An older node would stop at an unknown command.
+// It would skip an unknown field, and its state would diverge.
 var features = append([]versionGatedFeature{
 	{"auditing a bulk operation", Level2, func(c *Command) bool { return c.By != nil && (c.By.Operation != 0 || c.By.Filter != "") }},
 	{"WorkingDays", Level2, storesExclusion(func(x Exclusion) bool { return x.WorkingDays })},
@@ -81,9 +81,10 @@ func specCommandFeatures() (all []versionGatedFeature) {
 	return all
 }
 
-// usesSpec returns a predicate that reports whether any run options ([Spec]) in a
-// command satisfy matches. For speed, it skips encoded options that do not contain
-// the string tag, such as a field tag or label name.
+// usesSpec turns a test on run options ([Spec]) into a test on commands. A command
+// passes if matches returns true for any Spec that it carries. For speed, an encoded
+// Spec is skipped unless its bytes contain the string tag. So choose a tag that every
+// matching Spec contains, such as "co", the encoded name of the Cost field.
 func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 	encodedTag := msgp.AppendString(nil, tag)
 	matchesEncoded := func(raw []byte) bool {
@@ -111,8 +112,8 @@ func addsStep(matches func(*Step) bool) func(*Command) bool {
 	}
 }
 
-// RequiredLevel returns the lowest format level that can represent c and, above
-// [Level1], the name of the feature that requires it.
+// RequiredLevel returns the oldest data format version that can store command c. name is
+// the feature that needs that version, or empty if the first, [Level1], is enough.
 func (c *Command) RequiredLevel() (level uint16, name string) {
 	level = Level1
 	for _, f := range features {
@@ -123,7 +124,8 @@ func (c *Command) RequiredLevel() (level uint16, name string) {
 	return level, name
 }
 
-// RequiredLevel is like [Command.RequiredLevel], for the options in s.
+// RequiredLevel returns the lowest storage format version that can represent s. If
+// that is above [Level1], name is the feature that requires it.
 func (s *Spec) RequiredLevel() (level uint16, name string) {
 	level = Level1
 	for _, f := range specFeatures {

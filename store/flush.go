@@ -57,8 +57,9 @@ type ChangedRun struct {
 	Gone bool
 }
 
-// Before returns the history segment that may still hold an earlier record of a
-// retried run. The backend must delete that record, so that each run has only one.
+// Before returns where a retried run was stored before the retry. Finishing wrote the
+// run to a history [Segment], and the retry made that record obsolete. The backend must
+// delete it, so that each run has only one record. ok is false if there is none.
 func (c *ChangedRun) Before() (at SegmentKey, ok bool) {
 	if c.Run == nil || c.Run.More == nil || c.Run.More.Home == 0 {
 		return SegmentKey{}, false
@@ -66,7 +67,7 @@ func (c *ChangedRun) Before() (at SegmentKey, ok bool) {
 	return SegmentKey{RunSegment, c.ID.hour(), c.Run.More.Home - 1}, true
 }
 
-// TickRow is a tick outcome and the history segment that stores it.
+// TickRow pairs the outcome of a schedule's tick with the [Segment] to store it in.
 type TickRow struct {
 	Segment SegmentKey
 	Tick    Tick
@@ -137,8 +138,8 @@ type Arrived struct {
 	Runs  uint32 `msg:"r"`
 }
 
-// Unique records which run holds a unique key. It gets its own row on disk only once
-// the run has finished, and is kept until [Spec].UniqueFor has passed.
+// Unique records which run holds a unique key. It gets its own row on disk only after
+// the run finishes. The row is kept until [Spec].UniqueFor after the run's creation.
 type Unique struct {
 	Key    string `msg:"k"` // task, NUL, key
 	Holder RunID  `msg:"h"`
@@ -207,9 +208,9 @@ func (f *Flush) rows() int {
 		len(f.Calendars) + len(f.Records) + len(f.Versions) + len(f.Tasks) + len(f.Segments) + len(f.Arrivals) + len(f.Ticks) + len(f.Events)
 }
 
-// An Image is a snapshot of the stored state at one log index, as read by
-// [State.Load]. Each function calls yield per record and stops at the first error.
-// The state takes ownership of the records.
+// An Image is a snapshot of the stored state at one log index, as read by [State.Load].
+// Its function fields are iterators. Each calls yield once per record and stops at the
+// first error. The State takes ownership of the records.
 type Image struct {
 	Meta      Meta
 	Runs      func(yield func(*Run) error) error

@@ -30,8 +30,8 @@ func (k KeyID) Name() string {
 	return k.Queue + "\x00" + k.Tenant + "\x00" + k.Key
 }
 
-// KeyNamed is the inverse of [KeyID.Name]. NUL bytes separate queue, tenant and key. A
-// name that starts with NUL is a [TenantQueue] name, and is not split.
+// KeyNamed parses the "queue\x00tenant\x00key" form that [KeyID.Name] returns. A
+// [TenantQueue] name, which starts with NUL, is instead returned whole as the Queue.
 func KeyNamed(name string) KeyID {
 	if strings.IndexByte(name, 0) <= 0 {
 		return KeyID{Queue: name}

@@ -7,14 +7,14 @@ import (
 // Legacy marks a state that is still being migrated from the first release (commit
 // a39920b), and holds the metadata that only that release uses.
 //
-// Migration has two phases, because each member has flushed a different prefix of
-// the log, and the last entries may be neither flushed nor known to be committed:
+// Migration has two phases, because each node has saved its state up to a different
+// log entry. The last entries may be neither saved nor known to be committed.
 //
 //  1. The backend converts the encoding of every row and sets [Meta].Legacy.
 //     While it is set, [State.Apply] follows the first release's rules, so the
-//     remaining entries have exactly the effect that was acknowledged.
-//  2. The first new leader appends [Legacy.FinalEntry]. Every member applies it at
-//     the same index, and establishes the invariants of [Level1] there.
+//     remaining entries have exactly the results that clients were given.
+//  2. The first new leader appends [Legacy.FinalEntry]. Every node applies it at the
+//     same index, which makes the state satisfy the rules of data format [Level1].
 //
 // The field tags are those of the first release's Meta row.
 type Legacy struct {
@@ -28,8 +28,8 @@ type LegacyRevival struct {
 	Index uint64 `msg:"x"`
 }
 
-// FinalEntry returns the log entry that ends the upgrade from the first release:
-// an empty [Level2] batch with m's timestamps. Applying it twice is harmless.
+// FinalEntry returns the log entry that completes migration from the first release's
+// data format. It has m's timestamps and no commands. Applying it twice is harmless.
 func (*Legacy) FinalEntry(m Meta) *Batch {
 	return &Batch{Level: Level2, Wall: m.Wall, Elapsed: m.Elapsed}
 }

@@ -6,11 +6,11 @@ import (
 	"strings"
 )
 
-// finishMigration converts a state from the first release ([Legacy]) to format level 1.
+// finishMigration converts a state from the first release ([Legacy]) to [Level1].
 //
-// Some fields are set in records replayed from the log, but missing in records
-// loaded from disk. Which records came from disk varies between nodes, so these
-// fields are all overwritten to keep the replicas identical.
+// The first release did not store some fields on disk, so a node has them only for
+// records that it replayed from the log. Those records differ between nodes, so the
+// migration resets the fields in every record to keep the replicas identical.
 func (h legacyCommandHandler) finishMigration() {
 	h.meta.Legacy = nil
 	h.meta.Dropped = 0
@@ -90,8 +90,8 @@ func (h legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	return h.specs.internSpec(spec)
 }
 
-// createManualRuns creates a run for each queued manual start of schedule n. The
-// first release only reserved their IDs.
+// createManualRuns creates the manually requested runs that are waiting to start in
+// schedule n. The first release reserved an ID for such a run but did not create it.
 func (h legacyCommandHandler) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {

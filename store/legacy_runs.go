@@ -123,7 +123,9 @@ func (h legacyCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	h.runTable.requeue(r, n, rep.Outcome)
 }
 
-// endLease records a lost lease as a crash, as the first release always did.
+// endLease ends a lost lease and always counts the attempt as a crash. Current code makes
+// exceptions, such as for a worker that was stopping. Escapement's first release made
+// none, and its log entries must replay with the same results.
 func (h legacyCommandHandler) endLease(e *EndLease) Result {
 	r := h.leasedRun(e.Run, e.Fence)
 	if r == nil {

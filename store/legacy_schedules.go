@@ -143,7 +143,7 @@ func (h legacyCommandHandler) dropWaitingTicks(n *Schedule, reason string) {
 	n.Waiting = requested
 }
 
-// abandonTicks drops all queued starts and overdue ticks of schedule n.
+// abandonTicks drops schedule n's overdue ticks and its backlog of runs waiting to start.
 func (h legacyCommandHandler) abandonTicks(n *Schedule, reason string) {
 	h.dropWaitingTicks(n, reason)
 	n.Waiting = nil

@@ -147,7 +147,8 @@ func (h legacyCommandHandler) startWaiting(n *Schedule, kind WaitKind, start Run
 	}
 }
 
-// createRun creates a run of n that is due after delay, and returns its schedule version.
+// createRun creates a run for schedule n, due after delay. It returns the version of
+// the schedule that the run uses.
 func (h legacyCommandHandler) createRun(n *Schedule, start RunNow, delay int64) (version uint64) {
 	r := h.runCreator.newRun(n, start)
 	r.Due, r.More.Since = h.after(delay), 0

@@ -2,6 +2,7 @@
 
 package store
 
-// FormatLevel is raised by the nextformat tag, without format changes, to test
-// rolling upgrades.
+// FormatLevel is the newest data format version that this build can read and write.
+// With the nextformat build tag, the build claims a version that does not exist yet, so
+// that tests can exercise rolling upgrades. The format is really that of [Level2].
 const FormatLevel = Level2 + 1

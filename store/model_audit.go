@@ -98,8 +98,8 @@ const (
 	auditMergeWindow = int64(time.Minute)
 )
 
-// canMergeInto reports whether the audit entry n can be merged into an earlier one.
-// It does not compare the resources that the two entries affect.
+// canMergeInto reports whether audit entry n repeats a recent entry's author and action,
+// so that the two can share one record. It does not compare their Target fields.
 func (n *Change) canMergeInto(before *Change) bool {
 	since := n.At - max(before.At, before.Until)
 	return n.Author == before.Author && n.Action == before.Action && n.Refused == before.Refused &&

@@ -32,8 +32,8 @@ const (
 	EventTenantSet               // the tenant in Queue was configured
 )
 
-// An Event describes a change made by a command. Its records are shared with the
-// state and must not be modified.
+// An Event describes a change made by a command. Its pointer fields, such as Run and
+// Schedule, point to values that the [State] also uses. Do not modify those values.
 type Event struct {
 	Kind     EventKind
 	Outcome  Outcome // EventRescheduled, EventFinished: how the attempt ended, if one did

@@ -50,9 +50,9 @@ type Queue struct {
 }
 
 // Locks is the reserved task, queue and tenant name for distributed locks. Each lock
-// request is a run whose concurrency key is the lock name, and the queue allows one
-// run per key. Default tenant limits ([AnyTenant]) do not apply, because other runs
-// may be waiting for a lock holder.
+// request is a run whose concurrency key is the lock name, and the queue allows one run
+// per key. Default tenant limits ([AnyTenant]) do not apply. If they delayed a handler's
+// lock request, they could also block every run that is waiting for that handler.
 const Locks = "scheduler.locks"
 
 // NewQueue returns a queue with the default configuration.
@@ -74,10 +74,11 @@ func TenantQueue(tenant string) string { return "\x00" + tenant }
 // returns the tenant's name.
 func (q *Queue) OfTenant() (tenant string, ok bool) { return strings.CutPrefix(q.Name, "\x00") }
 
-// As returns the tenant configuration q with defaults applied. others holds the
-// defaults in order of precedence; nil elements are skipped. Each limit that is
-// zero in q takes the first nonzero default. [Unlimited] overrides the defaults and
-// is returned as zero.
+// As returns a tenant's effective limits. q holds the tenant's own settings, and others
+// holds the settings to inherit, in order of preference. Nil elements are skipped.
+//
+// In q, a zero limit is unset and inherits the first nonzero value. [Unlimited] inherits
+// nothing and becomes zero. In the result, zero always means no limit.
 func (q Queue) As(others ...*Queue) Queue {
 	for _, o := range others {
 		if o == nil || q.Name == TenantQueue(Locks) {
@@ -169,15 +170,16 @@ func divCeil(a, b int64) int64 {
 	return a / b
 }
 
-// slowInterval is the threshold for [Rate.Slow], in ns.
+// slowInterval is the threshold for [Rate.Slow], in ns. If a rate limit spaces starts
+// further apart than this, its runs are not sent to workers in advance.
 const slowInterval = int64(10e6)
 
 // Slow reports whether the rate spaces starts more than 10 ms apart. Runs under
 // such a limit are not sent to workers in advance, since they could then start in a burst.
 func (r Rate) Slow() bool { return r.N > 0 && r.interval() > slowInterval }
 
-// Opens returns the earliest monotonic time, in ns, at which the rate limit allows
-// a start. next is the limiter's state: the last result of [Rate.After], or 0.
+// Opens returns the earliest monotonic time, in ns, at which the rate limit lets a run
+// start. next is what [Rate.After] returned for the previous start, or 0 if none.
 func (r Rate) Opens(next int64) int64 {
 	if r.N == 0 || next == 0 {
 		return math.MinInt64
@@ -190,10 +192,11 @@ func (r Rate) Opens(next int64) int64 {
 }
 
 // Room returns how many runs the rate limit allows to start at monotonic time now,
-// in ns. next is the limiter's state, as for [Rate.Opens].
+// in ns. next is the limiter's state: the last result of [Rate.After], or 0.
 func (r Rate) Room(next, now int64) int { return r.RoomUntil(next, now, now) }
 
-// RoomUntil is like [Rate.Room], but counts the starts allowed from now until end.
+// RoomUntil returns how many runs the rate limit allows to start between the monotonic
+// times now and end, in ns. next is the limiter's state, as for [Rate.Opens].
 func (r Rate) RoomUntil(next, now, end int64) int {
 	if r.N == 0 {
 		return math.MaxInt
@@ -214,7 +217,9 @@ func (r Rate) After(next, now int64) int64 {
 	return next + min(r.interval(), math.MaxInt64-next)
 }
 
-// Undo returns the rate limiter's state with one start refunded, reverting [Rate.After].
+// Undo refunds one run start to a rate limiter. The limiter's whole state is one
+// timestamp, which [Rate.After] advances for each start. Undo takes that timestamp as
+// its argument and returns it moved back by one start.
 func (r Rate) Undo(next int64) int64 {
 	if r.N == 0 {
 		return 0
@@ -237,8 +242,9 @@ type Breaker struct {
 // IsZero reports whether there is no breaker.
 func (b Breaker) IsZero() bool { return b == Breaker{} }
 
-// Shut is the state of a tripped circuit breaker. No run starts before Until. After
-// that, one trial run starts every Pause ns until the breaker resets.
+// Shut is the state of a circuit breaker ([Breaker]) that has tripped and shut its queue.
+// No run starts before the time Until. After that, trial runs (probes) start one by one
+// until the breaker resets. Pause is the time between two probes.
 type Shut struct {
 	Until  int64  `msg:"u,omitempty"` // ns elapsed
 	Pause  int64  `msg:"p,omitempty"` // ns between probes; 0 if not tripped
@@ -247,10 +253,11 @@ type Shut struct {
 	Fence  uint64 `msg:"g,omitempty"` // last lease before it tripped; later ones are probes
 }
 
-// IsZero reports whether the breaker has not tripped.
+// IsZero reports whether s is empty, as it is while the circuit breaker is not tripped.
 func (s Shut) IsZero() bool { return s == Shut{} }
 
-// After returns the breaker's state after a probe run starts at monotonic time now.
+// After returns the tripped breaker's state once a trial run starts at monotonic time
+// now. The next trial must wait Pause ns.
 func (s Shut) After(now int64) Shut {
 	s.Until = now + s.Pause
 	return s

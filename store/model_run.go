@@ -53,7 +53,7 @@ const Never = math.MaxInt64
 // Clock specifies whether a timestamp is monotonic or wall-clock time.
 type Clock uint8
 
-// The clocks.
+// The clocks on which a timestamp can be measured.
 const (
 	Elapsed Clock = iota // monotonic: delays, backoff, intervals
 	Wall                 // the time of day: cron, absolute times
@@ -64,7 +64,9 @@ const (
 // so that parents cannot starve their children.
 type RunPlace uint8
 
-// The states of a run's concurrency permit. They block a handler only if limits apply.
+// The states of a run's concurrency permit during an attempt. A handler starts in
+// PlaceHeld, and moves to PlaceYielded while it waits for another run. Afterward it
+// returns to PlaceHeld, by way of PlaceResuming if a concurrency limit has been reached.
 const (
 	PlaceHeld     RunPlace = iota // counts against concurrency limits
 	PlaceYielded                  // released while the handler waits
@@ -214,9 +216,9 @@ const Outcomes = Outcome(len(outcomeNames))
 // String returns the outcome's name.
 func (o Outcome) String() string { return enumName(outcomeNames[:], o) }
 
-// ReturnsStart reports whether an attempt with this outcome gets its rate limit token
-// back. It does if the handler did not run or its process stopped. [Spec.CrashBudget]
-// limits the refunds for a run that keeps crashing its workers.
+// ReturnsStart reports whether an attempt with outcome o is refunded the rate limit
+// token that it spent to start. The result is true if the handler could not run, was
+// interrupted or lost its worker. [Spec.CrashBudget] limits the refunds for crashes.
 func (o Outcome) ReturnsStart() bool {
 	return o == OutcomeReleased || o == OutcomeInterrupted || o == OutcomeCrashed || o == OutcomeUnreadable || o == OutcomeMisfit
 }
@@ -230,8 +232,10 @@ func (r *Run) OutcomeUnknown() bool {
 	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
 }
 
-// Timeout returns the attempt timeout in ns; 0 and [NoTimeout] mean none. set is false
-// if [Spec].Timeout is 0 and the result is the run's default, [RunMore].Limit.
+// Timeout returns how long one attempt of r may take, in ns. Both 0 and [NoTimeout] mean
+// no limit. Normally it returns r.Spec.Timeout and true. If that is 0 and r.More is not
+// nil, it returns r.More.Limit and false. Limit is the default timeout that a schedule
+// gave the run, if any.
 func (r *Run) Timeout() (ns int64, set bool) {
 	if r.Spec.Timeout == 0 && r.More != nil {
 		return r.More.Limit, false
@@ -254,9 +258,10 @@ func (r *Run) mutableCopy() Run {
 	return n
 }
 
-// UnreadableTo returns the session ID of the worker that could not decode the run's
-// input or step results. It returns 0 unless that is why the last unsuccessful
-// attempt failed. During a rolling deploy, another worker may be able to decode them.
+// UnreadableTo returns a worker's session ID if the run's last unsuccessful attempt
+// failed because that worker could not decode the input or step results, or its code did
+// not match the recorded steps. Otherwise it returns 0. During a rolling deploy, another
+// worker may succeed.
 func (r *Run) UnreadableTo() (session uint64) {
 	if last := r.lastAttempt(); last != nil && (last.Outcome == OutcomeUnreadable || last.Outcome == OutcomeMisfit) {
 		return last.Session
@@ -264,8 +269,8 @@ func (r *Run) UnreadableTo() (session uint64) {
 	return 0
 }
 
-// FailedAttempts returns the number of attempts that failed or crashed over the
-// run's lifetime. Attempts before format level 2 are not counted.
+// FailedAttempts returns the number of attempts that failed or crashed over the run's
+// lifetime. It omits attempts made before the cluster upgraded to data format [Level2].
 func (r *Run) FailedAttempts() int64 {
 	if r.More == nil {
 		return 0
@@ -310,7 +315,8 @@ func (r *Run) storedSize() int64 {
 // run that is due is Ready. A run leased to a worker before it is due is Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
-// setDeadline starts the run's total timeout at the monotonic time due. It modifies r.
+// setDeadline sets run r's deadline to finish, which is Spec.EndAfter after its due
+// time. The argument is that due time, on the monotonic clock. It modifies r in place.
 func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return

@@ -30,8 +30,9 @@ func NewRunID(t time.Time, entropy [10]byte) RunID {
 	return id
 }
 
-// Entropy packs two integers into the 80 bits that [NewRunID] takes. IDs with the
-// same millisecond sort by the low 12 bits of the first argument.
+// Entropy packs two integers into the 80 bits that [NewRunID] takes. The 16-bit argument
+// orders IDs that were created for the same millisecond. Only its low 12 bits count,
+// because NewRunID overwrites the other 4 bits with the UUID version.
 func Entropy(first uint16, rest uint64) (e [10]byte) {
 	binary.BigEndian.PutUint16(e[:], first)
 	binary.BigEndian.PutUint64(e[2:], rest)

@@ -224,8 +224,8 @@ type Decided struct {
 	Loose  []Tick `msg:"q,omitempty"` // see [Schedule].Loose
 }
 
-// Ledgers returns the IDs of the schedule's two tick histories: one for wall-clock
-// triggers and one for interval triggers. current is for the kind of trigger in use.
+// Ledgers returns the IDs of the schedule's ledgers, which record its ticks. Wall-clock
+// and interval triggers use separate ledgers. current is for the kind of trigger in use.
 // other is for the other kind, or 0 if the schedule never used that kind.
 func (sc *Schedule) Ledgers() (current, other uint64) {
 	if sc.Other != nil {
@@ -276,10 +276,11 @@ type ScheduleVersion struct {
 // MaxVersions is the number of versions retained per schedule.
 const MaxVersions = 50
 
-// WaitKind is the reason a schedule has queued a run or tick. Lower kinds start first.
+// WaitKind is the reason that a schedule's run or tick is waiting to start. It also sets
+// the priority: lower values start first, so [WaitManual] goes ahead of [WaitBackfill].
 type WaitKind uint8
 
-// The reasons a schedule queues a run or tick. They are stored and never renumbered.
+// The reasons a run or tick waits in its schedule. They are stored and never renumbered.
 const (
 	WaitManual   WaitKind = iota // a manual start blocked by a live run
 	WaitRetried                  // a retried run blocked by a live run
@@ -288,14 +289,15 @@ const (
 	WaitBackfill                 // backfilled ticks
 )
 
-// OfRun reports whether a [Wait] of this kind holds an existing, blocked run rather
-// than ticks whose runs have not been created yet.
+// OfRun reports whether a [Wait] of kind k refers to an existing run: a manual start or
+// a retry. The other kinds refer to ticks whose runs have not been created yet.
 func (k WaitKind) OfRun() bool { return k <= WaitRetried }
 
 // OfTrigger reports whether a queued start came from the schedule's trigger, not a caller.
 func (k WaitKind) OfTrigger() bool { return k == WaitQueued || k == WaitMissed }
 
-// A Wait is an item in a schedule's queue of pending starts: one run or a range of ticks.
+// A Wait is an item in a schedule's backlog of work that has not started. It is either
+// one existing run, or a range of ticks whose runs have yet to be created.
 type Wait struct {
 	Kind WaitKind `msg:"k,omitempty"`
 	From int64    `msg:"f,omitempty"` // first tick, ns on the trigger's clock; 0 for a run
@@ -308,14 +310,15 @@ type Wait struct {
 	Since uint64 `msg:"s,omitempty"`
 }
 
-// An EarlierTrigger is a schedule's replaced trigger, kept for its queued ticks.
+// An EarlierTrigger is a trigger that a schedule used before it was edited. It is kept
+// while ticks that the old trigger produced are still waiting to start.
 type EarlierTrigger struct {
 	Since   uint64  `msg:"s"` // the version that introduced it
 	Trigger Trigger `msg:"t"`
 }
 
-// TriggerOf returns the trigger that defines the times of the queued ticks w. It
-// differs from sc.Trigger if the schedule was edited after they were queued.
+// TriggerOf returns the trigger that produced the ticks of w, an item in the schedule's
+// backlog. That is sc.Trigger, unless the trigger was replaced while the ticks waited.
 func (sc *Schedule) TriggerOf(w *Wait) *Trigger {
 	for i := range sc.Earlier {
 		if sc.Earlier[i].Since == w.Since {
@@ -334,8 +337,10 @@ func (sc *Schedule) usesCalendar(calendar string) bool {
 // allows overlap starts no more of them while it has this many unfinished runs.
 const MaxMadeUp = 64
 
-// Room returns how many of the schedule's queued runs or ticks may start now. A
-// pause blocks ticks, but not manual starts or retries.
+// Room returns how many runs the schedule may start now from its backlog, sc.Waiting.
+// With overlap allowed, it may have up to [MaxMadeUp] active runs, and otherwise one. A
+// paused schedule gets 0, but the pause is ignored if the first item in the backlog is a
+// manual start or a retry.
 func (sc *Schedule) Room() int {
 	switch {
 	case len(sc.Waiting) == 0, sc.Paused && !sc.Waiting[0].Kind.OfRun():
@@ -354,7 +359,8 @@ func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queuedStarts() > 0)
 }
 
-// queuedStarts counts the manual starts and on-time ticks that QueueMax limits.
+// queuedStarts counts the manual starts and ticks that are waiting for an earlier run to
+// finish. sc.QueueMax limits this count. It omits retries, catch-up ticks and backfills.
 func (sc *Schedule) queuedStarts() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
@@ -368,8 +374,8 @@ func (sc *Schedule) queuedStarts() (n int) {
 	return n
 }
 
-// WaitsFor returns the active run that must finish before the given queued run can
-// start, or the queued run itself if none is active. ok is false if run is not queued.
+// WaitsFor reports whether run is queued by the schedule's overlap policy. If so, blocker
+// is the run that must finish first. If no run is in the way, blocker equals run.
 func (sc *Schedule) WaitsFor(run RunID) (blocker RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false
@@ -423,9 +429,10 @@ type Tick struct {
 	Late     int64       `msg:"l,omitempty"` // ns from the scheduled time until the run was created
 }
 
-// LetGo reports whether the ticks that t covers were dropped without getting a run.
-// Such ticks may still fire if the clock is set back. It is false for a tick that was
-// merged into an existing run.
+// LetGo reports whether the ticks that t records were given up without a run. It returns
+// true if they were missed, or merged into a later tick. It returns false for any other
+// outcome, including a merge into an existing run. Ticks that were given up can come
+// due again if the clock is set back.
 func (t *Tick) LetGo() bool {
 	return t.Outcome == TickMissed || t.Outcome == TickMerged && t.Run.IsZero()
 }
@@ -503,7 +510,7 @@ func (k SegmentKey) compare(o SegmentKey) int {
 	return cmp.Or(cmp.Compare(k.Kind, o.Kind), cmp.Compare(k.Time, o.Time), cmp.Compare(k.Part, o.Part))
 }
 
-// Key returns the identifier of this history segment.
+// Key returns the kind, time and part number that together identify s.
 func (s *Segment) Key() SegmentKey { return SegmentKey{s.Kind, s.Time, s.Part} }
 
 // tickDay is one day in ns, the unit in which tick history is stored and deleted.

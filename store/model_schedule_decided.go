@@ -50,15 +50,17 @@ func (sc *Schedule) DecidedAt(t int64) (Span, bool) {
 	return Span{}, false
 }
 
-// maxDecided limits the number of time ranges in [Schedule].Decided and [Schedule].Loose.
+// maxDecided limits the length of a schedule's two lists of past tick ranges.
+// [Schedule].Decided lists ticks that must never fire again. [Schedule].Loose lists
+// ticks that were passed over, but may still fire if the clock is set back.
 const maxDecided = 16
 
 // startDecidedSpan appends a new range, starting at now, to sc.Decided, the time ranges
 // whose ticks have been processed.
 //
-// If the list is full, it first merges the two closest ranges, preferably in the
-// past. Ticks in the gap then count as processed without an outcome. That is safer
-// than dropping a range, which could let ticks run twice.
+// If the list is full, it first merges the two closest ranges, preferring ranges that
+// have already begun. Ticks between the two then never run and get no recorded outcome.
+// That is safer than dropping a range, which could let ticks run twice.
 func (sc *Schedule) startDecidedSpan(now int64) {
 	spans := slices.Clone(sc.Decided)
 	if len(spans) >= maxDecided {
@@ -77,7 +79,9 @@ func (sc *Schedule) startDecidedSpan(now int64) {
 
 func compareSpanStart(a, b Span) int { return cmp.Compare(a.From, b.From) }
 
-// mergeNearest merges the closest two of the first n time ranges, which are sorted.
+// mergeNearest shortens spans by one element and returns the shortened slice. Within
+// spans[:n], which must be sorted, it finds the two neighbors with the smallest gap
+// between them. It replaces them, in place, with one span that covers both and the gap.
 func mergeNearest(spans []Span, n int) []Span {
 	nearest := 0
 	for i := range n - 1 {
@@ -89,11 +93,12 @@ func mergeNearest(spans []Span, n int) []Span {
 	return slices.Delete(spans, nearest+1, nearest+2)
 }
 
-// addProvisional records ranges of missed ticks in sc.Loose. These ticks may still
-// fire if the clock is set back.
+// addProvisional records missed ticks in sc.Loose, from where they can still fire. A
+// clock wrongly set a year ahead makes a year of ticks look missed. Those ticks must
+// still fire once the clock is corrected.
 //
-// If the list overflows, a range is dropped and can never fire. The shortest is chosen,
-// because after a clock error a long one may cover years of future ticks.
+// sc.Loose holds at most maxDecided ranges of ticks. On overflow, the shortest range
+// moves to sc.Decided and can never fire. Choosing the shortest loses the least time.
 func (sc *Schedule) addProvisional(rows []Tick) {
 	loose := slices.Concat(sc.Loose, rows)
 	slices.SortFunc(loose, func(a, b Tick) int { return cmp.Compare(a.From, b.From) })
@@ -110,7 +115,7 @@ func (sc *Schedule) addProvisional(rows []Tick) {
 	sc.Loose = loose
 }
 
-// markDecided marks the ticks that t covers as processed, so they cannot fire again.
+// markDecided marks all ticks from t.From to t.To as processed, so none fires again.
 func (sc *Schedule) markDecided(t Tick) {
 	if len(sc.Decided) == 0 {
 		sc.Decided = []Span{{t.From, t.From}}
@@ -138,8 +143,10 @@ func extendLastSpan(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// markPastDecided marks the past ticks in [from, to] as processed. If sc.Decided then has too
-// many ranges, it merges the two closest past ones.
+// markPastDecided marks the ticks in [from, to] as processed, so that they never fire
+// again. It adds that range to sc.Decided. The last range there grows with new ticks, so
+// it stays last. If the list gets too long, the two other ranges nearest to each other
+// are merged. The ticks between them then count as processed too.
 func (sc *Schedule) markPastDecided(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
@@ -155,9 +162,10 @@ func (sc *Schedule) markPastDecided(from, to int64) {
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// resumeDecidedSpan makes the last range in sc.Decided one that contains now, moving or
-// adding a range as needed. Each new tick extends the last range, and extending one
-// that ended earlier would wrongly mark the ticks in between as processed.
+// resumeDecidedSpan prepares the schedule to record new ticks, starting at time now.
+// Each processed tick stretches the last time range in sc.Decided. Stretching a distant
+// range would wrongly mark every tick in between as processed. So the range that
+// contains now is moved to the end of the list, or a new one is added there.
 func (sc *Schedule) resumeDecidedSpan(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

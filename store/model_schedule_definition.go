@@ -10,9 +10,9 @@ import (
 // SameDefinition reports whether two schedules are equal apart from their runtime state.
 func SameDefinition(a, b *Schedule) bool { return sameEncoding(a.definition(), b.definition()) }
 
-// Sum returns a nonzero hash of a schedule's definition and its canary, which may
-// be nil. Callers use it to detect changed definitions. The hash may differ between
-// builds, so [State.Apply], which must be deterministic, never computes it.
+// Sum returns a nonzero hash for detecting changes to a schedule's definition. It also
+// covers canary, a new version being tried on some ticks, which may be nil. The hash
+// may differ between builds, so the deterministic [State.Apply] never calls Sum.
 func Sum(sc *Schedule, canary *Canary) uint64 {
 	b, _ := sc.definition().MarshalMsg(nil) // encoding cannot fail
 	if canary != nil {
@@ -38,20 +38,22 @@ func (sc *Schedule) canaryDefinition() *Schedule {
 	return def
 }
 
-// Stands reports whether def equals the schedule's current definition or its canary's.
+// Stands reports whether the schedule already uses definition def, either as its
+// current version or as its [Canary] version.
 func (sc *Schedule) Stands(def *Schedule) bool {
 	return SameDefinition(sc, def) || sc.Canary != nil && SameDefinition(sc.canaryDefinition(), def)
 }
 
-// Again reports whether the command repeats the definition that an application last
-// declared for this schedule. old is the stored schedule, or nil if there is none.
+// Again reports whether p repeats the definition that application code last declared.
+// Applications do this at every start. Manual edits made since then do not affect the
+// result. old is the stored schedule, or nil if there is none.
 func (p *PutSchedule) Again(old *Schedule) bool {
 	return old != nil && p.Declared != 0 && p.Declared == old.Declared
 }
 
-// Idle reports whether the command can be skipped, because the same generation of
-// the same application has already declared this definition. old is the stored
-// schedule, or nil if there is none.
+// Idle reports whether p changes nothing and can be skipped. That is true if the same
+// application (App) and release (Gen) repeats its last declaration of the schedule. old
+// is the stored schedule, or nil if there is none.
 func (p *PutSchedule) Idle(old *Schedule) bool {
 	return p.Again(old) && p.Schedule.App == old.App && p.Schedule.Gen == old.Gen
 }
@@ -88,8 +90,8 @@ func (sc *Schedule) dropUnusedTriggers() {
 	sc.Earlier = kept
 }
 
-// setDeclaration records which application and generation declared the schedule, so
-// that older generations cannot overwrite it. sum is the hash of the declared
+// setDeclaration records which application declared the schedule and its release number,
+// gen, so that older releases cannot overwrite it. sum is the hash of the declared
 // definition. An empty app or a zero sum leaves the corresponding fields unchanged.
 func (sc *Schedule) setDeclaration(app string, gen, sum uint64) {
 	if app != "" {

@@ -114,7 +114,8 @@ var specFeatures = []struct {
 	}},
 }
 
-// Pair is a key-value pair. Lists are sorted by key wherever order is observable.
+// Pair is a key-value pair, such as a label or a metadata entry. Wherever the
+// order of a []Pair could affect a result, the slice is sorted by key.
 type Pair struct {
 	Key   string `msg:"k"`
 	Value string `msg:"v"`
@@ -134,7 +135,7 @@ const SessionLabel = "scheduler.session"
 const BroadcastLabel = "scheduler.broadcast"
 
 // VersionLabel is the worker label that holds the application's version. It defaults
-// to the application generation, [Session].Gen.
+// to the application's release number, [Session].Gen.
 const VersionLabel = "version"
 
 // Retry is an exponential backoff policy. The delay before retry n (from 1) is
@@ -182,7 +183,8 @@ func (s *Spec) Copy() *Spec {
 	return &clone
 }
 
-// Encode returns the canonical encoded form of s, which identifies it.
+// Encode returns the canonical encoding of s. Equal specs produce the same bytes,
+// so the bytes can serve as the spec's identity.
 func (s *Spec) Encode() []byte { return mustEncode((*encodedRunSpec)(s).MarshalMsg(nil)) }
 
 // MarshalMsg implements [msgp.Marshaler] by writing [Spec.Encode] as one binary value.

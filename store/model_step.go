@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// A Step is the immutable part of a run that makes it a step of a workflow, its parent
-// run. A step's ID has the same timestamp as its parent's, so the rows of a workflow
-// are adjacent in the history.
+// A Step holds the immutable fields of a run that is a workflow step. The workflow is
+// also a run, the step's parent. A step's ID has the same timestamp as its parent's, so
+// the rows of a workflow are adjacent in the history.
 //
 // A run that waits for other runs has state Scheduled and due time [Never] until the
 // last of them finishes. There are three cases:
@@ -62,7 +62,7 @@ const (
 // StepWhen specifies when a workflow step runs: right away or during cleanup.
 type StepWhen uint8
 
-// When a step runs.
+// The conditions under which a workflow step runs.
 const (
 	StepNow     StepWhen = iota // as soon as its dependencies have succeeded
 	StepUndo                    // only after its parent has failed or was canceled
@@ -191,8 +191,9 @@ type NewStep struct {
 // Open returns the step's dependencies that had not finished when it was declared.
 func (n *NewStep) Open() []RunID { return n.Step.Needs[min(int(n.Met), len(n.Step.Needs)):] }
 
-// SendSignal delivers a signal to the workflow step that waits for it, or buffers the
-// signal until a step does. Run is the ID of the workflow or of the waiting step.
+// SendSignal is the command that sends a signal to a workflow. If a step is waiting for
+// the signal, that step receives it. Otherwise the signal is buffered for later. The
+// Run field names the recipient: either the workflow or one waiting step.
 type SendSignal struct {
 	Run    RunID  `msg:"i"`
 	Signal Signal `msg:"s"`
@@ -237,13 +238,13 @@ func (r *Run) Becomes() RunState {
 	return r.State
 }
 
-// hasOwnResult reports whether the workflow's handler has returned a result of its own,
-// rather than deferring to a step. From then on, the outcomes of the steps no
-// longer affect the run.
+// hasOwnResult reports whether the workflow's handler has succeeded with its own result,
+// instead of naming a step to supply the result. From then on, the outcomes of the
+// steps no longer affect the run.
 func (st *Steps) hasOwnResult() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
 // suspended reports whether a workflow is waiting for its steps with no handler
-// executing. Its handler is either done, or will be invoked again after certain steps.
+// executing. The handler has either returned or will resume when awaited steps finish.
 func (r *Run) suspended() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
@@ -257,8 +258,8 @@ func (r *Run) hasStarted() bool { return r.Attempt > 0 || r.hasSteps() }
 // still be waiting for its own child steps.
 func (r *Run) unblocked() bool { return r.State != Scheduled || r.Due != Never || r.suspended() }
 
-// editSteps replaces the run's workflow state with a copy, and returns the copy for
-// modification. It writes to r.More, so the caller must have copied r.More first.
+// editSteps replaces the run's workflow state, r.More.Steps, with a copy, and returns
+// the copy for modification. The caller must already have its own copy of r.More.
 func (r *Run) editSteps() *Steps {
 	st := new(Steps)
 	if r.More.Steps != nil {

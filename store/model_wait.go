@@ -4,12 +4,11 @@ import "slices"
 
 // The records in this file require format level 2.
 
-// Waits records which step outcomes and signals a workflow's handler has consumed.
-// It is immutable and survives a retry of the run.
-//
-// From format [Level2] on, every workflow gets a Waits, possibly empty, with its
-// first steps. A workflow that has steps but no Waits therefore started at an
-// earlier level.
+// Waits records what a workflow's handler has already dealt with, such as step
+// failures that it handled and signals that it read. The record survives a retry
+// of the run, so that the retry does not repeat those steps. It is immutable.
+// From data format [Level2] on, every workflow with steps has a Waits, even if it
+// is empty. If Waits is missing, the workflow's steps began under an older format.
 type Waits struct {
 	// Handled holds the steps whose outcome the handler has moved past:
 	// failures that a retry must not repeat, and signals that were decoded.
@@ -41,8 +40,9 @@ type Waits struct {
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
 }
 
-// A WaitUpdate records the step outcomes and signals that a workflow has consumed.
-// [AddSteps] applies it, idempotently, before adding its steps.
+// A WaitUpdate is a change to a workflow's [Waits]. For example, it can record that the
+// handler dealt with a failed step, so that a retry does not repeat that step. An
+// [AddSteps] command applies the update, idempotently, before adding any steps.
 type WaitUpdate struct {
 	Handled  []uint32      `msg:"h,omitempty"` // step numbers to add
 	Causes   []RunID       `msg:"c,omitempty"` // replaces the stored list
@@ -66,13 +66,13 @@ type WaitUpdate struct {
 	Unread []Signal `msg:"u,omitempty"`
 }
 
-// A SignalGuard specifies how an incoming signal is validated, so that an
-// undecodable value does not start the workflow steps that depend on it. If the
-// check is inconclusive, the signal is held until the workflow's handler tries to
-// decode it and sends a [SignalVerdict].
+// A SignalGuard selects how a workflow's incoming signal is validated, so that an
+// undecodable value does not start dependent steps. Some values can be checked only by
+// decoding them in the workflow's handler. Such a signal is held until the handler
+// accepts or rejects it with a [SignalVerdict].
 type SignalGuard uint8
 
-// The validation modes for a signal.
+// The ways to check that an incoming signal's value can be decoded.
 const (
 	GuardNone    SignalGuard = iota // no dependents: the handler validates the signal when reading it
 	GuardShape                      // the value must match [StepMore].Shape
@@ -81,31 +81,36 @@ const (
 	GuardReplay                     // like GuardHandler, and the only guard that applies after the handler has returned
 )
 
-// A WaitGuard sets how an existing workflow step validates the signal it waits for.
+// A WaitGuard is a request to set how a waiting step validates the signal that it
+// receives. Step identifies the step, and Guard is the validation method to use.
 type WaitGuard struct {
 	Step  RunID       `msg:"i"`
 	Guard SignalGuard `msg:"g"`
 }
 
-// A HeldSignal identifies a signal that the workflow's handler has yet to validate.
-// The signal itself is stored on the receiving step; see [Run.Answer].
+// A HeldSignal refers to a signal that is on hold until the workflow's handler
+// accepts or rejects its value. The signal itself is stored in the step that
+// received it. Call [Run.Answer] on that step to read the signal.
 type HeldSignal struct {
 	Number   uint64 `msg:"#"` // unique within the run
 	Step     RunID  `msg:"i"`
 	ExpireAt int64  `msg:"x,omitempty"` // the wait's expiry in ns elapsed, restored if the signal is rejected
 }
 
-// A SignalVerdict reports whether the handler can decode a [HeldSignal].
+// A SignalVerdict is a workflow handler's decision to accept a [HeldSignal], or to
+// reject it because its value cannot be decoded.
 type SignalVerdict struct {
 	Number   uint64 `msg:"#"`
 	Rejected bool   `msg:"x,omitempty"`
 }
 
-// A Withdrawal abandons a workflow step that waits for a signal.
-//
-// If the Signal field is nil, the step must still be waiting, and is canceled.
-// Otherwise the step has received a signal that the handler never read. That signal is
-// buffered for a later step or, if Rejected is true, recorded in [Waits].Rejected.
+// A Withdrawal records that a workflow's handler has stopped waiting for a signal.
+// The effect depends on whether a signal had already reached the waiting step:
+//   - No signal arrived: Signal is nil, and the step is canceled. If a signal did
+//     reach the step in the meantime, the withdrawal fails.
+//   - A signal arrived but was never read: Signal is buffered for a later step.
+//   - A signal arrived but the handler could not decode it: Rejected is true, and
+//     Signal is added to [Waits].Rejected instead of being buffered.
 type Withdrawal struct {
 	Step     RunID   `msg:"i"`
 	Number   uint32  `msg:"#"`
@@ -149,9 +154,10 @@ type StepMore struct {
 	Inherited *InheritedOutcome `msg:"i,omitempty"`
 }
 
-// An InheritedOutcome is how a step ended in an earlier execution of its child
-// workflow. The new step ends the same way instead of starting. The outcome is
-// empty for a [StepValue], which is created finished.
+// An InheritedOutcome is a step's outcome, copied from an earlier run of its workflow.
+// Retrying a parent workflow can restart a child workflow. If the child had already
+// handled a failed step, that step gets the same outcome without executing again. All
+// fields are empty for an inline step ([StepValue]), which is created finished.
 type InheritedOutcome struct {
 	State    RunState `msg:"s,omitempty"` // final
 	Error    string   `msg:"e,omitempty"`
@@ -170,8 +176,10 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position counts how often a workflow has repeated an unnamed wait, such as for the
-// same signal in a loop. On replay, the nth wait gets the nth recorded result.
+// A Position counts the waits of one kind inside an inline step ([StepValue]), such as
+// the waits for a given signal. A workflow numbers its waits in call order to find
+// their recorded results on replay. A replay skips the inline step's code, so it
+// advances the numbering by Count instead.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`
@@ -216,7 +224,7 @@ func (r *Run) OriginalWait() RunID {
 	return r.ID
 }
 
-// noWaits is a shared empty value that saves an allocation per workflow.
+// noWaits is shared by workflows whose [Waits] is empty, saving each an allocation.
 var noWaits Waits
 
 // Waits returns the step outcomes and signals that the run's handler has consumed.

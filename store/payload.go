@@ -78,14 +78,15 @@ func (r *Run) withPayloadsOf(stored *Run) (*Run, error) {
 	return &n, nil
 }
 
-// Load replaces each run whose input or checkpoint was dropped from memory with a
-// complete copy read from e.Source. It does not use the state, so it needs no lock.
-// e may be nil if no run is evicted.
+// Load restores the inputs and checkpoints that were dropped from memory to save
+// space. It replaces each affected element of runs with a complete copy, reading
+// the missing data from e.Source. It does not use the [State], so it needs no
+// lock. e may be nil if nothing was dropped from these runs.
 //
-// Load stops at the first error, which names the run. It returns [ErrCorrupt] if a
-// payload on disk differs from the dropped one, which can also mean that the caller's
-// copy of the run is outdated. A payload already marked as lost to disk corruption
-// is not an error; see [Run.PayloadLost].
+// Load stops at the first error, which names the run. [ErrCorrupt] means that the
+// data on disk is not what was dropped. Either the disk is corrupt, or the caller's
+// copy of the run is outdated. Data that a repair has already marked as lost causes
+// no error; see [Run.PayloadLost].
 func (e *Eviction) Load(runs []*Run) error {
 	var ids []RunID
 	for _, r := range runs {
@@ -114,12 +115,13 @@ func (e *Eviction) Load(runs []*Run) error {
 	return nil
 }
 
-// LoadFlush prepares f for a backend to commit. It returns a version of f in which
-// the run payloads that were dropped from memory have been read back. e may be nil
-// if none were dropped.
+// LoadFlush prepares f, a batch of state changes, to be committed to disk. A commit
+// writes whole runs, but their inputs and checkpoints may have been dropped from
+// memory. LoadFlush reads that data from e.Source and returns the completed batch.
+// e may be nil if nothing was dropped.
 //
-// If the commit fails, retry it with the returned Flush rather than calling
-// LoadFlush again: the failed commit may have overwritten the stored payloads.
+// If the commit fails, retry it with the returned Flush. Do not call LoadFlush
+// again, because the failed commit may have overwritten the data in e.Source.
 func (e *Eviction) LoadFlush(f *Flush) (*Flush, error) {
 	if !f.Evicted() {
 		return f, nil

@@ -68,9 +68,10 @@ func (q *Query) OfSpec(s *Spec) bool {
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
 
-// OfGroup reports whether a group of runs passes the query's state, cause, task,
-// queue and tenant filters. Each attribute that the query filters on must be set
-// in g; see [Query.Chosen].
+// OfGroup reports whether g matches the query's state, [Cause], task, queue and tenant
+// filters. A [Group] stands for runs with the same attributes, such as the failed runs
+// of one task. g must specify each attribute that the query filters on; see
+// [Query.Chosen].
 func (q *Query) OfGroup(g *Group) bool {
 	return (q.States == 0 || q.States&(1<<g.State) != 0) && (q.Cause == 0 || q.Cause == g.Cause) && q.OfSpec(&Spec{Task: g.Task, Queue: g.Queue, Tenant: g.Tenant})
 }
@@ -95,8 +96,8 @@ func (q *Query) Chosen() (by Field) {
 	return by
 }
 
-// Records reports whether the query has a filter, such as metadata, that requires
-// decoding every run in full. q.Cause is not such a filter: it decodes only failed runs.
+// Records reports whether the query needs every run fully decoded, as a metadata
+// filter does. A q.Cause filter does not count, since it needs only the failed runs.
 func (q *Query) Records() bool {
 	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
@@ -129,8 +130,6 @@ func (q *Query) matchesRecord(r *Run) bool {
 	return q.Text == "" || strings.Contains(more.Error, q.Text) || q.containsText(r.Input) || q.containsText(more.Result)
 }
 
-// matchesWorker reports whether q.Workers contains last, the run's latest worker,
-// or the worker of any of its attempts.
 func (q *Query) matchesWorker(last string, attempts []Attempt) bool {
 	return slices.Contains(q.Workers, last) ||
 		slices.ContainsFunc(attempts, func(a Attempt) bool { return slices.Contains(q.Workers, a.Worker) })
@@ -192,7 +191,9 @@ func (b Brief) Phase(wall, elapsed int64) RunState {
 	return b.State
 }
 
-// Phases returns the run's states before and after it is due, e.g. Scheduled and Ready.
+// Phases returns the set of states that [Brief.Phase] may report for the run, depending
+// on the time. A Scheduled run is reported as Ready once it is due. A Running run is
+// reported as Assigned until it is due. Other states do not depend on the time.
 func (b Brief) Phases() States {
 	switch b.State {
 	case Scheduled:

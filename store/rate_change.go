@@ -5,8 +5,8 @@ import (
 	"math/bits"
 )
 
-// changeRate converts a rate limiter's state to a new limit. It resets the state instead
-// if either rate is unlimited, or if the cluster's format level is below [Level2].
+// changeRate switches a limiter to a new rate, carrying over its available tokens. It
+// resets the limiter instead if either rate is unlimited or the format is below [Level2].
 func (t *rateAndConcurrencyTable) changeRate(id KeyID, from, to Rate) {
 	switch u := t.byKey.Get(id); {
 	case u == nil || from == to:

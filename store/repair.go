@@ -21,13 +21,14 @@ func (t *runTable) retainFlushedVersion(r *Run) {
 	}
 }
 
-// FlushedRuns yields unfinished runs as they were last written to disk, so that
-// corrupt storage can be rebuilt from memory. It covers the IDs in the open
-// interval (after, before), in no order. The runs may lack their payloads; see
-// [Run.Evicted].
+// FlushedRuns yields what the disk should contain for each unfinished run, so that
+// corrupt storage can be rebuilt from memory. If a run has changed since it was
+// written to disk, FlushedRuns yields the written version. It covers the IDs
+// strictly between after and before, in no particular order. A yielded run may lack
+// its input and checkpoint; see [Run.Evicted].
 //
-// The state must have an [Eviction] with a Source. Log entries may be applied
-// during the iteration, but no flush may begin or end.
+// [Eviction].Source must be set to the state's storage backend. Log entries may be
+// applied during the iteration, but no flush may begin or end.
 func (t *runTable) FlushedRuns(after, before RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		seen := make(map[RunID]bool)
@@ -81,8 +82,9 @@ func (r *Run) SalvagePayloads(data []byte) *Run {
 	})
 }
 
-// MarkPayloadsLost returns r with its evicted payloads replaced by "lost" markers
-// that a backend can store; see [Run.PayloadLost]. It does not modify r.
+// MarkPayloadsLost gives up on an input or checkpoint that was dropped from memory and
+// whose only copy, on disk, is corrupt. It returns r with each dropped payload replaced
+// by a marker that a backend can store; see [Run.PayloadLost]. r is not modified.
 func (r *Run) MarkPayloadsLost() *Run {
 	return r.replaceEvicted(func(ref payloadRef) []byte {
 		// Retention counts payload sizes, so the marker is padded to the same length.
@@ -91,18 +93,20 @@ func (r *Run) MarkPayloadsLost() *Run {
 	})
 }
 
-// lostMarker, followed by the run's ID, starts the stored form of a lost payload.
-// The byte is invalid in JSON, UTF-8 and MessagePack.
+// lostMarker is the first byte of the marker that replaces an input or checkpoint
+// destroyed by disk corruption. The run's ID comes next. No valid JSON, UTF-8 or
+// MessagePack data starts with this byte.
 const lostMarker = 0xc1
 
 // PayloadLostReason is the error of a run for which [Run.PayloadLost] is true.
 const PayloadLostReason = "the run's input or checkpoint was lost to disk corruption; enqueue a new run"
 
-// PayloadLost reports whether disk corruption destroyed the run's input or
-// checkpoint, so that it must not be executed. Load an evicted run first.
+// PayloadLost reports whether disk corruption destroyed the run's input or checkpoint.
+// Such a run must not execute. If [Run.Evicted] is true, call [Eviction.Load] first.
 func (r *Run) PayloadLost() bool { return r.InputLost() || r.isLost(r.checkpoint()) }
 
-// InputLost is like [Run.PayloadLost], but ignores the checkpoint.
+// InputLost reports whether disk corruption destroyed the run's input. Unlike
+// [Run.PayloadLost], it does not check the run's checkpoint.
 func (r *Run) InputLost() bool { return r.isLost(r.Input) }
 
 func (r *Run) isLost(payload []byte) bool {

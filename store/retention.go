@@ -7,14 +7,17 @@ import "slices"
 // steps of live workflows to a new part. Each node derives those rows from its
 // state, so the log does not carry them.
 
-// A Keep lists the workflows whose finished steps must survive the pruning of a history
-// segment. The steps of Parents move to the segment To instead of being deleted.
+// A Keep lists workflows whose finished steps must survive the deletion of old history.
+// History is deleted one [Segment] at a time, but an unfinished workflow may still need
+// its steps' results. Those steps are moved to another segment instead. Parents holds
+// the IDs of the workflows, and To identifies the destination segment.
 type Keep struct {
 	To      SegmentKey
 	Parents map[RunID]struct{}
 }
 
-// Has reports whether r is a workflow step that pruning must spare. k may be nil.
+// Has reports whether r is a step of a workflow listed in k, and so must survive when
+// old history is pruned. k may be nil.
 func (k *Keep) Has(r *Run) bool {
 	if k == nil || r.Step == nil {
 		return false
@@ -35,9 +38,10 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment discards f's pending writes to a pruned history segment, because they
-// would recreate it. Workflow steps that are still needed (see [Keep]) are written
-// to the segment keep.To instead.
+// dropSegment prevents f from recreating a deleted part of the history, the [Segment]
+// with the given key. f holds changes not yet on disk, and dropSegment discards those
+// for that segment. Steps of the workflows listed in keep are still needed, so they are
+// redirected to another segment.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]

@@ -28,9 +28,10 @@ func newStateMachineContext() *stateMachineContext {
 // Meta returns the state's log position and clocks.
 func (s *stateMachineContext) Meta() Meta { return s.meta }
 
-// advanceClocks sets the state's clocks to the timestamps of b. It returns nil unless
-// b reports that an outage was shorter than estimated (see [Leap]). The monotonic clock
-// then jumped too far ahead, and the result is the correction to apply to stored times.
+// advanceClocks copies the wall time and monotonic time of log entry b into the state.
+// After an outage, the monotonic time jumps by the estimated downtime (see [Leap]). If
+// b reports that the jump was too long, the result describes how to correct the
+// timestamps already stored. Otherwise the result is nil.
 func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	before := s.meta
 	s.meta.Wall = b.Wall
@@ -59,7 +60,8 @@ func (s *stateMachineContext) advanceClocks(b *Batch) *LeapCorrection {
 	return nil
 }
 
-// now returns the current log entry's timestamp on clock c.
+// now returns the time of the log entry being applied, in ns. Each entry has both a
+// wall-clock time and a monotonic time, and c selects which one to return.
 func (s *stateMachineContext) now(c Clock) int64 {
 	if c == Wall {
 		return s.meta.Wall
@@ -78,20 +80,21 @@ func (s *stateMachineContext) timeUntilDue(r *Run) int64 { return r.Due - s.now(
 // elapsedAt converts a time on clock c to the monotonic clock.
 func (s *stateMachineContext) elapsedAt(c Clock, t int64) int64 { return s.meta.Elapsed + t - s.now(c) }
 
-// passed reports whether the monotonic time t has certainly been reached. Use it
-// for irreversible decisions, such as expiry.
-//
-// After an outage, the clock jumps ahead by the estimated downtime (see [Leap]). A
-// time within that jump does not count as reached until the estimate has been
-// verified and any correction is complete.
+// passed reports whether t, a time on the cluster's monotonic clock, has certainly
+// been reached. Use it for irreversible decisions, such as expiry.
+// After an outage, the clock jumps ahead by the estimated downtime (see [Leap]).
+// The estimate comes from a wall clock, which may be wrong. If the jump skipped
+// over t, passed returns false until the wall clock is verified and any error in
+// the estimate is corrected.
 func (s *stateMachineContext) passed(t int64) bool {
 	c := s.meta.Correction
 	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
 }
 
-// expired reports whether a run's start deadline has certainly passed. Unlike
-// [RunMore.expiredBy], it returns false if the deadline was reached only according
-// to an unverified estimate of cluster downtime; see [Leap].
+// expired reports whether a run's start deadline has certainly passed. After an
+// outage, the clock skips ahead by an estimate of the downtime, which may be too
+// long. Unlike [RunMore.expiredBy], expired does not count a skipped deadline until
+// the leader has checked that estimate against a trusted clock; see [Leap].
 func (s *stateMachineContext) expired(m *RunMore) bool {
 	return m.ExpireAt != 0 && s.passed(m.ExpireAt)
 }
@@ -113,7 +116,8 @@ func (s *stateMachineContext) emitOutcome(kind EventKind, r, n *Run, outcome Out
 	s.emit(e)
 }
 
-// unflushed returns the flush being written to disk, if any, and then the next one.
+// unflushed returns the batches of changes that may not be on disk yet. The batch being
+// written, if any, comes first. The batch that is collecting new changes comes last.
 func (s *stateMachineContext) unflushed() []*Flush {
 	if s.flushing == nil {
 		return []*Flush{s.dirty}
@@ -163,8 +167,8 @@ type ChangedVersion struct {
 	Version *ScheduleVersion
 }
 
-// UnflushedVersions yields the schedule version changes not yet known to be
-// durable. Changes to the same version are in order.
+// UnflushedVersions yields the writes and deletions of schedule versions that may not
+// be on disk yet. If one version changed several times, the changes come in order.
 func (s *stateMachineContext) UnflushedVersions() iter.Seq[ChangedVersion] {
 	return func(yield func(ChangedVersion) bool) {
 		for _, f := range s.unflushed() {

@@ -18,10 +18,10 @@ func (s *Step) acceptsSignal(value []byte) bool {
 	return matchesShape(parseJSON(value), parseJSON([]byte(s.More.Shape)))
 }
 
-// shapeCheckSuffices reports whether checking a signal's value against its expected type
-// ([StepMore].Shape) is enough to prove that the value decodes. The check is not
-// enough for codec-encoded values or numbers beyond 64 bits. Nor is it for
-// duplicate JSON keys, because it sees only the last occurrence.
+// shapeCheckSuffices reports whether checking a signal value's JSON structure (see
+// [Step.acceptsSignal]) is enough to prove that the value will decode. It returns false
+// for what that check would miss: data encoded by a payload codec, numbers beyond 64
+// bits, and duplicate object keys.
 func shapeCheckSuffices(value []byte) bool {
 	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return false

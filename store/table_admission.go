@@ -25,14 +25,17 @@ type AdmissionChange struct {
 	Next RunID // the run of an ordered key that may have been unblocked, or zero
 }
 
-// AdmissionCounts counts the runs to which a queue's Ordered, MaxActive or
-// KeyMaxActive setting applies.
+// AdmissionCounts holds the run counts that a [Queue] tracks for three settings.
+// Ordered executes runs with the same key one at a time. MaxActive and KeyMaxActive cap
+// the runs that have started but not finished. Runs subject to none of these are not
+// counted.
 type AdmissionCounts struct {
 	Active int // started and unfinished
 	Behind int // not the first of their key in an ordered queue
 }
 
-// A runActiveLimitState describes how a run counts toward its queue's order and active limits.
+// A runActiveLimitState holds what a queue needs to know about one run in order to start
+// runs with the same key in sequence, and to limit how many runs are active at once.
 type runActiveLimitState struct {
 	queue  *queueState // nil if the run is exempt
 	key    KeyID
@@ -58,12 +61,12 @@ func (q *Queue) SameAdmission(o *Queue) bool {
 // Ordered, MaxActive and KeyMaxActive checks, if any, before it is leased.
 func (r *Run) NeedsAdmission() bool { return !r.admissionExempt() && !r.active() }
 
-// admissionExempt reports whether r is a workflow step that bypasses its queue's ordering
-// and active run limits; see [State.StepNeedsAdmission].
+// admissionExempt reports whether r is a workflow step that ignores its queue's Ordered,
+// MaxActive and KeyMaxActive settings; see [State.StepNeedsAdmission].
 func (r *Run) admissionExempt() bool { return r.Step != nil && (r.More == nil || !r.More.OwnAdmission) }
 
-// active reports whether an unfinished run has started and so counts against
-// MaxActive. A continue-as-new run is active from its creation.
+// active reports whether an unfinished run has started and so counts against MaxActive.
+// A run that continues an earlier one (ContinueAsNew) is active from its creation.
 func (r *Run) active() bool {
 	return (r.hasStarted() || !r.Waits().Origin.IsZero()) && (r.More == nil || r.Fence >= r.More.ActiveFrom)
 }
@@ -86,8 +89,9 @@ func (l *activeRunLimiter) stateOf(r *Run) runActiveLimitState {
 
 func (e *runActiveLimitState) ordered() bool { return e.key.Key != "" && e.queue.Ordered }
 
-// updateAdmission updates queue order and active run counts when run r is replaced
-// by n, and sets n's admission fields. r is nil for a new run, and n for a finished one.
+// updateAdmission keeps a queue's run order and active run counts current when a run
+// changes. r is the old version, or nil for a new run. n is the new version, or nil for
+// a finished run. It may modify n, for example to record the run's place in line.
 func (t *runTable) updateAdmission(r, n *Run) {
 	if n != nil && n.Step != nil && n.hasQueuePosition() && (r == nil || !r.hasQueuePosition() || r.Spec.Queue != n.Spec.Queue) {
 		if own := n.Step.Kind == StepTask && t.StepNeedsAdmission(n.Step.Owner(), n.Spec); own == n.admissionExempt() {
@@ -123,7 +127,8 @@ func (t *runTable) updateAdmission(r, n *Run) {
 	}
 }
 
-// add counts a run and, in an ordered queue, appends it to its concurrency key's runs.
+// add counts a run toward its queue's limits on active runs. If the queue is Ordered,
+// the run also joins the line of runs with the same concurrency key.
 func (l *activeRunLimiter) add(e *runActiveLimitState) {
 	if e.active {
 		e.queue.admission.Active++
@@ -288,17 +293,19 @@ func (t *runTable) OrderedRuns(key KeyID) int { return int(t.admission.keys.get(
 // KeyActive returns how many runs with the key count against [Queue].KeyMaxActive.
 func (t *runTable) KeyActive(key KeyID) int { return int(t.admission.keys.get(key).active) }
 
-// AdmissionChanges returns the queues and concurrency keys whose counts of ordered
-// or active runs changed in the last log entry. It omits changes caused by
-// reconfiguring a queue. The slice is valid until the next entry is applied.
+// AdmissionChanges returns the queues and concurrency keys for which the last log entry
+// changed the number of runs that are active or waiting their turn. It omits changes
+// caused by reconfiguring a queue. The slice is valid until the next entry is applied.
 func (t *runTable) AdmissionChanges() []AdmissionChange { return t.admission.changes }
 
-// Admission counts the runs subject to a queue's Ordered, MaxActive or KeyMaxActive.
+// Admission returns how many of a queue's runs are started or waiting for an earlier run
+// with the same key. It counts only runs limited by Ordered, MaxActive or KeyMaxActive.
 func (t *queueTable) Admission(queue string) AdmissionCounts { return t.peek(queue).admission }
 
-// configureAdmission must be called before a queue's settings are replaced with rec.
-// It tracks how many queues use Ordered, MaxActive or KeyMaxActive. If rec turns one of
-// these on or off for a nonempty queue, the run counts are marked for rebuilding.
+// configureAdmission prepares for a change to a queue's Ordered, MaxActive and
+// KeyMaxActive settings. Call it before rec replaces the settings in current. It
+// updates t.admissionQueues, which counts the queues using any of the three. If one is
+// turned on or off for a nonempty queue, it requests a recount of the runs.
 func (t *queueTable) configureAdmission(current *queueState, rec *Queue) {
 	if current.ControlsAdmission() {
 		t.admissionQueues--

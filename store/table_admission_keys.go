@@ -42,8 +42,9 @@ func (k runSortKey) compare(o runSortKey) int {
 	return cmp.Or(cmp.Compare(k.position, o.position), k.id.Compare(o.id))
 }
 
-// sortKeyOf returns r's sort key in an ordered queue: creation time, then ID. If r
-// joined the queue out of creation order, its OrderOffset adjusts the time to match.
+// sortKeyOf returns the key that gives run r its place in an ordered queue. Runs sort
+// by creation time, then by ID. An old run that joins the queue late must sort behind
+// the runs already there, so its OrderOffset is added to its creation time.
 func sortKeyOf(r *Run) runSortKey {
 	if r.More != nil {
 		return runSortKey{r.Created + r.More.OrderOffset, r.ID}
@@ -76,7 +77,6 @@ func (x *concurrencyKeyIndex) put(k *concurrencyKeyEntry) {
 	}
 }
 
-// isNext reports whether run is first in line for key, and key has no active run.
 func (x *concurrencyKeyIndex) isNext(key KeyID, run RunID) bool {
 	k := x.get(key)
 	return k.active == 0 && k.first.id == run

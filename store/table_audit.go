@@ -113,8 +113,10 @@ func (n *Change) setSignal(signal *Signal, to *Run) {
 	}
 }
 
-// add appends a change to the audit log. It merges the rows of one bulk operation,
-// and repeated denials for one target. Each change still emits its own event.
+// add records change n in the audit log and emits an event for it. routine marks an
+// application's ordinary call, such as an enqueue. Those go in their own list, so that
+// they cannot push out operators' changes. Non-routine changes can share an entry if
+// they belong to one bulk operation or are repeated denials on one target.
 func (l *auditLog) add(n Change, routine bool) {
 	l.emit(Event{Kind: EventChanged, Change: &n})
 	if routine {
@@ -140,8 +142,9 @@ func (l *auditLog) add(n Change, routine bool) {
 	l.append(class, &row)
 }
 
-// addLevel1 adds an audit log entry in a cluster at format level 1. It merges repeats of
-// an action even if their targets differ. For compatibility, this must not change.
+// addLevel1 is [auditLog.add] for clusters on the oldest data format, [Level1]. If an
+// author quickly repeats an action, even on a different object, the two can share one
+// entry. For compatibility, this behavior must not change.
 func (l *auditLog) addLevel1(n Change) {
 	if i := len(l.rows[auditChanges]) - 1; i >= 0 {
 		if earlier := l.rows[auditChanges][i].decodeChange(); n.canMergeInto(&earlier) {
@@ -152,7 +155,8 @@ func (l *auditLog) addLevel1(n Change) {
 	l.emit(Event{Kind: EventChanged, Change: &n})
 }
 
-// mergeEarlier merges earlier, the class's audit entry i, into n and deletes entry i.
+// mergeEarlier folds the audit entry earlier into n, then deletes it from l.rows[class],
+// where its index is i.
 func (l *auditLog) mergeEarlier(class auditRetentionClass, n, earlier *Change, i int) {
 	n.Target, n.Detail, n.At, n.Until, n.Count = earlier.Target, earlier.Detail, earlier.At, n.At, earlier.Count+n.Count
 	l.dirty.Records[l.rows[class][i].ID()] = nil

@@ -63,9 +63,10 @@ func (x *debounceIndex) add(spec *Spec, key string, id RunID) (behind RunID) {
 	return behind
 }
 
-// remove removes r from the index and returns the run queued behind r, if any. If r was
-// its debounce key's current run, successor (r's continue-as-new run) takes its place.
-// If successor is zero, the queued run does.
+// remove takes run r out of the index. It returns the ID of the run queued behind r for
+// the same debounce key, or zero. That run normally takes r's place. However, a
+// workflow can end by handing over to a new run, whose ID is passed as successor. The
+// successor then takes r's place, and the returned run stays queued.
 func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	h := x.hash(r.Spec, r.More.Debounce.Key)
 	runs := x.byKey[h]
@@ -83,8 +84,10 @@ func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	return runs.followUp
 }
 
-// An outbox can deliver enqueue requests out of order. To detect late ones, each debounce
-// key has a watermark: its newest request's [relayRank], kept as an expiring unique key.
+// These constants, in ns, limit watermarks, which protect debounced runs from stale
+// input. A debounced enqueue replaces the input of a pending run with the same key.
+// Enqueues relayed from a database outbox table can arrive out of order. Each key
+// therefore has a watermark: a record of its newest enqueue, kept until it expires.
 const (
 	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
 	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry
@@ -93,19 +96,23 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// relayRank returns the sort key of a debounced enqueue request from an outbox, which
-// may deliver out of order. Requests sort by micros (Unix microseconds), then by id.
+// relayRank returns a value that sorts debounced enqueue requests from oldest to
+// newest. A database outbox can deliver them out of order. Requests sort by their
+// timestamp micros (Unix microseconds), then by id.
 //
-// The result is a RunID so that it can be stored as the holder of a unique key. A key
-// held by a live run cannot expire, so the UUID version bits are zero to match no run.
+// The rank has type RunID only so that [uniqueKeyTable] can store it in place of a
+// run's ID. That table never expires an entry that names an unfinished run. To avoid
+// naming a real run by accident, the rank leaves the UUID version bits zero.
 func relayRank(micros int64, id RunID) (rank RunID) {
 	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
 	copy(rank[8:], id[:8])
 	return rank
 }
 
-// watermark returns the [relayRank] of the newest outbox request applied to a debounce
-// key, or zero. It keeps a delayed, older request from overwriting newer input.
+// watermark returns the [relayRank] of the newest enqueue request that a database
+// outbox has delivered for a debounce key, or zero. The result is not a real run ID. A
+// request with a lower rank arrived late and must not overwrite the pending run's
+// input.
 func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := t.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder
@@ -113,9 +120,10 @@ func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	return RunID{}
 }
 
-// raiseWatermark records n as the newest outbox request for its debounce key, so
-// that older requests can be recognized if they arrive later. It does nothing if a
-// newer request is already recorded, or if n is dated too far in the future.
+// raiseWatermark records that n is the newest enqueue request for its debounce key. A
+// database outbox can deliver requests out of order, and this record reveals late ones.
+// It ignores n if a newer request is recorded, or if n's timestamp is more than
+// [maxCallSkew] in the future.
 func (t *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	d := n.Debounce
 	rank := relayRank(d.Written, n.ID)

@@ -27,8 +27,10 @@ func incompatibleDelay(attempts []Attempt) int64 {
 	return min(delay, maxIncompatibleDelay)
 }
 
-// incompatibility returns [OutcomeUnreadable] or [OutcomeMisfit] if the run is
-// pending because a worker could not decode its input or replay its steps, and otherwise 0.
+// incompatibility returns the reason why r is waiting for a worker with compatible code:
+//   - [OutcomeUnreadable]: the last worker could not decode r's input.
+//   - [OutcomeMisfit]: the workflow's code did not match the steps that r had recorded.
+//   - 0: r is not waiting for either reason.
 func (r *Run) incompatibility() Outcome {
 	last := r.lastAttempt()
 	if r.State != Scheduled || last == nil || last.Fence != r.Fence { // a later attempt did not fail
@@ -79,6 +81,6 @@ type Unread struct {
 	Error string // the latest error, or an arbitrary one after a restart
 }
 
-// Unread yields, in no order, the tasks that have runs with undecodable input. It
-// does not scan the runs.
+// Unread reports pending runs whose input a worker failed to decode. It yields one
+// summary per affected task, in unspecified order, without scanning the runs.
 func (t *runTable) Unread() iter.Seq[Unread] { return maps.Values(t.undecodable) }

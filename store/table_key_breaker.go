@@ -6,8 +6,8 @@ import (
 	"maps"
 )
 
-// KeyBreakerSpace is the [Record] namespace for the tripped circuit breakers of
-// concurrency keys. Each record maps a [KeyID.Name] to the breaker's state, a [Shut].
+// KeyBreakerSpace is the [Record] namespace that stores tripped circuit breakers, one
+// per concurrency key. The record's key is [KeyID.Name]; its data is an encoded [Shut].
 const KeyBreakerSpace = "\x01key-breakers"
 
 func (t *queueTable) putKeyBreaker(key KeyID, next Shut) {

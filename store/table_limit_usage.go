@@ -33,8 +33,10 @@ type rateAndConcurrencyUsage struct {
 	stored     bool   // may have a stored row
 }
 
-// refilledAt returns the monotonic time by which all tokens spent from u will have
-// refilled, including those spent under an earlier, higher Burst.
+// refilledAt returns the monotonic time at which past run starts stop counting against
+// the rate limit. Normally that is when the token bucket is full. It can be later if
+// the limit's Burst was lowered, because raising Burst would make older starts count
+// again.
 func (u *rateAndConcurrencyUsage) refilledAt() int64 { return saturatingAdd(u.next, u.excess) }
 
 func (u *rateAndConcurrencyUsage) row() *Rated { return &Rated{u.Name(), u.next, u.excess} }
@@ -55,7 +57,6 @@ func (t *rateAndConcurrencyTable) keyUsage(r *Run) *rateAndConcurrencyUsage {
 
 func (t *rateAndConcurrencyTable) acquire(r *Run) { t.keyUsage(r).permits++ }
 
-// release frees r's permit for its concurrency key, and deletes the key's counters if idle.
 func (t *rateAndConcurrencyTable) release(r *Run) {
 	u := t.keyUsage(r)
 	if u.permits--; t.idle(u) {
@@ -63,8 +64,10 @@ func (t *rateAndConcurrencyTable) release(r *Run) {
 	}
 }
 
-// idle reports whether u holds no concurrency permits and its rate limit has fully
-// recovered. Unverified downtime (see [Leap]) does not count toward recovery.
+// idle reports whether u can be deleted: no run holds a concurrency permit in u, and
+// its token bucket is full. After an outage, the clock skips ahead by the estimated
+// downtime. That time counts toward the refill only once the leader confirms it; see
+// [Leap].
 func (t *rateAndConcurrencyTable) idle(u *rateAndConcurrencyUsage) bool {
 	return u.permits == 0 && t.rateExpired(u)
 }
@@ -101,9 +104,9 @@ func (t *rateAndConcurrencyTable) charge(r Rate, u *rateAndConcurrencyUsage) {
 	t.set(u, r.After(u.next, t.meta.Elapsed))
 }
 
-// refund returns the tokens of one run start to the rate limiter u. It does nothing
-// if the bucket has already refilled: other nodes may have deleted u as idle, and
-// all replicas must reach the same state.
+// refund gives back to rate limiter u the tokens that one run spent to start. It does
+// nothing if u's token bucket is full. Other nodes may already have deleted a full
+// limiter, so changing u would leave the nodes with different states.
 func (t *rateAndConcurrencyTable) refund(r Rate, u *rateAndConcurrencyUsage) {
 	if !t.passed(u.next) {
 		t.set(u, r.Undo(u.next))
@@ -122,8 +125,8 @@ func (t *rateAndConcurrencyTable) load(r *Rated) {
 	u.next, u.excess, u.stored = r.Next, r.Excess, true
 }
 
-// addToFlush adds the changed rate limiter states to f. It deletes fully refilled ones
-// from disk instead, so that a later clock correction cannot make them throttle again.
+// addToFlush adds the changed rate limiters to f. It deletes a fully refilled one from
+// disk instead: if the clock were later set back, its saved state would throttle runs.
 func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
 	for _, u := range t.changed {
 		u.changedPos = 0
@@ -172,9 +175,10 @@ func (t *rateAndConcurrencyTable) correctLeap(c *clockJumpAdjuster) {
 	}
 }
 
-// NextStart returns a rate limiter's state, which [Rate.Opens] converts to the time
-// of the next allowed start. The argument identifies a concurrency key or, if only
-// its Queue field is set, a whole queue.
+// NextStart returns the monotonic time, in ns, at which a rate limiter's token bucket
+// is full again, or 0 if none is recorded. Pass it to [Rate.Opens] to find when the
+// next run may start. id names a concurrency key or, if only id.Queue is set, a whole
+// queue.
 func (t *queueTable) NextStart(id KeyID) int64 {
 	if u := t.usage.byKey.Get(id); u != nil {
 		return u.next
@@ -182,8 +186,9 @@ func (t *queueTable) NextStart(id KeyID) int64 {
 	return 0
 }
 
-// StartsAhead returns the state of every concurrency key, queue and tenant rate
-// limiter whose token bucket is not full.
+// StartsAhead returns the state of each queue, tenant and concurrency key rate limiter
+// that is ahead of the clock. A limiter is ahead when recent run starts have spent
+// tokens that are not yet refilled.
 func (t *queueTable) StartsAhead() []*Rated {
 	return slices.DeleteFunc(t.usage.unexpiredRates(), func(r *Rated) bool {
 		return r.Next <= t.meta.Elapsed || r.Key[0] == 1 // omit call quotas

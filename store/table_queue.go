@@ -97,10 +97,10 @@ func (t *queueTable) limits(q *queueState) *Queue {
 
 // hasCapacity reports whether q's concurrency limit allows leasing another run of
 // the given priority.
-//
-// The limit is ignored if all workers together have too few slots to exceed it. This
-// lets workers lease short runs ahead of executing them. Critical runs can use extra
-// slots, so the limit always applies to them.
+// The limit is ignored when the workers could not exceed it anyway. For example,
+// workers with 8 slots in total cannot exceed a limit of 10. They may then lease
+// extra runs in advance. Critical runs can use additional slots, so the limit always
+// applies to them.
 func (t *queueTable) hasCapacity(q *queueState, priority Priority) bool {
 	limit := t.limits(q).Limit
 	return limit == 0 || q.leased-q.yielded < int(limit) || priority < Critical && t.slots+uint64(q.critical) <= uint64(limit)
@@ -139,8 +139,10 @@ func (t *queueTable) checkStart(r *Run) Code {
 	return OK
 }
 
-// chargeStart counts a start against r's rate limits. If a circuit breaker has
-// tripped, r is its trial run (probe), so chargeStart also delays the next trial.
+// chargeStart takes tokens from each rate limit that applies to r, a run that is
+// starting. A tripped circuit breaker lets an occasional trial run through. If the
+// breaker of r's queue or key is tripped, chargeStart also restarts the wait for the
+// next trial.
 func (t *queueTable) chargeStart(r *Run) {
 	queue := t.queuesFor(r.Spec)[0]
 	if state := queue.keyBreaker(r); state.Pause > 0 {
@@ -174,7 +176,8 @@ func (t *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	}
 }
 
-// put copies the selected part of q, such as the pause, to the stored queue or tenant.
+// put creates or updates the queue or tenant named in q. The part argument specifies
+// which fields to copy from q. For example, [QueuePause] leaves the limits unchanged.
 func (t *queueTable) put(q *Queue, part QueuePart) Result {
 	if q.Name == "" {
 		return Result{Code: CodeInvalid, Text: "queue name is empty"}
@@ -283,10 +286,10 @@ func (t *queueTable) set(current *queueState, rec Queue) {
 	t.emit(Event{Kind: kind, Queue: &rec})
 }
 
-// affectedLimiters yields the rate limiters to update when the limits of queue or
-// tenant q change. shared must be true if other tenants inherit q's limits. For an
-// unshared tenant it yields only q's own limiters, which keeps configuring thousands
-// of tenants fast. Otherwise it yields all limiters.
+// affectedLimiters yields the rate limiters to update after the limits in q change.
+// Normally it yields every limiter. If q describes a tenant and shared is false, it
+// yields only that tenant's limiters, which keeps configuring thousands of tenants fast.
+// Set shared if other tenants use q's limits as their defaults.
 func (t *queueTable) affectedLimiters(q *queueState, shared bool) iter.Seq[KeyID] {
 	if _, isTenant := q.OfTenant(); isTenant && !shared {
 		return slices.Values([]KeyID{{Queue: q.Name}, requestRateKey(q)})
@@ -338,7 +341,8 @@ func (t *queueTable) peek(name string) *queueState {
 	return &queueState{Queue: Queue{Name: name}}
 }
 
-// count adds (n = 1) or removes (n = -1) a live run in its queues' counters.
+// count updates the counters of both the queue and the tenant of unfinished run r.
+// Pass n = 1 to add the run and n = -1 to remove it.
 func (t *queueTable) count(r *Run, n int) {
 	if r.Key != "" && r.keyHash == 0 {
 		r.keyHash = t.usage.byKey.Hash(r.KeyID())
@@ -373,8 +377,8 @@ func (t *queueTable) count(r *Run, n int) {
 	}
 }
 
-// countPermit tracks the runs in q that released their concurrency permit while
-// waiting, and those queued to reacquire it. It adds r if n = 1, and removes r if n = -1.
+// countPermit tracks the runs in q that do not count against concurrency limits while
+// their handlers wait, and those queued to resume. n is 1 to add r, or -1 to remove it.
 func (t *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceHeld {
 		q.yielded += n

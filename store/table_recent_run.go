@@ -59,7 +59,9 @@ func (r *recentRunIDs) add(id RunID) {
 	}
 }
 
-// addMerged records that debouncing merged the enqueue call into an existing run.
+// addMerged records that a debounced enqueue request updated an existing run instead of
+// creating one. The call argument is the request's run ID, and run is the existing
+// run's.
 func (r *recentRunIDs) addMerged(call, run RunID) {
 	r.add(call)
 	p := r.pages[len(r.pages)-1]
@@ -88,7 +90,7 @@ func (r *recentRunIDs) runOf(call *NewRun) RunID {
 }
 
 // addedAfter reports whether the run was enqueued or retried after the given log index.
-// Old IDs are discarded, so false is unreliable if index is below Meta.Forgotten.
+// Old records are discarded, so false is reliable only if index >= [Meta.Forgotten].
 func (r *recentRunIDs) addedAfter(id RunID, index uint64) bool {
 	for _, p := range slices.Backward(r.pages) {
 		if p.lastIndex() <= index || p.newest < idPrefix(id) {

@@ -66,7 +66,8 @@ func (t *documentTable) load(r *Record) {
 	t.bytes += r.size()
 }
 
-// sortedRecords returns every [Record], even audit and breaker records, sorted by ID.
+// sortedRecords returns every [Record], sorted by ID. Unlike s.Records, it includes
+// those that hold the audit log and circuit breaker state.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
 	all = append(all, s.keyBreakerRecords()...)
@@ -74,7 +75,7 @@ func (s *State) sortedRecords() []*Record {
 	return all
 }
 
-// Record returns the replicated document with the given namespace and key, or nil.
+// Record returns the [Record] with the given namespace and key, or nil.
 func (t *documentTable) Record(space, key string) *Record {
 	return t.byID[(&Record{Space: space, Key: key}).ID()]
 }

@@ -70,7 +70,8 @@ func (t *runTable) count(r *Run, delta int) {
 	}
 }
 
-// replace stores n as the new version of the live run r, which is nil for a new run.
+// replace stores n as the current record of an unfinished run and queues it for
+// writing to disk. Pass the run's previous record as r, or nil to add a run.
 func (t *runTable) replace(r, n *Run) {
 	if t.queues.admissionQueues > 0 {
 		t.updateAdmission(r, n)
@@ -96,7 +97,8 @@ func (t *runTable) replace(r, n *Run) {
 	*t.flushEntry(n) = ChangedRun{ID: n.ID, Run: n}
 }
 
-// releaseMemory removes the previous version of a run from the memory accounting.
+// releaseMemory updates the memory accounting after run record r is replaced or removed.
+// Set wasDecoded if the table held r as a full struct rather than a compact encoding.
 func (t *runTable) releaseMemory(r *Run, wasDecoded bool) {
 	if wasDecoded {
 		t.cachedBytes -= t.eviction.savings(r)
@@ -105,7 +107,6 @@ func (t *runTable) releaseMemory(r *Run, wasDecoded bool) {
 	}
 }
 
-// publish replaces the live run r with n and emits an event of the given kind.
 func (t *runTable) publish(r, n *Run, kind EventKind) {
 	t.replace(r, n)
 	t.emit(Event{Kind: kind, Run: n})
@@ -146,7 +147,8 @@ func (t *runTable) rearchive(n *Run, seg SegmentKey) {
 	t.dirty.finished.add(t.dirty.Runs, n.flushIndex)
 }
 
-// flushEntry returns the run's entry in the next write to disk, adding one if necessary.
+// flushEntry returns the slot for run n in the batch of changes waiting to be written to
+// disk. It adds a slot if the run has none yet. The caller fills in the slot.
 func (t *runTable) flushEntry(n *Run) *ChangedRun {
 	if n.lastFlush != t.flushNumber {
 		n.lastFlush, n.flushIndex = t.flushNumber, t.dirty.addRun()
@@ -192,9 +194,10 @@ func (t *runTable) PausedBy(r *Run) *Run {
 	return nil
 }
 
-// Run returns an unfinished run, or a finished one not yet on disk. If it returns
-// nil, the backend may have the run. Apply must use LiveRun instead, because nodes
-// write finished runs to disk at different times.
+// Run looks up a run in memory. It finds unfinished runs, and finished runs not yet
+// written to disk. If it returns nil, the run may be on disk. Code that applies Raft log
+// entries must use LiveRun instead. Each node writes to disk at its own pace, so Run can
+// return different results on different nodes.
 func (t *runTable) Run(id RunID) *Run {
 	if r := t.LiveRun(id); r != nil {
 		return r
@@ -216,8 +219,8 @@ func (t *runTable) unflushedFinishedRun(id RunID) *Run {
 	return c.Run
 }
 
-// LiveRun returns an unfinished run, or nil. If the state has an [Eviction], each
-// call may return a new copy, and the run may lack its payloads; see [Run.Evicted].
+// LiveRun returns an unfinished run, or nil. If [Eviction] is limiting memory use, each
+// call may return a new copy, and the run's payloads may be only on disk ([Run.Evicted]).
 func (t *runTable) LiveRun(id RunID) *Run {
 	r := t.decoded[id]
 	if r != nil || t.onlyPacked == 0 {
@@ -229,7 +232,6 @@ func (t *runTable) LiveRun(id RunID) *Run {
 	return r
 }
 
-// leasedRun returns the run if fence is the fencing token of its current lease, or nil.
 func (t *runTable) leasedRun(id RunID, fence uint64) *Run {
 	if r := t.LiveRun(id); r != nil && r.State == Running && r.Fence == fence {
 		return r
@@ -237,9 +239,9 @@ func (t *runTable) leasedRun(id RunID, fence uint64) *Run {
 	return nil
 }
 
-// Newest reports whether r is still the current version of an unfinished run. r must
-// come from an event of the last applied log entry, which can change a run several
-// times. Newest usually avoids a map lookup.
+// Newest reports whether r is the latest copy of its run and the run is unfinished. One
+// log entry can change a run several times, creating a copy each time. r must come from
+// an event of the last applied entry. Newest usually avoids a map lookup.
 func (t *runTable) Newest(r *Run) bool {
 	if r.lastFlush != t.flushNumber || int(r.flushIndex) >= len(t.dirty.Runs) {
 		return t.decoded[r.ID] == r

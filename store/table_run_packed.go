@@ -27,12 +27,13 @@ type packedRunPage struct {
 // packedPageRuns is the number of runs per page, chosen to fill a Go allocator size class.
 const packedPageRuns = 256
 
-// A packedRun holds the fields that every pending run has. The run's other fields are
-// encoded in packedRunPage.extra, as one MessagePack (msgp) binary with these contents:
+// A packedRun is a pending run stored compactly. It holds only the fields that every
+// pending run has. The rest are serialized into [packedRunPage.extra], a buffer shared
+// with neighboring runs, as one MessagePack (msgp) binary value:
 //
-//	input, unless evicted     msgp binary
+//	input                     msgp binary, omitted if evicted from memory
 //	key                       msgp string
-//	checkpoint's payloadRef   8 bytes   ┐ omitted if
+//	checkpoint's [payloadRef] 8 bytes   ┐ omitted if
 //	remaining fields          msgp Run  ┘ all are zero
 type packedRun struct {
 	id           RunID

@@ -27,11 +27,12 @@ func (t *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return t.sortedRuns(id, RunID.Compare, t.packed.appendAfter)
 }
 
-// sortedRuns yields the unfinished runs with IDs after start, ordered by compare. It
-// merges t.decoded with t.packed, whose IDs it reads through nextPage.
+// sortedRuns yields the unfinished runs that follow the ID start, ordered by compare.
+// Runs are held as full structs (t.decoded) or compact encodings (t.packed), and it
+// merges the two. nextPage must return the next batch of IDs from t.packed.
 //
-// A run that is packed or unpacked during the iteration is not missed: the IDs in
-// t.decoded are collected up front, and an ID stays in t.packed until its run finishes.
+// A run that changes form during the iteration is not missed. The IDs in t.decoded are
+// collected up front, and an ID stays in t.packed until its run finishes.
 func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {

@@ -130,7 +130,8 @@ func (t *scheduleTable) Awake() iter.Seq[*Schedule] {
 	}
 }
 
-// An Armed is the next tick of an idle schedule, read without decoding it.
+// An Armed describes when an idle schedule fires next. Idle schedules are serialized to
+// save memory, and an Armed can be read without decoding the whole schedule.
 type Armed struct {
 	ID     string
 	Number uint64
@@ -139,7 +140,8 @@ type Armed struct {
 }
 
 // Armed yields, in no order, the next tick of each unpaused schedule that is held in
-// encoded form to save memory. [State.Awake] yields the decoded schedules.
+// serialized form. Schedules with no work now or soon are serialized to save memory.
+// [State.Awake] yields the schedules that are not serialized.
 func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte
@@ -165,8 +167,9 @@ func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	}
 }
 
-// SchedulesWithout yields, in no order, the schedules that use the named calendar to
-// exclude times, in their current trigger or in a previous one with ticks still queued.
+// SchedulesWithout yields, in no order, the schedules whose trigger excludes the times
+// in the named calendar. An edited schedule keeps its old trigger until that trigger's
+// queued ticks have started. Such old triggers are checked too.
 func (t *scheduleTable) SchedulesWithout(calendar string) iter.Seq[*Schedule] {
 	return t.rearmable(func(sc *Schedule) bool { return sc.usesCalendar(calendar) })
 }
@@ -177,8 +180,9 @@ func (t *scheduleTable) Limited() iter.Seq[*Schedule] {
 	return t.rearmable(func(sc *Schedule) bool { return sc.Trigger.hasWallClockBounds() })
 }
 
-// rearmable yields the schedules that satisfy matches. It decodes and tests only those
-// whose next tick can be affected by a calendar edit or a wall clock jump.
+// rearmable yields the schedules whose next tick may need recomputing, filtered by the
+// matches function. Only a schedule that a calendar edit or a wall clock jump could
+// affect is considered. All others are skipped without the cost of decoding them.
 func (t *scheduleTable) rearmable(matches func(*Schedule) bool) iter.Seq[*Schedule] {
 	return func(yield func(*Schedule) bool) {
 		for id, entry := range t.byID {
@@ -208,8 +212,8 @@ func (t *scheduleTable) Silenced() iter.Seq[*Schedule] {
 	}
 }
 
-// installPacked saves memory by replacing idle schedules with the encodings that
-// [Flush.Rest] prepared in f. It skips schedules that changed after f was created.
+// installPacked saves memory by swapping idle schedules for the serialized copies in f.
+// If a schedule has changed since f was created, its copy is stale and is ignored.
 func (t *scheduleTable) installPacked(f *Flush) {
 	for id, entry := range f.packed {
 		if current := t.byID[id]; current != nil && current.sc == f.Schedules[id] {
@@ -218,7 +222,8 @@ func (t *scheduleTable) installPacked(f *Flush) {
 	}
 }
 
-// load adds a schedule read from disk, leaving it encoded if it is idle.
+// load adds a schedule that was read from disk to the table. A schedule with no work
+// now or soon (see [Schedule.idle]) is kept in serialized form to save memory.
 func (t *scheduleTable) load(row []byte, encoder *scheduleEncoder) error {
 	id, raw, n, fields, err := splitScheduleRow(row)
 	var summary scheduleSummary

@@ -117,7 +117,7 @@ func (h *scheduleCommandHandler) setDependencies(n *Schedule) Result {
 // A Lack is a schedule that cannot tick because its dependency After does not exist.
 type Lack struct{ Schedule, After string }
 
-// Lacks yields the missing dependencies of all schedules, in no order.
+// Lacks yields, in no order, each dependency on a schedule that does not exist.
 func (t *scheduleTable) Lacks() iter.Seq[Lack] {
 	var missing []Lack // the graph must not change while its edges are yielded
 	if t.graph.graph != nil {
@@ -154,9 +154,10 @@ func (h *scheduleCommandHandler) notifyDependents(id string) {
 	}
 }
 
-// inheritSuccesses preserves the progress of a [TriggerAfterAll] schedule that is
-// updated from old to n. Dependencies that had already succeeded still count if n
-// also lists them. If that covers all of n's dependencies, it sets n's next tick.
+// inheritSuccesses preserves the progress of a [TriggerAfterAll] schedule across an
+// edit. old is the schedule before the edit, and n is the schedule after it. Suppose it
+// waits for schedules A and B, and A has already succeeded. If the edit replaces B with
+// C, only C must still succeed. If the edit removes B, n becomes due.
 func (h *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	for _, id := range old.Succeeded {
 		if slices.Contains(n.Trigger.After, id) {
@@ -168,9 +169,10 @@ func (h *scheduleCommandHandler) inheritSuccesses(n, old *Schedule) {
 	}
 }
 
-// nextAfterAll returns the monotonic time at which a schedule should tick, now that
-// all its dependencies have succeeded. That is the current time or Trigger.From,
-// whichever is later. It returns 0 if the tick would not be before Trigger.Until.
+// nextAfterAll returns the time to fire a schedule whose dependencies have all
+// succeeded. The result is on the monotonic clock. Normally it is the current time.
+// If the trigger's start date (From) is in the future, the result is that date. If the
+// tick would fall at or after the trigger's end date (Until), the result is 0.
 func (h *scheduleCommandHandler) nextAfterAll(sc *Schedule) int64 {
 	next, wallOffset := h.meta.Elapsed, h.meta.Wall-h.meta.Elapsed // From and Until are wall times
 	if from := sc.Trigger.From; from != 0 {

@@ -61,7 +61,8 @@ func (sc *Schedule) mayRearm() bool {
 	return len(sc.Trigger.Except) > 0 || len(sc.Earlier) > 0 || sc.Trigger.hasWallClockBounds()
 }
 
-// hasWallClockBounds reports whether t uses the monotonic clock but has a wall-clock start or end.
+// hasWallClockBounds reports whether t is timed on the monotonic clock but has a start
+// or end date on the wall clock. An example is "every 5 minutes until June 1".
 func (t *Trigger) hasWallClockBounds() bool {
 	return t.TickClock() == Elapsed && (t.From != 0 || t.Until != 0)
 }
@@ -175,7 +176,7 @@ func (s *scheduleSummary) readTrigger(b []byte) ([]byte, error) {
 	return b, err
 }
 
-// dormant reports whether the schedule has no tick due within packHorizon.
+// dormant reports whether the schedule will not fire for at least [packHorizon] (10s).
 func (s *scheduleSummary) dormant(m *Meta) bool {
 	now := m.Elapsed
 	if s.clock == Wall {
@@ -194,8 +195,9 @@ func (sc *Schedule) idle(m *Meta) bool {
 		!slices.ContainsFunc(sc.Trigger.Except, func(x Exclusion) bool { return len(x.ICS) > 0 })
 }
 
-// Rest encodes the flush's idle schedules, so that [State.Flushed] can save memory
-// by dropping their decoded forms. It does not need the state's lock.
+// Rest serializes the idle schedules in f, meaning those with no work now or soon. When
+// f is later passed to [State.Flushed], the state keeps only that smaller form, to save
+// memory. Rest does not need the state's lock.
 func (f *Flush) Rest() {
 	f.packed = make(map[string]*scheduleEntry)
 	var p scheduleEncoder

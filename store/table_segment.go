@@ -65,9 +65,9 @@ func (t *historySegmentTable) addToFlush(f *Flush) {
 	clear(t.dirtySegments)
 }
 
-// addRow adds a finished run or tick of the given size to the history's totals, and
-// returns the segment to store it in. time identifies the run's hour or the tick's
-// day. If the current segment for that time is full, addRow starts another.
+// addRow picks the history segment that will store a finished run or tick, and adds
+// the row to the row and byte counts. Segments group runs by hour and ticks by day;
+// time is that hour or day number. If the segment is full, addRow starts another.
 func (t *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
 	bucket := historyTimeBucketKey{kind, time}
 	part := t.parts[bucket]
@@ -106,7 +106,8 @@ func (t *historySegmentTable) addRun(r *Run) SegmentKey {
 	return key
 }
 
-// removeRun subtracts a retried or rewritten run from its history segment's totals.
+// removeRun subtracts a finished run from the row and byte counts of the [Segment] that
+// stores it. It is called when the run is retried or its record is replaced.
 func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
 	seg := t.segments[key]
 	if seg == nil {
@@ -122,8 +123,9 @@ func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
 	t.dirtySegments[key] = struct{}{}
 }
 
-// drop deletes a history segment, but moves the finished steps that the workflows in
-// parents still need to a new one. parents and steps come from [stepIndex.stepsToRetain].
+// drop deletes one segment of the run or tick history. If workflows still need finished
+// steps in the segment, those steps move to a new segment. The caller gets the IDs of
+// these workflows (parents) and the step count (steps) from [stepIndex.stepsToRetain].
 func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
 	key := seg.Key()
 	switch key.Kind {
@@ -150,9 +152,10 @@ func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, ste
 	t.resetPart(key)
 }
 
-// markIncomplete is called when a history segment is pruned. If the segment held workflow
-// steps, it marks the other segments of the same hour as incomplete. Workflows
-// stored there may have lost steps, so retrying them could repeat completed work.
+// markIncomplete prevents retries of workflows that may have lost steps when a history
+// segment was pruned. Such a retry could repeat completed work. A workflow and its steps
+// can be in different segments of one hour. So if the pruned segment held any steps,
+// every remaining segment of that hour is marked Torn.
 func (t *historySegmentTable) markIncomplete(pruned *Segment) {
 	if pruned.Steps == 0 {
 		return
@@ -165,11 +168,12 @@ func (t *historySegmentTable) markIncomplete(pruned *Segment) {
 	}
 }
 
-// retainSteps creates a history segment for the workflow steps that must survive
-// the pruning of seg, and returns its key.
+// retainSteps creates a history segment for the workflow steps that must survive the
+// deletion of seg. It returns the new segment's key.
 //
-// steps becomes the new segment's run count. It never exceeds seg's count, but may be
-// too high if the hour has several segments. Pruning the new segment removes the excess.
+// The steps argument becomes the new segment's row count and must not exceed seg's. It
+// may be too high, because it can include steps stored in other segments. The table's
+// row and byte totals then stay too high until the new segment is deleted.
 func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
 	t.parts[bucket]++
@@ -184,9 +188,10 @@ func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	return retained.Key()
 }
 
-// resetPart chooses which history segment receives new rows after the segment with
-// the given key is pruned. It picks the last remaining segment for the same hour or
-// day. Loading from disk makes the same choice, so restarted nodes agree with the others.
+// resetPart chooses where new history is written after the segment with the given key
+// is deleted. One hour of runs, or one day of ticks, can span several segments, numbered
+// by [Segment.Part]. resetPart picks the highest number left for that hour or day.
+// Loading from disk makes the same choice, so restarted nodes agree with the others.
 func (t *historySegmentTable) resetPart(key SegmentKey) {
 	bucket := historyTimeBucketKey{key.Kind, key.Time}
 	delete(t.parts, bucket)

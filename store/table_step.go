@@ -179,7 +179,8 @@ func (s *stepIndex) compact(list []RunID, live int) []RunID {
 	return slices.DeleteFunc(list, func(id RunID) bool { return s.liveStep(id) == nil })
 }
 
-// neededBy reports whether an unfinished step with the given When value depends on step.
+// neededBy reports whether an unfinished step of the given [StepWhen] kind (normal,
+// undo or finally) depends on step.
 func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
@@ -187,7 +188,8 @@ func (s *stepIndex) neededBy(step *Run, when StepWhen) bool {
 	})
 }
 
-// hasDependents reports whether an unfinished, non-compensation step depends on step.
+// hasDependents reports whether another unfinished step depends on the given step. It
+// ignores undo steps ([StepUndo]), which run only if the workflow fails or is canceled.
 func (s *stepIndex) hasDependents(step *Run) bool {
 	return slices.ContainsFunc(step.Step.node.dependents, func(other *stepGraphNode) bool {
 		r := s.liveStep(other.run)
@@ -195,9 +197,10 @@ func (s *stepIndex) hasDependents(step *Run) bool {
 	})
 }
 
-// hasBlanketUndo reports whether a failed or canceled workflow has a compensation step
-// that does not list the steps it undoes, and so must wait for all work to stop. It
-// checks group's workflow, then each ancestor, until one is neither failed nor canceled.
+// hasBlanketUndo reports whether a failed or canceled workflow has an undo step
+// ([StepUndo]) with no declared dependencies. That step might read any step's result.
+// The search starts at the workflow that owns the steps in group. It continues through
+// the enclosing workflows, and stops at the first that is not failed or canceled.
 func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 	for ; group != nil; group = group.parent.group {
 		if r := s.runs.LiveRun(group.parent.run); r == nil || r.Steps().Ending <= Succeeded {
@@ -213,10 +216,10 @@ func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 	return false
 }
 
-// stepsToRetain finds the finished steps that must survive when an hour of history is
-// pruned. parents holds the workflows from that hour whose finished steps are still
-// needed, and steps is the number of those steps. Cost: O(unfinished workflows and
-// their cleanup steps).
+// stepsToRetain finds the finished steps that retention must keep, because a workflow or
+// its cleanup steps may still read their results. It considers only workflows created in
+// the given hour. It returns the IDs of the workflows with steps to keep, and the total
+// number of those steps. Cost: O(unfinished workflows and their cleanup steps).
 func (s *stepIndex) stepsToRetain(hour uint32) (parents map[RunID]struct{}, steps int64) {
 	retain := func(parent RunID, n int) {
 		if n <= 0 {
@@ -260,7 +263,8 @@ func (s *stepIndex) Asks(id RunID) bool {
 	return group != nil && group.signals > 0
 }
 
-// LiveSteps yields a workflow's unfinished steps, except [StepUndo] and [StepFinally].
+// LiveSteps yields a workflow's unfinished steps, except for cleanup steps ([StepUndo]
+// and [StepFinally]).
 func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		group := s.byParent[id]
@@ -276,8 +280,8 @@ func (s *stepIndex) LiveSteps(id RunID) iter.Seq[*Run] {
 }
 
 // OpenSteps returns the first unfinished step that r waits for, and how many others it
-// waits for. A running workflow counts as waiting for all its steps, with cleanup steps
-// (undo and finally) last, in execution order. Cost: O(awaited steps).
+// waits for. A running workflow counts as waiting for all its steps. Undo and finally
+// steps are considered last, in the order in which they run. Cost: O(awaited steps).
 func (s *stepIndex) OpenSteps(r *Run) (first *Run, more int) {
 	var ids []RunID
 	switch st, group := r.Steps(), s.byParent[r.ID]; {

@@ -82,7 +82,8 @@ func (t *uniqueKeyTable) scheduleExpiry(u *Unique) {
 	heap.Push(&t.expiries, uniqueKeyExpiry{u.Until, u.Key})
 }
 
-// UniquesOver reports whether a [Prune] command may find expired unique keys to delete.
+// UniquesOver reports whether any unique key may have expired, so that a [Prune]
+// command is worthwhile.
 func (t *uniqueKeyTable) UniquesOver() bool {
 	return len(t.expiries) > 0 && t.passed(t.expiries[0].until)
 }

@@ -8,7 +8,7 @@ import (
 // A Field is a bit set of the dimensions by which runs are grouped.
 type Field uint8
 
-// The grouping dimensions.
+// The dimensions by which runs can be grouped for counting.
 const (
 	ByMinute Field = 1 << iota // of the time in the run's ID
 	ByHour
@@ -39,7 +39,8 @@ func (by Field) GroupOf(r *Run, wall, elapsed int64) (g Group) {
 	return g
 }
 
-// Of returns g with only the selected attributes, such as task or queue, set.
+// Of returns a copy of the grouping key g with only the receiver's dimensions kept. For
+// example, ByTask.Of(g) keeps g.Task and zeroes the other fields.
 func (by Field) Of(g Group) Group {
 	g.Time = by.Time(g.Time)
 	if by&ByTask == 0 {

@@ -191,8 +191,8 @@ func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 	}
 }
 
-// takeSlot waits until the batch has a worker slot or is empty. Attempts that join
-// it later share that slot.
+// takeSlot waits for a worker slot in which to run batch g. Attempts that join g later
+// share that slot. The wait also ends if every attempt in g is canceled.
 func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
@@ -259,7 +259,8 @@ func (b *Batch[In, Out]) finish(g *attemptBatch[In, Out], out []Out, errs []erro
 
 type batchContextKey struct{}
 
-// context returns the batch function's context, in which [Current] is nil.
+// context returns the context for the handler that processes the whole batch. It carries
+// all of the attempts for [CurrentBatch], and [Current] returns nil for it.
 func (g *attemptBatch[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {

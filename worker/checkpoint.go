@@ -15,10 +15,10 @@ import (
 // Checkpoint commits v as JSON so that a later attempt can resume from it, and
 // blocks until it is committed.
 //
-// It returns a [*SizeError], an encoding error, or [ErrLeaseLost] or [ErrCanceled]
-// if the attempt no longer owns the run, in which case the handler should return.
-// After any other error the checkpoint may or may not have been committed. If the
-// handler's context is canceled for another reason, Checkpoint keeps working for
+// It returns a [*SizeError] or an encoding error if v cannot be stored. [ErrLeaseLost]
+// and [ErrCanceled] mean that the attempt no longer owns the run, so the handler should
+// return. After any other error the checkpoint may or may not have been committed. If
+// the handler's context is canceled for another reason, Checkpoint keeps working for
 // Config.Grace.
 func (x *Execution) Checkpoint(v any) error {
 	plain, err := json.Marshal(v)

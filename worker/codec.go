@@ -63,7 +63,8 @@ func Open[R any](ctx context.Context, c interface {
 	return data, nil
 }
 
-// Input returns the run's input, decoded.
+// Input returns the run's input bytes. If a [Codec] encoded them, for example to
+// encrypt them, Input reverses that encoding. It does not unmarshal the input.
 func (x *Execution) Input(ctx context.Context) ([]byte, error) {
 	return Open(ctx, x.pool.cfg.Codec, x.run, x.run.Input)
 }
@@ -82,8 +83,8 @@ func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	return err
 }
 
-// Seal encodes a payload with the pool's codec, if any. Encoding can outlast the
-// handler's context (see [Execution.Lasting]), so that finished work is not lost.
+// Seal encodes a payload with the pool's [Codec], if any. So that finished work is not
+// lost, encoding may continue after the handler is canceled; see [Execution.Lasting].
 func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	if x.pool.cfg.Codec == nil {
 		return plain, nil
@@ -93,16 +94,18 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	return Seal(ctx, x.pool.cfg.Codec, x.run, plain)
 }
 
-// Lasting returns a context for final writes, with the values of ctx. It is
-// canceled Config.Grace after the handler's context, or immediately if the run is
-// canceled or its lease is lost.
+// Lasting returns a context that lets a stopping handler finish its writes. The
+// context has the values of ctx. It is canceled Config.Grace after the handler's
+// context is done. If the run is canceled or its lease is lost, the returned context
+// is canceled immediately. Call the returned function to release it.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
 	return valueOverlayContext{write, ctx}, cancel
 }
 
-// Unquoted strips payload data from a decoding error if a codec is set, since run
-// errors and logs are stored in plain text.
+// Unquoted returns the decoding error err without any payload data that it quotes, since
+// run errors and logs are stored in plain text. If no codec protects payloads, it
+// returns err unchanged.
 func (x *Execution) Unquoted(err error) error {
 	if x.pool.cfg.Codec == nil || err == nil {
 		return err

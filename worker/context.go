@@ -130,8 +130,8 @@ func (x *Execution) endLocked(cause error) *cancelableContext {
 	return x.inner.Load()
 }
 
-// close cancels the context after the handler returned. It returns the cause that
-// determines the outcome, or nil if there was none.
+// close cancels the handler's context after the handler returns. If the attempt was
+// already canceled or past its deadline, it returns the reason, and otherwise nil.
 func (x *Execution) close(now int64) error {
 	x.mu.Lock()
 	verdict := x.verdict

@@ -41,8 +41,8 @@ func (p *Pool) Drain(ctx context.Context) error {
 	return p.drainErr
 }
 
-// beginDrain returns unstarted attempts to the scheduler. If the pool was never
-// opened, beginDrain also closes it.
+// beginDrain starts shutdown by returning unstarted attempts to the scheduler. If
+// [Pool.Open] was never called, nothing is running, so the pool closes immediately.
 func (p *Pool) beginDrain() {
 	now := p.now()
 	p.mu.Lock()
@@ -64,8 +64,9 @@ func (p *Pool) beginDrain() {
 	}
 }
 
-// CutOff cancels the handlers of exclusive runs, whose attempts must not overlap.
-// Call it after a long disconnection, before the scheduler reassigns the runs.
+// CutOff cancels the handlers of exclusive runs, whose attempts must not overlap. Call
+// it when the worker has long been unable to reach the scheduler, before the scheduler
+// gives those runs to another worker.
 func (p *Pool) CutOff() {
 	p.stop(errCutOff, func(x *Execution) bool { return x.run.Spec.Exclusive })
 }

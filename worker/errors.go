@@ -17,8 +17,10 @@ var (
 	ErrShutdown  = errors.New("shutting down")
 )
 
-// errCutOff cancels exclusive attempts during a disconnection. Handlers see a lost
-// lease, but if the session reconnects in time the attempt is reported as interrupted.
+// errCutOff is the cancellation cause used by [Pool.CutOff]. A worker that cannot reach
+// the scheduler for long stops its exclusive runs, so that no run executes on two
+// workers at once. The error wraps [ErrLeaseLost], but the lease may still be valid.
+// So the worker still tries to report the stopped attempt, as interrupted.
 var errCutOff = fmt.Errorf("disconnected from the scheduler: %w", ErrLeaseLost)
 
 var (

@@ -93,8 +93,8 @@ func (p *Pool) work(g *executor) {
 	}
 }
 
-// exitExecutor accounts for an exiting executor, and finishes its attempt if the
-// handler called runtime.Goexit.
+// exitExecutor removes the exiting goroutine g from the pool's count. If a handler
+// caused the exit with runtime.Goexit, its attempt finishes with [ErrGoexit].
 func (p *Pool) exitExecutor(g *executor) {
 	if x := g.cur; x != nil {
 		g.cur = nil
@@ -239,8 +239,9 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 	return x.call()
 }
 
-// finish releases the worker slot of attempt x, whose handler returned, and queues
-// its result. It returns the next attempt for executor g to run, or nil if g is nil.
+// finish releases the worker slot of attempt x, whose handler has ended, and queues its
+// result. It returns the next attempt for g, the goroutine that ran x. If that goroutine
+// is exiting, the caller passes a nil g and finish returns nil.
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
 	x.closeLog()
 	now := p.now()

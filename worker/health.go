@@ -15,7 +15,8 @@ type goroutineLatencySampler struct {
 	before []uint64   // histogram at the previous sample
 }
 
-// Health score thresholds. The first of each pair scores 100 and the second scores 10.
+// A worker's health score falls from 100 to 10 as latency or memory use rises from the
+// lower threshold to the higher one.
 const (
 	shortWait, longWait        = 1e-3, 50e-3 // p99 scheduling latency, seconds
 	highMemory, criticalMemory = 0.70, 0.95  // fraction of the memory limit

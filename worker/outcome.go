@@ -14,8 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// unstarted returns the outcome of an attempt canceled before it started, or 0 if
-// none should be reported.
+// unstarted returns the outcome to report for an attempt that was canceled before its
+// handler started. If the cause is a lost lease, the worker no longer owns the run.
+// unstarted then returns 0, which means that no report is sent.
 func unstarted(cause error) store.Outcome {
 	switch {
 	case errors.Is(cause, ErrLeaseLost):
@@ -105,8 +106,9 @@ func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	return store.OutcomeFailed, 0
 }
 
-// wrapsCause reports whether the handler's error wraps verdict, the cancellation cause
-// of its context, or both wrap ErrTimeout.
+// wrapsCause reports whether a handler's error comes from the cancellation of its
+// context. err is the handler's error, and verdict is the context's cancellation cause.
+// The result is true if err wraps verdict, or if both errors wrap [ErrTimeout].
 func wrapsCause(err, verdict error) bool {
 	return errors.Is(err, verdict) || errors.Is(verdict, ErrTimeout) && errors.Is(err, ErrTimeout)
 }

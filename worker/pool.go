@@ -109,9 +109,12 @@ func New(cfg Config) (*Pool, error) {
 	return p, nil
 }
 
-// Open commits the pool to executing or reporting every assignment, even if Drain is
-// called before [Pool.Run]. The caller must then call Run, because Drain waits for it.
-// Handlers see the values of ctx. A second call returns [ErrStarted].
+// Open makes the pool responsible for assigned attempts before [Pool.Run] is called.
+// Once Open returns, every assigned attempt is either executed or reported back to the
+// scheduler. This holds even if [Pool.Drain] is called before Run has started.
+//
+// After Open, the caller must call Run, because Drain waits for Run. Handlers see the
+// values of ctx. A second call to Open returns [ErrStarted].
 func (p *Pool) Open(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -191,7 +194,7 @@ func (p *Pool) Assign(as []Assignment) {
 	}
 }
 
-// lockChunk limits the attempts processed per critical section, which bounds start latency.
+// lockChunk caps the attempts handled while holding a lock, so starts are not delayed.
 const lockChunk = 128
 
 func (p *Pool) assign(as []Assignment, now clockReading) {

@@ -34,8 +34,9 @@ func (f *prefetchEstimator) measure(took int64) {
 
 func (f *prefetchEstimator) measureCommit(took int64) { f.commit += (took - f.commit) / smoothing }
 
-// collapse disables prefetching until handlers finish quickly again. The average handler
-// duration cannot trigger this, because it omits slow handlers that are still running.
+// collapse turns prefetching off when runs have waited too long for a slot. Prefetching
+// is based on the average handler duration, which misses slow handlers that are still
+// running. So collapse inflates that average. Fast handlers later bring it back down.
 func (f *prefetchEstimator) collapse() { f.typical = max(f.typical, int64(f.slots)*maxAhead+1) }
 
 func (f *prefetchEstimator) want() int {
@@ -46,13 +47,13 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// Capacity returns how many due attempts the pool can hold at once. A finished
-// attempt counts until its result is committed. Capacity is zero while the pool is
-// draining.
+// Capacity returns how many attempts the pool can hold at once, not counting attempts
+// whose start time is still in the future. A finished attempt counts until its result
+// is committed. Capacity is zero while the pool is draining.
 //
-// It is [Pool.Slots] plus an allowance for prefetched runs. The allowance keeps
-// each slot busy for 5 ms plus twice the commit latency, and is capped at 50 ms of
-// work and 8,192 runs.
+// Capacity is [Pool.Slots] plus room for runs fetched in advance, so that slots do not
+// sit idle. The work fetched per slot is 5 ms plus twice the time needed to commit a
+// result, up to 50 ms. At most 8,192 runs are fetched in advance.
 func (p *Pool) Capacity() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -70,9 +71,9 @@ func (p *Pool) Reserved() int {
 	return p.slots.reserved
 }
 
-// Slots returns the pool's current concurrency: Config.Slots, plus the handlers
-// waiting in [Execution.Yield], minus those still running without a lease. It is
-// zero while draining.
+// Slots returns how many attempts the pool can run at once, or 0 while it is draining.
+// The base is Config.Slots. Each handler waiting in [Execution.Yield] adds one, and each
+// handler that is still running after losing its lease subtracts one, down to 1.
 func (p *Pool) Slots() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -89,13 +90,15 @@ func (p *Pool) capacityLocked() int {
 	return max(0, p.cfg.Slots+p.slots.yielded-p.slots.lost+p.slots.batchDemand(p.epoch)+p.prefetch.want())
 }
 
-// batchFillPause is how long (ns) the pool stops requesting extra runs to fill
-// batches, after the scheduler used that capacity for runs of other tasks.
+// batchFillPause is how long (ns) the pool stops requesting extra runs to fill a [Batch].
+// The pool requests them by raising its capacity, so the scheduler may send runs of
+// unbatched tasks instead. Such a run needs a slot of its own. If it waits too long for
+// one, the pool returns it to the scheduler and starts this pause.
 const batchFillPause = int64(10 * time.Second)
 
-// openSeatsLocked lets up to n more attempts of a task join a batch that is being
-// filled. They share the batch's worker slot, so they need not wait for a free one.
-// Attempts that are already queued join first.
+// openSeatsLocked lets up to n more attempts of a task join a batch, a group of attempts
+// that run together in one worker slot. They need not wait for a free slot. Attempts
+// already in the pool's ready queue join first.
 func (p *Pool) openSeatsLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)

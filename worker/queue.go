@@ -137,7 +137,6 @@ func (r *readyQueue) overdue(limit int64, keep int) (out []*Execution) {
 	return out
 }
 
-// pull removes and returns up to limit attempts of a task.
 func (r *readyQueue) pull(task string, limit int) (out []*Execution) {
 	for c := len(r.queues) - 1; c >= 0 && len(out) < limit; c-- {
 		out = append(out, r.queues[c].sift(limit-len(out), func(x *Execution) bool { return x.Task() == task })...)

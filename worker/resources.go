@@ -8,18 +8,19 @@ import (
 )
 
 // A resourceAllocator assigns the worker's resources to attempts. If a resource has
-// few units, as GPUs do, they are numbered so that each handler gets distinct ones.
+// few units, as GPUs do, the units are numbered so that each handler gets distinct ones.
 //
-// The scheduler never leases more resources than the worker has. The pool must
-// still track them, because a handler may keep using its resources after its lease
+// The scheduler never leases more resources than the worker has. The allocator must
+// still track their use, because a handler may keep using its resources after its lease
 // is revoked.
 type resourceAllocator struct {
 	of   map[string]*resourceUsage
 	held map[uint64][]uint64 // by fence: a bitmap of units for each of the run's uses
 }
 
-// numbered is the largest unit count for which a resource's units, such as individual
-// GPUs, are assigned by index. Larger resources are only counted.
+// numbered is the most units that a resource can have for the pool to track each unit
+// separately. Up to this limit, a run is assigned specific units, such as GPUs 0 and 3.
+// Above it, the pool only counts how many units are in use.
 const numbered = 64
 
 type resourceUsage struct {

@@ -63,16 +63,17 @@ func (s *slotManager) vacate(x *Execution) {
 	}
 }
 
-// atStuckLimit reports whether attempt x must wait because too many canceled
-// handlers of the same schedule are still running. This keeps a schedule that
-// repeatedly replaces stuck runs from filling the pool. The limit is an eighth of
-// the slots, but at least two. In a pool of one or two slots, it is one.
+// atStuckLimit reports whether attempt x must wait because too many canceled handlers
+// of the same schedule are still running. Otherwise a schedule that cancels its stuck
+// run each time it fires would fill the pool. The limit is an eighth of the slots, but
+// at least two. In a pool of one or two slots, it is one.
 func (s *slotManager) atStuckLimit(x *Execution) bool {
 	schedule := x.Schedule()
 	return schedule != "" && s.lostBy[schedule] >= max(1, min(2, s.limit-1), s.limit/8)
 }
 
-// markLost accounts for a handler that keeps running without a lease.
+// markLost records that attempt x has no lease but its handler is still running. The
+// handler still occupies a slot, so the pool's capacity drops by one until it returns.
 func (s *slotManager) markLost(x *Execution) {
 	x.lost = true
 	s.lostBy[x.Schedule()]++
@@ -123,8 +124,9 @@ func (s *slotManager) cancelWait(x *Execution) {
 	x.waiter = nil
 }
 
-// batchDemand returns how many more attempts the unfilled batches can accept. The
-// pool adds it to its capacity, or a worker with few slots could never fill a batch.
+// batchDemand returns how many more attempts could join the batches still being filled.
+// A [Batch] runs many attempts of a task in one slot. The pool adds this number to its
+// capacity, so that even a worker with few slots receives enough runs to fill a batch.
 func (s *slotManager) batchDemand(epoch time.Time) (n int) {
 	if len(s.seats) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
 		return 0

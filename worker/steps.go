@@ -39,19 +39,19 @@ func (x *Execution) OnOwnGoroutine() bool {
 }
 
 // Leave stops a workflow's handler by calling runtime.Goexit. It must be called on
-// the handler's goroutine, after [Execution.Flow].
+// the handler's goroutine, after [Execution.Flow] has created the workflow state.
 //
-// If run IDs are given, the workflow is suspended until all of those runs have
-// finished. Otherwise the attempt ends as if the handler had returned the given
-// error. If that error is nil, the cancellation cause of the handler's context is used.
+// If awaits is not empty, the workflow is suspended until all of those runs finish.
+// If it is empty, the attempt ends as if the handler had returned the error why. A nil
+// why stands for the cancellation cause of the handler's context.
 func (x *Execution) Leave(why error, awaits ...store.RunID) {
 	x.steps.left, x.steps.why, x.steps.awaits = true, why, awaits
 	runtime.Goexit()
 }
 
-// LeaveForAny is like Leave, but suspends the run until one of awaits has finished.
-// Passing more than one ID requires the cluster's data format to be [store.Level2] or
-// later.
+// LeaveForAny stops a workflow's handler like [Execution.Leave], and suspends the
+// workflow until any of the given runs has finished. Passing more than one ID requires
+// the cluster's data format to be [store.Level2] or later.
 func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 	x.steps.awaitsAny = len(awaits) > 1
 	x.Leave(nil, awaits...)
@@ -60,9 +60,10 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 // Context returns the context that the pool passed to the handler.
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
-// Follow makes the run take its result from the workflow step with the given ID.
-// Pass true for followed if that step has already succeeded. Call Follow on the
-// handler's goroutine, after [Execution.Flow].
+// Follow makes a workflow's run use the result of step id as its own result. Pass true
+// for followed if the step has already succeeded. The handler must then return the
+// step's result itself. Call Follow on the handler's goroutine, after [Execution.Flow]
+// has created the attempt's workflow state.
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }
@@ -91,11 +92,12 @@ func (x *Execution) Bounded(ctx context.Context) bool {
 // Host returns [Config.Host] of the attempt's pool.
 func (x *Execution) Host() any { return x.pool.cfg.Host }
 
-// Left reports whether the handler exited through [Execution.Leave] instead of returning.
+// Left reports whether [Execution.Leave] stopped the handler's goroutine early.
 func (x *Execution) Left() bool { return x.steps != nil && x.steps.left }
 
-// waits reports whether the handler exited to wait for other runs, and the attempt
-// was neither canceled nor lost its lease.
+// waits reports whether the handler called [Execution.Leave] to suspend its workflow
+// until other runs finish. verdict is the cancellation cause of the handler's context.
+// If that cause is a canceled run or a lost lease, waits returns false regardless.
 func (s *workflowState) waits(verdict error) bool {
 	return s != nil && s.left && len(s.awaits) > 0 && rank(verdict) < rank(ErrCanceled)
 }

@@ -55,7 +55,7 @@ func (p *Pool) timerLoop() {
 
 func (p *Pool) until(at int64) time.Duration { return time.Duration(at) - time.Since(p.epoch) }
 
-// fireTimers handles expired deadlines and returns the next attempt's due time.
+// fireTimers handles expired deadlines and returns when the next delayed attempt is due.
 func (p *Pool) fireTimers() (due int64) {
 	now := p.now()
 	p.mu.Lock()

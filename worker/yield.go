@@ -13,18 +13,20 @@ type releasedConcurrencyPermit struct {
 	err  error
 }
 
-// Yield releases the handler's worker slot and its share of the run's concurrency limits
-// (its permit) while the handler waits, for example for another run. The pool takes on
-// other work meanwhile, so the number of yielded handlers is unbounded.
+// Yield lets other runs execute while the handler waits, for example for another run.
+// It releases two things: the handler's worker slot, and the run's share of its
+// concurrency limits (its permit). Any number of handlers can be yielded at once.
 //
-// The handler must call resume before continuing. resume reacquires the slot and permit,
-// ahead of unstarted attempts. If ctx is done before a slot is free, resume returns the
-// cause and the handler should return. The wait for the permit ignores ctx and obeys
-// only the handler's context, so that limits are never exceeded. resume is idempotent.
-// After concurrent yields, only the last resume reacquires the slot.
+// The handler must call resume before continuing. resume reacquires both, ahead of
+// unstarted attempts:
+//   - First it waits for the permit. So that limits are never exceeded, this wait
+//     ignores the ctx passed to resume and obeys only the handler's context.
+//   - Then it waits for a slot. If ctx is done first, resume returns the cause of ctx,
+//     and the handler should return.
 //
-// If the pool is draining, the handler is canceled with [ErrShutdown], since the
-// awaited run may never start.
+// resume is idempotent. If several goroutines of one handler yield at once, only the
+// last to call resume reacquires the slot. Yielding in a draining pool cancels the
+// handler with [ErrShutdown], since the awaited run may never start.
 func (x *Execution) Yield() (resume func(ctx context.Context) error) {
 	resume, over := x.yield()
 	if over {

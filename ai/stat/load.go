@@ -68,10 +68,11 @@ func predict(past []float64, hours int) []float64 {
 	return list
 }
 
-// backtestErrors measures the forecast's accuracy by predicting the last four weeks
-// of the given hourly counts from earlier data. Element i is the error of
-// predicting i+1 days ahead, normalized by [scale]. It uses the 92nd percentile of
-// the errors, which gives a 90% prediction interval a safety margin.
+// backtestErrors estimates how far off a forecast may be. It forecasts the last four
+// weeks of hourly run counts from earlier data, and compares with the real counts. Each
+// error is divided by [scale], to make busy and quiet hours comparable. Element i of the
+// result is the 92nd percentile of those errors when forecasting i+1 days ahead.
+// Using 92 rather than 90 gives a 90% prediction interval a safety margin.
 func backtestErrors(past []float64) [7]float64 {
 	var off [7][]float64
 	for at := 2 * week; at < len(past); at += day {
@@ -93,6 +94,7 @@ func backtestErrors(past []float64) [7]float64 {
 	return most
 }
 
-// scale returns the divisor that normalizes forecast errors, which grow with the
-// square root of the run count.
+// scale returns a divisor that makes forecast errors in busy and quiet hours
+// comparable. Errors grow with the square root of the number of runs forecast for the
+// hour. A very quiet hour is treated as having 5% of the hourly average (mean).
 func scale(runs, mean float64) float64 { return math.Sqrt(max(runs, mean/20) + 1) }

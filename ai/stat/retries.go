@@ -11,7 +11,7 @@ type Retry struct {
 	Good bool          // the retry succeeded
 }
 
-// candidateDelays are the possible results of [Patience].
+// candidateDelays are the retry delays that [Patience] may recommend.
 var candidateDelays = []time.Duration{
 	5 * time.Second, 10 * time.Second, 30 * time.Second, time.Minute, 2 * time.Minute, 5 * time.Minute, 10 * time.Minute, 30 * time.Minute, time.Hour,
 }

@@ -118,7 +118,6 @@ func Trend(days []float64) float64 {
 	return median(slopes)
 }
 
-// median sorts values in place and returns their median, or 0 if there are none.
 func median(values []float64) float64 {
 	n := len(values)
 	if n == 0 {

@@ -61,7 +61,6 @@ func (x *benchmarkDriver) call(n *nodeProcess, op string) (r timeAndHeapUsage) {
 	return r
 }
 
-// report runs the named benchmark steps on n, printing their time and peak heap.
 func (x *benchmarkDriver) report(n *nodeProcess, ops ...string) {
 	for _, op := range ops {
 		r := x.call(n, op)

@@ -24,7 +24,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// node creates a data directory by restoring a backup of the database.
+// node creates dir, a data directory from which a scheduler node can start. It backs
+// up s, the database of synthetic runs, and restores that backup into dir.
 func (w *syntheticRunHistory) node(p *program.BenchmarkConfig, s *boltstore.Store, dir string) (err error) {
 	members, err := cluster.Restored(filepath.Join(p.Dir, "members"), w.meta, "bench")
 	if err != nil {
@@ -94,7 +95,7 @@ func firstOf(ctx context.Context, h http.Handler, path string) (first, known tim
 	}
 }
 
-// get returns a console API response and whether its run counts were fully loaded.
+// get fetches a console API path. whole is false if the response is partial or too slow.
 func get(ctx context.Context, h http.Handler, path string) (text string, whole bool, err error) {
 	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "http://localhost/api/v1/"+path, nil)
 	r.RemoteAddr = "127.0.0.1:1"

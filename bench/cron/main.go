@@ -109,7 +109,7 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 }
 
 // measure benchmarks f and returns the median nanoseconds per call across rounds.
-// Each round aims to last at least the duration share.
+// The share argument is the minimum duration that each round aims for.
 func measure(rounds int, share time.Duration, f func()) int64 {
 	n, took := 1, time.Duration(0)
 	for ; took < share && n < 1<<24; n *= 2 {

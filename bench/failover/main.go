@@ -321,8 +321,9 @@ func (t *testCluster) round(ctx context.Context, gracefully bool) (gap time.Dura
 	return gap, t.start(leader)
 }
 
-// pause returns how long the cluster started no runs after its leader was stopped at
-// the time ended. It returns 0 until run starts have resumed for at least a second.
+// pause measures how long the cluster started no runs after its leader was stopped, at
+// the time given by ended. It returns 0 if it is too early to tell: a gap counts only
+// once it has been followed by a full second of run starts.
 func (t *testCluster) pause(leader string, ended time.Time, gracefully bool) (longest time.Duration) {
 	var at []time.Time
 	for _, s := range t.starts {

@@ -76,8 +76,9 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// gonum adds all edges to a gonum graph, as a baseline. For each edge in
-// all[len(all)-last:], it returns the time to check for a cycle and add the edge.
+// gonum times edge insertion in the gonum graph library, for comparison with package
+// dag. It inserts every edge but times only the final ones; the parameter last gives
+// their number. Each returned duration covers one cycle check and one insertion.
 func gonum(ctx context.Context, all []graphEdge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)

@@ -74,7 +74,6 @@ func main() {
 	})
 }
 
-// newConfig returns an off-site backup configuration with a fresh S3 key prefix.
 func (b *benchmark) newConfig() offsite.Config {
 	return offsite.Config{URL: s3test.WithPrefix(b.server, rand.Text()), Credentials: s3test.Credentials()}
 }

@@ -20,8 +20,8 @@ func (s *startDelayRecorder) handle(_ context.Context, due time.Time) (string, e
 	return "", nil
 }
 
-// during calls do and returns how late runs start meanwhile. The runs that it
-// enqueues for this are due one millisecond apart, over the duration d.
+// during measures how late runs start while the function do executes. It enqueues
+// test runs that are due one millisecond apart over d, and returns their delays.
 func (s *startDelayRecorder) during(ctx context.Context, on *scheduler.Scheduler, d time.Duration, do func(until time.Time) error) (spread.SortedDurations, error) {
 	s.Take() // discard earlier samples
 
@@ -68,7 +68,8 @@ func measureRecovery(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// measureAt prints the latency of Scheduler.At and its effect on start lateness.
+// measureAt benchmarks Scheduler.At, which rebuilds the state as of a past time. It
+// prints how long a call takes, and how much such calls delay the start of due runs.
 func (s *startDelayRecorder) measureAt(ctx context.Context, p *program.BenchmarkConfig, on *scheduler.Scheduler) error {
 	waiting, ended := program.Pick(p, *live, 1000), program.Pick(p, *number, 10_000)
 	for left := waiting; left > 0; left -= 1000 {

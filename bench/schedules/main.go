@@ -113,8 +113,8 @@ func waitFlushed(ctx context.Context, s *scheduler.Scheduler) error {
 	})
 }
 
-// outcomes verifies that each schedule recorded exactly one tick for the time due,
-// and prints the timings. all is how long it took to commit every run.
+// outcomes verifies that each schedule recorded exactly one outcome for its tick, and
+// prints the timings. The argument all is the time taken to commit every run.
 func outcomes(ctx context.Context, s *scheduler.Scheduler, due time.Time, all time.Duration) error {
 	decided := make([]time.Duration, 0, *number)
 	kinds := make(map[string]int)

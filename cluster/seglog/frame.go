@@ -6,14 +6,14 @@ import (
 	"hash/crc32"
 )
 
-// A logBatchHeader holds one StoreLogs call: a 32-byte header, the entries, and zero
-// padding to a multiple of 32. A header thus never spans disk sectors, so a torn
-// write leaves it complete or all zero. Its fields, with sizes in bytes, are:
+// A logBatchHeader precedes the entries written by one StoreLogs call. It is 32 bytes
+// long, and the entries are zero-padded to a multiple of 32. A header thus never spans
+// disk sectors, so a torn write leaves it complete or all zero. Field sizes in bytes:
 //
 //	header CRC32C 4 | entries' CRC32C 4 | entries' length 4 | entry count 4 |
 //	first index 8 | count of all-zero sectors 4 | high half of the salt 4
 //
-// The header CRC is seeded with the frame's file offset and a random per-segment
+// The header CRC is seeded with the header's file offset and a random per-segment
 // salt, so that user data and misplaced writes cannot pass as a header.
 type logBatchHeader struct {
 	sum         uint32 // checksum of the entries

@@ -147,8 +147,9 @@ func (l *Log) loadSegments() error {
 	return l.recoverTail(tail, torn)
 }
 
-// openListedSegment opens a segment listed in the manifest. The segment counts as
-// preallocated and unused until a scan finds entries in it.
+// openListedSegment opens a segment file that the manifest lists. The file has not
+// been scanned yet, so it joins the queue of empty files kept for future appends.
+// If the scan finds entries in it, [Log.appendSegment] moves it into the log.
 func (l *Log) openListedSegment(id uint64) (*segment, error) {
 	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {

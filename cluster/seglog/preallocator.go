@@ -12,12 +12,13 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
-// segmentPreallocator creates zero-filled segment files in the background. This
-// speeds up appends, because the first write to a disk block costs a file system
-// journal commit.
+// A segmentPreallocator creates segment files in the background, before appends need
+// them. The first write to a disk block is slow, because the file system must commit
+// its journal. The preallocator pays that cost early by writing zeros to each file.
 //
-// If appends outpace it, it only reserves the space. Appends are large under such
-// load, so the journal commit is cheaper than writing every byte twice.
+// Under heavy load, appends may need a file before it has been zeroed. The
+// preallocator then only reserves the disk space. Appends are large under such load,
+// so a journal commit costs less than writing every block twice.
 type segmentPreallocator struct {
 	dir      logDirectory
 	sizes    segmentSizeLimits
@@ -172,9 +173,9 @@ func (p *segmentPreallocator) create(size int64) (*segment, error) {
 	return s, nil
 }
 
-// Syncing a new segment file delays appends, so it is zero-filled in small steps with
-// pauses. If an append is waiting for the file, the remaining space is only reserved.
-// If reserving fails, the space is filled in larger steps without pauses.
+// Syncing a new segment file delays appends, so zeros are written in small steps with
+// pauses. Once an append needs the file, the rest is allocated without being written.
+// If that allocation fails, zeros are written in larger steps without pauses.
 const (
 	fillStep        = 256 << 10
 	urgentFillStep  = 1 << 20

@@ -196,9 +196,10 @@ func (sc *segmentScanner) checkTail(off int64) error {
 	return nil
 }
 
-// frameAfter returns the file offset of the first valid batch header at or after
-// off. Each batch is synced before the next is written, so finding a header proves
-// that no earlier batch is a torn write.
+// frameAfter returns the offset of the first frame (batch of log entries) at or after
+// off, or false if there is none. Callers use it to tell corruption from an interrupted
+// write. Each frame is synced before the next is written, so a crash can damage only
+// the last one. Damage that is followed by another frame must be corruption.
 func (sc *segmentScanner) frameAfter(off int64) (int64, bool) {
 	for ; off+frameHeader <= sc.seg.size; off += frameHeader {
 		if _, ok := parseFrame(sc.b[off:], sc.seg.salt, off); ok {

@@ -105,18 +105,19 @@ func readSegment(f fileHandle, id uint64) (*segment, error) {
 	return newSegment(id, binary.LittleEndian.Uint64(b[24:]), size, f), nil
 }
 
-// The first write to allocated space changes file system metadata, which slows its
-// sync. A small append therefore also writes zeros for the appends that follow.
-// Large appends do not, because writing every byte twice would cost more.
+// These sizes control how the log zeroes file space before using it. The first write
+// to a disk block is slow to sync. An append therefore writes up to zeroAheadBytes of
+// zeros after its data, to speed up later appends. If appends average largeAppend
+// bytes or more, no zeros are written, because they would cost more than they save.
 const (
 	zeroAheadBytes = 512 << 10
 	largeAppend    = 128 << 10
 )
 
 // zeroAhead returns how many zeros to write after an append of n bytes, and marks
-// that space as written. In a segment that was not zero-filled in advance, this
-// saves later appends a file system journal commit. It returns 0 if avgSize, the
-// average size of recent appends, is too large to benefit.
+// that space as written. The first write to preallocated space costs a file system
+// journal commit, so writing zeros now makes later appends cheaper. It returns 0 if
+// avgSize, the average size of recent appends, is too large to benefit.
 func (s *segment) zeroAhead(n, avgSize int64) (zeros int64) {
 	free := s.size - s.end - n
 	if free >= s.unwritten {

@@ -62,7 +62,7 @@ func loadCatalog() ([]translatableMessage, error) {
 	return all, nil
 }
 
-// parseMessages returns the exported constants of a Go file.
+// parseMessages returns a Go file's exported string constants as messages to translate.
 func parseMessages(path string) ([]translatableMessage, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {

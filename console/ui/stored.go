@@ -15,14 +15,15 @@ const storedHeader = `// Code generated from internal/message by go generate ./c
 
 import type { MessageID } from './messages_gen';
 
-// A form without an ID only wraps another persisted string.
+// A DisplayForm converts a stored message into text for the user. id selects its
+// translation. Forms like "canceled: {a}" only prefix another message and have no id.
 type DisplayForm = { id?: MessageID; stored: RegExp; display: string };
 
 export const displayForms: readonly DisplayForm[] = [
 `
 
-// generateDisplayForms returns the contents of src/stored_gen.ts: the table that
-// message.Display uses, in the same order.
+// generateDisplayForms returns the contents of src/stored_gen.ts, a TypeScript copy
+// of the ordered table in package message that maps stored strings to display text.
 func generateDisplayForms() ([]byte, error) {
 	messages, err := loadCatalog()
 	if err != nil {
@@ -57,7 +58,8 @@ func generateDisplayForms() ([]byte, error) {
 	return append(out, "];\n"...), nil
 }
 
-// parseDisplayForms returns the elements of the displayForms variable in a Go file.
+// parseDisplayForms reads a Go file and returns the entries of its displayForms
+// table, which maps persisted strings to the text shown to users.
 func parseDisplayForms(path string) ([]ast.Expr, error) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {
@@ -73,7 +75,6 @@ func parseDisplayForms(path string) ([]ast.Expr, error) {
 	return nil, fmt.Errorf("%s: displayForms not found", path)
 }
 
-// stringValue returns the value of a string literal, or "" for any other expression.
 func stringValue(expr ast.Expr) string {
 	literal, ok := expr.(*ast.BasicLit)
 	if !ok {

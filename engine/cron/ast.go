@@ -96,7 +96,6 @@ func (NearestWeekday) node() {}
 func (NthWeekday) node()     {}
 func (Hash) node()           {}
 
-// listItems returns the elements of a comma-separated cron field, or n alone.
 func listItems(n Node) []Node {
 	if l, ok := n.(List); ok {
 		return l.Items

@@ -232,7 +232,6 @@ func (en englishDescriber) nthWeekdays(s *dayMatcher) []string {
 	return parts
 }
 
-// months lists the matching months by name, or returns "" if all match.
 func (en englishDescriber) months(tm *timeMatcher) string {
 	if tm.month == allMonths {
 		return ""

@@ -98,10 +98,10 @@ func (e *Expr) prevFixed(t int64, fireSkipped bool) (int64, bool) {
 	}
 }
 
-// nextWithShift returns the first firing at or after Unix time t under the [Shift]
-// policy. That policy delays a time skipped by DST by the length of the gap, so
-// 02:30 becomes 03:30. A regular firing at 03:15 would then come first, so both
-// kinds are searched.
+// nextWithShift returns the first firing at or after Unix time t, or false if there is
+// none. It applies the [Shift] policy, which delays a time skipped by DST by the length
+// of the gap: 02:30 becomes 03:30. A regular firing at 03:15 would then come first, so
+// the result is the earlier of the next delayed firing and the next regular one.
 func (e *Expr) nextWithShift(t int64) (int64, bool) {
 	s := &e.zone.periods[e.zone.periodAt(t)]
 	best, found := e.nextFromGap(s, t)
@@ -127,8 +127,9 @@ func (e *Expr) nextWithShift(t int64) (int64, bool) {
 	return next, true
 }
 
-// nextFromGap returns the first firing at or after Unix time t that [Shift] postponed
-// because the clocks moved forward at the start of s.
+// nextFromGap returns the first DST-delayed firing at or after Unix time t, if any. When
+// clocks jump from 02:00 to 03:00, the [Shift] policy delays a 02:30 firing to 03:30.
+// Only the jump at the start of time zone period s is considered.
 func (e *Expr) nextFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if t-s.start >= s.startLocal()-s.prevEnd {
 		return 0, false
@@ -164,8 +165,9 @@ func (e *Expr) prevWithShift(t int64) (int64, bool) {
 	}
 }
 
-// prevFromGap returns the last firing at or before Unix time t that [Shift] postponed
-// because the clocks moved forward at the start of s.
+// prevFromGap returns the last DST-delayed firing at or before Unix time t, if any. When
+// clocks jump from 02:00 to 03:00, the [Shift] policy delays a 02:30 firing to 03:30.
+// Only the jump at the start of time zone period s is considered.
 func (e *Expr) prevFromGap(s *zoneOffsetPeriod, t int64) (int64, bool) {
 	if s.startLocal() <= s.prevEnd {
 		return 0, false

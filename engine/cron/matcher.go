@@ -190,8 +190,10 @@ func (tm *timeMatcher) precompute() {
 	}
 }
 
-// matchingLayouts returns the year layouts (see allYearLayouts) in which one of the
-// given months has a matching day. Both are bit masks.
+// matchingLayouts returns the kinds of year in which the cron expression matches at
+// least one day. There are 14 kinds, called layouts: a year starts on one of seven
+// weekdays, and is either a leap year or not. Only the months set in the bit mask
+// months are searched. The result has one bit per layout; see [allYearLayouts].
 func (tm *timeMatcher) matchingLayouts(months uint16) (layouts uint16) {
 	for layout := range 14 {
 		lp, jan1 := layout/7, layout%7

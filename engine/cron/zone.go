@@ -214,7 +214,7 @@ func zoneHint(name string) string {
 	}
 }
 
-// zoneCapitals matches the letters that are uppercase in most zone names.
+// zoneCapitals matches the parts of a lowercased time zone name to capitalize.
 var zoneCapitals = regexp.MustCompile(`^us/.|/gmt|/utc|(^|[/_])[a-z]`)
 
 // respellZone returns the Area/City name that differs from name only in case or

@@ -24,7 +24,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
-// Backup is shared by producers and workers.
+// Backup is a task that runs a command. Producers and workers share this declaration.
 var Backup = exec.Command("backup", scheduler.Timeout(time.Hour))
 
 // script reads parameters from the environment and writes the run's result to

@@ -68,9 +68,9 @@ const (
 	maxVerifyBytes = 128 << 20      // largest segment to verify, since its state is loaded into memory
 )
 
-// archived returns the index up to which the Raft log may be truncated. On a nearly
-// full disk there is no limit: a gap in the archive loses some history, but a full
-// disk stops the scheduler.
+// archived returns the index up to which the Raft log may be truncated. If the disk
+// is nearly full, it returns MaxUint64 to let even unarchived entries go: a gap in
+// the archive loses some history, but a full disk stops the scheduler.
 func (a *logArchiver) archived() uint64 {
 	if a.freeBytes(a.dataDir) < minFreeBytes {
 		return math.MaxUint64
@@ -207,10 +207,10 @@ func (a *logArchiver) open() (ready bool, err error) {
 	return true, nil
 }
 
-// checkContinuity reports whether the Raft log continues where the archive ends. It
-// fails if the log ends before the last archived entry or has a different one there.
-// That indicates a manual rollback of the data directory, and appending would mix
-// two histories.
+// checkContinuity reports whether archiving can resume. It returns false, nil if the
+// node has yet to apply the last archived entry. It fails if the Raft log lacks that
+// entry because it ends earlier or has a different one. That indicates a manual
+// rollback of the data directory, and appending would mix two histories.
 func (a *logArchiver) checkContinuity(w *archive.Writer, dir string) (ready bool, err error) {
 	if w.Last() == 0 {
 		return true, nil
@@ -303,10 +303,11 @@ func (a *logArchiver) rescan() {
 	}
 }
 
-// verify replays a random archive file once a day and compares the result with the
-// next file's snapshot. This detects disk corruption and builds that apply old logs
-// differently. If a file fails, verify requests a new backup and rechecks the same
-// file daily until it passes or is deleted.
+// verify checks one random archive file a day, to detect disk corruption and builds
+// that apply old logs differently. Each file holds a snapshot followed by log entries.
+// Replaying the chosen file must produce the snapshot that begins the next file. If it
+// does not, verify requests a new backup. It then chooses the same file every day,
+// until that file passes or is deleted.
 func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return

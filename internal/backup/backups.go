@@ -96,7 +96,8 @@ func (s *Service) newest() *Status {
 	return b
 }
 
-// untilNext returns the delay before this process's first backup.
+// untilNext returns how long to wait at startup before taking a backup. last describes
+// the newest existing backup, and the next is due one backup interval after it.
 func (s *Service) untilNext(last *Status) time.Duration {
 	age := s.clock.Now().Sub(last.Time)
 	if age < 0 { // the clock was wrong, so the age is unknown
@@ -105,9 +106,9 @@ func (s *Service) untilNext(last *Status) time.Duration {
 	return max(s.policy.Every-age, 0)
 }
 
-// mergedWith returns the status to publish after a backup attempt that returned b
-// and err. If no file was written, it copies the file name and time from last, the
-// previous status, which is shared and is not modified.
+// mergedWith returns the status to publish after a backup attempt; b and err are
+// the attempt's results. If the attempt wrote no file, the status keeps the file
+// name and time from last. last is shared, so it is not modified.
 func (b Status) mergedWith(last *Status, err error) *Status {
 	if b.File == "" {
 		b.File, b.Time = last.File, last.Time
@@ -198,7 +199,7 @@ func (s *Service) prune(dir string) error {
 	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index), archive.PruneRemovedNodes(dir, isRemoved, before))
 }
 
-// window returns the time covered by a full set of backups.
+// window returns how long it takes to create as many backups as the policy retains.
 func (p *Policy) window() time.Duration {
 	if p.Every > math.MaxInt64/time.Duration(p.Keep) {
 		return math.MaxInt64

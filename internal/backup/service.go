@@ -108,7 +108,7 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 	return archive.Open(clusterDir(s.replica, s.policy.Dir))
 }
 
-// clusterDir returns the cluster's subdirectory of root, or "" if it has no ID yet.
+// clusterDir returns the cluster's directory in root, or "" until the cluster has an ID.
 func clusterDir(r ReplicaToBackUp, root string) string {
 	id := r.ClusterID()
 	if id == "" {

@@ -96,8 +96,8 @@ type readerFunc func(b []byte) (int, error)
 
 func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
 
-// Apply replaces the contents of db with the plan's result and closes the
-// snapshot. It returns the number of entries applied.
+// Apply replaces the contents of db with p.Snapshot, then replays the log entries in
+// p.Entries. It closes the snapshot and returns the number of entries replayed.
 func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress ProgressFunc) (replayed uint64, err error) {
 	replayed, loaded, err := p.applyFrom(ctx, p.Snapshot, db, progress)
 	if loaded || !errors.Is(err, store.ErrCorrupt) {
@@ -120,8 +120,8 @@ func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress Pr
 }
 
 // applyFrom loads snapshot into db, closes the snapshot and replays the plan's log
-// entries. After an error, loaded reports whether the replay had begun. If not, the
-// snapshot may be corrupt despite a valid checksum, and the caller can try an older one.
+// entries. An error with loaded == false occurred before the replay. The snapshot may
+// then be corrupt despite a valid checksum, and the caller can try an older one.
 func (p *RestorePlan) applyFrom(ctx context.Context, snapshot io.ReadCloser, db cluster.Storage, progress ProgressFunc) (replayed uint64, loaded bool, err error) {
 	err = errors.Join(db.Restore(progress.Reader(ctx, "reading the snapshot", snapshot, 0)), snapshot.Close())
 	if err != nil || p.Entries == nil {

@@ -77,7 +77,8 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 	return plan, err
 }
 
-// archivedEntries reads an archive up to index last, ignoring later gaps and corruption.
+// archivedEntries reads archived log entries up to and including last. Gaps and
+// corruption after that entry are ignored.
 func archivedEntries(a *archive.Archive, last uint64) RaftEntryIteratorFunc {
 	return func(after store.Meta) iter.Seq2[store.Entry, error] {
 		return func(yield func(store.Entry, error) bool) {
@@ -140,7 +141,7 @@ type FileSource string
 
 func (f FileSource) String() string { return string(f) }
 
-// Histories implements [RestoreSource], using the file's modification time.
+// Histories implements [RestoreSource]. The only restorable time is the file's mtime.
 func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
 	info, err := os.Stat(string(f))
 	if err != nil {

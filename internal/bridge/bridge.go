@@ -74,14 +74,16 @@ type TestOverrides struct {
 
 var registered any
 
-// Register stores the converters. The root package calls it once, during
-// initialization. The result exists only to allow "var _ = Register(...)".
+// Register gives other packages access, through c, to the root package's internals.
+// The root package calls it once, as "var _ = Register(...)", hence the empty result.
 func Register[S, O, C, F, R any](c PublicTypeConverters[S, O, C, F, R]) struct{} {
 	registered = c
 	return struct{}{}
 }
 
-// Of returns the registered converters. It panics on the wrong type arguments.
+// Of gives access to the internals of package scheduler, the module's root package.
+// It returns the functions that package scheduler passed to [Register]. It panics
+// if its type arguments differ from those of the Register call.
 func Of[S, O, C, F, R any]() PublicTypeConverters[S, O, C, F, R] {
 	return registered.(PublicTypeConverters[S, O, C, F, R])
 }

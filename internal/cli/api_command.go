@@ -107,8 +107,8 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 	return args, nil
 }
 
-// resolveRunIDFlag replaces the abbreviated run IDs in a field's flag with full ones.
-// Empty values and JSON arrays are left for fillFields to reject or parse.
+// resolveRunIDFlag expands abbreviated run IDs in the flag that sets the named request
+// field. Empty values and JSON arrays are left for fillFields to reject or parse.
 func (a *app) resolveRunIDFlag(ctx context.Context, flags []*apiFlag, field string) (err error) {
 	for _, f := range flags {
 		for i, text := range f.rawValues {

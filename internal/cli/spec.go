@@ -117,7 +117,6 @@ func (s *jsonSchema) kind() string {
 	return cmp.Or(name, "json")
 }
 
-// choices returns the allowed values of the schema or its items, if it lists them.
 func (s *jsonSchema) choices() (values []string) {
 	for _, value := range cmp.Or(s.Items, s).Enum {
 		if string(value) != "null" {

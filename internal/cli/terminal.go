@@ -33,7 +33,6 @@ func escapeControls(text string) string {
 	return b.String()
 }
 
-// notef prints one escaped line to standard error.
 func (a *app) notef(format string, args ...any) {
 	a.writeStderr(escapeControls(fmt.Sprintf(format, args...)) + "\n")
 }

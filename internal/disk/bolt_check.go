@@ -303,8 +303,8 @@ func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte)
 	return c.checkLeaf(child, 0, inline, nil, nil)
 }
 
-// checkFreelist verifies that no free page is in use. Our files store no freelist
-// unless another program wrote to them.
+// checkFreelist verifies that no page listed as free is in use. There is usually no
+// list to check: our files have one only if another program wrote to them.
 func (c *pageChecker) checkFreelist(id uint64) error {
 	if id == noFreelist {
 		return nil

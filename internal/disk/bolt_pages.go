@@ -47,7 +47,6 @@ func (p *pageCache) read(id, n uint64) ([]byte, error) {
 	return b.data[offset-start : offset-start+size], nil
 }
 
-// fill reads into b from offset, zeroing any part beyond the end of the file.
 func (p *pageCache) fill(b []byte, offset int64) error {
 	n, err := p.f.ReadAt(b, offset)
 	if errors.Is(err, io.EOF) {

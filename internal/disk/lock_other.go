@@ -4,7 +4,7 @@ package disk
 
 import "os"
 
-// Lock does nothing on these systems: bbolt could not lock a file that is already locked.
+// Lock does nothing on these systems, where a lock taken here would block bbolt's own.
 func Lock(*os.File) error { return nil }
 
 // Unlock does nothing.

@@ -22,9 +22,9 @@ func (a activeRunCount) free(limit uint32) int { return freePermits(limit, a.tot
 // unfinished runs that the queue's MaxActive and KeyMaxActive settings limit.
 func (q *queueState) activates(r *store.Run) bool { return q.LimitsActive() && r.NeedsAdmission() }
 
-// countProposed adds (n = 1) or removes (n = -1) a lease in the counts that MaxActive
-// and KeyMaxActive limit. It does nothing if the lease is already applied from the
-// Raft log, or does not add to the number of started, unfinished runs.
+// countProposed makes a lease count toward MaxActive and KeyMaxActive while Raft is
+// still replicating it. Pass 1 to start counting and -1 to stop. It ignores leases
+// that are exempt from those limits, or that the replicated state already counts.
 func (l *leaseState) countProposed(n int32) {
 	if !l.activates || l.fence != 0 {
 		return
@@ -35,9 +35,9 @@ func (l *leaseState) countProposed(n int32) {
 	}
 }
 
-// followAdmissions updates the MaxActive and KeyMaxActive counts after a log entry
-// is applied. In ordered queues, runs with the same key execute one after another,
-// so it also schedules each run whose turn has come.
+// followAdmissions runs after a log entry is applied. It updates the active run counts
+// that MaxActive and KeyMaxActive limit. It also schedules runs whose turn has come in
+// an ordered queue, where runs with the same key execute one after another.
 func (d *Dispatcher) followAdmissions(st *store.State, now clockReading) {
 	var q *queueState
 	for _, c := range st.AdmissionChanges() {
@@ -72,10 +72,10 @@ func (lim *rateAndConcurrencyLimiter) syncKeyActive(st *store.State, q *queueSta
 	}
 }
 
-// claimTurn reports whether a new run in an ordered queue may start, which requires
-// that no earlier run has the same key. If so, it reserves the key for the rest of
-// this scheduling pass. It cannot see earlier runs in uncommitted log entries; in
-// that case, State.Apply rejects the new run's lease.
+// claimTurn reserves a concurrency key for a new run in an ordered queue, where runs
+// that share a key take turns. It returns false if another run is queued with the key
+// or has reserved it in this pass. The check can overlook a run that is not committed
+// yet. That is safe, because State.Apply then rejects the new run's lease.
 func (g *schedulingPass) claimTurn(key store.KeyID) bool {
 	if g.claimed[key] || g.st.OrderedRuns(key) > 0 {
 		return false

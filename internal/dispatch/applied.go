@@ -152,8 +152,8 @@ func (d *Dispatcher) runPending(st *store.State, e *store.Event, now clockReadin
 }
 
 // keepsPosition reports whether e updated a debounced run without changing its due
-// time or options. Its timer or ready queue entry is then still valid, and adding
-// another would count the run once per call in [Dispatcher.Ready].
+// time or options. The run's timer or ready queue entry is then still valid. Adding a
+// second one would make [Dispatcher.Ready] count the run twice.
 func (d *Dispatcher) keepsPosition(e *store.Event) bool {
 	old, r := e.Previous, e.Run
 	return old != nil && old.Debouncing() && old.Spec == r.Spec && old.Due == r.Due && old.Clock == r.Clock && !d.timers.inDoubt(old)
@@ -181,9 +181,10 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	}
 }
 
-// clockLeapChanged updates the timers when the cluster revises its estimate of how
-// long it was down before a restart (see [store.Leap]). The previous estimate was
-// too long by "untrue" nanoseconds.
+// clockLeapChanged updates the timers when the estimate of the cluster's downtime
+// changes. After an outage, the cluster advances its clock by that estimate (see
+// [store.Leap]). If the estimate proves too long, due times on that clock are
+// corrected. untrue is the excess in ns, or 0 if there was none.
 func (d *Dispatcher) clockLeapChanged(st *store.State, untrue int64, now clockReading) {
 	before := d.timers.leap
 	d.timers.leap = st.Meta().Leap

@@ -10,8 +10,8 @@ import (
 
 // circuitBreaker counts the recent attempts of a queue or concurrency key for its
 // [store.Breaker]. When the breaker trips, runs pause for ten seconds, and then a
-// trial attempt (a probe) starts. Each failed probe doubles the pause, up to
-// ten minutes. A slow probe delays the next one by at most one pause.
+// trial attempt (a probe) starts. Each failed probe doubles the pause, up to ten
+// minutes. If a probe is still running after a further pause, another may start.
 //
 // Only trips and resets are replicated. A new leader restarts the counts, but a
 // tripped breaker stays tripped.

@@ -91,7 +91,7 @@ func (c *CanaryRollout) of(ses *store.Session) bool {
 }
 
 // recordCanaryFailure counts a failed attempt against the task's canary rollout, if
-// the session's worker runs the canary version and the message "why" is not empty.
+// the session's worker runs the canary version. An empty error message is not counted.
 func (r *leaseTracker) recordCanaryFailure(run *store.Run, session uint64, why string) {
 	c := r.canaries.byTask[run.Spec.Task]
 	if ses := r.sessions[session]; c == nil || why == "" || c.Over() || ses == nil || !c.of(ses) {
@@ -116,7 +116,8 @@ func (c *CanaryRollout) failure(rep *store.Report) string {
 	return ""
 }
 
-// propose adds the canaries' unreplicated failure counts to the log entry.
+// propose saves the failure counts of canary rollouts. For each rollout whose count
+// has changed, it adds a command to log entry e.
 func (t *canaryTracker) propose(e *logEntryBuilder) {
 	for _, task := range slices.Sorted(maps.Keys(t.byTask)) {
 		c := t.byTask[task]

@@ -11,11 +11,13 @@ import (
 // is long enough for a leader election or a restart.
 const missedAfter = int64(10 * time.Second)
 
-// decision returns the command t that runs or skips a schedule's due ticks, or nil
+// decision determines what to do about a schedule's due ticks. Several ticks can be
+// due at once, as after an outage. The command t runs or skips them all, and is nil
 // if none is due. next is the time of the following tick, or 0 if there is none.
 //
-// It ignores the tick at sc.Next if a calendar excludes it (excluded is true), or if
-// it was already handled, as can happen after the clock is set back.
+// The tick at sc.Next is ignored in two cases:
+//   - A calendar excludes it, which the caller indicates by passing excluded.
+//   - It was already run or skipped, before the clock was set back.
 func decision(rule CompiledTrigger, sc *store.Schedule, now int64, excluded bool) (t *store.TickCommand, next int64) {
 	if _, done := sc.DecidedAt(sc.Next); done || excluded {
 		next = nextUndecided(rule, sc, sc.Next)
@@ -137,14 +139,13 @@ func nthBefore(rule CompiledTrigger, sc *store.Schedule, last, first int64, n ui
 	return max(at, first)
 }
 
-// inPause reports whether a tick came during the schedule's last pause.
 func inPause(sc *store.Schedule, tick int64) bool {
 	return sc.Pause.To != 0 && sc.Pause.From <= tick && tick <= sc.Pause.To
 }
 
-// skippedSpans returns the ranges of ticks, from sc.Next through last, that have no
-// outcome yet. Ranges that fall in a pause of the schedule are marked as paused. The
-// others take their outcome and reason from the "like" argument.
+// skippedSpans builds the ledger records for ticks in [sc.Next, last] that will not
+// run. It omits ticks that already have an outcome. Ticks that fell within a pause of
+// the schedule are marked as paused. All others get like.Outcome and like.Reason.
 func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like store.DecidedSpan) (spans []store.DecidedSpan) {
 	paused := store.DecidedSpan{Outcome: store.TickPaused, Reason: store.WasPaused}
 	add := func(like store.DecidedSpan, from, to int64) {
@@ -174,9 +175,9 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 	return spans
 }
 
-// lastUndecided returns the time of the schedule's latest due tick that has been
-// neither run nor skipped. That is the latest due tick, unless it was already
-// handled before the clock stepped back and forward again.
+// lastUndecided returns the time of the newest due tick that was neither run nor
+// skipped. Clock changes can leave an older tick unhandled after newer ones were
+// handled. If 1:00, 2:00 and 3:00 are due but 3:00 already ran, the result is 2:00.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {

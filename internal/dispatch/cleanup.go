@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// followRevoked limits how long workflow cleanup waits for canceled handlers to
-// return, since a disconnected worker will never report their return. It sets a
-// deadline for each worker session with such a handler; endRevoked enforces it.
+// followRevoked limits how long the leader waits for canceled handlers to stop. A
+// workflow's cleanup steps wait until the worker reports that such a handler returned.
+// A lost worker never reports, so each worker with such handlers gets a deadline. If
+// the worker is disconnected at its deadline, [leaseTracker.endRevoked] ends the wait.
 func (r *leaseTracker) followRevoked(st *store.State, elapsed int64) {
 	maps.DeleteFunc(r.revoked, func(session uint64, _ int64) bool { return !st.HasRevoked(session) })
 	for session := range st.RevokedSessions() {
@@ -50,8 +51,9 @@ func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 	}
 }
 
-// followHeldKey counts a workflow run toward its queue's per-key concurrency limit
-// while its cleanup steps execute, and stops counting it afterward.
+// followHeldKey makes a workflow count toward its concurrency key's limit while its
+// cleanup steps execute. Otherwise another run with that key could start during the
+// cleanup. The workflow counts for as long as [store.Run.HoldsKey] is true.
 func (r *leaseTracker) followHeldKey(run *store.Run) {
 	switch k, counted := r.heldKeys[run.ID]; {
 	case counted == run.HoldsKey():

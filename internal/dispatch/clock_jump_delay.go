@@ -29,7 +29,8 @@ func newClockSyncGracePeriod(m store.Meta, now clockReading) *clockSyncGracePeri
 	return &clockSyncGracePeriod{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
 }
 
-// covers reports whether r must wait for the clock to synchronize. h may be nil.
+// covers reports whether run r must wait out the grace period because a wrong clock
+// may have made r due. If h is nil, there is no grace period and no run waits.
 func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	switch {
 	case h == nil || r.Created > h.leap.Wall: // enqueued after the restart
@@ -40,8 +41,9 @@ func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	return h.leap.Passed(r.Due) && r.Due < h.leap.To() // interrupted runs may be requeued at To
 }
 
-// setClockHold starts or ends the wait for clock synchronization after a restart. It
-// also resets the timers of any runs that were waiting for that synchronization.
+// setClockHold updates the [clockSyncGracePeriod], which delays runs after a restart
+// in case the clock is wrong. The period ends once the downtime is verified or
+// maxClockHold has passed. Runs that were delayed until now are scheduled again.
 func (d *Dispatcher) setClockHold(st *store.State, now clockReading) {
 	before := d.timers.hold
 	d.timers.hold = newClockSyncGracePeriod(st.Meta(), now)

@@ -9,12 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A deliveryQueue holds leased runs while their payloads are read from disk, outside
-// all locks. Runs are leased ahead of their due time and of a free worker slot, so
-// the read overlaps with time that they would spend waiting anyway.
+// A deliveryQueue holds leased runs until their payloads have been read from disk.
+// The reads happen outside all locks. They usually add little delay, because a run
+// can be leased early, while it still has to wait for its due time or a free slot.
 //
-// While the queue is not empty, runs that need no loading also pass through it, so
-// that workers receive runs in lease order.
+// Workers must receive runs in the order they were leased. While the queue is not
+// empty, even a run whose payload is in memory therefore waits in it.
 type deliveryQueue struct {
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
@@ -28,8 +28,8 @@ type deliveryQueue struct {
 	unstarted []store.RevokedLease
 }
 
-// A pendingRunDelivery is a leased run on its way to a worker, or a placeholder that
-// wakes AwaitDeliveries.
+// A pendingRunDelivery is a leased run on its way to a worker, or a marker that
+// lets [Dispatcher.AwaitDeliveries] wait for the deliveries queued before it.
 type pendingRunDelivery struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before
@@ -46,7 +46,8 @@ const (
 	loadRetryDelay = 5 * time.Second
 )
 
-// reset empties the queue. A rebuilt dispatcher sends workers all their leases again.
+// reset empties the queue when the dispatcher rebuilds its state. No run is lost,
+// because workers are then sent all their leased runs again.
 func (q *deliveryQueue) reset() {
 	for _, x := range q.pending {
 		if x.barrier != nil {
@@ -63,8 +64,9 @@ func (q *deliveryQueue) push(x pendingRunDelivery) {
 	}
 }
 
-// deliver sends leased runs to w, now or once their payloads are loaded. It is the
-// only way for a run to reach a worker, and takes ownership of grants.
+// deliver sends the leased runs in grants to w, now or once their payloads are loaded.
+// It is the only way for a run to reach a worker, and it takes ownership of the slice.
+// first means that w cannot have received these leases before.
 func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) {
 	direct := grants[:0]
 	for _, g := range grants {
@@ -132,7 +134,8 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 	}
 }
 
-// loadBatch returns the batch's runs, with their payloads if these can be read.
+// loadBatch returns all of the batch's runs and loads their payloads. If err is not
+// nil, some runs may lack their payloads.
 func loadBatch(batch []pendingRunDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
 	runs = make([]*store.Run, len(batch))
 	for i := range batch {
@@ -146,8 +149,10 @@ func loadBatch(batch []pendingRunDelivery, load func([]*store.Run) error) (runs 
 	return runs, err
 }
 
-// deliverLoaded removes batch from the queue, and assigns the runs whose leases are
-// still valid.
+// deliverLoaded sends runs to their workers after their payloads were read from disk.
+// It removes batch from the front of the [deliveryQueue]; runs[i] is the loaded run
+// for batch[i]. Runs whose leases have ended are not sent. If the queue's reset count
+// no longer equals resets, the batch is stale and is ignored.
 func (d *Dispatcher) deliverLoaded(batch []pendingRunDelivery, runs []*store.Run, resets int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -212,9 +217,10 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	}
 }
 
-// takeUnstarted removes and returns up to maxOrphans leases that were revoked
-// before the run reached its worker. No worker will report on them, so the caller
-// must end them. Until then, they block workflow cleanup or the next run with the same key.
+// takeUnstarted removes and returns up to maxOrphans leases whose runs never reached
+// a worker. A revoked lease stays on record until its worker reports that the attempt
+// stopped. No report will come for these, so the caller must propose EndLease for each.
+// Until then, they block workflow cleanup or runs with the same concurrency key.
 func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
 	n := min(len(q.unstarted), maxOrphans)
 	leases := q.unstarted[:n:n]

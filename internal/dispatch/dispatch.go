@@ -168,8 +168,8 @@ func (d *Dispatcher) armRuns(st *store.State, now clockReading, which func(*stor
 	}
 }
 
-// Attach registers a session's worker with its tasks and slots. The worker keeps
-// the session's leases, and gets no new ones until [Dispatcher.SetCapacity].
+// Attach registers a session's worker with its tasks and slots. Leases that the session
+// already holds stay with it. It gets no new ones until [Dispatcher.SetCapacity].
 func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int) {
 	known := make(map[string]bool, len(tasks))
 	for _, name := range tasks {
@@ -216,8 +216,9 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	}
 }
 
-// SetSlots updates a worker's slot count, ignoring zero. The count grows when
-// handlers give up their slots while they wait for other runs.
+// SetSlots sets how many runs the session's worker may execute at once. It ignores
+// a count of zero or less. A handler that waits for another run stays in progress but
+// needs no slot. The worker then raises its count so that one more run can start.
 func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -261,15 +262,15 @@ func (d *Dispatcher) Run(ctx context.Context) {
 	}
 }
 
-// watchClock is the polling interval for wall clock steps, which fire no timer.
+// watchClock is how often the leader polls for wall clock jumps, which wake no timer.
 const watchClock = time.Second
 
 // idle is the longest the loop sleeps.
 const idle = time.Hour
 
 // Next returns the time until dispatch work is next due; zero or less means now. On
-// the leader, the result is at most watchClock, so that jumps of the wall clock are
-// noticed. That limit does not apply to a clock that cannot jump.
+// the leader, the result is at most one second ([watchClock]), so that wall clock
+// jumps are noticed. That limit does not apply to a clock that cannot jump.
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()
 	d.mu.Lock()

@@ -30,7 +30,7 @@ func (m clockReading) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed
 // until returns the time until a run is due, which is ≤ 0 if it already is.
 func (m clockReading) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
-// Per-entry limits keep entries small. The remainder is decided in the next entry.
+// These limits keep each Raft log entry small. Excess work waits for the next entry.
 const (
 	maxGrants    = 2048
 	maxDecisions = 1024 // ticks and starts

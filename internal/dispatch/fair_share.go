@@ -64,7 +64,8 @@ func (t *tenantState) orderAt(elapsed int64) float64 {
 	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
-// accrue updates the tenant's used worker time. Call it before its leases change.
+// accrue charges the tenant for the time its runs have occupied worker slots since
+// the last call. Call it before the number of occupied slots changes.
 func (t *tenantState) accrue(elapsed int64) {
 	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
@@ -96,7 +97,8 @@ func (t *tenantState) reorder(elapsed int64) {
 	t.moving = ranked
 }
 
-// block suspends dispatch of the tenant's runs that share w's queue and priority.
+// block suspends the tenant's runs that have the same queue and priority as the runs
+// in heap w. It is used when a tenant limit stops those runs, and lasts until unblock.
 func (t *tenantState) block(w *runHeap) {
 	t.holding, w.share.held = true, true
 	w.share.reposition()
@@ -115,17 +117,18 @@ func (t *tenantState) unblock() {
 	}
 }
 
-// usageWindow caps the usage difference between tenants, in seconds per worker
-// slot. A tenant throttled for a day must not get every slot for the next day.
+// usageWindow limits how much one tenant can catch up on the others, in seconds.
+// With 10 worker slots, the allowed gap in usage is 10*60 slot-seconds. Without a
+// limit, a tenant that was throttled for a day could get every slot the next day.
 const usageWindow = 60
 
-// maxLead returns the cap on the usage gap between tenants, in seconds of worker slot time.
+// maxLead returns how far one tenant's usage may exceed another's, in slot-seconds.
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served updates a tenant's usage when one of its runs is leased. It may also raise
-// f.floor, a lower bound on every tenant's usage that keeps light users from
-// building up unlimited credit. The floor rises in large steps, because a
-// continuous rise would leave all light users tied.
+// served updates the fair-share accounting when a run of tenant t is leased. A tenant
+// with far less usage than the others could later monopolize the workers. Every tenant
+// is therefore charged at least f.floor, which served raises as the highest usage grows.
+// It does so only occasionally, or all light users would stay tied at the floor.
 func (f *fairShareScheduler) served(t *tenantState) {
 	f.accrue(t)
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
@@ -133,8 +136,9 @@ func (f *fairShareScheduler) served(t *tenantState) {
 	}
 }
 
-// accrue adds the worker time that a tenant has used since its last update, and
-// applies the lower bound f.floor.
+// accrue brings tenant t's usage of worker time up to date. Usage below f.floor is
+// raised to f.floor. Otherwise a tenant that used little for a long time could
+// monopolize the workers while it catches up.
 func (f *fairShareScheduler) accrue(t *tenantState) {
 	t.accrue(f.elapsed)
 	t.used = max(t.used, f.floor)
@@ -145,12 +149,13 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// minUsage returns the lowest usage among tenants with pending runs, or +Inf if
-// there are none. Runs in blocked queues count too.
+// minUsage returns the lowest usage (see [tenantState]) among tenants with pending
+// runs, including runs in blocked queues. It returns +Inf if there is no such tenant.
+// A tenant that becomes active starts from this value.
 //
-// The result excludes the one-second surcharge per occupied slot (see
-// [tenantState]). That surcharge fluctuates with short runs, and would penalize a
-// newly active tenant whose usage starts from this value.
+// The result is plain usage, without the surcharge for occupied slots that
+// [tenantState.orderAt] adds. That surcharge fluctuates as short runs start and
+// finish, so including it would penalize the newly active tenant.
 func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
@@ -167,10 +172,12 @@ func (f *fairShareScheduler) minUsage() float64 {
 	return least
 }
 
-// firstServed returns the tenant with the lowest usage in the subtree rooted at
-// groups[at]. best is the best candidate so far, or nil, and is returned if no
-// tenant beats it. Tenants whose runs cannot start at all, as in a paused queue,
-// are skipped because their usage never advances.
+// firstServed finds the tenant that has used the least of its fair share. It skips
+// tenants whose runs cannot start, as in a paused queue, since their usage never grows.
+//
+// It searches the heap recursively, starting at groups[at]. The argument best is the
+// best tenant found so far, and is returned if the subtree has no better one. To
+// search the whole heap, pass 0 and nil. A nil result means that no tenant qualifies.
 func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
@@ -192,10 +199,11 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns
 
 func stopped(q *store.Queue) bool { return q.Paused || q.Shut.Pause > 0 }
 
-// join adjusts the usage of a tenant that starts competing for workers. An idle
-// tenant's usage is raised to the lowest among the waiting tenants, so that idling
-// earns no credit. A tenant whose runs were all executing does not count as idle.
-// In either case, the usage is capped at maxLead above that lowest value.
+// join gives tenant t a fair starting point when it begins to compete for workers.
+// It compares t's usage with a baseline, the lowest usage of any waiting tenant:
+//   - If t was idle, its usage is raised to at least the baseline, so that idling
+//     earns no credit. Having all of its runs executing does not make t idle.
+//   - In every case, t's usage is capped at the baseline plus maxLead.
 func (f *fairShareScheduler) join(t *tenantState) {
 	least := f.minUsage()
 	if math.IsInf(least, 1) {
@@ -210,8 +218,8 @@ func (f *fairShareScheduler) join(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// joinAll clamps the fair-share usage of the tenants of a queue that is about to
-// resume, so that the pause earns them no credit.
+// joinAll calls [fairShareScheduler.join] for each tenant of a queue that is about to
+// resume, so that time spent paused does not entitle them to a larger share of workers.
 func (f *fairShareScheduler) joinAll(q *queueState) {
 	for _, g := range q.groups {
 		for t := range g.of {
@@ -266,8 +274,8 @@ func (f *fairShareScheduler) resolve(t *tenantState) (rate bool) {
 	return t.Rate != was
 }
 
-// setTenant applies a tenant's configuration, and returns the tenants whose rate
-// limit changed.
+// setTenant applies a tenant's configuration, which is stored as a Queue. It returns
+// every tenant whose rate limit changed, including those that inherit the limit.
 func (f *fairShareScheduler) setTenant(set *store.Queue) (changed []*tenantState) {
 	name, _ := set.OfTenant()
 	if set.Like != "" {

@@ -48,11 +48,12 @@ const (
 	numPrefetchPolicies
 )
 
-// prefetchPolicyOf returns how early a run may be sent to a worker. lastChance
-// means that losing the worker would fail the run permanently.
+// prefetchPolicyOf returns how early a run of queue q and tenant t may be sent to a
+// worker. lastChance means that losing the worker would fail the run permanently.
 //
-// The run's rate limit cost is deliberately ignored. If only cheap runs were
-// prefetched, an expensive run would never find a free slot.
+// Runs under the same rate limit get the same policy, however many tokens each costs.
+// If only the cheap runs could be sent early, they would already be waiting on the
+// worker whenever a slot became free. The expensive runs would never get a slot.
 func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPolicy {
 	switch {
 	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
@@ -67,8 +68,9 @@ func (w *runHeap) prefetch() prefetchPolicy {
 	return prefetchPolicyOf(w.partition.queue, w.partition.tenant, w.head().lastAttempt)
 }
 
-// inputFor returns the data needed to decide whether a run that is not in the ready
-// queue may start. The caller must set the due time in the result.
+// inputFor builds the [runStartCheckInput] that is used to check whether a run may
+// start. It works from the run's options, so the run need not be queued yet. For a
+// queued run, see [readyQueue.headInput]. The caller must set the result's due time.
 func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCheckInput {
 	needs := b.index.requirementsOf(spec, id)
 	l := runStartCheckInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
@@ -318,7 +320,8 @@ func (l *runStartCheckInput) describeCost() string {
 	return fmt.Sprintf("; "+message.RunCosts, l.cost)
 }
 
-// describeRate describes r and the wait until opens (elapsed ns), when a run may start.
+// describeRate describes rate limit r and how long the next run must wait to start.
+// opens is the earliest start time, in ns on the monotonic clock.
 func (l *runStartCheckInput) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)

@@ -22,7 +22,6 @@ var (
 	leastUrgent = runSortKey{order: math.Inf(+1)}
 )
 
-// urgencyOf returns the dispatch sort key of the first run in w.
 func (f *fairShareScheduler) urgencyOf(w *runHeap, elapsed int64) runSortKey {
 	e := w.head()
 	return runSortKey{f.orderOf(w.partition.tenant), e.rank(w.class, w.partition.at.within, elapsed), e.since, e.id}
@@ -41,8 +40,8 @@ func (u *runSortKey) before(v *runSortKey) bool {
 	return u.id.Compare(v.id) < 0
 }
 
-// A schedulingPass chooses the runs to lease in one log entry, from the ready queue and
-// from the runs that the entry creates.
+// A schedulingPass is one round of assigning runs to workers. The leader makes a pass
+// for each Raft log entry that it builds, and adds the resulting leases to that entry.
 type schedulingPass struct {
 	*logEntryBuilder
 	timers  *timerQueue
@@ -73,7 +72,9 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 	}
 }
 
-// grant adds lease commands to e, both for queued runs and for runs that e creates.
+// grant assigns runs to workers and adds the leases to e, the log entry being built.
+// Besides queued runs, it considers runs that this entry will create, which saves
+// them a second commit. The calls argument holds the entry's client commands.
 func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	g := d.newSchedulingPass(e)
 	for i := range calls {
@@ -91,7 +92,8 @@ func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	g.finish()
 }
 
-// finish adds one lease command per worker to the log entry.
+// finish ends the pass by adding its assignments to the Raft log entry being built.
+// Each chosen worker gets one [store.Lease] command that lists its new runs.
 func (g *schedulingPass) finish() {
 	for _, session := range slices.Sorted(maps.Keys(g.leases)) { // sorted for determinism
 		g.add(store.Command{Kind: store.KindLease, Lease: g.leases[session]})
@@ -119,10 +121,12 @@ func (g *schedulingPass) grantSteps(c *store.AddSteps) {
 	}
 }
 
-// grantNew tries to lease r in the same log entry that enqueues it. r.Spec is an
-// index into encoded, the command's serialized run options; specs caches them once
-// decoded. parent is the workflow's run ID if r is a step, and zero otherwise.
-// Invalid runs are skipped, since State.Apply rejects them.
+// grantNew tries to lease run r while r is being enqueued, so that one Raft commit
+// does both. It skips invalid runs, since State.Apply rejects them.
+//
+// Runs enqueued together share encoded, a list of serialized options. r.Spec is an
+// index into that list, and specs caches the decoded elements. parent is the
+// workflow's run ID if r is a step, and zero otherwise.
 func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*store.Spec, parent store.RunID) {
 	if g.left == 0 || int(r.Spec) >= len(specs) {
 		return
@@ -145,11 +149,12 @@ func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*st
 	g.grantFresh(uncommittedRun{r.ID, spec, spec.KeyID(r.Key), store.Elapsed, g.elapsed, flows})
 }
 
-// grantFresh tries to lease r in the same log entry that creates or unblocks it.
-// More urgent queued runs are leased first, and r is skipped if a limit blocks it.
+// grantFresh tries to lease run r, which the log entry being built creates or unblocks.
+// It first leases any queued runs that are more urgent. It skips r if a limit blocks r.
 //
-// It does not check a queue's Ordered and MaxActive settings for workflow steps or
-// resuming workflows. The caller must leave out any that are subject to these settings.
+// If r.flows is set, grantFresh does not check the queue's Ordered and MaxActive
+// settings. The caller must therefore pass a workflow step, or a workflow that is
+// resuming, only if that run is exempt from those settings.
 func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return
@@ -183,9 +188,9 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	}
 }
 
-// lease adds the run to the lease command for l.worker, and counts it toward the
-// limits. Each call uses up capacity, so the caller must check the limits again
-// before every call.
+// lease assigns the run to l.worker by adding it to the command that grants that
+// worker's leases. The run counts toward rate and concurrency limits at once, so the
+// caller must check those limits again before every call.
 func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
@@ -208,8 +213,9 @@ func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 	g.left--
 }
 
-// A leaseCandidate is a queued run considered for the next lease. Either it can be
-// leased now, or it lacks only a free worker slot and may not be prefetched.
+// A leaseCandidate is a queued run that is considered for the next lease. Most runs
+// can be sent to a busy worker to wait there for a slot, but a [prefetchPolicy] can
+// forbid that. Such a run is still a candidate, so less urgent runs do not overtake it.
 type leaseCandidate struct {
 	heap  *runHeap
 	input runStartCheckInput
@@ -218,7 +224,7 @@ type leaseCandidate struct {
 	prefetching []*workerState // not empty if the run must wait for a slot on one of these
 }
 
-// grantWaiting leases queued runs that are more urgent than bound, most urgent first.
+// grantWaiting leases the ready runs that sort before the given key, in that order.
 func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		reservations := g.ready.limits.reservations
@@ -249,9 +255,9 @@ func (g *schedulingPass) pick() leaseCandidate {
 	return best
 }
 
-// front returns the next run to lease in t, like [readyQueue.front]. If the clock
-// was set back, it first moves runs that are no longer due to the timer queue, so
-// that they do not block the runs behind them.
+// front finds the next run to lease in a priority tier; see [readyQueue.front] for the
+// results. If the clock was set back, some ready runs may no longer be due. front moves
+// those back to the timer queue, so that they do not block the runs behind them.
 func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *runStartCheck) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)
@@ -263,12 +269,13 @@ func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *
 	}
 }
 
-// take removes the candidate from the ready queue and leases it. It skips the lease
-// if the run was canceled, rescheduled or paused, or may have expired. A paused run
-// is requeued when it resumes.
-//
-// A candidate that must wait for a worker slot stays queued. take then restricts
-// prefetching on its workers, so that other runs do not keep filling their slots.
+// take acts on the candidate that [schedulingPass.pick] chose. There are two cases:
+//   - The run may not be sent to a busy worker, and no slot is free. The run stays
+//     queued. take restricts sending other runs to those workers in advance, since
+//     less urgent runs would otherwise get every slot that frees up.
+//   - The run can be sent now. take dequeues and leases it. A run that was canceled,
+//     rescheduled or paused, or may have expired, is dequeued without a lease. A
+//     paused run is queued again when it resumes.
 func (g *schedulingPass) take(c *leaseCandidate) {
 	if len(c.prefetching) > 0 {
 		for _, w := range c.prefetching {

@@ -32,7 +32,6 @@ func (b *concurrencyKeyCircuitBreaker) idle(elapsed int64) bool {
 	return b == nil || b.state.Pause == 0 && b.countsUntil <= elapsed
 }
 
-// syncBreaker reloads a concurrency key's circuit breaker from replicated state.
 func (k *concurrencyKeyUsage) syncBreaker(st *store.State) {
 	if state := st.KeyBreaker(k.KeyID); state != k.breakerState() {
 		k.breaker = &concurrencyKeyCircuitBreaker{state: state}
@@ -58,8 +57,9 @@ func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next
 	lim.changedKeys = append(lim.changedKeys, &store.Queue{Name: k.Name(), Shut: next})
 }
 
-// expireKeyBreakers resets the tripped circuit breakers of concurrency keys that no
-// run has tested for recovery within keyBreakerTTL.
+// expireKeyBreakers resets the circuit breakers of abandoned concurrency keys. A
+// tripped breaker normally resets after a trial run succeeds. An unused key gets no
+// trial run, so its breaker is reset after keyBreakerTTL instead.
 func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {

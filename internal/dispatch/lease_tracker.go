@@ -11,9 +11,10 @@ import (
 
 // A leaseTracker tracks workers and their leases.
 //
-// A lease occupies a concurrency permit and a worker slot as soon as it is
-// proposed, because the next entry is prepared while this one is in flight. It gets
-// its fencing token when applied.
+// The leader grants a lease by proposing it to the Raft log, and keeps scheduling
+// without waiting for the commit. A lease therefore takes its worker slot and
+// concurrency permit when proposed, so that neither is given out twice. The lease
+// gets its fencing token later, when the log entry is applied.
 type leaseTracker struct {
 	cfg      *Config
 	ready    *readyQueue
@@ -70,18 +71,19 @@ func (r *leaseTracker) reset() {
 }
 
 // forgetAfter is how long (ns) a disconnected remote worker's session is retained.
-// Unlike nodes, workers may get a new name with every container.
+// Some workers never return, since a worker can get a new name with every container.
 const forgetAfter = 10 * int64(time.Minute)
 
-// trackSession sets the time at which a remote worker's session is removed, if the
-// worker is disconnected and no time is set yet.
+// trackSession schedules the removal of a disconnected remote worker's session,
+// unless the removal is already scheduled.
 func (r *leaseTracker) trackSession(ses *store.Session, elapsed int64) {
 	if _, known := r.silent[ses.ID]; ses.Worker && !ses.Ended && !known && r.workers[ses.ID] == nil {
 		r.silent[ses.ID] = elapsed + r.lostAfter(ses) + forgetAfter
 	}
 }
 
-// loadSessions loads the workers' capabilities. It must precede [readyQueue.setWorkers].
+// loadSessions copies the worker sessions in st into the tracker. Call it before
+// [readyQueue.setWorkers], which needs the capabilities that each session lists.
 func (r *leaseTracker) loadSessions(st *store.State) {
 	if r.sessions == nil {
 		r.sessions = make(map[uint64]*store.Session)
@@ -114,8 +116,8 @@ func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	r.orphan(st, run, elapsed)
 }
 
-// take builds the lease record of an already running run, and counts it toward the
-// queue, tenant and key limits.
+// take returns a lease record for a running run that has no valid one, as after a
+// leader change. It counts the run toward its queue, tenant and concurrency key limits.
 func (r *leaseTracker) take(run *store.Run) leaseState {
 	l := leaseState{
 		session: run.Session, fence: run.Fence, queue: r.limits.queue(run.Spec.Queue), tenant: r.fair.tenant(run.Spec.Tenant), place: run.Place,
@@ -148,7 +150,8 @@ func (r *leaseTracker) orphan(st *store.State, run *store.Run, elapsed int64) {
 	r.orphans = append(r.orphans, orphanedLease{run.ID, run.Fence, run.Session, due})
 }
 
-// orphanAll schedules the revocation of each of a session's leases at due(run).
+// orphanAll sets a deadline for revoking each lease of a disconnected worker. session
+// identifies the worker. The due function returns each run's deadline, in elapsed ns.
 func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	had := len(r.orphans)
 	for id, l := range r.leases {
@@ -159,7 +162,7 @@ func (r *leaseTracker) orphanAll(session uint64, due func(store.RunID) int64) {
 	slices.SortFunc(r.orphans[had:], func(a, b orphanedLease) int { return a.run.Compare(b.run) })
 }
 
-// attach registers a worker, which keeps its session's leases.
+// attach registers a worker and resends any leases that its session already holds.
 func (r *leaseTracker) attach(w *workerState) {
 	w.capabilities = cmp.Or(r.sessions[w.session], new(store.Session))
 	for _, l := range r.leases {
@@ -207,10 +210,11 @@ func (r *leaseTracker) sessionsChanged(st *store.State) (gone bool) {
 	return gone
 }
 
-// revokeDelay returns how long (ns) to wait before revoking a run's lease after its
-// worker's session ended. Only exclusive runs need a delay: a removed node or
-// replaced remote worker may just be partitioned, and still be executing the run. A
-// restarted node needs none, because its old process is certainly dead.
+// revokeDelay returns how long (ns) a run keeps its lease after its worker's session
+// has ended. The worker may only be cut off from the cluster, and still be executing
+// the run. A run with the Exclusive option must never have two attempts at once, so
+// the delay gives the old attempt time to stop. The result is 0 for all other runs.
+// It is also 0 if the worker's node restarted, since the old process is then dead.
 func (r *leaseTracker) revokeDelay(st *store.State, ses *store.Session, run *store.Run) int64 {
 	if run == nil || !run.Spec.Exclusive || !ses.Worker && restarted(st, ses) {
 		return 0
@@ -236,7 +240,7 @@ func (r *leaseTracker) assignAgain(st *store.State) {
 	clear(r.redeliver)
 }
 
-// assignHeld delivers all of a session's leases to its worker.
+// assignHeld sends a worker all the runs that are already leased to its session.
 func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 	w := r.workers[session]
 	if w == nil {
@@ -255,7 +259,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 	r.deliver(w, grants, false)
 }
 
-// reserve counts a lease toward the limits and its worker's load as soon as it is proposed.
+// reserve counts a proposed, uncommitted lease toward run limits and its worker's load.
 func (r *leaseTracker) reserve(run store.RunID, input *runStartCheckInput) {
 	w := input.worker
 	l := leaseState{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
@@ -336,8 +340,8 @@ func (r *leaseTracker) permitChanged(e *store.Event) {
 	r.leases[e.Run.ID] = l
 }
 
-// ended releases the lease of a finished attempt. If the worker may not have
-// reported that outcome itself, as for a timeout, ended cancels the handler.
+// ended stops tracking a finished attempt's lease. It also cancels the handler if that
+// may still be running, as after a timeout.
 func (r *leaseTracker) ended(e *store.Event) {
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
@@ -365,7 +369,8 @@ func (r *leaseTracker) recordDuration(run *store.Run) {
 	r.took[run.Spec.Task] = max(took, 1)
 }
 
-// rejected releases the leases in l that State.Apply rejected, and returns their runs.
+// rejected frees the capacity that the leader reserved when it proposed lease command
+// l. It does so only for the runs whose leases were rejected, and returns their IDs.
 func (r *leaseTracker) rejected(st *store.State, l *store.Lease, res *store.Result) (runs []store.RunID) {
 	if w := r.workers[l.Session]; w != nil && res.Code == store.CodeSessionGone && !w.retired {
 		w.retired = true
@@ -394,8 +399,9 @@ func (r *leaseTracker) keep(st *store.State, id store.RunID) {
 	}
 }
 
-// recallLock asks a worker to release a distributed lock. Each held lock is stored
-// as a run, and run is one that was canceled. The lock stays held until released.
+// recallLock asks the worker that holds a distributed lock to release it. A held lock
+// is represented as a run, so canceling that run leads to this call. The lock stays
+// held until the worker releases it. Runs that are not held locks are ignored.
 func (r *leaseTracker) recallLock(run *store.Run) {
 	if run == nil || run.State != store.Running || run.Spec.Task != store.Locks {
 		return
@@ -405,7 +411,8 @@ func (r *leaseTracker) recallLock(run *store.Run) {
 	}
 }
 
-// release frees the capacity that a lease occupies, whether or not it was committed.
+// release stops tracking lease l and frees its worker slot and concurrency permits.
+// It also works for a lease that was proposed to the Raft log but never committed.
 func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	delete(r.leases, run)
 	delete(r.victims, run)
@@ -415,8 +422,9 @@ func (r *leaseTracker) release(run store.RunID, l leaseState) {
 	}
 }
 
-// settle releases the leases of completed attempts before c commits, so that the
-// same log entry can reuse their slots. It also sets the retry backoff of failures.
+// settle processes c, a worker's report of finished attempts, before Raft commits it.
+// It frees those attempts' worker slots early, so that the log entry carrying c can
+// also lease the slots to other runs. It also sets each failed attempt's retry delay.
 func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 	for i := range c.Reports {
 		rep := &c.Reports[i]
@@ -448,7 +456,8 @@ func (r *leaseTracker) settle(st *store.State, c *store.Complete) {
 	}
 }
 
-// endOrphans revokes the leases of disconnected workers whose time is up.
+// endOrphans revokes the leases of workers that did not reconnect in time. For each
+// [orphanedLease] that is past its deadline, it adds a command to log entry e.
 func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
 	left := r.orphans[:0]
 	ended := 0

@@ -125,9 +125,9 @@ func (lim *rateAndConcurrencyLimiter) keyOf(r *store.Run) *concurrencyKeyUsage {
 	return lim.key(r.KeyID())
 }
 
-// block suspends dispatch after the first run in w failed the check g. Depending on
-// the check, this affects only w or its whole queue or tenant. If the check will
-// pass at a known time, block sets a timer to resume dispatch.
+// block suspends dispatch from the run heap w, whose first run failed the start check
+// g. Some checks suspend the run's whole queue or tenant. If the check will pass at
+// a known time, block sets a timer to resume dispatch.
 func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCheckInput, g *runStartCheck) {
 	by := g.blocker(w)
 	by.block(w)
@@ -152,7 +152,8 @@ func (lim *rateAndConcurrencyLimiter) advance(elapsed int64) {
 	}
 }
 
-// A leaseState records the capacity a run occupies, from proposal to release.
+// A leaseState records the capacity that a run occupies, from when its lease is
+// proposed to Raft until the lease is released.
 type leaseState struct {
 	session uint64
 	fence   uint64      // 0 while the grant is being proposed
@@ -173,7 +174,8 @@ type leaseState struct {
 
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
 
-// start counts a proposed lease toward its concurrency and rate limits.
+// start counts a new lease, not yet committed, toward the concurrency and rate limits
+// of the run's queue, tenant and concurrency key.
 func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	l.tenant.used += shortRun / l.tenant.weight()
 	lim.count(l, +1)
@@ -209,7 +211,7 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	}
 }
 
-// end releases a lease. If it was never committed, its rate limit tokens are refunded.
+// end releases a lease, and refunds its rate limit tokens if Raft never committed it.
 func (lim *rateAndConcurrencyLimiter) end(l *leaseState) {
 	lim.count(l, -1)
 	l.countProposed(-1)
@@ -248,8 +250,9 @@ func (l *leaseState) unblock() {
 	}
 }
 
-// syncRates updates the lease's rate limiters from the replicated state st, which
-// also counts the leases that earlier leaders granted.
+// syncRates updates the leader's in-memory rate limiters from the replicated state st.
+// They can miss run starts, such as those that a previous leader granted. It covers
+// the limiters of the lease's queue, tenant and concurrency key.
 func (l *leaseState) syncRates(st *store.State) {
 	if l.keyProbe {
 		l.key.syncBreaker(st)

@@ -7,8 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// strayLocks reports whether a process may have exited while waiting for a
-// distributed lock. If so, [readyQueue.dropLocks] must look for its request.
+// strayLocks reports whether to search for abandoned distributed lock requests.
+// Each request for a lock is a run that waits in the [store.Locks] queue. If the
+// requesting process exits, that run stays until [readyQueue.dropLocks] cancels it.
 func (b *readyQueue) strayLocks() bool {
 	q := b.limits.queues[store.Locks]
 	return b.strays && q != nil && q.partitions > 0

@@ -225,7 +225,6 @@ func (w *runHeap) pop() queuedRun {
 	return top
 }
 
-// headChanged updates the dispatch order after the heap's first run has changed.
 func (w *runHeap) headChanged() {
 	if w.blockedBy == runStartBlocker(w) {
 		w.blockedBy = nil
@@ -233,7 +232,8 @@ func (w *runHeap) headChanged() {
 	w.reposition()
 }
 
-// block suspends dispatch from the heap until its first run is due.
+// block stops leasing runs from this heap, because its first run is not due yet.
+// The parameter is unused and exists only to implement [runStartBlocker].
 func (w *runHeap) block(*runHeap) {
 	w.blockedBy = w
 	w.reposition()

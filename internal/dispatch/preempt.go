@@ -10,8 +10,8 @@ import (
 
 // A Critical run that finds no slot may preempt a [store.Spec.Preemptible] run.
 //
-// Preemption is cooperative: the victim keeps its lease until its handler returns,
-// so it never runs twice at once. Requests are not replicated; a new leader repeats them.
+// The victim is asked to stop, but keeps its lease until its handler returns, so it
+// never runs twice at once. That request is not replicated; a new leader asks again.
 const (
 	preemptAfter     = int64(100 * time.Millisecond) // minimum wait of the Critical run
 	minVictimRunTime = int64(10 * time.Second)       // minimum run time of the victim
@@ -112,8 +112,8 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wan
 	}
 }
 
-// makesRoom reports whether w would have enough resources for l's run if the
-// resources listed in has were freed.
+// makesRoom reports whether freeing the given resources would leave the worker with
+// enough for the run that l describes.
 func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
 	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]
@@ -129,8 +129,8 @@ func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
 	return true
 }
 
-// keeps returns how many of the worker's slots the run may not use, because
-// preemption freed them for Critical runs.
+// keeps returns how many of the worker's slots the candidate run l may not use. A slot
+// freed by interrupting a run is briefly reserved for runs of Critical priority.
 func (w *workerState) keeps(l *runStartCheckInput) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0

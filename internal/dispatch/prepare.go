@@ -74,9 +74,9 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	}
 }
 
-// addUnblocked finds the workflow runs and steps that can start once the attempts
-// reported in calls are complete, and adds them to e.fresh. They can then be leased
-// in the same log entry, so a workflow needs only one entry per step.
+// addUnblocked lets a workflow advance with only one Raft log entry per step. The
+// commands in calls may report finished attempts, which unblock workflows or steps.
+// Those runs are added to e.fresh, so that the same entry can also lease them.
 func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {

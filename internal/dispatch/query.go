@@ -6,7 +6,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A TriggerEvalKind selects the result of a [TriggerEvalRequest].
+// A TriggerEvalKind specifies what a [TriggerEvalRequest] should compute.
 type TriggerEvalKind uint8
 
 // Query kinds are sent between nodes and must not be renumbered.
@@ -27,7 +27,7 @@ type TriggerEvalRequest struct {
 	Excluded bool  // for QueryTick: a calendar now excludes Schedule.Next
 }
 
-// A TriggerEvalResult is the result of a [TriggerEvalRequest].
+// A TriggerEvalResult holds the ticks computed by evaluating a schedule's custom trigger.
 type TriggerEvalResult struct {
 	// Tick is the command for the due ticks, without a run ID, or nil if none is due.
 	Tick *store.TickCommand
@@ -41,9 +41,9 @@ type TriggerEvalResult struct {
 // maxListed limits the number of ticks that QueryStarts returns.
 const maxListed = 256
 
-// Evaluate computes the query's result using rule, the schedule's trigger. It
-// normally calls rule a few times, or about a hundred times after an outage. If the
-// schedule limits how many missed ticks it runs, each such tick adds one more call.
+// Evaluate computes the ticks that q requests, using rule, the schedule's trigger. It
+// normally calls rule a few times, or about a hundred times after an outage. A schedule
+// that catches up on a limited number of missed ticks adds one call per catch-up tick.
 func (q *TriggerEvalRequest) Evaluate(rule CompiledTrigger) TriggerEvalResult {
 	sc := q.Schedule
 	w := &memoizedTrigger{CompiledTrigger: rule, known: make(map[int64]int64)}
@@ -88,8 +88,8 @@ func NewQuery(st *store.State, sc *store.Schedule, kind TriggerEvalKind, now int
 	return q
 }
 
-// precomputedTrigger is a [CompiledTrigger] that stands in for a custom trigger. It
-// has only two ticks: armed, the upcoming one, and next, the one after it.
+// precomputedTrigger wraps two already computed tick times of a custom trigger as a
+// [CompiledTrigger]. armed is the upcoming tick, and next is the one after it.
 type precomputedTrigger struct{ armed, next int64 }
 
 func (k precomputedTrigger) Next(after int64) int64 {
@@ -137,8 +137,8 @@ func (w *memoizedTrigger) Next(after int64) int64 {
 	return next
 }
 
-// Last returns the latest tick from armed through at. Usually few ticks are due, so
-// it steps through them with Next. After 16 ticks it calls the wrapped trigger's Last.
+// Last returns the trigger's latest tick in the range [armed, at], where armed is a
+// known tick. Usually the range holds few ticks, so Last tries stepping with Next first.
 func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	for range 16 {
 		next := w.Next(armed)
@@ -150,7 +150,8 @@ func (w *memoizedTrigger) Last(armed, at int64) int64 {
 	return w.CompiledTrigger.Last(armed, at)
 }
 
-// list returns up to maxListed of the trigger's ticks from wait.From to wait.To.
+// list returns the tick times in wait, a range of ticks in a schedule's backlog.
+// It stops after maxListed ticks, and sets Rest in the result if more remain.
 func (w *memoizedTrigger) list(wait store.Wait) TriggerEvalResult {
 	var a TriggerEvalResult
 	for at := wait.From; at != 0 && at <= wait.To; at = w.Next(at) {
@@ -163,8 +164,9 @@ func (w *memoizedTrigger) list(wait store.Wait) TriggerEvalResult {
 	return a
 }
 
-// nthBefore returns the earliest of the last n ticks in [first, last]. It scans
-// forward over a window that doubles until it contains n ticks.
+// nthBefore returns the nth newest tick in the time range [first, last]; n = 1 means
+// the newest. If the range has fewer than n ticks, it returns the oldest of them.
+// The armed parameter is the schedule's next unprocessed tick; older ticks are ignored.
 func (w *memoizedTrigger) nthBefore(armed, last, first int64, n int) int64 {
 	before := w.Last(armed, last-1)
 	if before >= last {

@@ -44,8 +44,9 @@ type pendingTriggerEval struct {
 // query picks up the result.
 var ErrSlow = errors.New("timed out")
 
-// Backoff for failed queries. The cap is lower after [ErrSlow], since the result
-// may be ready soon.
+// These constants bound the delay before retrying a failed evaluation of a custom
+// trigger. After [ErrSlow] the trigger is still computing and may finish soon, so
+// maxSlowBackoff replaces maxQueryBackoff as the longest delay.
 const (
 	minQueryBackoff = time.Second
 	maxQueryBackoff = 30 * time.Second
@@ -75,8 +76,9 @@ func (q *triggerEvalTracker) invalidate(number uint64) {
 	}
 }
 
-// retryNow cancels the backoff of failed custom trigger evaluations, because a node
-// that just joined may have the trigger.
+// retryNow makes all failed evaluations of custom triggers due for a retry at once.
+// A custom trigger is application code that may be registered on only some nodes.
+// An evaluation that failed may therefore succeed after another node joins.
 func (q *triggerEvalTracker) retryNow() {
 	for _, a := range q.pending {
 		if a.retryAt != 0 {
@@ -85,8 +87,8 @@ func (q *triggerEvalTracker) retryNow() {
 	}
 }
 
-// deliver records the result or error of a custom trigger's evaluation, and reports
-// whether its schedule is waiting for it.
+// deliver records the result or error of evaluating a schedule's custom trigger. It
+// returns true if the evaluation succeeded and the schedule is waiting for the result.
 func (q *triggerEvalTracker) deliver(query *TriggerEvalRequest, result *TriggerEvalResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
@@ -141,8 +143,8 @@ func (a *pendingTriggerEval) matches(sc *store.Schedule) bool {
 	return found && was.Waiting[0].To == w.To && was.Waiting[0].Since == w.Since && (!a.result.Rest || len(a.result.Ticks)-at > maxStarts)
 }
 
-// query returns the result of evaluating sc's custom trigger, or nil if it has not
-// arrived. It sends the query if necessary.
+// query returns the result of evaluating sc's application-defined trigger, or nil while
+// the result is pending. If needed, query requests the evaluation through [Config].Query.
 func (a *timerQueue) query(st *store.State, sc *store.Schedule, kind TriggerEvalKind) *TriggerEvalResult {
 	queried := a.queries.get(sc.Number, kind)
 	if queried == nil || !queried.matches(sc) {
@@ -186,7 +188,7 @@ func (d *Dispatcher) Deliver(q *TriggerEvalRequest, result TriggerEvalResult, er
 	d.wakeUp()
 }
 
-// resume requeues the schedule that was waiting for its custom trigger.
+// resume continues processing q's schedule after its custom trigger has been evaluated.
 func (a *timerQueue) resume(q *TriggerEvalRequest) {
 	sc := q.Schedule
 	switch q.Kind {

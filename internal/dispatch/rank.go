@@ -2,18 +2,18 @@ package dispatch
 
 import "container/heap"
 
-// A priorityTier holds the runs that share a priority, worker group and prefetch policy.
-// They are ordered by tenant usage, then by due time. Blocked runs are left out;
-// see [runStartBlocker].
+// A priorityTier holds pending runs that have the same priority and compete for the same
+// workers. Runs of the tenant with the lowest worker usage come first, then the earliest
+// due. Blocked runs are left out; see [runStartBlocker].
 type priorityTier struct {
 	groups fairShareHeap[*perQueueReadyRuns]
 	held   fairShareHeap[*perQueueReadyRuns] // blocked by their queue
 	free   *perQueueReadyRuns                // shared by all queues that cannot block
 }
 
-// A perQueueReadyRuns holds one queue's ready runs within a [priorityTier], so that
-// they can be blocked together when the queue reaches a limit. Queues whose
-// settings never block runs share a single perQueueReadyRuns.
+// A perQueueReadyRuns groups one queue's ready runs of the same [priorityTier]. When
+// the queue reaches a limit, the whole group is held back at once. Queues whose
+// settings never hold runs back share a single group.
 type perQueueReadyRuns struct {
 	heapPosition
 	tier   *priorityTier
@@ -45,7 +45,8 @@ func (s *perTenantReadyRuns) owner() *tenantState { return s.tenant }
 func (g *perQueueReadyRuns) head() *queuedRun     { return g.shares[0].head() }
 func (g *perQueueReadyRuns) owner() *tenantState  { return g.shares[0].tenant }
 
-// A fairShareHeap is a heap ordered by tenant usage, then by earliest run.
+// A fairShareHeap orders groups of queued runs so that the tenant with the least usage
+// goes first. Ties go to the group whose first run is the most urgent.
 type fairShareHeap[T interface {
 	head() *queuedRun
 	owner() *tenantState
@@ -93,7 +94,8 @@ func (r *fairShareHeap[T]) put(t T, in bool) {
 	}
 }
 
-// reposition updates w's dispatch order after its first run or blocked state changed.
+// reposition updates the heap's place in the dispatch order. Call it when the run at
+// the top changes, or when the heap becomes blocked or unblocked.
 func (w *runHeap) reposition() {
 	to := w.share
 	if len(w.entries) > 0 {

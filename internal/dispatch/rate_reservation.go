@@ -5,14 +5,14 @@ import "github.com/escapement-go/scheduler/store"
 // A rateLimitReservation keeps a run that needs many rate limit tokens
 // ([store.Spec].Cost) from being starved by cheaper runs. For each priority, it
 // holds a time (elapsed ns) before which no run may start, so that tokens
-// accumulate. After that time all runs compete as usual. If the expensive run
-// loses, it reserves again.
+// accumulate. After that time all runs compete as usual. If another run takes the
+// tokens first, the expensive run makes a new reservation.
 //
-// No tokens are wasted, because a run never waits for more than the bucket can hold
-// (Burst).
+// The token bucket never overflows during the wait, because a run never waits for
+// more tokens than the bucket can hold (Burst).
 type rateLimitReservation [store.NumPriorities]int64
 
-// rateOpens returns when a rate limit allows the run to start, in elapsed ns.
+// rateOpens returns the monotonic time (ns) at which a rate limit lets the run start.
 func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCheckInput) int64 {
 	at := rate.OpensFor(u.next, l.cost)
 	if u.reserved != nil {
@@ -21,9 +21,9 @@ func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCheckInp
 	return at
 }
 
-// reserveRate lets rate limit tokens accumulate for the first run in w, by holding
-// back runs of the same or lower priority. The run's priority includes any increase
-// that it has earned by waiting.
+// reserveRate saves up rate limit tokens for the run at the head of w, which may cost
+// several tokens. Runs of the same or lower priority are held back until there are
+// enough. The head run's priority includes any increase earned by waiting.
 func (lim *rateAndConcurrencyLimiter) reserveRate(w *runHeap, u *rateAndConcurrencyUsage, rate store.Rate) {
 	if u.reserved == nil {
 		u.reserved = new(rateLimitReservation)
@@ -35,8 +35,9 @@ func (lim *rateAndConcurrencyLimiter) reserveRate(w *runHeap, u *rateAndConcurre
 	lim.reservations++
 }
 
-// cancelReservations drops the rate limit reservations of r's queue and concurrency
-// key. Other runs that still need one reserve again.
+// cancelReservations clears the rate limit reservations of run r's queue and concurrency
+// key. A [rateLimitReservation] holds other runs back to save tokens for a run that needs
+// several, which may have been r. Any run that still needs one makes a new one.
 func (lim *rateAndConcurrencyLimiter) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
 	q.reserved = nil

@@ -11,13 +11,14 @@ import (
 //
 // It must find the next run among a million when most are blocked by a limit or by
 // busy workers. A single heap would be rescanned each time, so runs are kept in
-// nested heaps and selection is logarithmic:
+// nested heaps and selection is logarithmic. From the outside in, the levels are:
 //
-//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶ perQueueReadyRuns ─▶ perTenantReadyRuns ─▶ runHeap ─▶ queuedRun
+//	workerGroup ─▶ priorityTier (priority, prefetch policy) ─▶
+//	perQueueReadyRuns ─▶ perTenantReadyRuns ─▶ runHeap ─▶ queuedRun
 //
-// All runs in a tier compete for the same workers: if the first finds none, neither
-// do the rest. A blocked queue, tenant or key removes its subtree from the tier
-// until it has capacity again, so blocked runs are inspected only once.
+// All runs in a priorityTier need the same workers: if the first finds none, neither do
+// the rest. While a queue, tenant or concurrency key is blocked, its runs are taken
+// out of the priorityTier together, so blocked runs are inspected only once.
 //
 // Entries may be stale and are checked against the state when popped.
 type readyQueue struct {
@@ -147,8 +148,9 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 	}
 }
 
-// admitKey reports whether the limits of r's concurrency key let it start. If not,
-// r is requeued separately, so that it does not block runs with other keys.
+// admitKey reports whether the limits of run r's concurrency key allow r to start.
+// If not, it puts r back in the ready queue, in a [pendingRunPartition] for that key
+// alone. There r can wait without blocking runs that have other keys.
 func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStartCheckInput) bool {
 	if key == nil {
 		return true
@@ -175,9 +177,10 @@ func entryOf(r *store.Run, now clockReading) queuedRun {
 	}
 }
 
-// pop removes and returns the first run in w, and frees w's [pendingRunPartition]
-// if it is now empty. If the partition mixes runs with different concurrency keys,
-// key is the run's key. Otherwise key is nil.
+// pop removes and returns the first run in heap w. If that empties the heap's group of
+// runs (its [pendingRunPartition]), pop deletes the group. If the group mixes concurrency
+// keys, pop also returns the usage record of the run's key, so that the caller can check
+// its limits. Otherwise the second result is nil.
 func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	e = w.pop()
 	if e.loose != 0 {
@@ -190,9 +193,9 @@ func (b *readyQueue) pop(w *runHeap) (e queuedRun, key *concurrencyKeyUsage) {
 	return e, key
 }
 
-// ended handles a pending run that finished or was rescheduled. It pops stale
-// entries from the top of the heap so that they are not reported as the oldest
-// pending run; deeper ones are dropped later.
+// ended cleans up after a pending run that finished or was rescheduled. It cancels the
+// run's reservations and pops obsolete entries off the top of the run's heaps, so that
+// none is reported as the oldest pending run. Deeper entries are dropped later.
 func (b *readyQueue) ended(st *store.State, r *store.Run) {
 	if r.Spec.Cost > 1 {
 		b.limits.cancelReservations(r)

@@ -82,8 +82,8 @@ func (a *timerQueue) mayRecompute() bool {
 }
 
 // recomputeAll recomputes the next tick of each schedule in a.toRecompute and adds
-// the changes to the log entry. A tick that is already due is not changed. A
-// schedule with an uncommitted command stays in the list for a later call.
+// the changes to e, the Raft log entry being built. Ticks already due are not changed.
+// A schedule whose last change has not committed stays in a.toRecompute for a later call.
 func (a *timerQueue) recomputeAll(e *logEntryBuilder) {
 	if len(a.toRecompute) == 0 {
 		return
@@ -115,7 +115,9 @@ func rearmed(st *store.State, sc *store.Schedule, next int64) store.RearmTick {
 	return store.RearmTick{Schedule: sc.ID, Version: sc.Version, Armed: sc.Next, Next: next, Calendars: st.CalendarsOf(sc)}
 }
 
-// rearmRejected restarts the timers of schedules whose next-tick update failed.
+// rearmRejected recovers after the store rejects m, a command that changes when some
+// schedules next fire. A schedule that was waiting for m has no timer and would stall.
+// rearmRejected sets a new timer for that schedule's unchanged next tick.
 func (a *timerQueue) rearmRejected(st *store.State, m *store.Rearm) {
 	for i := range m.Ticks {
 		t := &m.Ticks[i]
@@ -190,8 +192,8 @@ func (a *timerQueue) calendarSet(st *store.State, name string) {
 	}
 }
 
-// checkCalendars recomputes a schedule's next tick if an exclusion calendar changed
-// after its first tick was computed.
+// checkCalendars recomputes a schedule's next tick if the one in put is stale, because
+// an exclusion calendar changed between building the command and applying it.
 func (a *timerQueue) checkCalendars(st *store.State, put *store.PutSchedule) {
 	if put.Calendars == st.CalendarsOf(&put.Schedule) {
 		return

@@ -9,11 +9,11 @@ import (
 
 // A resourceReservation keeps small runs from starving a run that needs many resources.
 //
-// One worker is reserved for the most urgent large run. It gets no other runs that
-// use the same resources, so they free up as its current runs finish. How long that
-// takes is unknown, so the reservation alternates between on and off, doubling the
-// period each cycle. An on phase eventually lasts long enough, and the off phases
-// limit the idle capacity to half.
+// One worker is reserved for the most urgent large run. That worker gets no other runs
+// that use the same resources, so they free up as its current runs finish. This may
+// take arbitrarily long, so the reservation is switched off half of the time to limit
+// idle capacity. Each on/off cycle is twice as long as the last, so the reservation
+// eventually stays on long enough.
 type resourceReservation struct {
 	run       store.RunID
 	partition *pendingRunPartition // the run's partition; unlike its group, it survives worker changes
@@ -24,8 +24,9 @@ type resourceReservation struct {
 
 const firstPhase = int64(30 * time.Second)
 
-// updateReservation starts, advances or ends the reservation of a worker for the
-// most urgent run that is waiting for resources.
+// updateReservation sets a worker aside for the most urgent run that is waiting for
+// worker resources, if any. A reserved worker may sit partly idle, so the reservation is
+// lifted for half of the time, in alternating phases; see [resourceReservation].
 func (b *readyQueue) updateReservation(now clockReading) {
 	if len(b.index.interned) == 0 {
 		return
@@ -58,8 +59,8 @@ func (b *readyQueue) updateReservation(now clockReading) {
 	}
 }
 
-// nearest returns the worker with the smallest resource shortfall, or nil if all
-// are draining.
+// nearest returns the worker that is closest to having enough free resources for
+// the run, or nil if all workers are draining.
 func (l *runStartCheckInput) nearest() (best *workerState) {
 	least := 0
 	for _, w := range l.group.workers {

@@ -13,16 +13,19 @@ type historyPruner struct {
 	by   int64 // latest next check, elapsed ns
 }
 
-// Retention limits are checked every pruneEvery while the Raft log is being written,
-// and otherwise every pruneIdle. Idle history expires only by age, in one-hour chunks.
+// These are the intervals (ns) between checks for history that should be deleted.
+// pruneEvery applies while the cluster is writing to the Raft log, and pruneIdle while
+// it is idle. An idle cluster adds no history, so only the age limit matters. History
+// expires in one-hour chunks, so an hourly check is enough.
 const (
 	pruneEvery = int64(10 * time.Second)
 	pruneIdle  = int64(time.Hour)
 )
 
-// A deleted schedule leaves a tombstone, which is retained as long as its tick
-// history. Beyond maxDeleted tombstones, the oldest are dropped early. Each stays at
-// least keepDeleted (ns), because ticks are processed before they are due.
+// These constants limit tombstones, the records that deleted schedules leave behind.
+// A tombstone lasts as long as the schedule's tick history, but only the newest
+// maxDeleted are kept. Even so, each lasts at least keepDeleted (ns). A tick can fire
+// slightly early, and the tombstone stops a recreated schedule from firing it again.
 const (
 	maxDeleted  = 10_000
 	keepDeleted = int64(time.Minute)
@@ -56,9 +59,9 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 }
 
 // segmentsOver returns the segments (chunks of run or tick history) to delete to
-// meet the retention limits, oldest first. A row or byte limit never deletes a
-// segment if less than that limit would remain. If doubt is set, the clock may be
-// wrong and MaxAge is ignored.
+// meet the retention limits, oldest first. Row and byte limits are approximate: a
+// segment stays if deleting it would take the history below the limit. If doubt is
+// set, the clock may be wrong and MaxAge is ignored.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()

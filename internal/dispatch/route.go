@@ -26,10 +26,11 @@ func (l *runStartCheckInput) choose() *workerState {
 	return best
 }
 
-// prefetchingWorkers returns the workers that would accept l's blocked run if the
-// run could be prefetched (buffered on a worker until a slot is free). The caller
-// must restrict prefetching on these workers, or less urgent runs would take every
-// slot that frees up. closed is the start check that the run failed.
+// prefetchingWorkers returns the workers that could take this run if it were allowed
+// to wait in their buffers. Buffering a run until a slot is free is called prefetching,
+// and some runs, such as rate-limited ones, do not allow it. The caller must limit
+// prefetching on the returned workers, or less urgent runs would take every freed slot.
+// The closed parameter is the condition that kept the run from starting.
 func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
@@ -105,7 +106,8 @@ func (c *workerGroup) loadLimit() int {
 // worker that missed turns while busy does not get a burst of runs.
 func (q *queueState) turn(w *workerState) float64 { return max(q.turns[w.session], q.last) }
 
-// advanceTurn advances w's round-robin position by the inverse of its weight.
+// advanceTurn moves worker w back in the queue's round-robin order after w gets a run.
+// With weighted routing, larger and healthier workers move less, so they get more runs.
 func (q *queueState) advanceTurn(w *workerState) {
 	if q.Routing != store.RouteInTurn && q.Routing != store.RouteWeighted {
 		return
@@ -136,7 +138,8 @@ type WorkerStatus struct {
 	Health int `json:"health"` // percent
 }
 
-// Attached returns the workers that are attached, by session, on the leader; nil elsewhere.
+// Attached returns the status of each worker registered through [Dispatcher.Attach],
+// keyed by the worker's session ID. It returns nil if this node is not the leader.
 func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
 	d.mu.Lock()
 	defer d.mu.Unlock()

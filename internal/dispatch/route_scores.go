@@ -21,9 +21,9 @@ type TaskRoutingScores struct {
 	Error     string             // why there are no scores, if the router failed
 }
 
-// TakeAttemptStats returns, by session and task, the attempts reported since the
-// previous call. The first call starts the collection, so it costs nothing without
-// a router.
+// TakeAttemptStats returns statistics on the attempts reported since the previous
+// call, by worker session and task. Nothing is collected before the first call, so
+// only nodes that score their workers pay for the statistics.
 func (d *Dispatcher) TakeAttemptStats() map[uint64]map[string]AttemptStats {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -84,9 +84,9 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 	return score, ok
 }
 
-// explainRouter adds a note about the application's router to a run's check
-// results: its error, or else the worker that it prefers. The start checks must
-// already have run on l, because they choose the worker.
+// explainRouter adds the custom router's view to the given results, which explain why a
+// run can or cannot start. It appends the router's error, or else its preferred worker.
+// The caller must first evaluate the start conditions for l, which sets l.worker.
 func (d *Dispatcher) explainRouter(all []RunStartCheckResult, l *runStartCheckInput) []RunStartCheckResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all

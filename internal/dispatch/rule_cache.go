@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A triggerCache caches compiled triggers. Custom triggers use a [TriggerEvalRequest] instead.
+// A triggerCache caches compiled triggers by schedule. It omits custom triggers.
 type triggerCache struct {
 	cfg   *Config
 	rules map[uint64]triggerCacheEntry // by schedule number
@@ -50,7 +50,6 @@ func (t *triggerCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigge
 	return c.rule, c.err
 }
 
-// forget evicts a schedule's trigger, and reports whether it failed to compile.
 func (t *triggerCache) forget(number uint64) (failed bool) {
 	failed = t.rules[number].err != nil
 	delete(t.rules, number)
@@ -73,15 +72,17 @@ func (t *triggerCache) stamp(e *logEntryBuilder, put *store.PutSchedule) {
 	}
 }
 
-// lacksPeriodStart reports whether sc.Done, the time of the schedule's last success,
-// is unusable as the start of the period that the next run covers. sc.Done is zero
-// after a migration, and may be in the future after a clock error.
+// lacksPeriodStart reports whether sc.Done, the schedule's last success, is unusable.
+// Each scheduled run is given a period of time to process, which normally starts at
+// sc.Done. But sc.Done can be zero after a migration, or in the future after a clock
+// error. The caller then starts the period at the previous tick instead.
 func (*triggerCache) lacksPeriodStart(e *logEntryBuilder, sc *store.Schedule) bool {
 	return sc.Done == 0 || sc.Done > e.on(sc.Trigger.TickClock())+releaseAhead
 }
 
-// before returns the time of sc's last tick before the given one, or 0 if there is
-// none or the trigger is custom. rule is sc's compiled trigger, or nil to compile it.
+// before returns the tick of schedule sc that precedes the tick argument. It returns 0
+// if there is none, or if application code computes the ticks (a custom trigger).
+// rule is the schedule's compiled trigger. If rule is nil, the trigger is compiled here.
 func (t *triggerCache) before(st *store.State, sc *store.Schedule, rule CompiledTrigger, tick int64) int64 {
 	switch trigger := &sc.Trigger; {
 	case t.isCustom(sc):
@@ -106,13 +107,14 @@ const (
 	fallbackTimeout   = int64(24 * time.Hour)
 )
 
-// limit returns the default attempt timeout, in ns, for a run of sc. It keeps a
-// hung handler from blocking the schedule forever. The timeout is the time until
-// the third tick from now, or 0 (no timeout) if fewer remain. tick is the run's
-// scheduled time, or 0 for a manual run.
+// limit returns the default attempt timeout (ns) for a run of schedule sc. The timeout
+// keeps a hung handler from blocking the schedule forever. It is normally the time until
+// the third tick from now, or 0 (no timeout) if fewer ticks remain.
 //
-// If sc has its own timeout, the result is 0 except for a manual run. That run may
-// still need the default, because the same log entry may change the schedule.
+// tick is the run's scheduled time, or 0 for a manual run. For a scheduled run, limit
+// returns 0 if the schedule has its own timeout. For a manual run, it computes the
+// default anyway. Another command in the same Raft log entry could remove the
+// schedule's own timeout before the run is created.
 func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64) int64 {
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
@@ -135,9 +137,9 @@ func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64)
 	return max(at-from, minDefaultTimeout)
 }
 
-// excluded reports whether a calendar rules out sc's next tick, which may have been
-// computed before the calendar changed. It ignores calendars that changed after the
-// tick was due.
+// excluded reports whether a calendar forbids the next tick of schedule sc. The tick is
+// computed in advance, so its date may since have been added to a holiday calendar.
+// If a calendar was edited after the tick became due, that whole calendar is ignored.
 func (t *triggerCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false

@@ -9,7 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// shardCheckInterval is how often (ns) the shards of an unavailable worker are checked.
+// shardCheckInterval is the time (ns) between checks for runs whose worker is gone.
+// A broadcast creates one run per worker, called a shard, that no other worker can take.
 const shardCheckInterval = int64(time.Second)
 
 // A broadcastShardTracker cancels the pending shards (per-worker runs of a
@@ -25,7 +26,9 @@ type broadcastShardTracker struct {
 	detachedAt map[uint64]int64 // elapsed ns, by session
 }
 
-// track starts or stops tracking r if it is one worker's part of a broadcast.
+// track keeps the record of each worker's unfinished shards up to date. A shard is one
+// of the runs that a broadcast creates, one per worker. track adds run r to the record,
+// or removes r if it has finished. It ignores runs that are not shards.
 func (s *broadcastShardTracker) track(r *store.Run) {
 	session, pinned := runspec.PinnedSession(r.Spec.Labels)
 	switch {
@@ -50,7 +53,8 @@ func (s *broadcastShardTracker) lost(ses *store.Session, elapsed int64) bool {
 	return s.tracker.workers[ses.ID] == nil && elapsed-max(s.electedAt, ses.Opened, s.detachedAt[ses.ID]) >= s.tracker.lostAfter(ses)
 }
 
-// cancelLost proposes canceling the pending broadcast runs of lost workers.
+// cancelLost adds commands to e that cancel runs waiting for a worker that is gone.
+// These runs come from broadcasts, which create one run for each matching worker.
 func (s *broadcastShardTracker) cancelLost(e *logEntryBuilder) {
 	if len(s.bySession) == 0 || e.elapsed < s.nextCheck {
 		return
@@ -92,9 +96,9 @@ func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 	return sleep
 }
 
-// BroadcastTargets returns the workers that match a broadcast run and are not lost,
-// sorted by name. It returns nil only on a follower. The caller holds the state's
-// read lock.
+// BroadcastTargets returns the workers to broadcast run id to, sorted by name. It omits
+// those that have stopped or stayed disconnected for their lease timeout. The result is
+// nil on a follower and non-nil on the leader. The caller holds st's read lock.
 func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec.BroadcastTarget {
 	now := d.cfg.now()
 	d.mu.Lock()

@@ -7,8 +7,8 @@ import (
 // maxStarts limits how many of a schedule's queued ticks one command turns into runs.
 const maxStarts = 16
 
-// armWait sets the timer that starts a schedule's first queued tick or run, if its
-// overlap policy allows that.
+// armWait sets a timer for starting the next run in schedule sc's backlog, or clears the
+// timer if no run may start now. elapsed is the current monotonic time, in ns.
 func (a *timerQueue) armWait(sc *store.Schedule, elapsed int64) {
 	at, armed := a.waits[sc.Number]
 	if sc.Room() == 0 {
@@ -49,7 +49,8 @@ func (a *timerQueue) freed(st *store.State, r *store.Run) {
 	}
 }
 
-// start proposes starting a schedule's first queued tick or run, if it is eligible.
+// start adds a command to e that starts the first tick or run waiting in a schedule's
+// backlog. It adds nothing if the timer is stale or that tick or run cannot start yet.
 func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	if a.waits[number] != due {
 		a.stale-- // it has been decided, or moved
@@ -88,10 +89,11 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns a trigger for listing the ticks in sc.Waiting[0], the
-// schedule's oldest range of queued ticks. If a custom trigger is still being
-// evaluated, it returns nil and true. If the trigger does not compile, it returns
-// nil and false.
+// startRule returns a trigger for listing the ticks in sc.Waiting[0], the first item in
+// the schedule's backlog. That item stores only its first and last tick times.
+//
+// queried is true if the times come asynchronously from application code. In that case a
+// nil rule means that they have not arrived. Otherwise it means that compilation failed.
 func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick

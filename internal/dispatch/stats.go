@@ -108,7 +108,8 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	return ready
 }
 
-// heldBy names the limit that blocks the first run in w, or returns "worker" if none does.
+// heldBy names the limit that blocks the first of the pending runs in w. If no limit
+// does, the run only lacks a worker, and the result is "worker".
 func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
 	l := b.headInput(w, now)
 	for i := range gates {
@@ -122,8 +123,8 @@ func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
 	return "worker"
 }
 
-// demandAhead is the window (ns) over which rate-limited starts count as demand. An
-// instantaneous count would make an autoscaler flap.
+// demandAhead is how far ahead (ns) to look when counting the pending runs that rate
+// limits will let start. Counting only those allowed now would make an autoscaler flap.
 const demandAhead = int64(time.Minute)
 
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
@@ -148,7 +149,8 @@ func (q *queueState) headroom(elapsed int64, slots uint64) *spareCapacity {
 	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queueState]int)}
 }
 
-// fraction returns the share of the demand, from 0 to 1, that the rate limit can meet.
+// fraction returns how much of the pending work a queue's or tenant's rate limit allows.
+// It is the tokens available divided by the tokens that pending runs need, at most 1.
 func (o *spareCapacity) fraction() float64 {
 	return min(float64(o.starts)/float64(max(o.demand, 1)), 1)
 }
@@ -157,8 +159,9 @@ func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
 
-// demand returns how many of l's runs could start in the next demandAhead ns,
-// considering only the limits on their concurrency key.
+// demand estimates how many of this group's pending runs could start in the next
+// [demandAhead]. It considers only the limits of their concurrency key, not those of
+// their queue or tenant. The elapsed parameter is the current monotonic time, in ns.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -192,9 +195,10 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
-// addDemand records in open how many rate limit tokens l's runs need from their
-// queue and from their tenant. It adds no demand if the queue or the tenant is at
-// its concurrency limit.
+// addDemand adds this group's pending runs to the totals of rate limit tokens needed.
+// The open map holds one total per queue and one per tenant (a tenant embeds a
+// queueState). Nothing is added if the runs' queue or tenant cannot start any more runs.
+// elapsed is the current monotonic time (ns), and slots is the total of all worker slots.
 func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
@@ -211,13 +215,14 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 	open[&l.tenant.queueState].demand += n
 }
 
-// startable estimates how many of l's runs could start given enough workers. The
-// first result counts immediate starts, and the second counts starts in the next
-// demandAhead ns.
+// startable estimates how many of this group's runs could start given enough workers.
+// The first result counts runs that could start now, and the second those that could
+// start within [demandAhead]. The open map holds the unused capacity of each queue and
+// tenant. The caller must first fill it by calling addDemand on every group.
 //
-// A queue's totals must not depend on the order of calls. So partitions share rate
-// limit tokens in proportion to their demand, and each queue may count all of a
-// tenant's free concurrency.
+// Groups are visited in random order, which must not affect a queue's total. So each
+// group gets rate limit tokens in proportion to its need. Likewise, queues do not compete
+// for a tenant's unused concurrency: each queue is estimated as if it could use it all.
 func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {
@@ -235,7 +240,8 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 	return at, float64(n) * min(own.fraction(), tenant.fraction())
 }
 
-// MaxAhead caps the result of [Dispatcher.Ahead], which blocks dispatch while it counts.
+// MaxAhead is the highest count that [Dispatcher.Ahead] returns for the runs in line
+// before a given run. The count is capped because dispatch is blocked during counting.
 const MaxAhead = 1000
 
 // Ahead returns how many runs of the same queue and tenant are in line before r. It

@@ -7,11 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// deciding is a sentinel stored in place of a schedule's timer time. It means that a
-// command for the schedule has been proposed but not yet applied.
+// deciding marks a schedule that is waiting for Raft to apply a command, such as one
+// that fires a tick. It is stored in place of the due time of the schedule's timer.
 const deciding = int64(-1 << 63)
 
-// A deferredTick is a tick that must not be processed before its due time.
+// A deferredTick is a schedule's tick that is set aside until it is actually due.
+// The leader usually chooses to run or skip a tick slightly ahead of time. That is too
+// soon if, for example, overlap is forbidden and the previous run might still finish.
 type deferredTick struct {
 	clock    store.Clock
 	due      int64
@@ -159,7 +161,8 @@ func (a *timerQueue) decideBy(e *logEntryBuilder, rule CompiledTrigger, sc *stor
 	e.add(store.Command{Kind: store.KindRearm, Rearm: &store.Rearm{Ticks: []store.RearmTick{rearmed(e.st, sc, next)}}})
 }
 
-// propose adds a schedule's tick to the log entry, with a run ID and timeout.
+// propose adds the tick command t for schedule sc to e, the Raft log entry being built.
+// If the command creates a run, propose first fills in that run's ID and default timeout.
 func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.TickCommand) {
 	e.decisions++
 	a.schedules.arm(sc.Number, deciding)
@@ -178,7 +181,7 @@ func (a *timerQueue) propose(e *logEntryBuilder, sc *store.Schedule, t *store.Ti
 	}
 }
 
-// mint returns the ID for a tick's run. Its timestamp is nominal, the scheduled time.
+// mint returns the ID for a tick's run. The ID embeds the tick's scheduled time.
 func (a *timerQueue) mint(schedule string, nominal int64) store.RunID {
 	if a.cfg.Mint != nil {
 		if id := a.cfg.Mint(schedule, nominal); !id.IsZero() {
@@ -203,7 +206,8 @@ func (a *timerQueue) tickRejected(st *store.State, t *store.TickCommand, res *st
 	a.armAgain(st, sc)
 }
 
-// armAgain resets a schedule's timers after a command that had no effect.
+// armAgain sets a schedule's timers again after the store rejects a command to fire or
+// move its next tick. The timer was off during that command, so the schedule would stall.
 func (a *timerQueue) armAgain(st *store.State, sc *store.Schedule) {
 	a.schedules.arm(sc.Number, 0)
 	a.armTick(st, sc)

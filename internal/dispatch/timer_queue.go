@@ -9,13 +9,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A timerQueue tracks everything that becomes due later: delayed runs, deadlines,
-// schedule ticks and pending schedule starts. It has one timing wheel per clock.
+// A timerQueue holds the timers for everything that becomes due later: delayed runs,
+// deadlines, schedule ticks, and runs waiting in a schedule's backlog. It has two timing
+// wheels, one for wall-clock times and one for monotonic times.
 //
-// Timers are not canceled, because that would need a map entry per run. A popped
-// timer is checked against the state and ignored if stale, and [Dispatcher.compact]
-// rebuilds the wheels once most are stale. Deadline timers are the exception: they
-// are often days away and nearly always canceled, so they keep a handle.
+// Most timers are never canceled, because that would need a map entry per run. Instead,
+// a timer that fires is checked against the current state and ignored if it is stale.
+// [Dispatcher.compact] rebuilds the wheels once most timers are stale. Only deadline
+// timers are canceled, because they are often days away and rarely need to fire.
 type timerQueue struct {
 	cfg   *Config
 	ready *readyQueue // receives runs that become due
@@ -61,8 +62,10 @@ func scheduleTimer(number uint64, kind timerKind) timerEntry {
 
 func (t timerEntry) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
-// Timers may fire up to releaseAhead (ns) early. Once the first timer may fire, the
-// dispatcher waits another gather (ns), so that nearby timers share a log entry.
+// Timers fire early, so that a run can reach its worker by its due time. releaseAhead
+// is the most that a timer may be early. Once the first timer is allowed to fire, the
+// dispatcher sleeps a little longer, so that nearby timers share one Raft log entry.
+// The constant gather is the length of that extra sleep. Both values are in ns.
 const (
 	releaseAhead = int64(100 * time.Millisecond)
 	gather       = int64(25 * time.Millisecond)
@@ -106,10 +109,11 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether r must not be leased yet because the clock has jumped and
-// may be wrong. That is so if the clock jumped past r's expiry time, or if the jump
-// made r due and the clock is still awaiting NTP ([clockSyncGracePeriod]). r's
-// timers are set again once the jump is resolved or that wait ends.
+// inDoubt reports whether run r must wait because the cluster's clock may be wrong.
+// After a full outage, the clock skips ahead by an estimate of the downtime, which may
+// be too long. A run that seems to have expired in that gap waits until the estimate is
+// verified. A run that seems to have become due in the gap waits while NTP may still
+// correct the clock ([clockSyncGracePeriod]). The run's timers are set again afterward.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
@@ -142,7 +146,7 @@ func (a *timerQueue) resumed(st *store.State, id store.RunID, now clockReading) 
 	}
 }
 
-// watch sets the timer for r's expiry or total deadline.
+// watch sets a timer for r's earliest deadline, if any; see [store.Run.Deadline].
 func (a *timerQueue) watch(r *store.Run) {
 	a.unwatch(r)
 	if at := r.Deadline(); at != 0 {
@@ -164,8 +168,8 @@ func (a *timerQueue) unwatch(r *store.Run) {
 
 // needsCompaction reports whether enough timers are stale to justify rebuilding the
 // timing wheels. The threshold grows with live, the number of unfinished runs,
-// because a rebuild scans them all. The number of timers alone is a poor threshold:
-// a.stale also counts runs that had no timer, such as workflow steps.
+// because a rebuild scans them all. Comparing a.stale only with the timer count would
+// rebuild too often: a.stale also counts runs that had no timer, such as workflow steps.
 func (a *timerQueue) needsCompaction(live int) bool {
 	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
 	return a.stale >= max(1024, timers/2, live/4)
@@ -181,7 +185,8 @@ func (a *timerQueue) clear(now clockReading) {
 	clear(a.overQuota)
 }
 
-// A queuedTickStartTimer is a fired timer that starts a schedule's queued runs.
+// A queuedTickStartTimer is a timer that has fired but has not been handled yet. It
+// signals that a schedule may start the next run in its backlog.
 type queuedTickStartTimer struct {
 	number uint64
 	due    int64
@@ -202,7 +207,9 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	}
 }
 
-// popTimers pops the timers that are due within releaseAhead.
+// popTimers removes the timers that are due or nearly due. It handles those for delayed
+// runs and schedule ticks itself. The caller must handle the two results: the timers of
+// schedules that may start a run from their backlog, and the runs past their deadline.
 func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID) {
 	expiredBytes := 0
 	for clock, wheel := range a.wheels {
@@ -243,7 +250,7 @@ func (a *timerQueue) runIsDue(e *logEntryBuilder, id store.RunID, clock store.Cl
 	a.ready.push(r, e.clockReading)
 }
 
-// scheduleSet rearms a schedule that was updated or advanced to its next tick.
+// scheduleSet updates a schedule's timers after an edit or a change of its next tick.
 func (a *timerQueue) scheduleSet(st *store.State, e *store.Event) {
 	// Reload it: a run that finished later in the entry replaces the record without
 	// an event.

@@ -13,8 +13,8 @@ type runStartBlocker interface {
 	unblock()
 }
 
-// rateAndConcurrencyUsage counts the concurrency and rate limit usage of a queue or concurrency
-// key. A lease counts from the moment it is proposed.
+// rateAndConcurrencyUsage tracks how much of its concurrency and rate limits a queue or
+// concurrency key is using. It includes leases that Raft has not committed yet.
 type rateAndConcurrencyUsage struct {
 	permits    [store.PlaceResuming + 1]int32 // leases by permit state
 	partitions int32
@@ -24,13 +24,14 @@ type rateAndConcurrencyUsage struct {
 	reserved *rateLimitReservation // usually nil
 }
 
-// full reports whether the concurrency limit is reached, counting handlers that are
-// waiting to resume.
+// full reports whether the concurrency limit is reached. A handler that gave up its
+// concurrency permit counts again as soon as it requests the permit back.
 func (u *rateAndConcurrencyUsage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
-// busy counts the leases that hold or are reacquiring a concurrency permit.
+// busy returns how many attempts count against the concurrency limit. A handler that is
+// waiting for another run does not count, but it counts again once it asks to resume.
 func (u *rateAndConcurrencyUsage) busy() int {
 	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
 }
@@ -44,10 +45,11 @@ func freePermits(limit uint32, busy int) int {
 	return max(int(limit)-busy, 0)
 }
 
-// limitExceedsSlots reports whether the queue's concurrency limit is at least the
-// total number of worker slots. The slots then enforce the limit, so workers may
-// prefetch runs beyond it. It returns false while a Critical run is pending,
-// because prefetched runs would starve that run.
+// limitExceedsSlots reports whether run l may be leased although the queue is at its
+// concurrency limit. That is safe if the limit is at least the total number of worker
+// slots. With a limit of 10 and 8 slots, only 8 runs can execute, and the rest wait in
+// the workers' buffers. The result is false while a run of Critical priority is pending,
+// because buffered runs would keep the queue at its limit and block that run.
 func (q *queueState) limitExceedsSlots(l *runStartCheckInput) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
@@ -136,10 +138,11 @@ func (k *concurrencyKeyUsage) unblock() {
 	}
 }
 
-// partitionKeyFor chooses the [pendingRunPartition] for a run with concurrency key
-// k. If the key's limits may block its runs, they need their own partition, and it
-// returns k. Otherwise it returns nil, which selects a shared partition. Sharing
-// makes it cheap to have many keys with a run or two each.
+// partitionKeyFor chooses the group in which a run with concurrency key k will wait.
+// The runs in a group ([pendingRunPartition]) are blocked and unblocked together. If k's
+// limits may block the run, the result is k, which selects a group for that key alone.
+// Otherwise the result is nil, which selects a group shared with other concurrency keys.
+// Sharing makes it cheap to have many keys with a run or two each.
 func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *concurrencyKeyUsage {
 	if k == nil || !partitionPerKey(&q.Queue) && k.partitions == 0 && q.keyCapacity(k, elapsed) > int(k.loose) {
 		return nil
@@ -147,8 +150,9 @@ func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *con
 	return k
 }
 
-// maxLooseWithBreaker limits how many queued runs of one concurrency key may share a
-// heap with other keys' runs. Each must be moved if the key's circuit breaker trips.
+// maxLooseWithBreaker limits how many runs of one concurrency key may wait in the same
+// [pendingRunPartition] as other keys. If the key's circuit breaker trips, each such run
+// must move to a separate partition to unblock the rest. The limit keeps that work small.
 const maxLooseWithBreaker = 16
 
 // keyCapacity estimates how many more runs a concurrency key's limits let start.

@@ -6,9 +6,9 @@ import "github.com/escapement-go/scheduler/store"
 // not count against the worker's capacity.
 const maxEarly = 16384
 
-// A worker may prefetch slots/lastAttemptDivisor runs that are on their last
-// attempt. Prefetching hides the commit latency, but if the machine is lost those
-// runs fail without having started.
+// lastAttemptDivisor limits a worker's prefetching of runs on their last attempt to
+// its slot count divided by this value. Prefetching hides the commit latency, but
+// if the machine is lost those runs fail without having started.
 const lastAttemptDivisor = 2
 
 // workerState is an attached worker and its load.

@@ -90,9 +90,9 @@ func (x *workerIndex) tiers() iter.Seq[*priorityTier] {
 
 // eligible returns the workers that have a handler for task and meet the requirements n.
 //
-// If byRelease is set and the task has a canary rollout, it returns only workers with
-// the handler version that n selects. Draining workers are then omitted too, because
-// a drain may take hours.
+// During a canary rollout, n may require either the new or the stable handler version.
+// That requirement applies only if byRelease is true. When it applies, draining workers
+// are omitted too, since a run could otherwise wait hours for such a worker to leave.
 func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease bool) (workers []*workerState) {
 	c := x.canaries.byTask[task]
 	byRelease = byRelease && c != nil && n != nil && n.release != anyRelease
@@ -184,7 +184,7 @@ func sizeClass(uses []store.Use) []store.Use {
 	return class
 }
 
-// satisfies reports whether w, when idle, meets the requirements.
+// satisfies reports whether w has the required labels and resources, ignoring its load.
 func (w *workerState) satisfies(n *workerRequirements) bool {
 	return n == nil || w.capabilities.Labeled(n.labels) && !slices.ContainsFunc(n.uses, func(u store.Use) bool { return w.capabilities.Has(u.Name) < int(u.N) })
 }
@@ -276,8 +276,8 @@ func lackingReason(l *runStartCheckInput) string {
 	return what
 }
 
-// needsResources reports whether the run lacks only worker resources, such as GPUs,
-// and not a free worker slot.
+// needsResources reports whether the run would find a free worker if it did not
+// require resources, such as GPUs. It is false for a run that requires none.
 func (l *runStartCheckInput) needsResources() bool {
 	if len(l.at.uses()) == 0 {
 		return false

@@ -58,7 +58,7 @@ func newDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
 }
 
 // unmarshalerDecoder returns a decoder that calls t's UnmarshalJSON or UnmarshalText
-// method. The decoder accepts only a string or {"key":"value"}.
+// method. The decoder accepts only a string, or an object with a single string field.
 func unmarshalerDecoder(t reflect.Type) decodeFunc {
 	if t.Name() == "" {
 		return nil // encoding/json ignores the methods of unnamed types

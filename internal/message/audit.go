@@ -1,8 +1,8 @@
 package message
 
-// Audit log actions. Package store persists these strings, except that package
-// console writes the ones for denied requests. They are listed here only for
-// translation and must not be reworded.
+// Action names in the audit log. Package console writes those for denied requests,
+// and package store writes the rest. They are listed here only so that they can be
+// translated. They are persisted, so do not reword them.
 const (
 	AuditEnqueue          = "enqueue"
 	AuditCancel           = "cancel"
@@ -38,7 +38,7 @@ const (
 	AuditCommand          = "command %d"
 )
 
-// Parts of audit log details, also persisted by package store.
+// Text fragments that package store persists in the details of audit log entries.
 const (
 	AuditChange       = "%s: %s → %s"
 	AuditBurst        = "%v, burst %d"

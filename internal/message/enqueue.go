@@ -1,6 +1,6 @@
 package message
 
-// Status of a run that is debounced, rescheduled, unique or at-most-once.
+// Status messages for a run that is debounced, rescheduled, unique or at-most-once.
 const (
 	Debouncing      = "run is debounced: waiting for a pause in enqueue calls with key %q (calls so far: %d)"
 	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
@@ -9,7 +9,8 @@ const (
 	RunsAtMostOnce  = "run will not be repeated if it is interrupted"
 )
 
-// Run errors, rejections and audit actions produced by State.Apply, listed for translation.
+// Run errors, rejection reasons and audit log actions. Package store produces these
+// strings; they are repeated here so that they can be translated.
 const (
 	Superseded        = "superseded by run %v"
 	RunOutcomeUnknown = "outcome unknown: the at-most-once run was interrupted; check its side effects before retrying it"

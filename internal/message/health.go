@@ -1,6 +1,6 @@
 package message
 
-// Lifecycle of a node.
+// Messages that describe how far a node is in starting up or shutting down.
 const (
 	NodeNotStarted   = "node has not been started"
 	NodeShuttingDown = "node is shutting down"
@@ -34,7 +34,7 @@ const (
 	ClockUnverified       = "run expiry and age-based history cleanup are on hold after the restart until the system clock is verified (automatic, usually within ten minutes)"
 )
 
-// Storage, backups and backpressure.
+// Health and rejection messages about storage, backups and backpressure.
 const (
 	ApplyStopped        = "node stopped applying the Raft log: %s"
 	DiskUnwritable      = "this node cannot write to its disk: %s"
@@ -54,7 +54,7 @@ const (
 	RejectedOverShare   = "%s, and tenant %q has more than twice its fair share of pending runs"
 )
 
-// Stalled runs, schedules and queues.
+// Health messages about work that is blocked or failing.
 const (
 	ScheduleBlocked         = "schedule %q is blocked: %s"
 	TriggerUnresponsive     = "trigger %q has not responded for %v: %s"
@@ -78,7 +78,7 @@ const (
 	DeclarationPending      = "schedule declaration not applied yet: %s"
 )
 
-// Summaries that end a truncated list of health reasons.
+// Messages that count the problems omitted from a health report that lists too many.
 const (
 	MoreBreakers           = "queues with a tripped circuit breaker: %d more"
 	MoreCanaries           = "failed canaries: %d more"

@@ -26,8 +26,8 @@ import (
 // Any other text is returned unchanged.
 func Display(stored string) string { return display(stored, maxNesting) }
 
-// maxNesting limits how deeply Display rewords errors nested in other errors. Handlers
-// control the error text, so the work must be bounded.
+// maxNesting limits how many levels of nested errors [Display] converts to display
+// text. Handlers control the error text, so the work must be bounded.
 const maxNesting = 4
 
 func display(stored string, depth int) string {

@@ -1,6 +1,6 @@
 package message
 
-// Quorum loss, restores and off-site backups.
+// Messages about quorum loss, restores and off-site backups.
 const (
 	PeerLostData         = "node %q has lost its data"
 	QuorumUnrecoverable  = "too few nodes have their data to elect a leader: stop this node and run `escapement recover` on its data directory"

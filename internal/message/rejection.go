@@ -2,8 +2,8 @@ package message
 
 import "strings"
 
-// Rejection returns the error text for a command that State.Apply rejected,
-// given its Result.Text. Text that needs no rewording is returned unchanged.
+// Rejection converts stored, the Result.Text of a command that State.Apply rejected,
+// to the message shown to users. Text with no entry in rejectionForms is unchanged.
 func Rejection(stored string) string {
 	for _, form := range rejectionForms {
 		values, ok := match(form.stored, stored)
@@ -19,8 +19,8 @@ func Rejection(stored string) string {
 	return stored
 }
 
-// rejectionForms pairs each rejection text from State.Apply, which must never
-// change, with the wording shown to callers. Neither is translated.
+// rejectionForms maps the error texts that State.Apply returns to the wording shown to
+// callers. The stored texts must never change. Neither form is localized.
 var rejectionForms = []struct{ stored, display string }{
 	// Quotas.
 	{"%s has %s runs waiting, and may have %s", TickQuotaFull},

@@ -97,8 +97,8 @@ const (
 	AlreadyFinished = "run already finished (%v)"
 )
 
-// Outcomes of a finished run with details, such as its error or who canceled it.
-// They are listed for translation only.
+// Messages that report how a run ended, with its error or who canceled it. These
+// constants exist only so that the console can recognize and translate the text.
 const (
 	RunFailedWith     = "run failed: %s"
 	RunCanceledWith   = "run was canceled: %s"

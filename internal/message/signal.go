@@ -1,6 +1,6 @@
 package message
 
-// Notes about a workflow's unused signals and its continue-as-new run.
+// Notes in a workflow run's description: unused signals, or the run that replaced it.
 const (
 	SignalNeverRead = "signal %q was never read"
 	SignalSetAside  = "signal %q could not be decoded and will not be delivered"

@@ -1,6 +1,6 @@
 package message
 
-// Display text for persisted tick reasons.
+// Display text for the stored reasons why a schedule's tick ran or did not run.
 const (
 	TickBackfilledAfter  = "backfilled, originally %s: %s"
 	TickBackfilledWas    = "backfilled, originally %v"
@@ -38,8 +38,8 @@ const (
 	CanaryRedeclared   = "reverted: the schedule's declaration was changed back to the active version"
 )
 
-// Persisted strings that are displayed as stored. They are listed for
-// translation only.
+// These messages are shown to users exactly as they are stored. The code that stores
+// them has its own copies; the ones here exist only for translation to other languages.
 const (
 	ScheduleWasPaused  = "the schedule was paused"
 	ScheduleWasDeleted = "the schedule was deleted"

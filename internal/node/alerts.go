@@ -52,8 +52,8 @@ func newAlertQueue(cfg *Config, runs *RunService, log *slog.Logger) *alertQueue 
 	}
 }
 
-// addForRun queues an alert if r failed permanently, or is its schedule's first
-// success after failures.
+// addForRun queues an alert if run r failed permanently. It also queues one if r
+// succeeded and r's schedule had been failing until then.
 func (a *alertQueue) addForRun(r *store.Run, wall, elapsed int64) {
 	if a == nil {
 		return
@@ -79,7 +79,6 @@ func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	return &n
 }
 
-// addForTick queues an alert if a schedule's tick was skipped, missed or blocked.
 func (a *alertQueue) addForTick(sc *store.Schedule, t *store.Tick) {
 	if a == nil || a.missed == nil || t.Outcome != store.TickSkipped && t.Outcome != store.TickMissed && t.Outcome != store.TickBlocked {
 		return

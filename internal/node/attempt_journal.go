@@ -30,13 +30,13 @@ var errJournalFull = errors.New("attempt journal: too many concurrent attempts")
 // concurrent use.
 //
 // A process can be killed between committing a lease and starting its handler. An
-// at-most-once run must not repeat if it started, and should not fail if it did
-// not. A Raft entry is too slow to tell these apart, so the fence is written to a
-// file just before the handler starts. No fsync is needed, since the page cache
-// survives a kill.
+// at-most-once run must not repeat if it started, and should not fail if it did not.
+// Recording each start through Raft is too slow, so the attempt's fencing token is
+// written to a file just before the handler starts. No fsync is needed, since the page
+// cache survives a kill.
 //
-// It does not survive a reboot, so the file records the boot ID. If that differs or
-// is unavailable, every leased attempt counts as started.
+// The page cache does not survive a reboot, so the file records the boot ID. If the ID
+// has changed or is unavailable, every leased attempt counts as started.
 type StartedAttemptJournal struct {
 	f      *os.File
 	bootID string
@@ -58,8 +58,8 @@ func (p *PreviousProcessAttempts) Started(fence uint64) bool {
 	return ok
 }
 
-// OpenAttemptJournal opens or creates the journal and returns its previous
-// contents. The journal is nil on systems without a boot ID.
+// OpenAttemptJournal opens or creates the journal, and returns the attempts that the
+// previous process started. Without a boot ID to detect reboots, the journal is nil.
 func OpenAttemptJournal(path string) (*StartedAttemptJournal, *PreviousProcessAttempts, error) {
 	name, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	bootID := strings.TrimSpace(string(name))

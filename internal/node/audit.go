@@ -51,9 +51,10 @@ func describeFilter(filter map[string][]string) string {
 	return text
 }
 
-// author returns the audit log author stored in ctx, or nil. Data formats before
-// level 2 cannot record that a change is part of a bulk operation. That detail is
-// then omitted, so that bulk calls keep working during a rolling upgrade.
+// author returns the caller identity stored in ctx for the audit log, or nil if none.
+// For a bulk operation, the identity has extra fields that older nodes do not support.
+// Commands with those fields are rejected until the cluster upgrades to [store.Level2].
+// Until then author omits the fields, so that bulk calls still work.
 func (r *Replica) author(ctx context.Context) *store.Author {
 	by := cluster.AuthorOf(ctx)
 	if by == nil || by.Operation == 0 || r.AtLevel(store.Level2) {

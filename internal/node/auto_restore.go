@@ -19,8 +19,9 @@ import (
 // autoRestoreMarker is the content of restoringFile during an automatic restore.
 const autoRestoreMarker = "automatic\n"
 
-// backupQuietPeriod is how long backups must stay unchanged before an automatic
-// restore. A running node, by default, writes to its backup more often than this.
+// backupQuietPeriod is how long the backups must stay unchanged before an automatic
+// restore begins. A change means that another instance is still running. By default a
+// running node updates its backups every second, so this period is long enough to notice.
 const backupQuietPeriod = 3 * time.Second
 
 func (c *Config) backupSources() (sources []backup.RestoreSource) {

@@ -86,8 +86,8 @@ const (
 // metrics returns the measurements that determine overload: Raft log latency,
 // memory usage and disk space.
 //
-// A single slow call, or storage falling behind the log, does not count as
-// overload. A bulk load should be slowed down rather than rejected.
+// It ignores a single slow call, and a backlog of log entries not yet written to
+// storage, so that a bulk load is slowed down rather than rejected.
 func (c *backpressureController) metrics() []overloadMetric {
 	latency := c.replica.raft.Strain()
 	all := []overloadMetric{{
@@ -170,8 +170,8 @@ func (c *backpressureController) overShare() map[string]bool {
 	return overShare
 }
 
-// scheduleSample schedules the next load sample. Sampling is on demand, so an idle
-// node does no work and a stopped node can be garbage collected.
+// scheduleSample sets a one-shot timer to measure the load, and repeats while overloaded.
+// A permanent ticker would wake an idle node and keep a stopped one in memory.
 func (c *backpressureController) scheduleSample() {
 	if c.sampleScheduled.Load() || !c.sampleScheduled.CompareAndSwap(false, true) {
 		return
@@ -185,7 +185,6 @@ func (c *backpressureController) scheduleSample() {
 	})
 }
 
-// admit returns an error if the node is too overloaded to accept the enqueue.
 func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
 	c.scheduleSample()
 	rejected := c.current.Load().check(e)
@@ -195,7 +194,8 @@ func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedErro
 	return rejected
 }
 
-// check returns an error if any run in e must be rejected. A nil r accepts every run.
+// check returns an error if the node is too overloaded to accept all of e's runs.
+// A nil sample accepts every run.
 func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil
@@ -227,7 +227,7 @@ func (r *overloadSample) rejectionReason(spec *store.Spec) (reason string) {
 	return ""
 }
 
-// weight returns a tenant's fair-share weight, given its internal queue name.
+// weight returns a tenant's fair-share weight. name comes from [store.TenantQueue].
 func (c *backpressureController) weight(name string) (w float64) {
 	c.replica.View(func(st *store.State) { w = float64(max(st.Bounds(name).Weight, 1)) })
 	return w

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WorkerLabels returns the application's worker labels, plus an internal label that
-// marks the worker as able to coordinate broadcast runs.
+// WorkerLabels returns c.Labels plus [runspec.BroadcastLabel]. A worker needs that label
+// to be given a broadcast run, which fans a task out to all matching workers.
 func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }

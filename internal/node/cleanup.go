@@ -9,12 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retryCleanup retries a workflow's failed cleanup steps (compensations and Finally
-// steps). If handled is true, the caller must not also retry the workflow, because
-// a workflow may resume only after its compensations have succeeded.
+// retryCleanup retries a workflow's failed cleanup steps: compensations, which undo
+// earlier steps, and Finally steps. The workflow itself may be retried only after its
+// compensations have succeeded, so the caller must stop if handled is true.
 //
-// If only Finally steps failed and the workflow can resume, retryCleanup does nothing
-// and returns false, because resuming executes those steps again.
+// If handled is false, nothing was done. Either there is no failed cleanup to retry, or
+// only Finally steps failed and retrying the workflow will execute them again.
 func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {

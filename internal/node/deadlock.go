@@ -10,8 +10,8 @@ import (
 
 type waitingRunContextKey struct{}
 
-// WithWaiter marks ctx as a call from the handler of run on a remote worker, so that
-// [RunService.Await] can detect a deadlock. fence comes from [BlockedFence].
+// WithWaiter records in ctx which run's handler is calling from a remote worker, so that
+// [RunService.Await] can detect a deadlock. fence is its fencing token ([BlockedFence]).
 func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
 	return context.WithValue(ctx, waitingRunContextKey{}, runWaitEdge{Run: run, Fence: fence})
 }
@@ -27,7 +27,8 @@ func BlockedFence(ctx context.Context) uint64 {
 	return 0
 }
 
-// newHandlerWait records that ctx's handler, if any, is waiting for the given run.
+// newHandlerWait returns an edge for deadlock detection. It leads from the run that
+// is executing with ctx, if any, to the run that it waits for.
 func newHandlerWait(ctx context.Context, awaited *store.Run) runWaitEdge {
 	w, _ := ctx.Value(waitingRunContextKey{}).(runWaitEdge)
 	if x := worker.Current(ctx); x != nil {

@@ -47,8 +47,9 @@ func newDeadlockDetector(replica *Replica, peers *PeerClient) *deadlockDetector 
 	return &deadlockDetector{replica: replica, peers: peers, added: make(chan struct{}, 1), waits: make(map[*runWaitEdge]context.CancelCauseFunc)}
 }
 
-// watch tracks w until stop is called. To break a deadlock, the returned context is
-// canceled with a cause that wraps [store.ErrInvalid].
+// watch records, until stop is called, that a handler is waiting for another run, as
+// described by w. If the detector ends this wait to break a deadlock, it cancels the
+// returned context with a cause that wraps [store.ErrInvalid].
 func (d *deadlockDetector) watch(ctx context.Context, w runWaitEdge) (_ context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	d.mu.Lock()

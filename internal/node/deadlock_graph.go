@@ -7,8 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A contendedResource is something that handlers can deadlock on: a limit on active
-// runs, such as MaxActive, or an unfinished run, which is modeled as a limit of 1.
+// A contendedResource is something that handlers can deadlock waiting for. One kind is a
+// limit on active runs, such as MaxActive. The other kind is an awaited run. That is
+// modeled as a lock (capacity 1) that the run holds until it finishes.
 type contendedResource struct {
 	limit    store.KeyID // only Queue is set for MaxActive; zero for a run
 	run      store.RunID
@@ -94,8 +95,10 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
 }
 
-// addHolder adds to h.holds the resources that cannot be freed while h waits: run and
-// its concurrency permits. It recurses into a parent workflow that waits only for run.
+// addHolder adds to h.holds the resources that run cannot release while h's handler
+// waits. They are the run itself, which others may await, and its concurrency permits.
+// The first call passes that handler's own run. If the run's parent workflow waits for
+// nothing else, the parent is stuck too, so addHolder recurses on the parent.
 func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
 	if !run.NeedsAdmission() {
@@ -133,8 +136,8 @@ func waitsOnlyFor(st *store.State, parent, step *store.Run) bool {
 // maxCyclesPerCheck limits the deadlocks resolved per pass. The rest wait for the next.
 const maxCyclesPerCheck = 100
 
-// chooseVictims returns one wait to fail per deadlock, with the limit that blocks it.
-// The other waits may then succeed. It consumes g.
+// chooseVictims breaks each deadlock by choosing one handler whose wait must fail.
+// It maps each chosen wait to the concurrency limit that blocks it. It consumes g.
 func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
 	victims := make(map[runWaitEdge]contendedResource)
 
@@ -182,7 +185,6 @@ func (g waitGraph) holders() map[contendedResource]waitGraph {
 	return holders
 }
 
-// findBlocker returns a resource that h needs but that has no capacity left.
 func (h *waitGraphNode) findBlocker(holders map[contendedResource]waitGraph) (_ contendedResource, ok bool) {
 	for _, r := range h.needs {
 		if len(holders[r]) >= r.capacity {

@@ -44,12 +44,12 @@ func (d *diskMonitor) addUnflushed(e *store.Enqueue) (recheck bool) {
 	return total>>20 != (total-size)>>20
 }
 
-// metric returns the disk space that pending runs need to finish, as a fraction of
-// the available space. It returns nil if that is unknown.
+// metric returns the disk space needed to record the progress and results of all
+// pending runs, as a fraction of the available space. It returns nil if that is unknown.
 //
 // Zero free space counts as unknown, because such a file system may still be
-// writable (FUSE, or blocks reserved for root). If it is really full, calls fail
-// with ErrStorage.
+// writable (FUSE, or blocks reserved for root). If it is really full, writes to the
+// scheduler fail with ErrStorage.
 func (d *diskMonitor) metric() *overloadMetric {
 	latest := d.latest.Load()
 	if latest == nil || latest.Free <= 0 {

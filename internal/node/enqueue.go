@@ -37,10 +37,12 @@ func (g *IDGenerator) Next(at time.Time) store.RunID {
 // NewRunID returns an ID for a new run.
 func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
 
-// Enqueue atomically enqueues e's runs. It fills in missing run IDs, so the caller
-// can look the runs up even if the call's outcome is unknown. task is the first run's
-// task, for tracing. A call forwarded from another node may set e.AsOf to the Raft
-// log index at which the call began, for duplicate detection.
+// Enqueue atomically enqueues e's runs. It fills in missing run IDs, so the caller can
+// look the runs up even if the call's outcome is unknown. task names the first run's
+// task in traces.
+//
+// A call forwarded from another node may set e.AsOf to the Raft log index at which the
+// original call began. Enqueue then detects whether its run IDs were used in between.
 func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	_, err := r.Submit(ctx, task, e)
 	return err

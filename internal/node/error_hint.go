@@ -23,8 +23,9 @@ func IsCorruption(err error) bool {
 	return errors.Is(StorageError(err), ErrCorrupt) && !errors.Is(err, store.ErrNewer)
 }
 
-// WithRemedy adds a hint to run "escapement verify path" to a corruption error that has
-// no hint yet. Other errors are returned unchanged. path may be empty if unknown.
+// WithRemedy tells the user what to do about a data corruption error. It wraps err with
+// a hint that suggests the command "escapement verify <path>". path may be empty if
+// unknown. If err is not a corruption error, or already has a hint, it is returned as is.
 func WithRemedy(err error, path string) error {
 	if _, hasHint := errors.AsType[*ErrorWithHint](err); hasHint || !IsCorruption(err) {
 		return err

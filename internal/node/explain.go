@@ -179,9 +179,9 @@ func retryReason(step *store.Run) string {
 	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
 }
 
-// waitsForSteps reports whether run has no due time because it is a workflow waiting
-// for its steps, or a step that cannot start yet. The only other runs with no due
-// time are those queued behind an earlier run of their schedule.
+// waitsForSteps reports whether run is a workflow that awaits its steps, or a step that
+// cannot start yet. Such runs have no due time. A run queued behind an earlier run of its
+// schedule has no due time either, so checking run.Due alone is not enough.
 func waitsForSteps(run *store.Run) bool {
 	st := run.Steps()
 	return run.Due == store.Never && (run.Step != nil || st != nil && (st.Ending != 0 || len(st.Awaits) > 0))
@@ -226,7 +226,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	return fmt.Sprintf(message.DependsOn, description)
 }
 
-// describeSteps names the workflow step first, which may be nil, and counts the others.
+// describeSteps returns the name of one workflow step, if given, and a count of the rest.
 func describeSteps(first *store.Run, more int) string {
 	description, retryNote := message.OtherSteps, ""
 	if first != nil {
@@ -275,8 +275,8 @@ func (r *RunService) unreadSignalReason(run *store.Run) string {
 	return ""
 }
 
-// openSignalWait returns the first workflow step still waiting for a signal, which
-// may be run itself.
+// openSignalWait returns the ID of the first step that is waiting for a signal, or zero.
+// It checks the given run first, and then that run's steps.
 func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
 		return step.Step.Kind == store.StepSignal && !step.State.Final() && step.Answer() == nil
@@ -319,8 +319,10 @@ func (r *RunService) overlapReason(run *store.Run) (reason string) {
 	return reason
 }
 
-// yieldReason describes a running handler that has released its concurrency permit
-// to wait. It returns empty strings for other runs.
+// yieldReason explains why a running handler is idle, if it gave up its concurrency
+// permit to wait for another run. Otherwise both results are empty. reason is text to
+// append to the run's explanation. gate names the limit, if any, that keeps the handler
+// from getting its permit back, such as "queue_limit".
 func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)
@@ -340,7 +342,9 @@ func (r *RunService) yieldReason(id store.RunID) (gate, reason string) {
 	return gate, reason
 }
 
-// resumeReason names the limit that keeps a handler from resuming after a wait.
+// resumeReason explains why a handler that gave up its concurrency permit cannot get it
+// back yet. gate names the concurrency limit in the way, such as "queue_limit", or is ""
+// if there is none. reason is text to append to the run's explanation.
 func resumeReason(st *store.State, run *store.Run, q *store.QueueStats) (gate, reason string) {
 	t := st.Queue(store.TenantQueue(run.Spec.Tenant))
 	limit := st.Bounds(t.Name).Limit

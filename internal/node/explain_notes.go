@@ -23,7 +23,8 @@ func explainDue(g *dispatch.RunStartCheckResult, run *store.Run) {
 	}
 }
 
-// optionNotes describes an unfinished run's at-most-once and per-tenant unique options.
+// optionNotes returns text to append to the explanation of an unfinished run's state,
+// if the run executes at most once or holds a key that is unique within its tenant.
 func optionNotes(run *store.Run) (notes string) {
 	if run.State.Final() {
 		return ""
@@ -37,7 +38,9 @@ func optionNotes(run *store.Run) (notes string) {
 	return notes
 }
 
-// signalNotes names a run's unread or rejected signals, and any run that continues it.
+// signalNotes returns remarks to append to the explanation of a run's state. They name
+// a signal that was never read and a signal that could not be decoded, if any. If the
+// run is a workflow that continued as a new run, they also name that new run.
 func signalNotes(run *store.Run) (notes string) {
 	w := run.Waits()
 	if !w.ContinuedAs.IsZero() {

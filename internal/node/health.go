@@ -166,7 +166,6 @@ func (n *Node) lifecycleHealth() (h Health, available bool) {
 	return h, available
 }
 
-// summarize returns the first ten health problems in sorted order, and a count of the rest.
 func summarize(reasons []string, moreFormat string) []string {
 	const limit = 10
 	slices.Sort(reasons)

@@ -86,7 +86,7 @@ func closeAndRemove(f *os.File) {
 	_ = os.Remove(f.Name()) // leftovers are deleted at startup
 }
 
-// StoredRuns implements [store.RunSource]. The records have only their payloads.
+// StoredRuns implements [store.RunSource]. Each returned Run holds only payload data.
 func (s *spillFile) StoredRuns(ids []store.RunID) (runs []*store.Run, err error) {
 	defer runtime.KeepAlive(s)
 	for _, id := range ids {

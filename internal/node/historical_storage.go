@@ -10,8 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// pointInTimeStorage serves a point-in-time view. It reads history up to log index
-// upTo from the node's current storage, and later changes from the replayed state.
+// pointInTimeStorage is a read-only Storage that shows the data as of Raft log index
+// upTo. It reads history from the embedded Storage and hides anything recorded later.
+// Runs that were unfinished at upTo come from state, the state machine as it was then.
 type pointInTimeStorage struct {
 	Storage
 	upTo  uint64

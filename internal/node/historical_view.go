@@ -70,7 +70,6 @@ func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, 
 	return n.backups.OpenArchive(ctx, t)
 }
 
-// checkViewSize rejects a point-in-time state that would take too much memory.
 func checkViewSize(st *store.State) error {
 	if st.Unflushed() <= maxViewRows {
 		return nil
@@ -79,7 +78,8 @@ func checkViewSize(st *store.State) error {
 		cluster.ErrOverloaded)
 }
 
-// newThrottle limits archive work to about a tenth of a CPU on small machines.
+// newThrottle returns a budget of about a tenth of a CPU for work on the log archive.
+// On machines with more than four CPUs it returns nil, for no limit.
 func newThrottle() *throttle.CPUBudget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil

@@ -95,8 +95,8 @@ type lockWaiter struct {
 	endWait context.CancelCauseFunc
 }
 
-// holdLock is the handler of the run that represents a distributed lock. It wakes the
-// caller of Lock and blocks until Unlock.
+// holdLock is the task handler behind distributed locks: a lock is held while its run
+// executes. The handler wakes the caller of Lock, then blocks until Unlock.
 func (l *LockService) holdLock(ctx context.Context, x *worker.Execution) ([]byte, error) {
 	found, isWaiting := l.waiting.LoadAndDelete(x.ID())
 	if !isWaiting {

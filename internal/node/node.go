@@ -248,9 +248,9 @@ func (n *Node) Go(f func(ctx context.Context)) {
 	n.loops.Go(func() { f(n.runCtx) })
 }
 
-// TryGo is like Go but safe to call at any time. It reports false, without calling
-// f, unless the node is running. f may still make final calls after its context is
-// canceled.
+// TryGo is like [Node.Go] but safe to call at any time. It reports false, without
+// calling f, unless the node is running. Shutdown waits for f before closing the log,
+// so f may still call the node after its context is canceled.
 func (n *Node) TryGo(f func(ctx context.Context)) bool {
 	if !n.lifecycle.tryAdd(&n.loops) {
 		return false

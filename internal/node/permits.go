@@ -74,9 +74,10 @@ func (p *concurrencyPermitTracker) wakeAllLocked() {
 // yieldRetryDelay is the pause after a failed Yield command.
 const yieldRetryDelay = 100 * time.Millisecond
 
-// longWait is how long a handler that is under no concurrency limit waits for
-// another run before the wait is recorded in the Raft log. From then on, a crash
-// does not count against the run. Most waits are shorter and cost no log entry.
+// longWait is how long a handler waits for another run before the wait is recorded in
+// the Raft log. Shorter waits cost no log entry. A crash during a recorded wait does not
+// count toward the number of crashes that a run is allowed. A run under a concurrency
+// limit records its wait immediately, because that is what frees its permit.
 const longWait = time.Second
 
 // yield releases a run's concurrency permit, waits for resume to be closed, and
@@ -121,11 +122,13 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 	}
 }
 
-// permitState returns the state of a run's concurrency permit, according to this
-// replica. limited is true if a concurrency limit applies to the run. held is true
-// unless the attempt has lost its lease.
+// permitState looks up a running attempt's concurrency permit in this node's state.
+// A handler releases that permit while it waits for another run, but keeps its lease.
+//   - permit is whether the permit is in use, released, or being reacquired.
+//   - limited is true if a concurrency limit applies to the run.
+//   - held is false if the attempt has lost its lease.
 //
-// It uses only run.ID and run.Fence, because remote workers send nothing else.
+// It reads only run's ID and fencing token, because remote workers send nothing else.
 func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		current := st.LiveRun(run.ID)

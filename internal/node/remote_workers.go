@@ -89,8 +89,10 @@ func (s *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses
 	return ses, nil
 }
 
-// CheckLease returns [worker.ErrLeaseLost] unless the session holds the lease. It
-// catches up with the leader before rejecting.
+// CheckLease checks that a remote worker's session holds the lease on a run. The check
+// also passes after a cancel or timeout, while the handler may still record workflow
+// cleanup steps. Otherwise it returns [worker.ErrLeaseLost]. This node's state may be
+// stale, so CheckLease catches up with the leader before it rejects.
 func (s *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	holds, err := s.replica.checkCaughtUp(ctx, func(st *store.State) bool {
 		r := st.LiveRun(run)
@@ -116,10 +118,10 @@ func (s *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) e
 	return callError(err)
 }
 
-// YieldPermit lets a remote handler give up its concurrency permit while it waits.
-// If resume is false, it releases the permit and blocks until ctx is done. If
-// resume is true, it blocks until the run holds a permit again. Errors:
-// [worker.ErrLeaseLost]; the cause of ctx.
+// YieldPermit lets a remote handler give up its concurrency permit while it waits. A
+// call with resume false releases the permit and lasts for the whole wait, until ctx is
+// done. A call with resume true blocks until the run holds a permit again.
+// Errors: [worker.ErrLeaseLost]; the cause of ctx.
 func (s *RemoteWorkerService) YieldPermit(ctx context.Context, r *store.Run, resume bool) error {
 	resumed := make(chan struct{})
 	if resume {

@@ -106,7 +106,9 @@ type archivedLogReplayer struct {
 
 func (r *archivedLogReplayer) Now() time.Time { return time.Unix(0, r.now.Load()) }
 
-// loadTrace applies the recording unchanged, to extract its inputs and outcomes.
+// loadTrace works out what originally happened, so that a replay can be compared with
+// it. It applies the recorded log entries to the snapshot that starts the recording.
+// It stores their commands and the resulting run outcomes in r.trace.
 func (r *archivedLogReplayer) loadTrace() error {
 	state, err := r.recording.State()
 	if err != nil {
@@ -117,9 +119,10 @@ func (r *archivedLogReplayer) loadTrace() error {
 	return err
 }
 
-// onApply is called after each log entry of a replay. An entry that declares the
-// program's own settings overrides the recorded configuration. For any other entry,
-// onApply collects the outcomes, to compare them with the recording.
+// onApply is called after each log entry of a replay. A replay first declares the queues
+// and schedules in the [Config] passed to [Replay]. In that phase, onApply marks them as
+// overriding the recorded ones. Then the recording plays, and onApply collects the
+// outcomes for comparison with the recorded outcomes.
 func (r *archivedLogReplayer) onApply(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
 		r.player.Override(b)
@@ -145,9 +148,9 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 	return r.trace.Differences(r.player.Outcomes), err
 }
 
-// declare applies the program's task, queue and schedule declarations to n. It then
-// stops the background retries for schedules whose custom trigger is missing,
-// because those retries cannot succeed in a replay.
+// declare registers the configured tasks, queues and schedules on n before a replay.
+// If a schedule's custom trigger is missing, a node keeps retrying that schedule in the
+// background. A replay cannot supply the trigger, so declare stops n's background work.
 func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
 	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))

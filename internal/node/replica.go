@@ -202,7 +202,6 @@ func (r *Replica) CheckTask(task string) error {
 	return r.unknownTask(task)
 }
 
-// unknownTask returns an error that suggests a similar name or how to declare the task.
 func (r *Replica) unknownTask(name string) error {
 	hint := "register a handler with WithHandler, or list the task in WithTasks if only other processes handle it"
 	if suggestion := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); suggestion != "" {
@@ -211,8 +210,8 @@ func (r *Replica) unknownTask(name string) error {
 	return fmt.Errorf("%w %q: %s", store.ErrUnknownTask, name, hint)
 }
 
-// PutQueue updates the settings of a queue that part selects. Pausing an unknown
-// queue returns [store.ErrNotFound].
+// PutQueue updates a queue's settings from q; part selects which settings change.
+// Pausing an unknown queue returns [store.ErrNotFound].
 func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueuePart) error {
 	err := r.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: &q, QueuePart: part})
 	if !errors.Is(err, store.ErrNotFound) {

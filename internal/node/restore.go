@@ -43,10 +43,12 @@ func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, 
 // bounds on the fencing tokens and session IDs issued so far.
 type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
 
-// CreateDataDir creates the data directory of a new single-node cluster and
-// returns its node ID. dir must be empty or absent. If id is empty, data that came
-// from a single node keeps that node's ID, and other data gets a new ID. After an
-// error or crash, no node can open dir, but CreateDataDir can be retried.
+// CreateDataDir creates the data directory of a new single-node cluster and returns
+// the node's ID. dir must be empty or absent. fill writes the initial state, for example
+// from a backup. If id is empty, a backup of a single node keeps that node's ID, and
+// any other state gets a new ID.
+//
+// After an error or crash, no node can open dir, but CreateDataDir can be retried.
 func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", err
@@ -76,8 +78,8 @@ func CheckRestoreFinished(dir string) error {
 	return nil
 }
 
-// Files that mark a data directory as replacing another cluster, or as having been
-// replaced; see [cluster.FenceCluster].
+// Marker files in a data directory. RecoveredFromFile lists the clusters that a restore
+// replaced. FencedFile marks a node of a replaced cluster. See [cluster.FenceCluster].
 const (
 	RecoveredFromFile = "recovered-from"
 	FencedFile        = "fenced"

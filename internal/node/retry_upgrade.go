@@ -10,11 +10,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// withHandledFailures returns row marked with the failed steps that the workflow
-// handled, which a retry must not repeat. Data format 1 did not store this, so it is
-// inferred: a failure counts as handled if the workflow declared a later step and
-// the workflow's error does not name the failed step. Records in newer formats are
-// returned unchanged.
+// withHandledFailures prepares a workflow run stored in data format 1 for a retry. A
+// retry must not repeat failed steps that the workflow handled, but format 1 did not
+// list them. The returned run lists them, by inference: a failed step counts as handled
+// if the workflow declared a later step and the workflow's error does not mention the
+// failed one. Runs in newer formats are returned unchanged.
 func (r *RunService) withHandledFailures(ctx context.Context, row *store.Run) (*store.Run, error) {
 	if st := row.Steps(); st == nil || st.Added == 0 || st.Waits != nil || !r.replica.AtLevel(store.Level2) {
 		return row, nil

@@ -74,8 +74,8 @@ func (n *Node) RunRouter(ctx context.Context, newRouter func() WorkerScoreFunc) 
 	}
 }
 
-// candidates returns the available workers by task, omitting tasks with fewer than
-// two. It returns nil on a follower.
+// candidates maps each task to the available workers that can run it. A task is left out
+// unless there are at least two workers to choose from. It returns nil on a follower.
 func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]CandidateWorker {
 	stats := l.dispatch.TakeAttemptStats()
 	if !l.peers.replica.raft.Leading() {
@@ -163,7 +163,6 @@ func (f WorkerScoreFunc) score(ctx context.Context, task string, candidates []Ca
 	return bySession, nil
 }
 
-// publish gives the dispatcher new worker scores. It logs failures at most once a minute.
 func (l *workerScoringLoop) publish(ctx context.Context, round workerScoringResults) {
 	l.dispatch.SetScores(round.scores)
 	if round.err != nil && ctx.Err() == nil && time.Since(l.lastWarning) >= time.Minute {

@@ -226,8 +226,9 @@ func (r *runLogReader) fetch(ctx context.Context, node string, q runLogRequest) 
 	return res.Log, err
 }
 
-// page reads a page of a run's log from this node. Unless long-polling, it flushes
-// buffered lines first.
+// page reads a page of a run's log from this node. If q.Wait is set, it waits for output
+// to arrive. Otherwise it reads only once, so it first flushes the lines that this
+// node's handlers have buffered.
 func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page, error) {
 	if !q.Wait {
 		_ = l.sender.Flush(ctx) // unwritten lines appear in a later read

@@ -70,15 +70,16 @@ func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*sto
 	return r == nil && err == nil || yield(r, err)
 }
 
-// Limits on how many runs not yet on disk a query merges with its stored results.
-// The limit for counting is lower, since a count may look up each run on disk.
+// Recent changes to runs are in memory only, so a query must merge them into its results.
+// These constants limit how many runs it merges; see [runsToMerge]. The limit for
+// counting is lower, since a count may look up each of those runs on disk.
 const (
 	maxMergedForList  = 10_000
 	maxMergedForCount = 1_000
 )
 
-// queryFlushTimeout is how long a query waits for a flush before merging from
-// memory instead.
+// queryFlushTimeout is how long a query waits for changed runs to be flushed to disk.
+// After that, it combines the runs on disk with the changes still in memory.
 const queryFlushTimeout = 2 * time.Second
 
 type staleReadContextKey struct{}
@@ -89,10 +90,12 @@ func Relaxed(ctx context.Context) context.Context {
 	return context.WithValue(ctx, staleReadContextKey{}, true)
 }
 
-// runsToMerge returns the runs with changes not yet on disk, newest ID first, for a
-// query to merge with the stored runs. Merging more than limit is costly, so it then
-// flushes them instead and returns nil, unless the flush fails. With a [Relaxed]
-// context it returns nil without that flush.
+// runsToMerge returns the runs whose latest changes are not on disk yet, newest ID
+// first. A query merges them into the results that it reads from disk.
+//
+// Merging is costly, so if the runs exceed limit, runsToMerge tries to flush them
+// instead. A successful flush leaves nothing to return. With a [Relaxed] ctx, it returns
+// nil without flushing, so the query may miss recent changes.
 func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
 	if n.Status().Unflushed > limit {
 		if ctx.Value(staleReadContextKey{}) != nil {

@@ -61,8 +61,8 @@ func (r *RunService) liveSteps(id store.RunID) iter.Seq[*store.Run] {
 	return cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.LiveSteps(id) })
 }
 
-// allSteps yields a workflow's steps, finished or not. It scans only one millisecond,
-// because step IDs have the same timestamp as the workflow's ID.
+// allSteps yields a workflow's steps, finished or not. Step IDs contain the same
+// millisecond timestamp as the workflow's ID, so only IDs with that timestamp are read.
 func (r *RunService) allSteps(ctx context.Context, id store.RunID) iter.Seq2[*store.Run, error] {
 	created := id.Time().UnixMilli()
 	return r.List(ctx, &store.Query{Parent: id, From: created, To: created + 1})
@@ -151,7 +151,8 @@ func (r *RunService) receive(ctx context.Context, received <-chan *store.Run, st
 	}
 }
 
-// List yields matching runs, newest ID first, with the guarantees of listRuns.
+// List yields matching runs, newest ID first. A run that exists and matches
+// throughout the iteration is yielded exactly once; others may be missed.
 func (r *RunService) List(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		remaining := *q
@@ -260,8 +261,8 @@ func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id stor
 	}
 }
 
-// finishedRunCommand returns a command that carries a finished run's stored record.
-// The state machine needs it to change the run, because it never reads the disk.
+// finishedRunCommand returns a command for changing a finished run. The command includes
+// the run's stored record, because the state machine never reads the disk.
 func (r *RunService) finishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
 	c := store.RunCommand{ID: id, AsOf: r.replica.meta().Index}
 	if err := r.replica.raft.Flush(ctx); err != nil {

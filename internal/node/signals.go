@@ -59,9 +59,9 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 	}
 }
 
-// checkEncodedSignal validates a signal's value if a payload codec is configured.
-// The state machine normally does this, but cannot read an encoded value. If
-// decoding fails here, validation is left to the handler.
+// checkEncodedSignal checks that a signal's value has the type that the run expects.
+// It acts only if a payload codec is configured, because the state machine then cannot
+// read the value. If decoding fails here, the check is left to the handler.
 func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
@@ -79,8 +79,9 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	return nil
 }
 
-// currentSignalWait takes wait, a step of the workflow parent that waits for a signal.
-// It returns the step that has replaced wait, or wait itself if there is none.
+// currentSignalWait redirects a signal that is addressed to an abandoned step. A workflow
+// waits for a signal in a step, which it may abandon and later replace. Given a workflow
+// and such a step, the result is the replacement, or the same step if there is none.
 func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
 		for step := range r.liveSteps(parent.ID) {
@@ -116,8 +117,9 @@ func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
 	return run
 }
 
-// ErrStillFinishing means that SignalOrStart had no effect. An existing run no longer
-// accepted signals, and the wait for that run to finish failed.
+// ErrStillFinishing means that SignalOrStart had no effect. A run that is finishing
+// accepts no signals, yet its unique key or ID keeps a new run from starting.
+// SignalOrStart waits for such a run to finish, and returns this error if waiting fails.
 var ErrStillFinishing = errors.New("a run with the same unique key or ID is still finishing")
 
 // SignalOrStart sends e.Signal to the existing run with the same unique key or ID
@@ -162,7 +164,7 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 	}
 }
 
-// findExisting returns the ID of the run that already has n's unique key or ID.
+// findExisting returns the ID of the run that n duplicates, by unique key or by run ID.
 func (r *RunService) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err

@@ -12,21 +12,22 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// replicaCheckInterval is how often a cluster member checks for a stalled replica.
-// It is far below the timeout of a workflow's final writes, whose expiry would
-// consume an attempt.
+// replicaCheckInterval is how often a node checks whether a disk fault has stopped it
+// from applying the Raft log. A workflow handler that waits for a log entry is then
+// stuck. It must be interrupted well before its writes time out, because a timeout would
+// cost the run an attempt.
 const replicaCheckInterval = 500 * time.Millisecond
 
 // errReplicaStalled interrupts a handler. Like any preemption, it consumes no attempt.
 var errReplicaStalled = fmt.Errorf("%w because the node's disk is failing", worker.ErrPreempted)
 
 // pauseWhileStalled moves work to other nodes while a disk fault keeps this follower
-// from applying entries. It returns when ctx is done.
+// from applying the Raft log. It checks periodically until ctx is done.
 //
-// The worker advertises no capacity but keeps its session, so running handlers
-// retain their leases and report through the leader. Only those that wait for the
-// replica are interrupted, beginning with the second check. By then a momentary
-// fault has passed, and the leader no longer leases their runs to this node.
+// The first check that finds a stall pauses the worker, which then takes no new runs.
+// Running handlers keep their leases and report through the leader. If the next check
+// still finds the stall, the handlers that it blocks are interrupted. That delay lets a
+// brief fault pass, and gives the leader time to stop leasing runs to this node.
 func (w *localWorker) pauseWhileStalled(ctx context.Context) {
 	paused := false
 	for clock.Sleep(ctx, replicaCheckInterval) {
@@ -45,8 +46,9 @@ func (w *localWorker) pauseWhileStalled(ctx context.Context) {
 	}
 }
 
-// interruptWaitingHandlers cancels the handlers that wait for the replica. It skips
-// at-most-once runs, which would fail permanently instead of moving to another node.
+// interruptWaitingHandlers cancels the handlers that are waiting for this node to apply
+// Raft log entries, which a disk fault is preventing. Their runs can then move to another
+// node. It skips at-most-once runs, which would fail permanently instead.
 func (w *localWorker) interruptWaitingHandlers() {
 	for _, x := range w.replica.waiting.list() {
 		if !x.Run().Spec.AtMostOnce {
@@ -55,8 +57,9 @@ func (w *localWorker) interruptWaitingHandlers() {
 	}
 }
 
-// trackWait records that the handler to which ctx belongs, if any, is waiting for
-// log entries to be applied. Call end when the wait is over.
+// trackWait marks ctx's handler, if any, as waiting for this node to apply the Raft log.
+// If a disk fault stalls the node, marked handlers are canceled so that their runs can
+// move elsewhere. Call end when the wait is over.
 func (r *Replica) trackWait(ctx context.Context) (end func()) {
 	if r.singleNode {
 		return func() {}
@@ -72,8 +75,8 @@ func (r *Replica) trackWait(ctx context.Context) (end func()) {
 	return func() { r.waiting.add(attempts, -1) }
 }
 
-// waitingAttempts is the set of attempts that are waiting for the replica. The zero
-// value is ready for concurrent use.
+// waitingAttempts is the set of attempts whose handlers are waiting for this node to
+// apply Raft log entries. The zero value is ready for concurrent use.
 type waitingAttempts struct {
 	mu    sync.Mutex
 	waits map[*worker.Execution]int // a handler may wait on several goroutines

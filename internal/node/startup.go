@@ -144,7 +144,8 @@ func (n *Node) join(ctx context.Context) error {
 	return nil
 }
 
-// openSession opens the worker session, which is the node's first write.
+// openSession registers this node's worker so that it can be given runs. The
+// registration is the node's first write to the Raft log.
 func (n *Node) openSession(ctx context.Context) error {
 	if err := n.worker.openSession(ctx); err != nil {
 		return StorageError(n.withWaitReason(err))

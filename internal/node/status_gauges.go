@@ -86,7 +86,8 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 	return gauges
 }
 
-// nodeGauges returns follower metrics on the leader, and nil elsewhere.
+// nodeGauges returns metrics about the other cluster members, such as their clock
+// offsets. Only the leader reports these, so the result is nil on any other node.
 func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
 	if !d.replica.raft.Leading() {
 		return nil

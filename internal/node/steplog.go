@@ -127,8 +127,10 @@ func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.Add
 	return add, nil
 }
 
-// withWorkflowRecord returns add with the workflow's stored record attached if the
-// workflow has finished, because the state machine cannot read it from disk.
+// withWorkflowRecord returns a copy of add for a workflow that was canceled or timed out.
+// Its handler has lost the lease, but may still add steps that clean up its work. The
+// run may have finished and moved to disk by then. The state machine cannot read the
+// disk, so the copy carries the finished run's record.
 func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: s.run}
 	run, err := s.runs.Get(Linearizable(ctx), s.run)
@@ -150,9 +152,10 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 	return &add, err
 }
 
-// withChildRecords attaches the stored record of each child workflow that add resumes,
-// because the state machine cannot read the disk. It omits children that have
-// already resumed, which happens if add is being retried.
+// withChildRecords returns a copy of add with the data needed to resume child workflows.
+// When a workflow is retried, its unsuccessful children continue where they stopped.
+// Their records are on disk, which the state machine cannot read, so the copy carries
+// them. Children that have already resumed are omitted.
 func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := s.runs.Get(Linearizable(ctx), s.run)
 	if err != nil {

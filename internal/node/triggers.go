@@ -45,9 +45,9 @@ func (t *TriggerService) Query(ctx context.Context) *triggereval.TriggerPreviewE
 	return t.evaluator.Preview(ctx)
 }
 
-// Env returns the environment for compiling sc's trigger. It calls find for each
-// calendar that the trigger names, and does not call find after returning. q
-// evaluates custom triggers; if q is nil, they are unavailable.
+// Env returns the dependencies needed to compile sc's trigger. It looks up the
+// trigger's calendars with find immediately, and does not retain find. q evaluates
+// custom triggers; if q is nil, they are unavailable.
 func (t *TriggerService) Env(find func(name string) *store.Calendar, sc *store.Schedule, q *triggereval.TriggerPreviewEvaluator) trigger.CompileDependencies {
 	wall, elapsed := t.replica.Now()
 	env := trigger.CompileDependencies{ID: sc.ID, Cache: &t.calendars, Shift: wall - elapsed}

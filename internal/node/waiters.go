@@ -17,8 +17,8 @@ import (
 // anyEvent is a placeholder run ID for waiters that wake on every applied log entry.
 var anyEvent store.RunID
 
-// runWaiters wakes callers that wait for a run to finish, or for [anyEvent]. It is
-// event-driven, so runs without waiters cost nothing.
+// runWaiters wakes callers that wait for a run to finish or for the next log entry to
+// be applied ([anyEvent]). It is event-driven, so runs without waiters cost nothing.
 type runWaiters struct {
 	count  atomic.Int64  // number of waiters, readable without mu
 	rescan chan struct{} // signaled when runs may have finished without an event

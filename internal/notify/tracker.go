@@ -42,7 +42,7 @@ type ActiveProblems[T any] struct {
 	KeepOpen func(key string, problem T) bool
 }
 
-// MaxIncidents limits the stored incidents. Further problems wait until one is deleted.
+// MaxIncidents limits the stored incidents. At the limit, no new incident is opened.
 const MaxIncidents = 200
 
 // An IncidentTracker opens, resolves and delivers incidents. It is not safe for
@@ -123,13 +123,14 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 	return rejected
 }
 
-// rejectionTimeout is how long rejected notifications are retried, counted from the
-// time when their incident is resolved.
+// rejectionTimeout is how long a resolved incident is kept so that notifications
+// rejected by the webhook can be retried.
 const rejectionTimeout = time.Hour
 
-// dropIfExpired deletes an incident that was resolved at least rejectionTimeout ago.
-// Otherwise one that the webhook always rejects would count toward [MaxIncidents]
-// forever, and prevent new incidents for the same problem.
+// dropIfExpired deletes incident r if it was resolved at least rejectionTimeout ago.
+// It is called when a notification about r is rejected. Endless rejections would
+// otherwise keep r forever. It would count toward [MaxIncidents] and prevent new
+// incidents for the same problem.
 func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
 		return nil

@@ -109,9 +109,10 @@ func removeAll(r kvTable, keys [][]byte) error {
 	return nil
 }
 
-// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of
-// that limit. The table's sequence counter records the creation time, in Unix
-// milliseconds, of the newest run that has lost logs.
+// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of that
+// limit. It also saves a cutoff: the creation time (Unix ms) of the newest affected run.
+// [Store.Read] reports that logs may be missing for any run created up to the cutoff.
+// The cutoff is stored with r.SetSequence, although it is not a sequence number.
 func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil

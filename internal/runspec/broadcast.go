@@ -9,10 +9,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// BroadcastLabel marks the workers that can split a broadcast into one run per worker.
-// Workers of earlier releases and non-Go workers lack it, so they get no broadcasts.
-// [SetBroadcast] requires this label with two values: "", which matches any value,
-// and the broadcast's policy for lost workers.
+// BroadcastLabel marks the workers that support broadcasts, which run a task on every
+// matching worker. Older and non-Go workers lack the label, so they get no broadcasts.
+//
+// A run's labels may repeat a key, and [SetBroadcast] adds two entries with this key.
+// The entry with the value "" requires a worker that has the label. The other entry
+// stores what to do if a worker is lost during the broadcast, such as [FailIfLost].
 const BroadcastLabel = store.BroadcastLabel
 
 // Policies for a broadcast that loses one of its workers. The values are persisted.
@@ -24,8 +26,8 @@ const (
 
 var broadcastPolicies = []string{FailIfLost, SkipIfLost, ReassignIfLost}
 
-// When a worker is lost during a broadcast, the leader cancels that worker's run with
-// this author and note, and the run's error is LostShardError. All three are persisted.
+// When a worker is lost during a broadcast, the leader cancels that worker's run. These
+// persisted strings record who canceled the run, why, and the run's resulting error.
 const (
 	LostShardAuthor = "scheduler"
 	LostShardNote   = "worker lost"
@@ -45,8 +47,8 @@ type WorkerID struct {
 	Remote bool   `json:"remote,omitempty"`
 }
 
-// BroadcastPolicy returns a broadcast run's policy for lost workers, or "" if spec
-// is not a broadcast (a run that fans out to all workers).
+// BroadcastPolicy returns what a run that fans out to all workers does if it loses one:
+// [FailIfLost], [SkipIfLost] or [ReassignIfLost]. For any other run it returns "".
 func BroadcastPolicy(spec *store.Spec) string { return labelValue(spec.Labels, BroadcastLabel) }
 
 // SetBroadcast makes a run execute on all matching workers. policy, such as
@@ -59,7 +61,7 @@ func SetBroadcast(spec *store.Spec, policy string) error {
 	return nil
 }
 
-// PinnedSession returns the worker session that labels restrict a run to, if any.
+// PinnedSession returns the worker session required by a run's labels, if any.
 func PinnedSession(labels []store.Pair) (session uint64, ok bool) {
 	value := labelValue(labels, store.SessionLabel)
 	if value == "" {

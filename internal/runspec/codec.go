@@ -33,9 +33,10 @@ type runOptionCodec struct {
 	rule  func(spec *store.Spec, attempts uint32) error // optional; see withRule
 }
 
-// withRule returns c with a check for conflicts between run options. rule is called
-// once all options are set, whether or not c's option is among them, and may modify
-// spec. attempts is the number of attempts that the user specified, or 0.
+// withRule adds a conflict check to c, the codec of one run option. For example, the
+// rule for AtMostOnce rejects a request for several attempts. [Resolve] calls every rule
+// after all options are applied, even if the rule's option is unset. A rule receives
+// Resolve's arguments and may modify spec.
 func withRule(c runOptionCodec, rule func(spec *store.Spec, attempts uint32) error) runOptionCodec {
 	c.rule = rule
 	return c
@@ -61,8 +62,8 @@ func boolCodec(field func(*RunTemplate) *bool) runOptionCodec {
 	return scalarCodec("boolean", field, OptionValueDecoder.Bool)
 }
 
-// nameCodec returns a codec for a name that must pass [CheckName]. An empty name
-// selects the task's default.
+// nameCodec returns the codec for a run option that is a name, such as the queue. The
+// name must pass [CheckName]. If it is empty, the task's default for the option applies.
 func nameCodec(what string, field func(*RunTemplate) *string) runOptionCodec {
 	c := scalarCodec("string", field, OptionValueDecoder.Text)
 	c.apply = func(t, defaults *RunTemplate, value any) error {
@@ -81,7 +82,7 @@ func delayCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return c
 }
 
-// durationCodec returns a codec for a duration. Zero selects the task's default.
+// durationCodec returns the codec of a duration option where 0 means the task's default.
 func durationCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
@@ -121,7 +122,7 @@ func numberCodec(low, high, def float64, field func(*RunTemplate) *float64) runO
 	return c
 }
 
-// withKeyword returns a codec like base that also reads and writes value as keyword.
+// withKeyword extends a codec so that the given keyword stands for one special value.
 func withKeyword[T comparable](base runOptionCodec, field func(*RunTemplate) *T, keyword string, value T) runOptionCodec {
 	c := base
 	c.parse = func(d OptionValueDecoder) any {

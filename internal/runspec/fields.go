@@ -103,7 +103,7 @@ var enqueueOnlyFields = []RunOptionField{
 	},
 }
 
-// Parse decodes the field's value for use in [OptionValues].
+// Parse reads this run option's value from d. Store the result in [OptionValues].
 func (f RunOptionField) Parse(d OptionValueDecoder) any { return f.parse(d) }
 
 // Schema returns the field's JSON Schema.

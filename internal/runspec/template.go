@@ -30,7 +30,8 @@ type RunTemplate struct {
 	Meta  []store.Pair
 }
 
-// OptionValues holds the results of [RunOptionField.Parse] by field name. Null is stored as nil.
+// OptionValues maps the names of run options to their parsed values. An option that is
+// set to null maps to nil. See [RunOptionField.Parse].
 type OptionValues map[string]any
 
 // Apply sets the options in v on a copy of old and returns the copy. If old is nil, it
@@ -69,8 +70,9 @@ func (v OptionValues) Apply(old *RunTemplate, defaults RunTemplate) (t RunTempla
 
 var fieldsWithRules = slices.DeleteFunc(slices.Clone(AllFields), func(f RunOptionField) bool { return f.rule == nil })
 
-// Resolve checks the run options in spec for conflicts, and may adjust them. attempts
-// is the number that the user specified, or 0. On an error, field names the option.
+// Resolve checks the run options in spec for conflicts, and applies the settings that
+// they imply. For example, AtMostOnce limits the run to one attempt. attempts is the
+// attempt limit that the user set, or 0 if none. On an error, field names the option.
 func Resolve(spec *store.Spec, attempts uint32) (field string, err error) {
 	for i := range fieldsWithRules {
 		if err := fieldsWithRules[i].rule(spec, attempts); err != nil {

@@ -67,7 +67,8 @@ var errRedial = errors.New("leader changed")
 // current leader, and is safe for concurrent use.
 //
 // A disconnected worker must stop starting attempts before the leader reassigns its
-// leases. It may start them only for cfg.TTL after sending its last acknowledged request.
+// leases. So each request that the leader acknowledges lets the worker start attempts
+// for only cfg.TTL, measured from when the request was sent.
 type Client struct {
 	cfg      ClientConfig
 	cutoff   *time.Timer    // cancels exclusive attempts; set by Run
@@ -98,12 +99,13 @@ func NewClient(cfg ClientConfig) *Client {
 	return &Client{cfg: cfg, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 }
 
-// Run keeps the worker pool connected to the leader until ctx is done. It lets the pool
-// start attempts until a deadline: cfg.TTL from now, extended by each acknowledged ping.
+// Run keeps the worker pool connected to the leader until ctx is done. So that a
+// disconnected pool does not start reassigned runs, Run sets a deadline for starting
+// attempts. The deadline is cfg.TTL from now, and each acknowledged ping extends it.
 //
-// A node calls Run as soon as it loses leadership. On becoming leader again, the node
-// waits for Run to return and clears the deadline with [worker.Pool.StartUntil].
-// Calls must not overlap.
+// A node calls Run as soon as it loses leadership, to connect to the new leader. On
+// becoming leader again, the node waits for Run to return and clears the deadline
+// with [worker.Pool.StartUntil]. Calls must not overlap.
 func (c *Client) Run(ctx context.Context) {
 	c.cfg.Pool.StartUntil(time.Now().Add(c.cfg.TTL))
 	c.cutoff = time.AfterFunc(cutoffDelay(c.cfg.TTL), c.cfg.Pool.CutOff)

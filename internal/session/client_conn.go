@@ -228,9 +228,11 @@ func (k *clientConn) pong(f *Pong) error {
 	return nil
 }
 
-// extendDeadlines postpones the worker's deadlines for starting attempts and for
-// canceling exclusive (never overlapping) runs. Both count from sent, the send time of
-// the request that the leader just acknowledged.
+// extendDeadlines lets the worker keep working after the leader acknowledges a request.
+// sent is the time when the worker sent that request, on k.clock.
+// A worker that loses contact with the leader winds down at two deadlines:
+//   - One TTL after sent, it stops starting attempts.
+//   - [cutoffDelay] after sent, it cancels runs whose attempts must never overlap.
 func (k *clientConn) extendDeadlines(sent int64) {
 	k.renewed = sent
 	ago := time.Duration(k.clock.now() - sent)

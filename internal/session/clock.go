@@ -15,7 +15,7 @@ type monotonicClock struct {
 
 func newMonotonicClock() monotonicClock { return monotonicClock{time.Now(), clock.Asleep()} }
 
-// now returns nanoseconds since the clock was created, including suspended time.
+// now returns nanoseconds since the clock was created, even while the machine slept.
 func (s monotonicClock) now() int64 { return int64(time.Since(s.epoch) + clock.Asleep() - s.suspended) }
 
 // A clockOffset is a lower bound on the leader's monotonic clock minus the worker's,
@@ -32,8 +32,8 @@ type clockOffset struct {
 // maxDrift means that two clocks diverge by at most 1 part in 1000 (500 ppm each).
 const maxDrift = 1000
 
-// observe updates the bound from a frame's send time on the leader's clock and its
-// arrival time on the worker's.
+// observe refines the estimated clock offset with one frame. written is the frame's send
+// time on the leader's clock, and now is its arrival time on the worker's clock.
 func (a *clockOffset) observe(written, now int64) {
 	least := written - now
 	if a.known {
@@ -42,7 +42,8 @@ func (a *clockOffset) observe(written, now int64) {
 	*a = clockOffset{least, now, true}
 }
 
-// at returns the clock offset's lower bound at time now, allowing for drift.
+// at returns the least that the leader's clock can be ahead of the worker's, in ns, at
+// worker time now. It assumes the worst drift since the last measurement.
 func (a *clockOffset) at(now int64) int64 { return a.bound - (now-a.observedAt+maxDrift-1)/maxDrift }
 
 // until returns how long the worker must wait to be sure that the leader's clock

@@ -29,17 +29,20 @@ type Conn interface {
 // added to the read timeout. The worker, the leader and any relay each keep their own.
 type IdleTimeoutExtension struct{ pause atomic.Int64 }
 
-// maxIdleGrace caps the delay that a worker can announce.
+// maxIdleGrace limits how far a connection's read timeout is extended when an idle
+// worker announces that its next ping will be late. See [IdleTimeoutExtension].
 const maxIdleGrace = 10 * time.Second
 
-// Observe records the extra delay before the next ping, if f is a [*Ping].
+// Observe records how late an idle worker's next ping will be. Each [*Ping] announces
+// that delay, which is capped at maxIdleGrace. Other frames are ignored.
 func (c *IdleTimeoutExtension) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
 		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))
 	}
 }
 
-// Extend returns the timeout d plus the delay announced in the last ping.
+// Extend returns the read timeout to use, given the normal timeout d. It adds the
+// delay that the worker announced in its latest ping.
 func (c *IdleTimeoutExtension) Extend(d time.Duration) time.Duration {
 	return d + time.Duration(c.pause.Load())
 }

@@ -213,7 +213,7 @@ func (s *Server) checkSession(l *serverConn) (reason ConnectionRejectionReason) 
 	return reason
 }
 
-// endedLeases returns the leases in held that the session no longer owns.
+// endedLeases returns those of the given leases that the worker's session no longer owns.
 func endedLeases(st *store.State, session uint64, held []Lease) []RevokedLease {
 	var gone []RevokedLease
 	for _, h := range held {

@@ -77,8 +77,9 @@ func (m *metricRegistry) reportWorker(o metric.Observer) {
 	}
 }
 
-// ObserveScheduleFiles sets the callback that reports whether the schedule files are
-// rejected; see [Telemetry.ObserveQueues].
+// ObserveScheduleFiles sets the callback for the schedule_files.rejected gauge. The
+// callback should return true while this node is rejecting its schedule files. It runs
+// under the same concurrency rules as the callback of [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {
 	if t == nil || t.metrics == nil {
 		return

@@ -10,7 +10,8 @@ type histogramSample struct {
 	series    *metricSeries // nil if the histogram has no attributes
 }
 
-// Samples beyond maxSamples are dropped from the histograms; counters are unaffected.
+// At most maxSamples measurements wait to be added to the histograms. Further ones are
+// dropped; counters are unaffected.
 const (
 	maxSamples       = 1 << 16
 	sampleBatchDelay = 100 * time.Millisecond

@@ -30,14 +30,14 @@ func (s *metricSeries) report(o metric.Observer, c metric.Int64Observable) {
 	o.ObserveInt64(c, s.n.Load(), s.observeOptions...)
 }
 
-// Sizes of an enumLabeledCounters: one element per value, plus one for unknown values.
+// The number of counters for each enum: one per enum value, plus one for unknown values.
 const (
 	numOutcomeSeries = int(store.Outcomes) + 1
 	numTickSeries    = int(store.TickBlocked) + 2
 	numStateSeries   = int(store.Skipped) + 2
 )
 
-// An enumLabeledCounters holds one lazily created counter per outcome or run state.
+// enumLabeledCounters holds a counter for each value of the enum E, created on first use.
 type enumLabeledCounters[E stringerEnum] struct {
 	key    string               // attribute key of the enum
 	attrs  []attribute.KeyValue // the other attributes

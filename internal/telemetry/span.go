@@ -59,7 +59,8 @@ func traceparent(ctx context.Context) string {
 
 // StartAttempt starts an attempt's span as the root of a new trace, linked to
 // traceparent if that is valid. Pass the returned context to the handler, and end the
-// span with [Span.EndAttempt]. run and attempt are added after the sampling decision.
+// span with [Span.EndAttempt]. The run ID and attempt number are set as attributes
+// only after the span is sampled.
 func (t *Telemetry) StartAttempt(
 	ctx context.Context, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {

@@ -93,7 +93,7 @@ func (t *Telemetry) Start() {
 	})
 }
 
-// closeTimeout limits the wait for the application's logger and meters.
+// closeTimeout limits how long Close waits for logs and metrics to be flushed.
 const closeTimeout = time.Second
 
 // Close flushes logs and measurements for up to a second, and unregisters the

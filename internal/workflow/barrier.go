@@ -41,8 +41,8 @@ func (t *StepTracker) flushBeforeBlocking(ctx context.Context) error {
 	})
 }
 
-// SyncFor is like [Sync], but flushes only if ids includes the handler's run or one
-// of its steps.
+// SyncFor commits the handler's buffered workflow steps, like [Sync], but only if ids
+// includes the handler's run or one of its steps.
 func SyncFor(ctx context.Context, ids ...store.RunID) error {
 	f := currentTracker(ctx)
 	if f == nil || !slices.ContainsFunc(ids, func(id store.RunID) bool { return id == f.run.ID || f.Has(id) }) {

@@ -54,8 +54,8 @@ func (b *uncommittedStepBuffer) add(n store.NewStep, spec, parent *store.Spec) {
 	b.size += variableSize(&n)
 }
 
-// addResume buffers a request to resume a child workflow once the steps in needs
-// have succeeded. The child's record counts toward the batch size.
+// addResume buffers a request to continue a child workflow from where it stopped, when
+// its parent is retried. The child continues once the steps in needs have succeeded.
 func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID) {
 	b.resume = append(b.resume, child.ID)
 	b.size += child.Msgsize()
@@ -135,8 +135,9 @@ func variableSize(n *store.NewStep) int {
 	return size
 }
 
-// inheritOptions returns a step's options with the parent's tenant and priority as
-// defaults. It clears the concurrency key, which is stored with each step.
+// inheritOptions returns a copy of a step's options in which an unset tenant or
+// priority is taken from the parent workflow. It also clears the concurrency key.
+// One stored copy of the options can serve many steps, whose keys may differ.
 func inheritOptions(spec store.Spec, parent *store.Spec) *store.Spec {
 	spec.Key = ""
 	if spec.Tenant == "" {

@@ -6,13 +6,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declareCleanupLocked declares a cleanup (Undo or Finally) step. The step is written
-// immediately, rather than buffered, in two cases:
+// declareCleanupLocked declares a cleanup (Undo or Finally) step. New steps normally
+// wait in a buffer, which a crash loses. It stores the step at once in two cases:
 //
-//   - It is the first cleanup step, and nothing else is buffered. Once stored, it
-//     survives a crash and makes a canceled run wait for its handler to return.
-//   - The handler was canceled. Such a handler is not replayed after a crash, so a
-//     buffered step would be lost.
+//   - This is the attempt's first cleanup step. When a run has a stored cleanup
+//     step, cancellation waits for the handler to return. The early write happens
+//     only if the buffer was empty, since a write would let buffered steps start.
+//   - The handler was canceled. It will not run again after a crash, so nothing
+//     would declare the step a second time.
 func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if t.attempt.Ended() {
 		var cancel context.CancelFunc
@@ -33,9 +34,9 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports the error, or writes the step without a lease
 }
 
-// markUsesInlineLocked records that the run executes steps inside its handler. Call it
-// before the first such step. If the run is canceled, it then waits for the handler
-// to return, because the handler may still declare an Undo for the step in progress.
+// markUsesInlineLocked records that the workflow runs steps inside its own handler.
+// Call it before the first such step. It makes cancellation wait for the handler to
+// return, since the handler may still add an Undo step to revert the step in progress.
 func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	if t.usesInline || t.attempt.Ended() {
 		return nil
@@ -55,9 +56,9 @@ func (t *StepTracker) inlineDone() {
 	t.inlineReturned.Broadcast()
 }
 
-// Exit must be called on the handler's goroutine when the handler returns, panics
-// or is suspended. If the attempt was interrupted, Exit waits for inline steps on
-// other goroutines, so that cleanup steps cannot overlap them.
+// Exit ends step tracking for an attempt. Call it on the handler's goroutine when the
+// handler returns, panics or is suspended. If the attempt was interrupted, Exit waits
+// for steps that the handler runs on other goroutines, so cleanup cannot overlap them.
 func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	defer t.validator.Wait()
 	t.mu.Lock()

@@ -10,18 +10,19 @@ import (
 // An errorConverter is an error with an As method.
 type errorConverter interface{ As(target any) bool }
 
-// A delegate is an error to which another error's Is or As method forwards its
-// calls. Error lists often expose their elements this way rather than through
-// Unwrap. Its JSON encoding is persisted.
+// A delegate records an inner error that an outer error exposes by forwarding Is or
+// As calls to it. Error lists often do this instead of implementing Unwrap.
+// Delegates are persisted as JSON.
 type delegate struct {
 	Error *recordedError `json:"error"`
 	Is    bool           `json:"is,omitempty"`
 	As    bool           `json:"as,omitempty"`
 }
 
-// recordDelegates records the errors that err exposes only through its Is or As
-// method. v is the dereferenced value of err. To find them, it calls the methods on
-// a copy whose errors are replaced by probes.
+// recordDelegates saves in r the inner errors that err exposes only by forwarding Is
+// or As calls to them, as error lists often do. v is err, dereferenced. To find them,
+// it copies v and replaces each inner error with a [probeError]. It then calls
+// Is and As on the copy, and checks which detectors were called.
 func (r *recordedError) recordDelegates(err error, v reflect.Value, budget *int) {
 	_, matches := err.(errorMatcher)
 	if _, converts := err.(errorConverter); !matches && !converts {
@@ -60,8 +61,10 @@ func (r *recordedError) delegateAs(target any) bool {
 	return slices.ContainsFunc(r.Delegates, func(d delegate) bool { return d.As && errors.As(d.Error, target) })
 }
 
-// insertProbes replaces the errors in v's fields of type error and []error. v is a
-// shallow copy, so memory that it shares with the original is left unchanged.
+// insertProbes swaps the errors nested in v for probes, and returns the probes. A
+// probe is a [probeError], which records calls to its Is and As methods.
+// v is a shallow copy of an error, and the original must not change. insertProbes
+// therefore skips fields behind pointers, and clones an []error before editing it.
 func insertProbes(v reflect.Value) (probes []*probeError) {
 	replace := func(slot reflect.Value) {
 		if held, ok := reflect.TypeAssert[error](slot); ok {
@@ -85,7 +88,8 @@ func insertProbes(v reflect.Value) (probes []*probeError) {
 	return probes
 }
 
-// A probeError records whether it was tested against a [probeTargetError].
+// A probeError temporarily replaces an error nested in another. It detects whether
+// the outer error's Is and As methods forward their calls to the nested error.
 type probeError struct {
 	replaced error
 	is, as   bool
@@ -104,12 +108,15 @@ func (p *probeError) As(target any) bool {
 	return false
 }
 
-// A probeTargetError matches no other error.
+// A probeTargetError is a dummy target for an error's Is and As methods. No real
+// error matches it, so those methods go on to try their inner errors. A
+// [probeError] planted among the inner errors records that the call arrived.
 type probeTargetError struct{}
 
 func (probeTargetError) Error() string { return "probe target" }
 
-// tryAs calls c.As and ignores a panic, such as a failed type assertion on a probe.
+// tryAs calls c.As and ignores any panic. The caller has replaced the errors nested
+// in c with stand-ins (see [insertProbes]), and As may panic on their unexpected type.
 func tryAs(c errorConverter, target any) {
 	defer func() { _ = recover() }()
 	c.As(target)

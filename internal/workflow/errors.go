@@ -40,7 +40,7 @@ func errorKey(err error) errorTypeAndMessage {
 	return errorTypeAndMessage{reflect.TypeOf(err).String(), worker.CutError(fmt.Sprint(err))}
 }
 
-// standardTargets are the sentinels that standard library errors match in errors.Is.
+// standardTargets are the errors that the standard library's Is methods test for.
 var standardTargets = [...]error{
 	context.Canceled, context.DeadlineExceeded, os.ErrDeadlineExceeded,
 	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
@@ -128,8 +128,8 @@ func (r *recordedError) Is(target error) bool {
 }
 
 // retryRequests lists the error types, such as Snooze, that request another attempt.
-// A replayed error never matches them in errors.As. If it did, every replay would
-// request yet another attempt.
+// [recordedError.As] never rebuilds a stored error as one of these types. Otherwise
+// every replay of the workflow would request yet another attempt.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
 }

@@ -6,9 +6,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WaitExternal calls await to wait for run id, which is outside this workflow. It
-// records the outcome for replays, because that run may later be retried or deleted.
-// If the calling handler has no steps, nothing is recorded.
+// WaitExternal waits for a run outside this workflow by calling await. It records the
+// outcome for replays, because that run may later be retried or deleted. It records
+// nothing if the calling handler does not use workflow steps.
 func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await func() ([]byte, error)) (value []byte, err error) {
 	var runErr error
 	replayed, subject := false, "run "+id.String()

@@ -33,9 +33,9 @@ type NonRetryableError struct {
 func (e *NonRetryableError) Error() string { return e.text }
 func (e *NonRetryableError) Unwrap() error { return e.err }
 
-// Follow makes the workflow use the result of step id as its own result. If the
-// step has finished, Follow returns the step's record and error. Otherwise it
-// returns nil without waiting.
+// Follow makes the result of step id the workflow's own result. It does not wait for
+// the step. It returns the step's record and error if the step has finished, and
+// (nil, nil) if not.
 func (t *StepTracker) Follow(ctx context.Context, id store.RunID) (r *store.Run, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
 		if err := t.enableValidationLocked(logCtx, id); err != nil {
@@ -103,9 +103,12 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	return t.outcomes.finalize(err, wrapped, dropped)
 }
 
-// finalize makes the handler's error err non-retryable if it wraps a stored step
-// failure, which a retry would only replay. The new message names the failed steps.
-// wrapped holds indexes into t.failures; dropped holds steps that were never stored.
+// finalize prevents pointless retries of a handler that failed with err. If err wraps
+// a stored step failure, another attempt would only replay that failure. The result is
+// then a [NonRetryableError] that names the failed steps. Otherwise the result is err.
+//
+// wrapped holds the indexes in t.failures of the failures that err wraps. dropped
+// holds the steps that were discarded without being stored.
 func (t *stepFailureTracker) finalize(err error, wrapped []int, dropped lazySet[store.RunID]) error {
 	var recorded int
 	var renames []string
@@ -134,8 +137,9 @@ func IsNonRetryable(err error) bool {
 	return ok
 }
 
-// Fail completes an attempt whose handler did not return, as after a panic. It
-// writes inline results and cleanup steps. Other buffered steps never start.
+// Fail completes an attempt whose handler did not return, as after a panic. Some steps
+// may still be buffered in memory. Fail commits the cleanup steps among them, and the
+// results of [StepTracker.Inline] calls. The other buffered steps never start.
 func (t *StepTracker) Fail(ctx context.Context) error {
 	ctx, cancel := FinalContext(ctx)
 	defer cancel()

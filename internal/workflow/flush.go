@@ -14,8 +14,10 @@ import (
 // maxResends limits how often a command is resent after its response was lost.
 const maxResends = 3
 
-// Flush commits the buffered steps and records which step failures the handler has
-// recovered from. An error may abort the attempt; see [StepTracker.Check].
+// Flush commits the steps that the handler has declared but not yet stored. It also
+// records which step failures the handler has recovered from. If the write is rejected
+// as invalid (an oversized payload, for example), Flush returns the error. Any other
+// error aborts the attempt; see [StepTracker.Check].
 func (t *StepTracker) Flush(ctx context.Context) error { return t.withLock(ctx, t.flushLocked) }
 
 // flushLocked writes all buffered workflow changes to the log.
@@ -66,8 +68,9 @@ func (t *StepTracker) resendLocked(ctx context.Context) error {
 	return t.flushLocked(ctx)
 }
 
-// updateWaitsLocked commits u, such as the rejection of a signal, on its own.
-// Unsent steps stay buffered, because writing them would start them early.
+// updateWaitsLocked stores the bookkeeping update u right away, such as a note that
+// a signal could not be decoded. It leaves new steps in the buffer. Storing them
+// would let them start early, while a failure of the handler could still discard them.
 func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := t.resendLocked(ctx); err != nil {
 		return err
@@ -126,8 +129,9 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	return add, err
 }
 
-// sendLocked commits add unless it is empty, and resends it if the leader's response
-// is lost. If outdated is true, add had no effect because a step it refers to changed.
+// sendLocked commits the command add, unless it is empty, and resends it if the leader's
+// response is lost. outdated is true if the command had no effect because it was built
+// from stale data. For example, a new step's dependency may have finished meanwhile.
 func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outdated bool, err error) {
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
@@ -143,9 +147,10 @@ func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outd
 	}
 }
 
-// resolveNeedsLocked prepares steps for writing by checking their dependencies. It
-// moves finished dependencies to the front of Step.Needs and counts them in the Met
-// field. A step is marked as skipped if a dependency finished without succeeding.
+// resolveNeedsLocked keeps new steps from waiting for dependencies that have already
+// finished. For each step, it moves those dependencies to the front of Step.Needs and
+// puts their count in [store.NewStep].Met. If a dependency finished without succeeding,
+// the step that needs it can never start and is marked as skipped.
 func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewStep) error {
 	if !slices.ContainsFunc(steps, func(n store.NewStep) bool { return len(n.Step.Needs) > 0 }) {
 		return nil

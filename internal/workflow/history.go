@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stepHistory looks up the steps of a workflow's earlier attempts, and decides
-// which of them a retry must repeat. Step records are grouped by generation, a
-// counter that increases whenever RetryNow restarts the finished run.
+// A stepHistory looks up the steps that a workflow recorded in earlier attempts, and
+// decides which of them must execute again. Each manual restart of the finished run
+// (RetryNow) begins a new generation of step records.
 type stepHistory struct {
 	log        StepLog
 	run        *store.Run
@@ -32,8 +32,8 @@ type stepHistory struct {
 	replayProgress
 }
 
-// A stepNumberingMode specifies whether a step's sequence number reflects its position
-// in the handler's code. It may not if the step was added later, as by a code change.
+// A stepNumberingMode is true if a step's sequence number matches its position in the
+// handler's code. It is false if the two may differ, as when a code change adds the step.
 type stepNumberingMode bool
 
 const (
@@ -125,7 +125,7 @@ func (h *stepHistory) latest(ctx context.Context, name string, order stepNumberi
 	return latest, generation, nil
 }
 
-// repeats reports whether step r, recorded before the run was retried, must execute again.
+// repeats reports whether a retried workflow must execute its earlier step r again.
 func (h *stepHistory) repeats(r *store.Run) bool {
 	waits := h.run.Waits()
 	switch {
@@ -141,12 +141,13 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retry must execute step r from scratch because of a
-// cleanup. That is the case if:
+// cleanedUp reports whether a retried workflow must run step r from scratch. A cleanup
+// step ([store.StepFinally]) runs when a workflow ends, and may undo earlier work, such
+// as by deleting a machine. The result is true if:
 //
-//   - r is a Finally step;
-//   - a Finally step reverted r; or
-//   - r sets [StepRerunPolicy].WithNeeds, and a dependency was reverted or repeated.
+//   - r is itself a cleanup step;
+//   - a cleanup step has undone the work of r; or
+//   - a dependency of r was undone or rerun, and r has [StepRerunPolicy].WithNeeds set.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
 }
@@ -159,9 +160,10 @@ func (h *stepHistory) hasRevertedNeed(r *store.Run) bool {
 	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.reverted[need] })
 }
 
-// mayHavePassed reports whether an earlier attempt may have been past the handler's
-// current position. Format level 1 does not record where a step was inserted, so in
-// a run with only such records, any step that has not been replayed counts.
+// mayHavePassed reports whether an earlier attempt may have run past the handler's
+// current position. The evidence is a stored step that comes later in the code. A run
+// stored in data format version 1 lacks reliable step positions. For such a run, any
+// stored step that this attempt has not yet reached counts as evidence.
 func (h *stepHistory) mayHavePassed() bool {
 	return h.laterStep() != 0 || h.last != 0 && h.run.Steps().Waits == nil
 }
@@ -176,8 +178,8 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 }
 
 // resumable reports whether a retry should resume the step rather than restart it.
-// That applies to a child workflow whose completed steps are still in effect, since
-// a restart would execute them twice.
+// That applies to a child workflow whose completed steps have not been undone, since
+// a restart would repeat their side effects.
 func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	r := l.previous
 	return !l.first.IsZero() && !l.revertedNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0

@@ -16,8 +16,9 @@ import (
 // A FindFunc returns the current record of a run, or [store.ErrNotFound].
 type FindFunc func(store.RunID) (*store.Run, error)
 
-// assumedKey returns the idempotency key that the handler of the restarted child
-// workflow run gives to a new step.
+// assumedKey guesses the idempotency key for the named step of a restarted child
+// workflow. The guess is the key that the step had the first time the child ran. If
+// that work has since been undone, [CorrectInheritedKeys] replaces the key.
 func assumedKey(run *store.Run, name string) store.RunID { return stepID(run.Step.First, name, 0) }
 
 // ReusesKeys reports whether any step in add reuses an idempotency key.
@@ -25,9 +26,11 @@ func ReusesKeys(add *store.AddSteps) bool {
 	return slices.ContainsFunc(add.Steps, func(n store.NewStep) bool { return !n.Step.First.IsZero() })
 }
 
-// CorrectInheritedKeys returns add with the keys that its steps inherit from earlier
-// executions of the workflow. A step that was cleaned up or compensated there gets a
-// new key, since an idempotent service would otherwise skip it. add is not modified.
+// CorrectInheritedKeys returns the command add with the right idempotency key on each
+// new step. It does not modify add. When a child workflow restarts, its steps normally
+// reuse their previous keys, so that external services do not do the work twice. But a
+// cleanup or compensation step may have undone a step's work. That step gets a new
+// key, because a service that saw the old key would skip work that must be redone.
 func CorrectInheritedKeys(find FindFunc, add *store.AddSteps) (*store.AddSteps, error) {
 	run, err := find(add.Run)
 	if errors.Is(err, store.ErrNotFound) { // Apply rejects the command
@@ -53,8 +56,9 @@ func CorrectInheritedKeys(find FindFunc, add *store.AddSteps) (*store.AddSteps, 
 	return &corrected, nil
 }
 
-// inheritedKey returns the key of the step's latest record in the given executions
-// of its workflow, or zero if that work was reverted.
+// inheritedKey returns the idempotency key that step should reuse after its workflow
+// has restarted. executions lists the workflow's earlier runs, newest first. The
+// result is zero if the step's work was undone, since redoing it needs a new key.
 func inheritedKey(find FindFunc, executions []*store.Run, step *store.Step) (store.RunID, error) {
 	for _, owner := range executions {
 		records, err := stepRecords(find, owner, step.Name)
@@ -73,8 +77,8 @@ func inheritedKey(find FindFunc, executions []*store.Run, step *store.Step) (sto
 	return step.First, nil
 }
 
-// earlierExecutions returns the other runs that had the idempotency key of r, newest
-// first. They are steps of r's parent, or of that parent's earlier executions.
+// earlierExecutions returns, newest first, the runs that executed the same step as r with
+// the same idempotency key, before r's workflow or one of its ancestors was retried.
 func earlierExecutions(find FindFunc, r *store.Run) (earlier []*store.Run, err error) {
 	if r.Step == nil || r.Step.First.IsZero() {
 		return nil, nil
@@ -105,7 +109,8 @@ func earlierExecutions(find FindFunc, r *store.Run) (earlier []*store.Run, err e
 	return earlier, nil
 }
 
-// stepRecords returns the records of owner's step with the given name, newest first.
+// stepRecords returns every stored run of the named step in the given workflow, newest
+// first. There can be several, as each retry of the workflow may run the step again.
 func stepRecords(find FindFunc, owner *store.Run, name string) (records []*store.Run, _ error) {
 	if owner.Steps() == nil {
 		return nil, nil

@@ -126,8 +126,8 @@ func FindUnreadSignals(find FindFunc, id store.RunID) (unread []store.Signal, _ 
 	return unread, err
 }
 
-// latestOutcome returns the latest record of the named step in the given executions of
-// a workflow, and the execution that owns it, or [store.ErrNotFound].
+// latestOutcome searches earlier runs of a restarted workflow, given newest first, for
+// the named step. It returns the latest match and its owner, or [store.ErrNotFound].
 func latestOutcome(find FindFunc, executions []*store.Run, name string) (owner, step *store.Run, _ error) {
 	for _, owner := range executions {
 		records, err := stepRecords(find, owner, name)
@@ -142,8 +142,10 @@ func latestOutcome(find FindFunc, executions []*store.Run, name string) (owner, 
 	return nil, nil, store.ErrNotFound
 }
 
-// lastReplacement returns r or, if r is a signal wait that was withdrawn, the step that
-// finally took its place. It returns [store.ErrNotFound] if none did.
+// lastReplacement returns the step that holds the final outcome of step r, usually r
+// itself. But a step that waits for a signal can be canceled, and a new step can take
+// over the wait (see [signalWaiter]). The result is then the last step in that chain,
+// or [store.ErrNotFound] if the last step was also canceled and never replaced.
 func lastReplacement(find FindFunc, owner, r *store.Run) (*store.Run, error) {
 	w := signalWaiter{template: store.NewStep{Step: *r.Step}}
 	for ; owner.Waits().Withdrawn.Has(r.Step.Number); w.replacements++ {
@@ -162,19 +164,21 @@ func lastReplacement(find FindFunc, owner, r *store.Run) (*store.Run, error) {
 	return r, nil
 }
 
-// missedInheritance reports whether step r ended before it could take its inherited
-// outcome, as when a dependency failed. That outcome still stands.
+// missedInheritance reports whether step r failed to take on the outcome assigned to it.
+// A restarted workflow can assign a step the outcome that the step had before the
+// restart. The step may still end differently, for example by being skipped because
+// a dependency failed. The outcome from before the restart then remains valid.
 func missedInheritance(r *store.Run) bool {
 	outcome := r.Step.Inherited()
 	return outcome != nil && r.Step.Kind != store.StepValue && (r.State != outcome.State || r.More.Error != outcome.Error)
 }
 
-// restarted reports whether the run is a step that started over with its original
-// idempotency key.
+// restarted reports whether the run is a workflow step that is executing again, with
+// its original idempotency key, because its parent workflow was retried.
 func (t *StepTracker) restarted() bool { return t.run.Step != nil && !t.run.Step.First.IsZero() }
 
-// findInheritedLocked returns the record from which a step that has to be created
-// inherits its outcome, or nil.
+// findInheritedLocked returns the named step from an earlier run of this restarted
+// child workflow, so that its outcome can be reused. It returns nil if none applies.
 func (t *StepTracker) findInheritedLocked(ctx context.Context, name string, found stepLookupResult) (*store.Run, error) {
 	if !t.restarted() || t.history.policies[name].WithNeeds || found.previous != nil && !missedInheritance(found.previous) {
 		return nil, nil
@@ -244,8 +248,10 @@ func (t *StepTracker) inheritOutcomeLocked(ctx context.Context, step *store.Step
 	return nil
 }
 
-// valueRecordLocked returns the record of an inline step or marker, or nil. If the run
-// has none but inherits one in the given state, it stores a copy and returns that.
+// valueRecordLocked returns the stored record of a step that only holds a value, such
+// as a result of [StepTracker.Inline]. It returns nil if there is no record. A restarted
+// child workflow can also reuse a record from before the restart, if its State equals
+// the state argument. That record is copied into the current run and returned.
 func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found stepLookupResult, state store.RunState) (*store.Run, error) {
 	if found.record != nil {
 		return found.record, nil

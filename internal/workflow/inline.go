@@ -23,10 +23,11 @@ type InlineStepResult struct {
 }
 
 // Inline runs fn as a workflow step inside the calling handler. If an earlier
-// attempt recorded the step's outcome, it returns that instead.
+// attempt recorded the step's outcome, Inline returns that outcome instead.
 //
-// A successful result is stored before Inline returns. An error from fn is stored
-// only if the handler continues past it. Otherwise a retry calls fn again.
+// A successful result is stored before Inline returns. An error from fn is only
+// buffered, and is stored with the workflow's next write. If the handler fails before
+// that write, the error is discarded and a retry calls fn again.
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var scope *inlineStepScope
 	var inherited []byte
@@ -97,10 +98,11 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	return out, t.withLock(ctx, t.flushResultLocked)
 }
 
-// prepareInlineLocked commits buffered changes before a step runs inside the handler,
-// so that a crash during the step loses neither cleanup steps nor results that the
-// handler has acted on. The buffered failure of a concurrent inline step does not by
-// itself cause a commit, because a stored failure would not be retried.
+// prepareInlineLocked commits buffered changes before [StepTracker.Inline] calls its
+// function. A crash then loses no cleanup steps, and no results that the handler has
+// acted on. A failure from a concurrent Inline call does not trigger a commit, since
+// the handler may not have seen it yet. If that failure were stored, the next attempt
+// would replay it instead of retrying the step.
 func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
@@ -130,7 +132,7 @@ func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 	t.addLocked(n, t.host.ValueSpec())
 }
 
-// failInline buffers the error of a step that ran inside the handler.
+// failInline records, at the next flush, that a step run inside the handler failed.
 func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, value []byte, stepErr error) (InlineStepResult, error) {
 	if t.attempt.Ended() || errors.Is(stepErr, worker.ErrLeaseLost) { // a shutdown is not the step's failure
 		return InlineStepResult{Err: t.abort(ctx, stepErr)}, nil

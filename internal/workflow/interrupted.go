@@ -26,7 +26,8 @@ func (t *StepTracker) checkInterruptedLocked(err error) bool {
 	return true
 }
 
-// flushResultLocked commits the result of a step that ran inside the handler.
+// flushResultLocked commits the buffered result of a [StepTracker.Inline] call. The
+// work is already done, so it tries to do so even if the attempt was interrupted.
 func (t *StepTracker) flushResultLocked(ctx context.Context) error {
 	err := t.flushLocked(ctx)
 	if !t.checkInterruptedLocked(err) || t.batch.hasRunnable() {
@@ -45,9 +46,11 @@ func (t *StepTracker) flushFinalLocked(ctx context.Context) error {
 	return err
 }
 
-// flushWithoutLeaseLocked recovers from a flush that failed because the lease was lost. It
-// writes the steps that are still accepted without a lease: cleanup steps and the
-// results of inline steps. Any other flushErr is returned unchanged.
+// flushWithoutLeaseLocked saves what it can after a flush failed because the lease was
+// lost. The store still accepts cleanup steps and [StepTracker.Inline] results from
+// the last attempt of a canceled or timed-out run. This method writes those, and
+// returns nil on success. It returns flushErr, the error of the failed flush, if the
+// lease was not the cause or there is nothing to write.
 func (t *StepTracker) flushWithoutLeaseLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || t.level < store.Level2 {
 		return flushErr
@@ -64,9 +67,9 @@ func (t *StepTracker) flushWithoutLeaseLocked(ctx context.Context, flushErr erro
 	return t.flushLocked(ctx)
 }
 
-// resolveUnknownWriteLocked resolves a write of steps whose outcome is unknown, after the
-// lease was lost. Resending would require the lease, so it looks up whether the
-// steps were committed and updates the buffer to match.
+// resolveUnknownWriteLocked finds out whether an unacknowledged write of new steps was
+// committed, and updates t.batch to match. It is used after the attempt has lost its
+// lease, when the write can no longer be resent.
 func (t *StepTracker) resolveUnknownWriteLocked(ctx context.Context) error {
 	b := &t.batch
 	if b.sent == 0 || store.SurvivesCancel(b.steps[:b.sent]) {

@@ -37,8 +37,8 @@ func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	return n.Run.ID
 }
 
-// findMarkerLocked returns the internal step in which an earlier attempt stored a
-// value for replay, or nil.
+// findMarkerLocked returns the named marker, or nil. A marker is an internal step that
+// saves a value so that later attempts of the workflow see the same value.
 func (t *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
 	found, err := t.history.find(ctx, t.history.id(name), name, inserted)
 	if err != nil {
@@ -47,10 +47,11 @@ func (t *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store
 	return t.valueRecordLocked(ctx, name, found, store.Succeeded)
 }
 
-// mayHaveMarkers reports whether the run can have markers from before this attempt.
+// mayHaveMarkers reports whether earlier attempts may have stored values for replay.
 func (t *StepTracker) mayHaveMarkers() bool { return t.history.total > 0 || t.restarted() }
 
-// A stepFailureRecord is the stored result of a failed inline step or wait.
+// A stepFailureRecord stores a failure so that a replayed workflow gets the same error.
+// It is used for failed waits and for steps that ran inside the workflow's own handler.
 type stepFailureRecord struct {
 	Error *recordedError  `json:"error"`
 	Value json.RawMessage `json:"value,omitempty"` // returned along with the error
@@ -90,18 +91,19 @@ type failedWaitError struct{ error }
 
 func (e *failedWaitError) Unwrap() error { return e.error }
 
-// failedWaitCounter returns the name of the counter that numbers the failed waits
-// (such as timeouts) for subject, a step or run. A replay repeats them in that order.
-// Successful waits need no number: once one succeeds, all later ones do too.
+// failedWaitCounter returns the key under which failed waits for a step or run (the
+// subject) are counted. A handler may wait for one step several times, for example
+// timing out twice. Each failure is stored with its number, so that a replay of the
+// handler sees the same failures in the same order.
 func failedWaitCounter(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
 	return failedWaitCounter(subject) + " #" + strconv.Itoa(int(position))
 }
 
-// replayFailedWaitLocked makes a wait for subject, a step or run, fail as it did in
-// an earlier attempt. It returns the recorded error, or nil if this wait has no
-// recorded failure.
+// replayFailedWaitLocked returns the error with which this wait failed in an earlier
+// attempt, so that the replay fails the same way. It returns nil if no failure was
+// recorded. subject identifies the step or run that the handler is waiting for.
 func (t *StepTracker) replayFailedWaitLocked(ctx context.Context, scope *inlineStepScope, subject string) (*returnedStepError, error) {
 	sequence := failedWaitCounter(subject)
 	r, err := t.findMarkerLocked(ctx, failedWaitName(subject, t.scopes.positions[sequence]+1))
@@ -116,8 +118,8 @@ func (t *StepTracker) replayFailedWaitLocked(ctx context.Context, scope *inlineS
 	return &returnedStepError{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
 }
 
-// recordFailedWaitLocked buffers a record that waiting for subject failed, so that
-// a replay returns the same error.
+// recordFailedWaitLocked buffers the error of a failed wait, so that a replay of the
+// handler gets the same error. subject names what the handler was waiting for.
 func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
 	data, err := t.encodeFailure(ctx, stepFailureRecord{Error: recordError(cause)})
 	if err != nil {
@@ -128,8 +130,8 @@ func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineS
 }
 
 // Version returns which version of the named code change this workflow run must
-// follow. The first call chooses latest and stores the choice for replays. It chooses
-// 0 instead if an earlier attempt got past this point before the code called Version.
+// follow. The first call stores the choice for replays. It chooses latest, or 0 if an
+// earlier attempt may have passed this point in older code that lacked the call.
 func (t *StepTracker) Version(ctx context.Context, change string, latest int) (version int, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		var ok bool

@@ -8,7 +8,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxMatcherDepth limits how deeply nested fields are recorded.
+// maxMatcherDepth limits how many levels of nested structs are inspected when an
+// error's fields are saved for workflow replay; see [serializedErrorFields].
 const maxMatcherDepth = 4
 
 type errorMatcher interface{ Is(target error) bool }
@@ -24,8 +25,8 @@ type serializedErrorFields struct {
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // plain data, by path
 }
 
-// recordMatcher saves what a replay needs to reproduce the results of an error's
-// custom Is method. m is the error, and v its dereferenced value.
+// recordMatcher saves error m's fields and the targets that its Is method matches, so
+// that errors.Is behaves the same when the workflow is replayed. v is m, dereferenced.
 func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
 	targets := slices.Clone(standardTargets[:])
 	switch pkg := v.Type().PkgPath(); pkg {
@@ -72,15 +73,16 @@ func (m *serializedErrorFields) is(typeName string, target error) bool {
 	return tryIs(rebuilt.Interface().(errorMatcher), target)
 }
 
-// tryIs calls m.Is and treats a panic as false, since a rebuilt error may have nil fields.
+// tryIs calls m.Is and treats a panic as false. An error that was decoded from a
+// stored record may have nil fields that its Is method does not expect.
 func tryIs(m errorMatcher, target error) (matches bool) {
 	defer func() { _ = recover() }()
 	return m.Is(target)
 }
 
-// visitFields calls visit for each field of v, including unexported and nested
-// fields. v must be addressable. Only pointers to errors are followed, because
-// other pointers may lead to secrets such as a client's credentials.
+// visitFields calls visit for each field of v, including unexported and nested fields.
+// v must be addressable. It follows a pointer only if the pointer's type implements
+// error. Other pointers could lead to secrets, such as a client's credentials.
 func visitFields(v reflect.Value, path string, depth int, visit func(path string, field reflect.Value)) {
 	if v.Kind() != reflect.Struct {
 		visit(path, v)

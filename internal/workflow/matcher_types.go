@@ -19,7 +19,8 @@ func toType(descriptor unsafe.Pointer) reflect.Type
 
 type qualifiedTypeName struct{ pkg, name string }
 
-// matcherTypes indexes the program's types T for which *T has an Is method.
+// matcherTypes returns this binary's error types that have an Is method, keyed by name.
+// A workflow replay uses the table to rebuild a stored error and call that method.
 var matcherTypes = sync.OnceValue(func() map[qualifiedTypeName]reflect.Type {
 	types := make(map[qualifiedTypeName]reflect.Type)
 	sections, offsets := typelinks()

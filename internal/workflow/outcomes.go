@@ -9,16 +9,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxCauses limits how many steps are recorded as causes of a workflow's failure, so
-// that the list fits in a log entry. Any others are repeated only by a later retry.
+// maxCauses caps the list of steps blamed for a workflow's failure, so that the list
+// fits in a log entry. A retry of the workflow runs the listed steps again. A step
+// that does not fit is treated as if the handler had recovered from its failure.
+// The next retry does not run that step again, though a later retry may.
 const maxCauses = 50_000
 
-// A stepFailureTracker tracks the step failures that a workflow handler has seen, to
-// decide which steps a retry repeats.
+// A stepFailureTracker decides which failed steps run again when a workflow is retried.
 //
-// If the handler continues past a failure, the failure is stored as "handled"
-// before the handler's next durable action. A retry does not repeat such a step,
-// unless it caused the handler itself to fail; see [stepFailureTracker.selectCauses].
+// A handler may recover from a failed step, for example by using a fallback. The step
+// is then stored as "handled", before the handler blocks or starts more work. A retry
+// does not run a handled step again, unless the handler later failed because of that
+// step; see [stepFailureTracker.selectCauses].
 type stepFailureTracker struct {
 	failures []returnedStepError // in order of observation
 	passed   int                 // how many of them preceded the handler's last step
@@ -42,9 +44,10 @@ type returnedStepError struct {
 	scope    *inlineStepScope // that encloses the inline step
 }
 
-// A stepRef identifies a failed workflow step, so that it can be marked as handled
-// (not to be retried). number is the step's sequence number. It is 0 for inline and
-// internal steps, which are marked as handled when they are written.
+// A stepRef identifies a failed workflow step, so that the step can be marked as
+// handled (see [stepFailureTracker]). number is the step's sequence number in its
+// workflow, or 0 if the step needs no separate marking. For example, a failed
+// [StepTracker.Inline] step is marked by the same write that stores it.
 type stepRef struct {
 	id     store.RunID
 	number uint32
@@ -55,7 +58,9 @@ func (t *stepFailureTracker) observe(f returnedStepError) {
 	t.markHandled(f.steps...)
 }
 
-// markHandled marks failed steps as handled, so that a retry does not repeat them.
+// markHandled notes that the handler has seen these steps fail, and presumes that it
+// will recover. A retry of the workflow then keeps the failures instead of running the
+// steps again. [stepFailureTracker.selectCauses] overrides this if the handler fails.
 func (t *stepFailureTracker) markHandled(steps ...stepRef) {
 	for _, s := range steps {
 		if s.number != 0 && !t.handled.Has(s.number) {
@@ -65,13 +70,13 @@ func (t *stepFailureTracker) markHandled(steps ...stepRef) {
 	}
 }
 
-// markProgress records that the handler has continued past all step failures so far, by
-// declaring or completing another step.
+// markProgress is called when the handler declares or completes another step. Earlier
+// step failures are then no longer presumed to be the cause if the workflow fails.
 func (t *stepFailureTracker) markProgress() { t.passed = len(t.failures) }
 
-// newlyHandled returns the sequence numbers of failed steps that the handler has
-// recovered from since the last write, including failed steps in add. They are
-// stored so that a retry does not repeat those steps.
+// newlyHandled returns the sequence numbers of the steps that the next write must mark
+// as handled. A step is handled if it failed and the handler kept going. The argument
+// is the command for that write, and any failed steps that it stores are included.
 func (t *stepFailureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(t.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(t.unsaved))
@@ -124,13 +129,15 @@ func (t *stepFailureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// selectCauses decides which failed steps caused the handler to fail, so that a
-// retry repeats them. returned lists the failures that the handler's error wraps,
-// as indexes into t.failures. These always count.
+// selectCauses decides which failed steps to blame for the handler's failure, so that
+// a retry runs them again. It always blames the failures that the handler's error
+// wraps; returned holds their indexes in t.failures. It blames other failures too,
+// unless the handler evidently recovered from them:
 //
-// Other failures count if the handler saw them after its last step and after
-// returned[0]. During a replay, they do not count if an earlier attempt had
-// recovered from them. The same holds for the failures of inherited steps.
+//   - The handler went on to another step, or to the first failure in returned.
+//   - An earlier attempt got further (replaying is true, or the step is in inherited).
+//
+// dropped holds the steps that were discarded without being stored.
 func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited lazySet[store.RunID], replaying bool) {
 	from := t.passed
 	if len(returned) > 0 {

@@ -2,12 +2,12 @@ package workflow
 
 import "github.com/escapement-go/scheduler/store"
 
-// A replayProgress tracks how far the handler has advanced through the steps of
-// earlier attempts.
+// A replayProgress tracks how far a workflow's handler has advanced through the steps
+// that earlier attempts declared.
 //
-// Steps are numbered as they are first declared, which normally matches their order
-// in the code. A step inserted by a code change is out of order, so that step stores
-// the number of a step that follows it, in [store.StepMore].Precedes.
+// Steps are numbered as they are first declared, normally in code order. But if a run
+// has steps A (1) and B (2), and new code inserts X between them, X gets number 3. To
+// mark its true place, X stores the number of B in [store.StepMore].Precedes.
 type replayProgress struct {
 	replayed []bool   // by step number
 	position uint32   // highest number of a replayed sequential step
@@ -45,8 +45,8 @@ func (p *replayProgress) advance(step *store.Step, order stepNumberingMode) {
 // that an earlier attempt recorded.
 func (p *replayProgress) replaying() bool { return p.last > p.position }
 
-// laterStep returns the number of a recorded step that comes later in the
-// handler's code, or 0 if the run has never been past this point.
+// laterStep returns the number of a recorded step that lies ahead of the replay's
+// current position in the handler's code, or 0 if no attempt has gone further.
 func (p *replayProgress) laterStep() uint32 {
 	switch {
 	case p.replaying():

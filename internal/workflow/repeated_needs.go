@@ -18,8 +18,10 @@ const keyStep = "step" // log attribute
 // With KeepDependents the payment is not repeated, but the steps after it still rely
 // on the lock, so they have to wait for the step that acquires it again.
 
-// A StepRerunPolicy controls whether a step, or the steps that depend on it, execute
-// again when a workflow is retried after its cleanup steps have run.
+// A StepRerunPolicy controls how much work is redone when a workflow is retried
+// after cleanup. A cleanup step undoes another step's work, for example by deleting
+// a machine that the step created. A retry must then run that step again. By default
+// it also reruns the steps that depend on it, with their original idempotency keys.
 type StepRerunPolicy struct {
 	KeepDependents bool // repeating this step does not repeat its dependents
 	WithNeeds      bool // start over with a new idempotency key if a dependency was cleaned up
@@ -36,9 +38,10 @@ func (t *StepTracker) SetRerunPolicy(name string, p StepRerunPolicy) {
 	t.history.policies[name] = p
 }
 
-// idempotencyKeyLocked returns the key to reuse when a workflow retry repeats a step,
-// or zero if there is none. It logs a warning if completed work is being repeated
-// because a cleanup step reverted one of the step's dependencies.
+// idempotencyKeyLocked returns the idempotency key that a step reuses when its workflow
+// is retried, or zero if there is none. The key is the ID of an earlier run of the step.
+// A retry may repeat even a completed step, if cleanup undid work that the step relied
+// on. In that case this method also logs a warning.
 func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
@@ -54,8 +57,9 @@ func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 	return found.first, nil
 }
 
-// noteRepeatedNeedsLocked records which dependencies of the finished step r have
-// been executed again since r ran.
+// noteRepeatedNeedsLocked saves in t.repeatedNeeds the dependencies of step r that have
+// been rerun. A workflow retry can rerun a dependency yet keep the old result of r.
+// Later steps that need r must then wait for that dependency too.
 func (t *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
 	if t.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
 		return
@@ -74,9 +78,9 @@ func (t *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID)
 	t.repeatedNeeds[r.ID] = repeated
 }
 
-// withRepeatedNeedsLocked extends needs, a step's dependency list, with the indirect
-// dependencies that a retry has restarted. The step would otherwise not wait for
-// them, because the direct dependency in between has already finished.
+// withRepeatedNeedsLocked extends needs, a step's dependencies, during a workflow retry.
+// Suppose C needs B, B needs A, and the retry reruns only A. C would start at once,
+// because B has already finished. This method adds A to the list, so that C waits.
 func (t *StepTracker) withRepeatedNeedsLocked(needs []store.RunID) []store.RunID {
 	all := slices.Clip(needs)
 	for _, id := range needs {

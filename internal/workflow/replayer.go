@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A Replayer restarts handlers after each wait and inline step, and detects
-// replays that take a different path. It is for tests, and retains a record of
-// every run. It is safe for concurrent use.
+// A Replayer tests that workflow handlers are deterministic. It restarts a handler after
+// each wait and after each step that runs inside the handler, and reports replays that
+// take a different path. It retains a record of every run and is safe for concurrent use.
 type Replayer struct {
 	// Report is called for each nondeterministic run.
 	Report func(error)
@@ -23,7 +23,7 @@ type Replayer struct {
 
 type replayerContextKey struct{}
 
-// Attach returns a context under which a handler is restarted to test its replay.
+// Attach returns a context that makes r check workflow handlers for determinism.
 func (r *Replayer) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, replayerContextKey{}, r)
 }
@@ -34,15 +34,16 @@ type replayedRun struct {
 	expected lazySet[string]      // names declared by suspended attempts
 }
 
-// A determinismCheckState tracks one attempt that a [Replayer] may restart.
+// A determinismCheckState records the steps that one workflow attempt declares, so that
+// a [Replayer] can restart the handler in a test and check that it declares them again.
 type determinismCheckState struct {
 	run      *replayedRun
 	report   func(missing []string)
 	declared []string // names that a replay must declare again
 }
 
-// UseReplayer enables test restarts of the handler if ctx has a [Replayer]. It must
-// be called before any other method.
+// UseReplayer lets the [Replayer] in ctx, if any, restart the handler to test that it
+// is deterministic. UseReplayer must be called before any other method.
 func (t *StepTracker) UseReplayer(ctx context.Context) {
 	r, ok := ctx.Value(replayerContextKey{}).(*Replayer)
 	if !ok {
@@ -62,9 +63,9 @@ func (t *StepTracker) noteDeclaredLocked(name string) {
 	}
 }
 
-// forceReplay tests a handler's determinism by restarting it after step id has
-// finished, once per step. It does nothing without a [Replayer], or if a restart
-// would repeat an inline step's function or reset a deadline.
+// forceReplay tests a workflow handler's determinism by restarting the handler after
+// step id finishes, once per step. It does nothing without a [Replayer], or if a restart
+// would reset a deadline or repeat a step that is executing inside the handler.
 func (t *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
 	if t.replay == nil || t.replay.run.wasForced(id) || t.attempt.Bounded(ctx) || !t.attempt.OnOwnGoroutine() || t.attempt.Left() {
 		return
@@ -83,8 +84,9 @@ func (r *replayedRun) wasForced(id store.RunID) bool {
 	return r.forced[id]
 }
 
-// claimRestart reports whether a determinism test may restart the handler after
-// step id. It may not once a replay has diverged, since that could loop forever.
+// claimRestart records a determinism test's restart of the handler after step id, and
+// returns true. It returns false instead if a step from an earlier attempt is missing
+// from declared. Restarting such a nondeterministic handler could loop forever.
 func (r *replayedRun) claimRestart(id store.RunID, declared map[store.RunID]string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -103,9 +105,9 @@ func (r *replayedRun) missingLocked(declared map[store.RunID]string) []string {
 	return slices.Sorted(maps.Keys(missing))
 }
 
-// exit updates the determinism check when an attempt ends. If the attempt was
-// suspended, later attempts are expected to declare the same steps. If it
-// succeeded, missing steps are reported. If it failed, the expected steps are cleared.
+// exit checks that a workflow's attempts declare the same steps. When an attempt
+// suspends, exit remembers its steps. When one succeeds, exit reports the remembered
+// steps that it did not declare. Both success and failure clear the remembered steps.
 func (a *determinismCheckState) exit(declared map[store.RunID]string, succeeded, suspended bool) {
 	a.run.mu.Lock()
 	defer a.run.mu.Unlock()

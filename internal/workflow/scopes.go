@@ -10,15 +10,18 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A workflowWaitSequencer numbers a workflow's unnamed waits in call order, so that a
-// replay can find their records. It also counts the waits inside each inline step: a
-// replay does not call a finished step's function, so it must skip that many numbers.
+// A workflowWaitSequencer numbers the waits that a workflow handler does not name.
+// For example, two waits for signal "x" are stored as "x" and "x 2". When the
+// handler is replayed from the top, each wait must get the same number again to
+// find its stored result. See [inlineStepScope] for waits inside a step's function.
 type workflowWaitSequencer struct {
 	active    []*inlineStepScope
 	positions map[string]uint32 // by sequence
 }
 
-// An inlineStepScope represents one call of an inline step's function.
+// An inlineStepScope counts the waits, such as for a signal, made during one call
+// of a step's function. A replay of the workflow does not call that function again.
+// It skips that many wait numbers instead, so that later waits keep their numbers.
 type inlineStepScope struct {
 	parent    *inlineStepScope
 	positions []store.Position
@@ -36,7 +39,8 @@ func (s *workflowWaitSequencer) exit(scope *inlineStepScope) {
 	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
 }
 
-// current returns the scope of the inline step that the caller is running in, or nil.
+// current returns the scope of the innermost step function on whose behalf it is
+// called. It returns nil if the workflow's handler is calling from outside any step.
 func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
@@ -50,8 +54,9 @@ func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	return nil
 }
 
-// advance adds n to a counter that numbers unnamed waits, and returns the new
-// value. The increment is also recorded in every enclosing inline step.
+// advance adds n to the counter named sequence and returns the new value. A workflow
+// numbers its waits with these counters. If the caller is inside a step's function,
+// scope and the scopes around it also count n; [inlineStepScope] explains why.
 func (s *workflowWaitSequencer) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
 	for ; scope != nil; scope = scope.parent {
 		i := slices.IndexFunc(scope.positions, func(p store.Position) bool { return p.Sequence == sequence })

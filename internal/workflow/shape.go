@@ -27,7 +27,7 @@ func ShapeOf(t reflect.Type) (shape string, exact bool) {
 	}
 }
 
-// A payloadSchemaBuilder describes a Go type by an example JSON value; see [ShapeOf].
+// A payloadSchemaBuilder builds the JSON payload schema that [ShapeOf] returns.
 type payloadSchemaBuilder struct {
 	approximate bool // some values match the prototype but do not decode
 }
@@ -90,8 +90,8 @@ func (b *payloadSchemaBuilder) structPrototype(t reflect.Type, depth int) map[st
 	return members
 }
 
-// memberName returns the key in members that matches the same JSON keys as the given
-// field name. If there is none, it returns a new key, in lowercase where possible.
+// memberName returns the key in members that equals field, ignoring case as JSON
+// decoding does. If there is none, it returns field, in lowercase where possible.
 func memberName(members map[string]any, field string) string {
 	for name := range members {
 		if strings.EqualFold(name, field) {

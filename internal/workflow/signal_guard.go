@@ -11,8 +11,8 @@ import (
 // This file keeps undecodable signals from starting the steps that depend on a
 // wait. See [store.SignalGuard] for the state machine's side.
 
-// signalValidationInterval is how often a running handler checks for signals that await its
-// validation. The state machine wakes a suspended handler immediately.
+// signalValidationInterval is how often a running handler polls for new signals to
+// validate. A suspended handler need not poll: the state machine wakes it immediately.
 const signalValidationInterval = time.Second
 
 // enableValidationLocked enables payload validation for step id, if that step waits for a
@@ -50,9 +50,10 @@ func (t *StepTracker) enableValidationLocked(ctx context.Context, id store.RunID
 	}
 }
 
-// enableStoredValidationLocked enables payload validation for r, a stored step that
-// waits for a signal. It rereads and returns the step, because a signal may have
-// completed it in the meantime.
+// enableStoredValidationLocked turns on payload checks for step r, which waits for a
+// signal. The checks are off until another step depends on r. Since r is already
+// stored, turning them on takes a write to the log. A signal may arrive before that
+// write, so the method returns a fresh copy of r.
 func (t *StepTracker) enableStoredValidationLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
@@ -97,8 +98,9 @@ func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 	}
 }
 
-// startValidatorLocked validates incoming signals in the background until
-// [StepTracker.Exit], because the handler may be busy or blocked on a dependent step.
+// startValidatorLocked starts a goroutine that checks whether incoming signals can be
+// decoded. Steps that depend on a signal may need that check before they start, and the
+// handler may be too busy or blocked to do it. [StepTracker.Exit] stops the goroutine.
 func (t *StepTracker) startValidatorLocked(ctx context.Context) {
 	if t.stopValidator != nil || t.exited {
 		return
@@ -129,7 +131,6 @@ type SignalDecoder struct {
 	Guard  store.SignalGuard // applies once a step depends on the wait
 }
 
-// accepts reports whether value decodes without an error or panic.
 func (d SignalDecoder) accepts(value []byte) (ok bool) {
 	defer func() { _ = recover() }()
 	return d.Decode(value) == nil

@@ -10,11 +10,11 @@ import (
 )
 
 // A signalWaiter represents a workflow handler's wait for one signal. The wait is
-// stored as a step, which may be replaced over time.
+// stored as a workflow step.
 //
-// The step is withdrawn (canceled) if its signal cannot be decoded. It is also
-// withdrawn if the handler has stopped waiting and a newer wait needs the signal.
-// If the handler uses the wait again, a new step takes its place.
+// That step is withdrawn (canceled) if its signal cannot be decoded, or if the handler
+// gave up waiting and a newer wait needs the signal. If the handler later resumes
+// waiting, the same signalWaiter gets a new step.
 type signalWaiter struct {
 	id       store.RunID // of the current step
 	template store.NewStep
@@ -38,7 +38,9 @@ type signalWaiterSet struct {
 	withdrawn   store.StepSet      // waits whose cancellation is stored
 }
 
-// Reasons why a wait for a signal gets a new step. They appear in stored step names.
+// Reasons for giving a signal wait a new step, used in that step's stored name:
+//   - afterRejection: the old step received a signal that could not be decoded.
+//   - afterAbandonment: the handler stopped waiting, then later waited again.
 const (
 	afterRejection   = "retry"
 	afterAbandonment = "reopen"
@@ -50,9 +52,9 @@ func (s *signalWaiterSet) abandon(w *signalWaiter) {
 	}
 }
 
-// withdrawAbandoned marks abandoned signal waits for cancellation in the next
-// flush, if match returns true for them. A wait is abandoned when the handler stops
-// waiting for its signal.
+// withdrawAbandoned queues abandoned signal waits for cancellation, if match returns
+// true for them. A wait is abandoned when it times out or loses a WaitAny. The next
+// [StepTracker.flushLocked] writes the cancellations to the log.
 func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	s.abandoned = slices.DeleteFunc(s.abandoned, func(w *signalWaiter) bool {
 		if !match(w) {
@@ -63,8 +65,9 @@ func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	})
 }
 
-// commit updates the set after a successful write, recording which signal waits u
-// canceled. u may be nil.
+// commit empties the lists of signal waits to cancel, after a write to the log has
+// stored those cancellations. The update u is the part of that write that concerns
+// waits, or nil. The waits in u.Withdraw are remembered as canceled.
 func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
@@ -74,8 +77,8 @@ func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	}
 }
 
-// current returns the ID of the step that now replaces the signal wait step id, or id
-// itself if that step was not replaced.
+// current returns the ID of the newest step that replaces step id, or id if none does.
+// A step that waits for a signal can be canceled and recreated; see [signalWaiter].
 func (s *signalWaiterSet) current(id store.RunID) store.RunID {
 	if w := s.byStep[id]; w != nil {
 		return w.id
@@ -83,7 +86,7 @@ func (s *signalWaiterSet) current(id store.RunID) store.RunID {
 	return id
 }
 
-// NextWaitName returns the step name of the next unnamed wait for a signal.
+// NextWaitName generates a step name for a wait on signal: "x", then "x 2", and so on.
 func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -93,9 +96,10 @@ func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 	return signal
 }
 
-// DeclareSignal is like [StepTracker.Declare] for a step that waits for a signal.
-// n.Step.More must be set. If decoder rejects a signal's payload, that signal is
-// never delivered and the wait continues.
+// DeclareSignal adds a step that waits for a signal, unless an earlier attempt already
+// added it, and returns the step's ID. If decoder rejects a signal's payload, that
+// signal is never delivered and the wait continues. n.Step.More must not be nil.
+// The errors are those of [StepTracker.Declare].
 func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: t.scopes.current(ctx), index: len(t.signals.all)}
@@ -108,9 +112,10 @@ func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *
 	return id, err
 }
 
-// declareWaitStepLocked declares n as the step that receives w's signal, and returns
-// the step's ID. If an earlier attempt replaced that step because its signal could not
-// be decoded, w switches to the replacement.
+// declareWaitStepLocked adds step n to the workflow to receive the signal that w waits
+// for, and returns the step's ID. In an earlier attempt, that step may have received an
+// undecodable signal, and a second step was added to keep waiting. If so, w is pointed
+// at the second step.
 func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter, n store.NewStep, order stepNumberingMode) (store.RunID, error) {
 	found, err := t.declareLocked(ctx, n, w.spec, order)
 	if err != nil {
@@ -138,8 +143,9 @@ func (w *signalWaiter) replacementName(kind string) string {
 	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
 }
 
-// replaceWaitStepLocked declares a new step to receive w's signal in place of old. It
-// keeps old's deadline, unless the run was manually retried after old was declared.
+// replaceWaitStepLocked adds a new workflow step so that w can keep waiting. The old
+// step was canceled or received an undecodable signal; kind specifies which. The old
+// deadline still applies, unless the run was manually retried after old was added.
 func (t *StepTracker) replaceWaitStepLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
 	n := w.template
 	n.Step.Name, n.Step.More = w.replacementName(kind), new(*n.Step.More)
@@ -152,8 +158,9 @@ func (t *StepTracker) replaceWaitStepLocked(ctx context.Context, w *signalWaiter
 	return err
 }
 
-// activateWaitsLocked makes the signal waits among ids ready to receive. It withdraws
-// older, abandoned waits for the same signal, which would otherwise consume it.
+// activateWaitsLocked prepares the signal waits among ids to receive their signals.
+// The handler may have abandoned an older wait for the same signal, for example on a
+// timeout. That wait would take the signal first, so it is queued for cancellation.
 func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID) error {
 	s := &t.signals
 	if len(s.all) == 0 {
@@ -184,9 +191,10 @@ func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID
 	return nil
 }
 
-// bindNeedsLocked keeps the timers and signal waits that step n depends on from
-// being canceled when the handler returns. It also updates n's dependencies to
-// each wait's current step ID; see [signalWaiter].
+// bindNeedsLocked prepares the dependencies of the new step n. It marks the timers
+// and signal waits among them as used, so they are not canceled when the handler
+// returns. It also updates stale IDs in n.Step.Needs. A signal wait's ID changes
+// when its step is canceled and recreated; see [signalWaiter].
 func (t *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) error {
 	if len(t.signals.all)+len(t.idleTimers) == 0 {
 		return nil
@@ -204,8 +212,10 @@ func (t *StepTracker) bindNeedsLocked(ctx context.Context, n *store.NewStep) err
 	return nil
 }
 
-// BindInput rewrites a step's encoded input so that references to replaced signal
-// wait steps use the new IDs. needs lists the step's dependencies.
+// BindInput returns a step's encoded input with any stale step IDs replaced. An
+// input refers to the result of another step by containing that step's ID. The needs
+// argument lists those IDs. An ID goes stale when a step that waits for a signal is
+// canceled and recreated, for example because the signal could not be decoded.
 func (t *StepTracker) BindInput(ctx context.Context, input []byte, needs []store.RunID) ([]byte, error) {
 	if len(needs) == 0 {
 		return input, nil
@@ -227,9 +237,9 @@ func (t *StepTracker) BindInput(ctx context.Context, input []byte, needs []store
 	return input, err
 }
 
-// replaceIfUnusableLocked checks r, a finished step that waited for a signal. If the
-// wait was withdrawn or the signal cannot be decoded, it declares a new step to keep
-// waiting and returns true.
+// replaceIfUnusableLocked restarts a signal wait whose step r finished without a
+// usable signal. Either the signal cannot be decoded, or r was canceled when the handler
+// stopped waiting. It returns true if a new step now waits in place of r.
 func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run) (replaced bool, err error) {
 	w := t.signals.byStep[r.ID]
 	switch {
@@ -260,9 +270,10 @@ func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run)
 	return true, t.replaceWaitStepLocked(ctx, w, r, afterRejection)
 }
 
-// withdrawalsLocked returns the signal waits to cancel in the next write. A wait is
-// not canceled if the handler has already consumed its signal, or if the signal was
-// addressed to that specific step.
+// withdrawalsLocked lists the signal waits to cancel in the next write to the log.
+// These waits are no longer needed, or received an undecodable signal. Canceling an
+// unneeded wait frees its signal for reuse. Such a wait is therefore left out if the
+// handler already read the signal, or the sender addressed it to that one step.
 func (t *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(t.signals.rejecting)
 	for _, w := range t.signals.withdrawing {
@@ -291,9 +302,10 @@ func newWithdrawal(r *store.Run) store.Withdrawal {
 	return w
 }
 
-// releaseUnreadLocked puts signals that the handler never read back in the run's inbox
-// of undelivered signals. There they remain visible, or pass to the next run after a
-// ContinueAsNew. The caller must first flush any buffered steps.
+// releaseUnreadLocked gives up the signal waits that a successful handler left
+// unused. Such a wait may hold a signal that the handler never read. That signal
+// returns to the run's inbox, where it stays visible or passes to the next run after
+// a ContinueAsNew. The caller must first flush any buffered steps.
 func (t *StepTracker) releaseUnreadLocked(ctx context.Context) error {
 	t.signals.withdrawAbandoned(func(*signalWaiter) bool { return true })
 	if !t.follows { // otherwise the run waits for its remaining signals

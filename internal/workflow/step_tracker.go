@@ -191,8 +191,8 @@ func (t *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 	})
 }
 
-// atLevel2Locked reports whether the cluster's data format version 2 is active. The
-// result does not change during an attempt.
+// atLevel2Locked reports whether the cluster has been upgraded to data format level 2
+// or later. The result does not change during an attempt.
 func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
 	if t.level == 0 {
 		t.level, err = t.log.Level(ctx)
@@ -200,7 +200,8 @@ func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
 	return t.level >= store.Level2, err
 }
 
-// withLock calls do with t.mu held. An error may abort the attempt; see [StepTracker.Check].
+// withLock runs the given function with t.mu held. If the function fails for any reason
+// but an invalid request, the attempt is aborted; see [StepTracker.Check].
 func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
 		t.mu.Lock()
@@ -212,9 +213,10 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 	}())
 }
 
-// logContext returns the context for reading and writing steps. This is normally the
-// attempt's context, so that a deadline on ctx cannot make a replay behave
-// differently. It returns ctx only if the attempt has ended and ctx is not done.
+// logContext returns the context for reading and writing steps, normally the attempt's.
+// The handler may have put a deadline on ctx, which could make a write fail in one
+// execution but succeed in a replay. ctx is used only as a fallback, when the attempt
+// has ended and ctx is still live.
 func (t *StepTracker) logContext(ctx context.Context) context.Context {
 	if t.attempt.Ended() && ctx.Err() == nil {
 		return ctx
@@ -222,9 +224,11 @@ func (t *StepTracker) logContext(ctx context.Context) context.Context {
 	return t.attempt.Context()
 }
 
-// Check returns err unchanged if it is nil or means that the call was invalid. Any
-// other error, such as a lost leader or a failing codec, aborts the attempt, so
-// that the handler cannot mistake it for a failed step.
+// Check keeps a handler from mistaking an infrastructure error for a failed step. It
+// returns err unchanged if err is nil or reports an invalid request, such as a duplicate
+// step name. Any other error, such as a lost leader or a failing codec, aborts the
+// attempt. On the handler's goroutine, Check then never returns. On other goroutines it
+// returns an error that later overrides the handler's result.
 func (t *StepTracker) Check(ctx context.Context, err error) error {
 	if err == nil || isRejection(err) && !t.attempt.Ended() {
 		return err
@@ -268,8 +272,8 @@ func (t *StepTracker) abort(ctx context.Context, err error) error {
 }
 
 // AbortMismatch ends the attempt because the handler's code does not match the run's
-// recorded steps. When called on the handler's goroutine, it does not return. On
-// other goroutines it returns the error, which later overrides the handler's result.
+// recorded steps. If called on the handler's goroutine, it exits that goroutine. If
+// called on another, it returns the error, which later overrides the handler's result.
 func (t *StepTracker) AbortMismatch(err error) error {
 	err = worker.Misfit(err)
 	if t.attempt.OnOwnGoroutine() {

@@ -7,11 +7,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// SuspendUntilFinished returns the records of the given steps if all have finished,
-// successfully or not. Otherwise it suspends the run immediately and does not
-// return. On a goroutine other than the handler's own, it blocks instead.
+// SuspendUntilFinished returns the records of the given steps once all have finished,
+// successfully or not. If a step is unfinished, the behavior depends on the goroutine:
+//   - On the handler's, the call ends the attempt immediately and never returns.
+//   - On any other, the call blocks, because it cannot suspend the run from there.
 //
-// Unlike [StepTracker.Wait], it does not mark failed steps as seen by the handler.
+// Unlike [StepTracker.Wait], it does not mark a failed step as seen by the handler.
+// That mark affects which steps a retry repeats; see [stepFailureTracker].
 func (t *StepTracker) SuspendUntilFinished(ctx context.Context, ids []store.RunID) (runs []*store.Run, err error) {
 	var unfinished []store.RunID
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {

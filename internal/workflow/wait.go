@@ -13,8 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// suspendAfter is how long a handler waits in memory before its attempt is
-// suspended. A short wait costs a goroutine, and a suspension costs a replay.
+// suspendAfter is how long a workflow handler may block on a step before it is
+// suspended. Suspending frees the handler's goroutine, but the handler must later
+// run again from the top. For a short wait, keeping the goroutine is cheaper.
 const suspendAfter = time.Minute
 
 // maxAwaitedInMemory is the number of steps above which WaitAny suspends the handler
@@ -22,8 +23,9 @@ const suspendAfter = time.Minute
 const maxAwaitedInMemory = 32
 
 // Wait waits for a step to finish and returns its record, with an error if the step
-// did not succeed. If the wait is long or the attempt is interrupted, the handler is
-// suspended until the step finishes, unless ctx has its own deadline.
+// did not succeed. If the wait is long or interrupted, Wait may end the attempt instead
+// of returning. The handler is then replayed once the step finishes. Wait does not
+// suspend the handler in this way if ctx has its own deadline.
 func (t *StepTracker) Wait(ctx context.Context, id store.RunID) (*store.Run, error) {
 	runs, _, err := t.waitFirst(ctx, id, []store.RunID{id})
 	if err == nil {
@@ -86,7 +88,8 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 	return winner, err
 }
 
-// recordedWinnerLocked returns the index in ids of the step that a race's marker names.
+// recordedWinnerLocked returns the index in ids of the step that finished first when a
+// WaitAny call originally ran. marker is the record in which that call saved its result.
 func (t *StepTracker) recordedWinnerLocked(marker *store.Run, ids []store.RunID) (int, error) {
 	var name string
 	if !marker.Step.Marker || json.Unmarshal(marker.More.Result, &name) != nil {
@@ -125,8 +128,9 @@ func (t *StepTracker) finishWaitAnyLocked(ctx context.Context, runs []*store.Run
 // waitFirst blocks until one of the steps in ids has finished. It returns the
 // records of all those steps and the index of the first to finish.
 //
-// If ctx is done sooner, the error is saved so that a replay of the handler gets
-// the same result. subject is the step under whose name it is saved.
+// If ctx is done sooner, the error is stored so that a replay of the handler gets the
+// same error. The subject parameter names the step to store the error under: the
+// awaited step itself, or the step that represents a WaitAny call.
 func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
 	var waitErr *returnedStepError
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
@@ -191,8 +195,9 @@ func (t *StepTracker) readStepsLocked(ctx context.Context, ids []store.RunID) ([
 	return runs, nil
 }
 
-// firstFinishedLocked refreshes runs and returns the index of the step that finished first.
-// If none has finished, it flushes buffered changes and returns -1.
+// firstFinishedLocked returns the index of the step that finished first, or -1 if none
+// has. runs[i] is the record of step ids[i], and may be refreshed in place. Before
+// returning -1, it stores any buffered steps, so they can run while the caller waits.
 func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID, runs []*store.Run) (int, error) {
 	// The records are not a snapshot. Reading them again after one has finished
 	// reveals every step that finished before it.
@@ -216,8 +221,8 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 	}
 }
 
-// earliest returns the index of the step that finished first, or -1 if none has. It
-// compares log indexes, then signal arrival or finish times, then positions in runs.
+// earliest returns the position in runs of the step that finished first in Raft log
+// order, or -1 if none has. Ties go by signal arrival or finish time, then by position.
 func earliest(runs []*store.Run) int {
 	at := func(r *store.Run) int64 {
 		if answer := r.Answer(); answer != nil {
@@ -234,9 +239,10 @@ func earliest(runs []*store.Run) int {
 	return first
 }
 
-// block waits until one of the steps in runs finishes, updates that element and
-// returns true. It returns false if ctx is done first. For a long wait it may
-// suspend the workflow instead, and then does not return.
+// block waits for one of the steps in runs to finish, stores its final record in runs
+// and returns true. It returns false if ctx is done first. If the wait is long, block
+// may end the attempt to free the goroutine, and never return. The handler then runs
+// again from the top once a step finishes.
 func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
 	// Only the handler's goroutine can suspend the attempt, and nothing would
 	// resume it at the deadline of ctx.
@@ -318,8 +324,8 @@ func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs [
 }
 
 // abandonLocked records that the handler no longer waits for the given steps. It
-// returns those that execute tasks, so that the caller can ignore their later failures.
-// An ignored failure neither fails the workflow nor is retried with it.
+// returns the task steps among them, so that the caller can mark them as ignored. An
+// ignored step cannot fail the workflow, and retrying the workflow does not rerun it.
 func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
 		if w := t.signals.byStep[r.ID]; w != nil {
@@ -365,9 +371,9 @@ func (t *StepTracker) observeLocked(ctx context.Context, r *store.Run) (stepErr,
 	return stepErr, nil
 }
 
-// collectFailedStepsLocked returns the unsuccessful step r and, if r was skipped, the
-// dependencies that caused the skip. A retry of the workflow must repeat either all
-// of these steps or none.
+// collectFailedStepsLocked returns the steps that a workflow retry must treat as a
+// unit, repeating all or none. They are the unsuccessful step r and, if r was skipped,
+// the dependencies that caused the skip.
 func (t *StepTracker) collectFailedStepsLocked(ctx context.Context, r *store.Run) (steps []stepRef, err error) {
 	var seen lazySet[store.RunID]
 	for queue := []*store.Run{r}; len(queue) > 0; queue = queue[1:] {
@@ -393,8 +399,9 @@ func (t *StepTracker) collectFailedStepsLocked(ctx context.Context, r *store.Run
 	return steps, nil
 }
 
-// canceledBySibling reports whether another goroutine of the handler canceled ctx,
-// as in an errgroup. A replay repeats such a cancellation, so it is not recorded.
+// canceledBySibling reports whether another goroutine of the handler canceled ctx, as
+// in an errgroup. A wait's error is normally stored, so that rerunning the handler gives
+// the same error. That is unnecessary here, since the handler will cancel ctx again.
 func (t *StepTracker) canceledBySibling(ctx context.Context) bool {
 	return errors.Is(ctx.Err(), context.Canceled) && !t.attempt.OnOwnGoroutine()
 }

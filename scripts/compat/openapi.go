@@ -148,7 +148,7 @@ func (d *openAPIDiff) schema(at string, was, now jsonObject, dir requestOrRespon
 	}
 }
 
-// acceptsNoLess reports constraints that reject a previously valid request.
+// acceptsNoLess checks that the new schema accepts every request that the old one did.
 func (d *openAPIDiff) acceptsNoLess(at string, was, now jsonObject) {
 	for _, field := range difference(now["required"], was["required"]) {
 		d.report("%s.%v: now required", at, field)
@@ -229,7 +229,6 @@ func child(o jsonObject, keys ...string) jsonObject {
 	return o
 }
 
-// parameters returns the parameters of an operation by location and name.
 func parameters(operation jsonObject) jsonObject {
 	named := jsonObject{}
 	for _, p := range asList(operation["parameters"]) {

@@ -211,7 +211,6 @@ func CheckCopy(path string) error {
 	return errors.Join(readBackup(io.Discard, f), f.Close())
 }
 
-// receiveBackup extracts a backup into f and syncs it.
 func receiveBackup(f *os.File, r io.Reader) error {
 	if err := readBackup(f, r); err != nil {
 		return err

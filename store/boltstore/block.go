@@ -11,18 +11,18 @@ import (
 )
 
 // Runs are packed into blocks. A block is one bbolt row, keyed by the ID of its
-// first run, and covers the IDs up to the next block. Equal run options (specs)
-// are stored once per block.
+// first run, and covers the IDs up to the next block. An oversized run gets a block
+// of its own. Equal run options (specs) are stored once per block. The layout is:
 //
 //	filter                 see blockSkipFilter
 //	number of specs        uvarint
 //	specs                  each a msgp binary
 //	number of runs         uvarint
-//	runs, ordered by ID    spec index, uvarint; brief; length, uvarint; run without its spec
+//	runs, ordered by ID    each: spec index (uvarint), summary, length (uvarint),
+//	                       run without its spec
 //
-// The brief ([store.Brief]) is a byte of state and flags, then the due time or
-// duration as a uvarint. It lets scans count or skip a run without decoding it. An
-// oversized run gets a block of its own.
+// The summary ([store.Brief]) lets scans count or skip a run without decoding it. It
+// is a byte of state and flags, then the due time or duration as a uvarint.
 const (
 	// blockBytes is the block size limit. Two blocks, bbolt's minimum per node,
 	// fill two 4 KiB pages. Larger blocks append slightly faster, but each random
@@ -277,7 +277,8 @@ func cutUvarint(b []byte) (uint64, []byte, error) {
 	return v, b[n:], nil
 }
 
-// A runReader decodes runs, sharing equal options. It is not safe for concurrent use.
+// A runReader decodes stored runs. Runs with equal options share one [store.Spec].
+// The reader is not safe for concurrent use.
 type runReader struct {
 	specs store.Specs
 	block []*store.Spec // specs of the last block, by index

@@ -28,8 +28,8 @@ type blockSkipFilter struct {
 	meta      []byte // nil if no run has metadata
 }
 
-// Sizes in bytes of the parts of a [blockSkipFilter]. Schedules get their own Bloom
-// filter, because one colliding with a common task or queue name would match every block.
+// Sizes in bytes of the parts of a [blockSkipFilter]. Schedule IDs have their own Bloom
+// filter: an ID that collided with a common task or queue name would match every block.
 const (
 	filterSumSize = 4
 	namesSize     = 20
@@ -38,7 +38,7 @@ const (
 	metaSize      = 96
 )
 
-// Kinds of name, mixed into Bloom filter hashes to tell, say, a task from a queue.
+// Tags that make, for example, a task and a queue of the same name hash differently.
 const (
 	taskName = iota
 	queueName
@@ -72,7 +72,7 @@ func bloomHas(filter []byte, hash uint64) bool {
 	return filter[a/8]&(1<<(a%8)) != 0 && filter[b/8]&(1<<(b%8)) != 0
 }
 
-// add adds a run to the Bloom filter, except its task, queue and tenant; see addSpec.
+// add records a run's searchable fields. addSpec records its task, queue and tenant.
 func (f *blockSkipFilter) add(p *encodedRun) {
 	f.states |= p.brief.Phases()
 	if p.brief.State.Final() {

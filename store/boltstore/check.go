@@ -25,9 +25,10 @@ func lockFile(f *os.File) error {
 	return err
 }
 
-// checkFile validates every used page of a bbolt file and summarizes the file. It accepts
-// a file that has lost its last transaction, because the Raft log still holds those
-// changes. Errors: [CorruptError], I/O errors.
+// checkFile validates every used page of a bbolt file and summarizes the file. If one of
+// the two meta pages is unreadable, bbolt may fall back to the previous commit.
+// checkFile accepts such a file, because the Raft log still holds the lost changes.
+// Errors: [CorruptError], I/O errors.
 func checkFile(f *os.File) (disk.BoltFileSummary, error) {
 	summary, err := disk.CheckBolt(f)
 	if corruption, ok := errors.AsType[*disk.CorruptError](err); ok {

@@ -43,8 +43,9 @@ type runCounter struct {
 	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// runCountGroupKey is the map key for counting runs that have no error. Runs with
-// the same options, state and time share a counter.
+// runCountGroupKey is a key in [runCounter]'s cache of counters. Runs with the same
+// options, state and creation period increment the same counter. The key holds no
+// failure details, so a run bypasses the cache when the count needs those details.
 type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState
@@ -65,7 +66,9 @@ func (c *runCounter) excludes(id []byte) bool {
 	return false
 }
 
-// add counts a run from its summary. It returns false if the full record is needed.
+// add adds run r to c.tally using only its summary (r.brief), which avoids decoding it.
+// The summary is not always enough: for example, it lacks the cause of a failure. In
+// that case add counts nothing and returns false, and the caller must decode the run.
 func (c *runCounter) add(r *encodedRun) bool {
 	spec := r.decodedSpec
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {

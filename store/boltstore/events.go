@@ -56,8 +56,9 @@ type eventScanResult struct {
 	err error
 }
 
-// readEvents reads a batch of stored events, starting at log index from. Set first for
-// a listing's first batch, to check that no event sorts before from due to a corrupt key.
+// readEvents reads a batch of stored events, starting at the given log index. Events are
+// keyed by log index, so a corrupt key could make an event sort before the start and be
+// missed. Set first on a listing's first batch to verify the preceding row too.
 func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventScanResult) {
 	seek := numberKey(from)
 	buckets := journal.Cursor()

@@ -38,13 +38,15 @@ const (
 	talliesBucket = "tallies"
 )
 
-// liveBuckets are the top-level buckets that hold state directly. Each has one checksum.
+// liveBuckets lists the buckets that hold the current state, as opposed to history.
+// Each stores its rows directly, without nested buckets, and has one checksum.
 var liveBuckets = []string{
 	runsBucket, schedulesBucket, queuesBucket, sessionsBucket, uniquesBucket, tasksBucket, segmentsBucket,
 	calendarsBucket, recordsBucket, versionsBucket, arrivalsBucket, pacesBucket,
 }
 
-// parentBuckets contain nested buckets, which have one checksum each.
+// parentBuckets lists the top-level buckets whose rows are stored in nested buckets.
+// Checksums are kept for each nested bucket, not for the parent.
 var parentBuckets = []string{historyBucket, ticksBucket, journalBucket}
 
 func topBuckets() []string {
@@ -122,8 +124,8 @@ func segmentKey(k store.SegmentKey) []byte {
 	return binary.BigEndian.AppendUint32(b, k.Part)
 }
 
-// tickKey returns the database key of a tick outcome. Keys sort by schedule, then by
-// scheduled time (to). A backfill sorts after a regular tick with the same time.
+// tickKey returns the database key for the record of a schedule's tick due at time "to".
+// Keys sort by schedule, then by time. On a tie, a backfilled tick sorts last.
 func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	binary.BigEndian.PutUint64(key[:], schedule)
 	binary.BigEndian.PutUint64(key[8:], uint64(to)^1<<63)

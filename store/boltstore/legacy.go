@@ -60,7 +60,8 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
-// unpackLegacyBlock splits a first-release database value into runs, which alias body.
+// unpackLegacyBlock splits a block of runs stored in the first release's format. The
+// returned runs share memory with body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 	r := fieldReader{rest: body}
 	var specs [][]byte

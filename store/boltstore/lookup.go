@@ -12,9 +12,10 @@ func lookup(b *bbolt.Bucket, path string, key []byte) ([]byte, error) {
 	return nil, checkNeighbors(b, path, key, key)
 }
 
-// checkNeighbors verifies the checksums of the rows just before and after the key range
-// [low, high). A nil high is unbounded. This detects a row that a corrupt key has moved
-// out of the range. Such a row must be adjacent, because Open verified the key order.
+// checkNeighbors detects corrupt rows that a scan of the keys [low, high) would miss. A
+// nil high means no upper limit. Corruption can change a row's key to a value outside
+// the range, but the row stays in place. Key order was verified when the database was
+// opened, so such a row must be next to the range. One row on each side is checked.
 func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	c := b.Cursor()
 	k, row := seekBefore(c, low)
@@ -25,7 +26,6 @@ func checkNeighbors(b *bbolt.Bucket, path string, low, high []byte) error {
 	return checkRow(path, k, row)
 }
 
-// checkRow verifies the checksum of a row returned by a cursor, unless key is nil.
 func checkRow(path string, key, row []byte) (err error) {
 	if key != nil {
 		_, err = verifyRow(displayPath(path), key, row)

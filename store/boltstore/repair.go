@@ -13,13 +13,13 @@ import (
 // maxRepairBytes limits the corrupt data that one repair holds in memory.
 const maxRepairBytes = 32 << 20
 
-// RepairRuns replaces corrupt blocks of unfinished runs, in one transaction. cause is
-// the error that prompted the repair. If cause concerns data other than unfinished runs,
-// RepairRuns does nothing; otherwise it reads the whole file. index must be the log
-// index of the last commit.
+// RepairRuns scans the whole file and replaces corrupt blocks of unfinished runs, in one
+// transaction. It does nothing if cause, the error that prompted the repair, concerns
+// other data. index must be the log index of the last commit.
 //
-// rebuild is called with the raw bytes of each range of corrupt blocks. It must return
-// all unfinished runs with after < ID < before, with payloads, as they were at index.
+// RepairRuns calls rebuild for each range of corrupt blocks, passing their raw bytes and
+// the two run IDs that bound the range. rebuild must return all unfinished runs strictly
+// between those IDs, with payloads, as they were at index.
 //
 // Errors: [ErrCorrupt] if the corruption cannot be repaired this way, [ErrClosed],
 // I/O errors and those of rebuild.

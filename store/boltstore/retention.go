@@ -7,9 +7,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// retainSteps adds the workflow steps that keep selects to w.moved, so that they survive
-// the deletion of their history segment. A step's ID has the same timestamp as its
-// parent's, so only the blocks of runs with the parents' timestamps are read.
+// retainSteps saves workflow steps from a history segment that is being deleted. keep
+// selects the steps, and they are added to w.moved. A step's ID starts with the same
+// timestamp as its workflow's, so only the blocks with those ID prefixes are read.
 func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var movedAgain []store.ChangedRun
@@ -69,8 +69,9 @@ func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) e
 // timeBytes is the length of the timestamp in a run ID.
 const timeBytes = 6
 
-// withMoved returns the workflow steps saved from deleted history segments, followed by
-// runs. The order lets a newer record in runs override a saved step.
+// withMoved returns the run records to write: w.moved followed by the runs argument.
+// w.moved holds workflow steps rescued from deleted history segments. They come first so
+// that any newer record of the same step overrides them.
 func (w *flushTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs

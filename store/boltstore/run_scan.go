@@ -105,8 +105,9 @@ type blockCursor struct {
 	prefetcher filePrefetcher
 }
 
-// peek returns the ID of the cursor's next run and true. If the next block of runs
-// has not been read yet, it returns an exclusive upper bound on that ID and false.
+// peek returns the next run's ID without advancing the cursor, which moves from high IDs
+// to low ones. Runs are read in blocks. If the next block is still unread, open is false
+// and id is only a bound: every remaining ID is below it.
 func (c *blockCursor) peek() (id []byte, open bool) {
 	if n := len(c.runs); n > 0 {
 		return c.runs[n-1].id, true
@@ -114,7 +115,8 @@ func (c *blockCursor) peek() (id []byte, open bool) {
 	return c.bound, false
 }
 
-// isAbove reports whether c's next run ID may be higher than o's.
+// isAbove reports whether c's next run ID may be higher than o's. Until a cursor
+// reads its next block, only an upper bound on that ID is known.
 func (c *blockCursor) isAbove(o *blockCursor) bool {
 	a, open := c.peek()
 	b, _ := o.peek()
@@ -167,8 +169,10 @@ func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
 	}
 }
 
-// latestHour returns the latest hour at or before upTo that has finished runs, if there
-// is one. When the scan counts runs, an hour with unfinished runs also qualifies.
+// latestHour finds the next hour to visit as the scan goes back in time. It returns the
+// latest hour <= upTo in which a run was created, or false if there is none. A scan that
+// lists runs considers only finished runs here. A scan that counts runs also considers
+// unfinished ones, because their counts are cached by hour too.
 func (s *runScanner) latestHour(tx *bbolt.Tx, upTo uint32) (hour uint32, hasHour bool) {
 	if s.q.Wants(store.Final) {
 		hour, hasHour = nextPeriod(tx.Bucket([]byte(historyBucket)), upTo, true)
@@ -210,7 +214,8 @@ func (s *runScanner) chunkFull(p *blockCursor) bool {
 	return enough && bytes.Compare(p.position(), s.from) < 0
 }
 
-// hourBound returns the exclusive upper bound on the run IDs left to scan in the given hour.
+// hourBound returns the exclusive upper bound on the IDs left to scan in an hour.
+// Run IDs begin with a timestamp, so each hour is one range of IDs.
 func (s *runScanner) hourBound(hour uint32) []byte {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	if bytes.Compare(end[:], s.before) > 0 {
@@ -219,7 +224,8 @@ func (s *runScanner) hourBound(hour uint32) []byte {
 	return end[:]
 }
 
-// endsBefore reports whether the cursor's next run was created in or before that hour.
+// endsBefore reports whether all the runs left in c were created during or before the
+// given hour. Hours are counted from the Unix epoch.
 func (c *blockCursor) endsBefore(hour uint32) bool {
 	end := runKeyAt(int64(hour+1) * msPerHour)
 	id, _ := c.peek()
@@ -241,9 +247,10 @@ func (c *blockCursor) position() []byte {
 	return id
 }
 
-// addCursor adds bucket b to the scan and returns its cursor. In the scan's first
-// transaction, it also verifies the block just above the requested ID range. That
-// block could belong in the range but have a corrupt key.
+// addCursor adds bucket b to the scan and returns its cursor. Runs are stored in blocks
+// keyed by run ID. If corruption raises a block's key above the requested ID range, the
+// scan would silently miss those runs. To detect this, the scan's first transaction also
+// verifies the first block above the range.
 func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(s.before); p.key == nil {
@@ -260,9 +267,10 @@ func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 	return p
 }
 
-// addHistoryCursor adds a bucket of finished runs to the scan. The cursor uses the
-// bucket's index of Bloom filters to skip runs. If matches are frequent it does not,
-// because rereading the index in each transaction would cost more than it saves.
+// addHistoryCursor adds a bucket of finished runs to the scan. When few runs match the
+// query, the cursor uses Bloom filters to skip blocks of runs. When many match, it reads
+// every block instead. Such a scan is split into many short transactions, and each would
+// have to load the filters again for little gain.
 func (s *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
 	if s.filter.selective() && !s.dense {
 		if index := readFilterIndex(tx, part); index != nil {
@@ -275,7 +283,8 @@ func (s *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, b
 	s.addCursor(part.b, part.path, bound)
 }
 
-// skip advances the cursor past the runs with IDs at or above from.
+// skip makes the cursor ignore all runs with an ID >= from. The cursor moves from high
+// IDs to low ones, so it continues with the highest remaining ID below that limit.
 func (c *blockCursor) skip(from []byte) {
 	at, _ := searchRun(c.runs, from)
 	c.runs = c.runs[:at]
@@ -298,7 +307,8 @@ func (s *runScanner) newestCursor() (best *blockCursor) {
 	return best
 }
 
-// step matches or counts the cursor's next run, or loads more runs if none is buffered.
+// step consumes the cursor's next run, adding it to the counts or, if it matches the
+// query, to s.found. If the cursor has no buffered run, step loads more instead.
 func (s *runScanner) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {

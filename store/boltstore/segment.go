@@ -13,9 +13,9 @@ import (
 // An hour of finished runs or a day of tick outcomes may span several buckets,
 // called parts. If a tick appears in more than one, the newest part wins.
 
-// nextPeriod returns the first period >= from for which the bucket group holds history,
-// and whether there is one. If reverse is set, it returns the last period <= from. A
-// period is an hour number for runs and a day number for schedule ticks.
+// nextPeriod returns the first period >= from that has stored history, or false if none
+// does. If reverse is set, it returns the last period <= from. Periods count hours if
+// group is the bbolt bucket of run history, and days if it is that of tick history.
 func nextPeriod(group *bbolt.Bucket, from uint32, reverse bool) (uint32, bool) {
 	c := group.Cursor()
 	seek := segmentName(from, 0)

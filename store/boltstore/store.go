@@ -74,7 +74,9 @@ func (s *Store) open() error {
 	return nil
 }
 
-// reopen discards cached pages and reopens the file. The caller holds s.writeMu.
+// reopen recovers from a failed commit by discarding cached pages and reopening the
+// file. Set stuck if the failed transaction could not be rolled back and still holds
+// bbolt's locks. bbolt's own Close is then bypassed. The caller holds s.writeMu.
 func (s *Store) reopen(stuck bool) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -31,8 +31,9 @@ func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	return runs, nil
 }
 
-// A runFinder looks up runs within one transaction, so it cannot miss a run that a
-// commit moves to the history.
+// A runFinder looks up stored runs by ID. When a run finishes, it moves from the bucket
+// of unfinished runs to a bucket of finished runs. A runFinder searches both in one
+// transaction, so it cannot miss a run that is moving between them.
 type runFinder struct {
 	tx         *bbolt.Tx
 	live       *bbolt.Cursor

@@ -6,15 +6,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A runCountsBuilder counts finished runs, grouped in each of the ways in baseGroupings.
-// It caches counter lookups, as consecutive runs tend to share options and creation time.
+// A runCountsBuilder counts finished runs for the cache of run counts. It groups the
+// runs in each of the ways listed in [baseGroupings], such as by minute, state and queue.
+// Consecutive runs tend to increment the same counters, so it caches counter lookups.
 type runCountsBuilder struct {
 	tallies [len(baseGroupings)]store.Tally // nil if there are too many groups
 	specs   map[*store.Spec]*runCountersByState
 }
 
-// runCountersByState caches the counters for runs that have the same options and
-// have not failed.
+// runCountersByState saves map lookups when counting finished runs with the same
+// options. counts[i][state] points to the counter for that run state in the tally for
+// baseGroupings[i]. Runs that have ever failed are counted without this cache.
 type runCountersByState struct {
 	minute int64
 	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
@@ -41,8 +43,8 @@ func (c *bucketRunCounts) builder() *runCountsBuilder {
 	return all
 }
 
-// build returns the accumulated run counts as a cache entry, which is valid while
-// the counted bucket has the given checksum.
+// build returns the accumulated run counts as a cache entry. Pass the checksum of the
+// bbolt bucket that holds the runs. The entry is valid until that checksum changes.
 func (b *runCountsBuilder) build(checksum bucketChecksum) *bucketRunCounts {
 	b.dropOversized()
 	return &bucketRunCounts{sum: checksum, base: b.tallies, rollups: make(map[store.Field]store.Tally)}
@@ -104,7 +106,8 @@ func (b *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) e
 	return nil
 }
 
-// countBucket counts a bucket's finished runs. blocks is the number of values it read.
+// countBucket counts the finished runs in bucket b. Each value in the bucket is a block
+// that holds many runs, and the second result is the number of blocks read.
 func countBucket(b *bbolt.Bucket, path string, d *runReader) (all *runCountsBuilder, blocks int, err error) {
 	all = newRunCountsBuilder()
 	var block []encodedRun

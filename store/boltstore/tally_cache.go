@@ -11,13 +11,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runCountsCache caches run counts per hour. It is filled on demand and cleared
-// after tallyTTL without queries.
+// runCountsCache lets queries count runs without scanning them again. It is filled on
+// demand and cleared when no query has used it for [tallyTTL].
 //
-// A history bucket's counts are valid while its checksum is unchanged. A commit
-// that only adds runs updates them; any other change evicts them. Unfinished runs
-// share one bucket, so their counts are validated by transaction ID instead. Counts
-// of idle buckets are also saved to disk; see persistTallies.
+// Finished runs are stored in bbolt buckets, one or more per hour. A bucket's counts are
+// valid while its checksum is unchanged. A commit that only adds runs updates the
+// counts, and any other change evicts them. [Store.persistTallies] saves the counts to
+// disk once writes to the bucket stop.
+//
+// Unfinished runs are counted per hour too, but all hours share one bucket and checksum.
+// An hour's counts are therefore valid until a later transaction changes that hour.
 type runCountsCache struct {
 	mu       sync.Mutex // guards the fields below
 	buckets  map[string]*bucketRunCounts
@@ -40,7 +43,8 @@ func baseGroupingIndex(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A bucketRunCounts holds the immutable counts of the finished runs in one bucket.
+// A bucketRunCounts caches how many finished runs one bbolt bucket holds, grouped
+// by fields such as task and state. The counts are immutable.
 type bucketRunCounts struct {
 	sum     bucketChecksum
 	stored  bool                            // base is only in the database
@@ -170,8 +174,9 @@ func (rc *runCountsCache) applyCommit(w *flushTransaction) {
 	}
 }
 
-// countHour adds an hour's cached run counts to s.counter, and reports whether it could.
-// It reads unfinished and finished runs in one transaction, so each is counted once.
+// countHour adds an hour's runs to s.counter using cached counts. It returns false if
+// the cache cannot answer the query, so the caller must scan the runs. It reads
+// unfinished and finished runs in one transaction, so each is counted once.
 func (s *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor) (counted bool) {
 	c := s.counter
 	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
@@ -218,11 +223,12 @@ func (s *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucket
 	return true
 }
 
-// hourTallies returns the counts of the stored runs created in the given hour, one
-// tally per bucket. ok is false after an error or if there are too many groups.
+// hourTallies counts the stored runs created in the given hour, grouped by the fields
+// in by. It returns one tally for each bbolt bucket that it counted. ok is false if a
+// read fails or a bucket has too many groups to cache.
 //
-// unflushed lists runs that have changed in memory since they were stored. Their stored
-// records are returned in superseded, for the caller to subtract from the counts.
+// The runs in unflushed have changed in memory, so their stored records are outdated.
+// Those records are returned in superseded, for the caller to subtract from the counts.
 func (s *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor, by store.Field, unflushed []store.Unflushed) (all []store.Tally, superseded []*store.Run, ok bool) {
 	for _, p := range parts {
 		t, err := s.bucketTally(tx, p, by)

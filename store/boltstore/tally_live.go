@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// unfinishedRunCounts counts the unfinished runs created in one hour. It keeps their
-// future due times, because a run's state changes when it becomes due.
+// unfinishedRunCounts counts the unfinished runs created in one hour, by state. It keeps
+// their due times, so that a later query can tell which runs have become due since.
 type unfinishedRunCounts struct {
 	tx            int                                                                 // transaction that built it
 	wall, elapsed int64                                                               // clocks when it was built
@@ -29,9 +29,9 @@ type unfinishedRunCounter struct {
 	dueTimes []int64 // sorted due times of the others
 }
 
-// tallyAt returns the run counts, grouped by the fields in baseGroupings[base]. A run's
-// state depends on whether it is due, so the caller passes the current time on both
-// the wall and the monotonic (elapsed) clock.
+// tallyAt returns the run counts at a given time, since a run's state can change once
+// it is due. wall and elapsed give that time on the wall and monotonic clocks. base is
+// an index into [baseGroupings], and selects the fields to group by, such as task.
 func (c *unfinishedRunCounts) tallyAt(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g unfinishedRunGroupKey, when int64, n int) {
@@ -134,7 +134,9 @@ func (s *runScanner) liveTally(tx *bbolt.Tx, hour uint32) (*unfinishedRunCounts,
 	return t, nil
 }
 
-// unfinishedRunCounterCache caches the counters of unfinished runs that have the same options.
+// An unfinishedRunCounterCache remembers which counters a run incremented, so that
+// similar runs can skip the map lookups. Each cache serves runs that have the same
+// [store.Spec] and were created in the same minute.
 type unfinishedRunCounterCache struct {
 	minute int64
 	counts [2][briefStates + 1][len(baseGroupings)]*unfinishedRunCounter
@@ -167,7 +169,8 @@ func (c *unfinishedRunCounts) add(w *runScanner, r *encodedRun, specs map[*store
 	return nil
 }
 
-// countersFor returns the counters that include the run, one for each of baseGroupings.
+// countersFor returns the counter that run r belongs to in each way of grouping runs
+// listed in [baseGroupings]. It creates missing counters.
 func (c *unfinishedRunCounts) countersFor(r *encodedRun, spec *store.Spec, cause store.Cause, failedAttempts int64) (counts [len(baseGroupings)]*unfinishedRunCounter) {
 	for i, by := range baseGroupings {
 		g := unfinishedRunGroupKey{clock: r.brief.Clock, failedAttempts: failedAttempts, Group: by.Of(store.Group{

@@ -16,17 +16,19 @@ import (
 // counts and Bloom filters are persisted.
 var bucketIdleTime = 10 * time.Minute // lowered by tests
 
-// maxTallyChecks limits the buckets that persistTallies visits per commit.
+// maxTallyChecks limits the work that [Store.persistTallies] adds to a commit. It is
+// the most bbolt buckets that one commit checks for run counts that need saving.
 const maxTallyChecks = 16
 
-// persistTallies saves the run counts and Bloom filters of history buckets with no
-// recent writes, so that the first query after a restart need not scan them.
+// persistTallies saves run counts and Bloom filters so that queries after a restart
+// can avoid scans. It covers the bbolt buckets of finished runs with no recent writes.
 //
-// It visits buckets round-robin across commits. To limit its cost, it starts no further
-// bucket once it has counted more runs than this commit wrote (written).
+// The work is spread over commits: each call continues where the previous call
+// stopped. written, the number of runs in this commit, is the call's budget. The call
+// stops once the buckets it has processed hold more than that many runs in total.
 //
-// The saved values are only a cache. Each records its bucket's checksum, and
-// readers fall back to scanning if one is stale, missing or corrupt.
+// The saved values are only a cache, and each records its bucket's checksum. If a
+// value is stale, missing or corrupt, readers scan the bucket instead.
 func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
@@ -79,7 +81,8 @@ func (w *flushTransaction) isIdle(name []byte) bool {
 	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(bucketIdleTime)
 }
 
-// getComplete returns a bucket's cached run counts, or nil if they are stale or partial.
+// getComplete returns a bbolt bucket's run counts if they are current and fully in
+// memory, or else nil.
 func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *bucketRunCounts {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
@@ -89,15 +92,10 @@ func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *buc
 	return nil
 }
 
-// append encodes a bucket's run counts. All integers are uvarints.
-//
-//	the bucket's sum      32 bytes
-//	per stored grouping   length; 0 if there are too many groups
-//	  names               count, then length and bytes of each
-//	  groups              count, then for each: time; name indexes of task, queue and
-//	                      tenant; state; cause; runs; bin count; per bin, delta and runs
-//	  failures            to the end, for each group with failed attempts: group index;
-//	                      failed attempts; runs that ever failed (level 2)
+// append encodes the run counts of one bbolt bucket and appends them to b. The bucket's
+// 32-byte checksum comes first. One section follows for each entry of [storedGroupings],
+// prefixed by its length in bytes as a uvarint. [appendTally] defines the contents of a
+// section. A length of 0 means that there were too many groups to save.
 func (c *bucketRunCounts) append(b []byte) []byte {
 	b = c.sum.append(b)
 	for _, by := range storedGroupings {
@@ -113,8 +111,9 @@ func (c *bucketRunCounts) append(b []byte) []byte {
 	return b
 }
 
-// storedGroupings lists the field combinations by which run counts on disk are grouped.
-// Coarse ones for common queries come first, then the detailed baseGroupings.
+// storedGroupings lists the ways in which run counts are grouped on disk, for example
+// one count per state and tenant. A query reads the first entry that has all the
+// fields it needs. Entries with few fields come first, so common queries decode less.
 var storedGroupings = [...]store.Field{
 	store.ByState | store.ByTask | store.ByQueue,
 	store.ByState | store.ByTenant,
@@ -171,8 +170,8 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// cachedChecksum returns the bucket checksum recorded in row, an on-disk cache entry.
-// The entry is valid only while the bucket that it summarizes still has that checksum.
+// cachedChecksum takes row, the saved run counts of a bbolt bucket, and returns the
+// bucket's checksum at the time of counting. The counts are stale once it has changed.
 func cachedChecksum(row []byte) (s bucketChecksum) {
 	if len(row) < rowHeader+checksumSize {
 		return s
@@ -180,9 +179,11 @@ func cachedChecksum(row []byte) (s bucketChecksum) {
 	return parseChecksum(row[rowHeader:])
 }
 
-// readStoredTally is like [runCountsCache.get], but reads run counts saved on disk. known
-// is false if they are missing, corrupt or do not match checksum, the bucket's current
-// one. If known is true but t is nil, the counts were too large to save.
+// readStoredTally reads the run counts saved on disk for the bbolt bucket at path,
+// grouped by the fields in by. checksum is the bucket's current checksum. It returns:
+//   - (counts, true) if the saved counts are up to date;
+//   - (nil, true) if the bucket is known to have too many groups to save;
+//   - (nil, false) if the saved counts are missing, corrupt or stale.
 func readStoredTally(tx *bbolt.Tx, path string, checksum bucketChecksum, by store.Field) (t store.Tally, known bool) {
 	_, name := splitPath(path)
 	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))

@@ -16,10 +16,13 @@ const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
-// Ticks yields a schedule's tick records that overlap [from, to), in ns. Each record
-// holds the outcome of a range of ticks, and records are ordered by the end of that
-// range. Backfill records past the interval may also appear. A corrupt record yields
-// an error, and the listing continues. Cost: O(records yielded).
+// Ticks yields the recorded outcomes of a schedule's ticks. One record covers one tick
+// or several consecutive ticks. Ticks yields the records that overlap the time range
+// [from, to), in ns, ordered by the last tick that each record covers.
+//
+// The scan ends only at a record that is past the range and not from a backfill. So
+// backfill records that start at or after to may also be yielded. A corrupt record
+// yields an error, and the listing continues. Cost: O(records yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		if from >= to {
@@ -121,7 +124,7 @@ func (s *tickScanner) scanChunk(tx *bbolt.Tx) error {
 	return nil
 }
 
-// readPeriod appends one day's tick outcomes to s.found, stopping early if it is full.
+// readPeriod appends one day's tick outcomes to s.found, or stops when s.found is full.
 func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	low, high := s.remainingRange()
 	bytesRead := 0
@@ -141,8 +144,9 @@ func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	return full
 }
 
-// beginPeriod starts a day's scan. It checks the rows just outside the key range for
-// corruption.
+// beginPeriod prepares to scan one day's tick records. A corrupt key could push a record
+// just outside the scanned key range. So beginPeriod verifies the last record before
+// the range and the first record after it, and adds any errors to s.found.
 func (s *tickScanner) beginPeriod(parts []*historyBucketCursor) {
 	s.begun = true
 	for _, p := range parts {
@@ -152,8 +156,9 @@ func (s *tickScanner) beginPeriod(parts []*historyBucketCursor) {
 	}
 }
 
-// checkUnread verifies the first unread tick outcome of each bucket, in case a corrupt key
-// has moved it out of the scanned range.
+// checkUnread makes sure that corruption did not end the scan early. A corrupt record
+// can appear to lie past the requested range, and would then be skipped silently. So
+// checkUnread verifies each cursor's current record and adds any errors to s.found.
 func (s *tickScanner) checkUnread(parts []*historyBucketCursor) {
 	for _, p := range parts {
 		if err := checkRow(p.path, p.k, p.row); err != nil {

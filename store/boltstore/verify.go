@@ -28,8 +28,8 @@ func (s *Store) Verify(ctx context.Context) error {
 	})
 }
 
-// verifyStaged checks that a node could start from the database copy at path. It
-// skips the history. [Store.Close] interrupts it.
+// verifyStaged checks that a node could start from the database copy at path. The
+// check covers only current state, not history, and is interrupted by [Store.Close].
 func (s *Store) verifyStaged(path string) (err error) {
 	f, err := openFile(path)
 	if err != nil {

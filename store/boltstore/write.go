@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Page fill factors on split. Ascending keys need no space for later insertions.
+// How full bbolt leaves a page that it splits. Ascending keys need no room for inserts.
 const (
 	appendFill = 0.95
 	randomFill = 0.5
@@ -247,8 +247,8 @@ func (w *flushTransaction) writeTicks(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks is the number of buckets in a full event log, which is trimmed one
-// whole bucket at a time.
+// journalChunks is the number of bbolt buckets that share the event log's size limit.
+// The log is trimmed by deleting its oldest bucket.
 const journalChunks = 16
 
 // writeEvents stores f's events and drops the oldest to stay within the journal's size limit.
@@ -289,8 +289,8 @@ func (w *flushTransaction) writeEvents(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks returns the paths of the event buckets, oldest first, and their
-// total bytes.
+// journalChunks returns the paths of the bbolt buckets that hold the event journal,
+// oldest first, and their total size in bytes.
 func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
 	for path, sum := range w.oldSums {
 		if parent, _ := splitPath(path); parent == journalBucket {

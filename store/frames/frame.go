@@ -18,8 +18,8 @@ import (
 // and body (8 bytes), and the body.
 const headerBytes = 4 + 1 + 8
 
-// Frame kinds, which are stored and never renumbered. Meta through LiveEnd make up
-// a state snapshot, in load order.
+// Frame kinds. Their values are stored, so never renumber them. A state snapshot
+// consists of the kinds from [Meta] to [LiveEnd], which are loaded in that order.
 const (
 	Head byte = iota + 1 // header of an archive segment
 	Meta
@@ -78,10 +78,12 @@ func Append(b []byte, kind byte, put func([]byte) ([]byte, error)) ([]byte, erro
 // ErrTorn reports a frame that is truncated or fails its checksum.
 var ErrTorn = errors.New("truncated or corrupt frame")
 
-// GoesOn reports whether a valid record of the given kind follows an unreadable one,
-// which indicates corruption rather than an interrupted final write. rest is the
-// file's content from the unreadable record on. If that record is now valid, it was
-// still being written when first read, and GoesOn returns false.
+// GoesOn reports whether a valid record of the given kind follows one that failed to
+// read. If so, the failure was corruption rather than an interrupted final write.
+// rest is the file's content, starting at the failed record.
+//
+// A read can also fail because the record is still being written. If rest starts with
+// a valid record, that write has since completed, and GoesOn returns false.
 func GoesOn(rest []byte, kind byte) bool {
 	for i := 0; i+headerBytes < len(rest); i++ {
 		header, n := rest[i:i+headerBytes], binary.LittleEndian.Uint32(rest[i:])

@@ -141,7 +141,7 @@ func ReadMeta(f *Reader) (*store.Meta, error) {
 	return &meta, nil
 }
 
-// readBodies iterates over record bodies until it reaches a record of another kind.
+// readBodies yields the body of each consecutive record of the given kind in f.
 // Each body is valid only until yield returns.
 func readBodies(f *Reader, kind byte) func(func([]byte) error) error {
 	return func(yield func([]byte) error) error {

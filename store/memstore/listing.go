@@ -17,9 +17,9 @@ const (
 
 func hourOf(ms int64) uint32 { return uint32(min(max(ms, 0)/msPerHour, math.MaxUint32)) }
 
-// FinalRun returns a finished run and the history segment that holds it, or nil. A
-// retried run still appears finished here until the next commit, so look for it in
-// the [store.State] first. Errors: [store.ErrClosed].
+// FinalRun returns a finished run and the history segment that holds it, or nil. Check
+// the [store.State] first: if the run was requeued after finishing, FinalRun still
+// returns it until the next [Store.Commit]. Errors: [store.ErrClosed].
 func (s *Store) FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -105,7 +105,7 @@ func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclu
 
 // Ticks yields a schedule's tick records that overlap [from, to), in ns. Each record
 // holds the outcome of a range of ticks, and records are ordered by the end of that
-// range. Backfill records past the interval may also appear.
+// range. The result may also include records of backfills that start at or after to.
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
 		rows, closed := s.ticks(schedule, from, to)

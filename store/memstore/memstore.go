@@ -102,10 +102,10 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// Commit stores f, a set of state changes, and the cluster configuration as of f's log
-// index. A nil configuration means unchanged. Commit is idempotent. It keeps pointers
-// to f's records, but not to f's maps. Errors: [store.ErrBehind], [store.ErrClosed],
-// [store.ErrEvicted].
+// Commit stores the state changes in f and the cluster configuration at f.Meta.Index.
+// A nil configuration means unchanged. Commit is idempotent. The caller may reuse f's
+// maps, but must not modify the records in them. Errors: [store.ErrBehind],
+// [store.ErrClosed], [store.ErrEvicted].
 func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -178,8 +178,9 @@ func (db *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps copies the workflow steps that keep selects to the history segment
-// keep.To, so that they survive the deletion of the segment with the given key.
+// retainSteps rescues finished steps that their workflows still need. key identifies
+// a [store.Segment] of run history that is about to be deleted. The steps in it whose
+// workflows are listed in keep are copied to another segment, keep.To.
 func (db *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := db.history.segments[key]
 	if seg == nil || keep == nil {

@@ -28,8 +28,9 @@ func (k tickKey) compare(other tickKey) int {
 	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 
-// A historySegmentSet holds finished runs in segments by hour, or ticks by day. One hour
-// or day may have several segments. If a row is in more than one, the newest wins.
+// A historySegmentSet stores history in segments. A segment holds finished runs from one
+// hour, or schedule tick outcomes from one day. An hour or day may have several
+// segments. If the same key is in more than one, the newest segment's value applies.
 type historySegmentSet[K comparable, V any] struct {
 	compare  func(a, b K) int
 	segments map[store.SegmentKey]*historySegment[K, V]
@@ -117,7 +118,7 @@ func (s *historySegmentSet[K, V]) sortedSegmentKeys() []store.SegmentKey {
 	})
 }
 
-// periods returns the hours or days that have run or tick history, oldest first.
+// periods returns the hours (for runs) or days (for ticks) with history, oldest first.
 func (s *historySegmentSet[K, V]) periods() []uint32 {
 	var all []uint32
 	for _, at := range s.sortedSegmentKeys() {
@@ -140,8 +141,8 @@ func (s *historySegmentSet[K, V]) newest(kind store.SegmentKind, period uint32, 
 	return row, at, ok
 }
 
-// between returns the rows with keys in [low, high), in key order. period is an hour
-// number for runs and a day number for ticks. The caller holds the write lock.
+// between returns one period's rows with keys in [low, high), in key order. period is
+// an hour number for runs and a day number for ticks. The caller holds the write lock.
 func (s *historySegmentSet[K, V]) between(period uint32, low, high K) []V {
 	newest := make(map[K]V)
 	var keys []K

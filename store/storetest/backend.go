@@ -37,7 +37,7 @@ type Place interface {
 	Open(tb testing.TB, b Bounds) Backend
 }
 
-// Test runs the conformance suite as subtests of t, each with a new Place.
+// Test runs the backend conformance suite. Each subtest calls place for empty storage.
 func Test(t *testing.T, place func(tb testing.TB) Place) {
 	t.Helper()
 	for _, test := range []struct {

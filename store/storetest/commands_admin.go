@@ -150,7 +150,7 @@ func (g *Generator) fillTick(t *store.TickCommand, sc *store.Schedule) {
 	}
 }
 
-// start generates a command that starts the first run or tick waiting on a schedule.
+// start generates a command that starts the first run or tick in a schedule's backlog.
 func (g *Generator) start(s *store.State) store.Command {
 	c := &store.StartCommand{Schedule: g.scheduleID()}
 	for range 10 {

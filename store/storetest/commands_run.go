@@ -225,7 +225,7 @@ func (g *Generator) checkpoint(s *store.State) store.Command {
 	return store.Command{Kind: store.KindCheckpoint, Checkpoint: c}
 }
 
-// yield generates a command that releases or requests a run's concurrency permit.
+// yield generates a [store.Yield] command, usually for a run that is executing.
 func (g *Generator) yield(s *store.State) store.Command {
 	y := &store.Yield{Back: g.oneIn(2)}
 	id, r := g.pickRunInState(s, store.Running)

@@ -83,9 +83,9 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	return n
 }
 
-// deferToSteps randomly changes rep, the report of a successful attempt, to depend
-// on the workflow's unfinished steps. The run then either takes its result from one
-// step or is suspended to wait for them.
+// deferToSteps sometimes rewrites rep, the report of a successful attempt, so that
+// workflow r does not finish yet. Instead, r either takes its result from one of its
+// unfinished steps or is suspended to wait for them.
 func (g *Generator) deferToSteps(s *store.State, r *store.Run, rep *store.Report) {
 	steps := liveStepIDs(s, r.ID)
 	if len(steps) == 0 || rep.Outcome != store.OutcomeSucceeded || g.oneIn(3) {

@@ -123,8 +123,9 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// simulateOutage occasionally advances the clocks by up to 20 days and marks the jump
-// as unverified in b. A later call marks it as settled in a later batch.
+// simulateOutage occasionally simulates cluster downtime, in two stages. First it
+// advances the clocks by up to 20 days, and marks the jump in b as an estimate. A later
+// call to simulateOutage writes a random correction of the estimate into its own b.
 func (g *Generator) simulateOutage(b *store.Batch) {
 	switch {
 	case g.unverifiedDowntime == 0 && g.oneIn(60):

@@ -124,8 +124,9 @@ func testRetryFinished(t *testing.T, p Place) {
 	}
 }
 
-// markRetried marks r as retried after it had finished, and returns r. part is the
-// number of the history segment that holds its earlier record.
+// markRetried makes run r look as if it had finished and was then retried, and returns
+// r. An hour of finished runs is stored in numbered segments. part is the number of
+// the segment that holds r's earlier, finished record.
 func markRetried(r *store.Run, part uint32) *store.Run {
 	if r.More == nil {
 		r.More = new(store.RunMore)
@@ -202,7 +203,9 @@ func testDropAndRefill(t *testing.T, p Place) {
 	checkEqual(t, "final runs", dumpBackend(t, b).FinalRuns, []string{encode(finalRun(newer, "x"))})
 }
 
-// testRetainSteps checks that retained workflow steps survive two history prunes in one flush.
+// testRetainSteps checks that pruning history keeps the steps that workflows still
+// need. When a history segment is pruned, such steps move to a new segment. Here a
+// single commit prunes that new segment too, so the steps must end up in a third.
 func testRetainSteps(t *testing.T, p Place) {
 	var flushes flushGenerator
 	b := p.Open(t, Bounds{})

@@ -25,7 +25,7 @@ type attemptProcessTag string
 
 const tagVariable = "ESCAPEMENT_MARK="
 
-// processTag returns the tag prefix that identifies this process.
+// processTag returns the prefix shared by every [attemptProcessTag] of this process.
 var processTag = sync.OnceValue(func() attemptProcessTag {
 	// Machines may share a temporary directory, and the initial PID namespace has
 	// the same number everywhere.
@@ -151,7 +151,8 @@ func killTagged(ctx context.Context, match func(attemptProcessTag) bool) {
 	}
 }
 
-// killOnce makes one pass of killTagged and reports whether any process matched.
+// killOnce scans the machine's processes once and kills each one whose
+// [attemptProcessTag] satisfies match. It reports whether it found any.
 func killOnce(match func(attemptProcessTag) bool) bool {
 	pids := taggedPIDs(match)
 	for _, pid := range pids {

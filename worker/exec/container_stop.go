@@ -46,9 +46,9 @@ func watchStops(ctx context.Context, e *dockerClient, name, image string) *conta
 	return w
 }
 
-// follow reads the container's past and future events until the container exits or
-// is sent stopSignal. In the latter case it sets w.signaled. retry is true if the
-// connection to the engine failed first.
+// follow reads past and new events to learn whether Docker stopped the container.
+// If the container is sent stopSignal, follow sets w.signaled and returns. It also
+// returns if the container exits. retry is true if the connection to Docker failed.
 func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retry bool) {
 	filter := url.QueryEscape(`{"container":["` + w.name + `"],"event":["kill","die"]}`)
 	resp, err := w.engine.send(ctx, http.MethodGet, w.engine.version+"/events?since=1&filters="+filter, nil)
@@ -71,9 +71,9 @@ func (w *containerStopWatcher) follow(ctx context.Context, stopSignal int) (retr
 	return false
 }
 
-// stopped reports whether the engine stopped the container, as opposed to the program
-// exiting on its own. It returns false if the engine does not respond, so that
-// finished work is not repeated.
+// stopped reports whether Docker or Podman stopped the container before the program
+// exited on its own. Without a response it returns false, because true would fail the
+// attempt and could repeat finished work.
 func (w *containerStopWatcher) stopped(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopReportTimeout)
 	defer cancel()

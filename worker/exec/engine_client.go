@@ -133,7 +133,7 @@ func (e *dockerClient) do(ctx context.Context, method, path string, body, into a
 	return nil
 }
 
-// maxEngineOutage is how long the engine may be unreachable during an attempt.
+// maxEngineOutage is how long wait keeps retrying while Docker is unreachable.
 const maxEngineOutage = time.Minute
 
 // wait blocks until the container exits or ctx is done, and returns the exit code.
@@ -193,7 +193,6 @@ func (e *dockerClient) kill(ctx context.Context, name, signal string) (signaled 
 	return true, err
 }
 
-// stopSignal returns an image's STOPSIGNAL, or SIGTERM if it is unset or unreadable.
 func (e *dockerClient) stopSignal(ctx context.Context, image string) string {
 	var resp struct{ Config struct{ StopSignal string } }
 	_ = e.do(ctx, http.MethodGet, "/images/"+image+"/json", nil, &resp) // must not prevent the stop

@@ -22,8 +22,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Request is the input of an [HTTP] task. The run fails permanently if it does not
-// match the worker's [Endpoint].
+// Request is the input of an [HTTP] task. If its parameters or body are not what the
+// worker's [Endpoint] accepts, the run fails permanently.
 type Request struct {
 	Params map[string]string `json:"params,omitempty"` // see [Endpoint].Params
 	Body   json.RawMessage   `json:"body,omitempty"`   // allowed only if [Endpoint].Body is empty

@@ -17,12 +17,13 @@ type orphanSweeper struct {
 	firstDone atomic.Bool   // first is closed
 }
 
-// firstSweepTimeout limits how long other attempts wait for the first sweep. A
-// process blocked on a failed disk cannot be killed.
+// firstSweepTimeout limits how long attempts wait for the first cleanup of processes
+// left by a crash. Cleanup can hang: a process stuck on a failed disk cannot be killed.
 const firstSweepTimeout = 10 * time.Second
 
-// clear calls sweep, to clean up after crashed schedulers, if the current attempt is a
-// retry or the first in this process. Other attempts only wait for the first sweep.
+// clear calls sweep before an attempt, to remove processes or containers left by crashed
+// schedulers. The first call to clear always sweeps. Other calls wait for that sweep,
+// for at most [firstSweepTimeout]. They then sweep only if their attempt is a retry.
 func (l *orphanSweeper) clear(ctx context.Context, sweep func(ctx context.Context) error) error {
 	l.mu.Lock()
 	first, isFirst := l.first, l.first == nil

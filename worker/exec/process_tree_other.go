@@ -25,7 +25,8 @@ func newSandbox(p *Program) (s sandbox, err error) {
 
 func (*sandbox) chown(string) error { return nil }
 
-// An attemptProcessTag is empty outside Linux, where orphans are not detected.
+// An attemptProcessTag marks an attempt's processes so that orphans can be found.
+// That works only on Linux, so here it is always empty.
 type attemptProcessTag string
 
 func newAttemptProcessTag() attemptProcessTag { return "" }

@@ -80,9 +80,10 @@ type Program struct {
 	LiteralArgs bool
 }
 
-// Limits caps the resources of an attempt. Zero means unlimited. Containers are
-// limited by their engine. Commands require Linux and a delegated cgroup (under
-// systemd, Delegate=yes and DelegateSubgroup=main); otherwise [scheduler.New] fails.
+// Limits caps the resources of an attempt. Zero means unlimited. For a [Container],
+// the container engine enforces the limits. For a [Command], limits require Linux and
+// a delegated cgroup (under systemd, Delegate=yes and DelegateSubgroup=main);
+// otherwise [scheduler.New] fails.
 type Limits struct {
 	Memory    int64   // bytes, with swap disabled; exceeding it kills all processes
 	CPU       float64 // cores
@@ -302,7 +303,6 @@ func envName(name string) string {
 	}, strings.ToUpper(name))
 }
 
-// path returns this process's PATH as an environment entry, or nil if p.Env sets PATH.
 func (p *Program) path() []string {
 	if _, custom := p.Env["PATH"]; custom {
 		return nil

@@ -36,7 +36,8 @@ type defaultRetryDelayError struct {
 
 func (e *defaultRetryDelayError) Error() string { return e.err.Error() }
 
-// Unwrap lists err first, because the first retry delay in an error tree applies.
+// Unwrap returns the original error, then a wrapper that adds the fallback retry delay.
+// The worker uses the first delay it finds, so a delay in the original error wins.
 func (e *defaultRetryDelayError) Unwrap() []error {
 	return []error{e.err, scheduler.RetryAfter(e.err, e.delay)}
 }

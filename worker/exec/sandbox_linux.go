@@ -29,7 +29,9 @@ func newSandbox(p *Program) (s sandbox, err error) {
 	return s, errors.Join(err, limits)
 }
 
-// findUser returns the credential of a user, or nil for the current user.
+// findUser returns the credential needed to run a program as the named user. It returns
+// nil if no change of user is needed: name is empty, or names this process's own user.
+// If this process runs as root, an empty name is an error.
 func findUser(name string) (*syscall.Credential, error) {
 	own := os.Geteuid()
 	if name == "" {

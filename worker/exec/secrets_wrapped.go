@@ -10,8 +10,8 @@ import (
 // replaced with spaces by a shell.
 type multilineBase64SecretMatcher []string
 
-// minWrapWidth is the fewest consecutive base64 characters that streamed output treats
-// as one line of a wrapped secret. It keeps ordinary lines from being buffered.
+// minWrapWidth is how many base64 characters must end an output line for redaction to
+// suspect a secret that continues on the next line. Other lines need no buffering.
 const minWrapWidth = 16
 
 // redact replaces each fragment of a line-wrapped secret with *** and preserves the
@@ -65,8 +65,9 @@ func (m multilineBase64SecretMatcher) mayContinue(text []byte, window int) bool 
 	return false
 }
 
-// maskFragments replaces each sequence of secret bytes in s with ***. secret[i]
-// reports whether the i-th byte, not counting separators, is secret.
+// maskFragments hides a secret that is split into pieces, for example by line wrapping.
+// It replaces each piece in s with *** and keeps the separators, such as line breaks.
+// secret has one entry per non-separator byte of s, which is true if the byte is secret.
 func maskFragments(s string, secret []bool) string {
 	var out strings.Builder
 	for masking := false; s != ""; {
@@ -98,8 +99,8 @@ func stripSeparators(s string) string {
 	return out.String()
 }
 
-// separatorLen returns the length of the whitespace byte or escaped line break that
-// starts s, or 0.
+// separatorLen returns the length of the separator at the start of s, or 0 if there is
+// none. A separator is a whitespace byte, or the two-character text `\n` or `\r`.
 func separatorLen(s string) int {
 	switch {
 	case s[0] == '\n', s[0] == '\r', s[0] == ' ', s[0] == '\t':

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// Args is the input of a [Command] task. The run fails permanently if it does not
-// match the worker's [Program].
+// Args is the input of a [Command] task. The run fails permanently if the worker's
+// [Program] does not allow these parameters, extra arguments or standard input.
 type Args struct {
 	Params map[string]string `json:"params,omitempty"` // see [Program].Params
 	Extra  []string          `json:"extra,omitempty"`  // appended to [Program].Args

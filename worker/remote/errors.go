@@ -19,8 +19,8 @@ import (
 // ErrReplaced means that a newer process with the same worker name took over.
 var ErrReplaced = node.ErrReplaced
 
-// wireErrors maps sentinels to gRPC codes, and to names from which Go clients
-// restore them. The first match wins. [codes.Unavailable] triggers failover.
+// wireErrors gives each sentinel error a gRPC code and a name. Go clients use the name
+// to recover the sentinel. The first match wins. [codes.Unavailable] triggers failover.
 var wireErrors = []struct {
 	err  error
 	name string

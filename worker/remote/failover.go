@@ -53,7 +53,7 @@ type Config struct {
 	Token string
 }
 
-// The bounds of [Config].Patience.
+// Limits on [Config].Patience, the time for which a disconnected worker keeps its leases.
 const (
 	minPatience = 10 * time.Second
 	MaxPatience = 24 * time.Hour

@@ -36,9 +36,10 @@ func (s *fragmentingStream) Send(m *pb.FromLeader) error {
 	return err
 }
 
-// sendGrace returns how much to extend Send's timeout for a slow link: enough to
-// transfer one gRPC flow-control window plus a run's input and checkpoint. A dead
-// worker is still detected by its missing pings.
+// sendGrace returns the extra time that Send is allowed, in case the link is slow.
+// One message can carry a run's input and checkpoint, which may both be large. A full
+// gRPC flow-control window of earlier data may also be ahead of it. The extra time
+// covers all of that data. A dead worker is still detected by its missing pings.
 func (s *fragmentingStream) sendGrace() time.Duration {
 	if !s.enabled.Load() {
 		return 0

@@ -46,7 +46,9 @@ func (w *Worker) sendLogs(ctx context.Context, chunks []runlog.Chunk) error {
 	return nil
 }
 
-// logBatch converts the leading chunks that fit in limit bytes, but at least one.
+// logBatch converts chunks of run logs to protobuf messages for one upload. It takes
+// chunks in order for as long as their total size fits in limit bytes. The first chunk
+// is always included, even if it alone exceeds the limit.
 func logBatch(chunks []runlog.Chunk, limit int) (batch []*pb.Speech) {
 	for _, c := range chunks {
 		chunk := &pb.Speech{Run: c.Run[:], Fence: c.Fence, Attempt: uint32(c.Attempt), Offset: c.Offset}

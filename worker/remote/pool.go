@@ -18,7 +18,8 @@ import (
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-// poolConfig configures the worker pool as on a node, but with writes sent over RPC.
+// poolConfig returns the configuration of the pool that runs this worker's handlers.
+// The pool sends its writes, such as results and checkpoints, to the cluster over RPC.
 func (w *Worker) poolConfig(maxPayload int) worker.Config {
 	set := w.opts
 	set.Host, set.MaxPayload = handlerSchedulerClient{w.client, w, maxPayload}, maxPayload
@@ -191,8 +192,8 @@ func (w *Worker) checkpoint(ctx context.Context, c store.Checkpoint) error {
 }
 
 // yield implements [worker.Config].Yield over RPC. It stops counting r against its
-// concurrency limits while r's handler waits. Once back is closed, yield blocks until
-// the limits admit r again.
+// concurrency limits while r's handler waits. Closing the channel "back" ends that wait;
+// yield then blocks until the limits allow r to continue.
 func (w *Worker) yield(ctx context.Context, r *store.Run, back <-chan struct{}) error {
 	yieldCtx, end := context.WithCancel(ctx)
 	var waiting sync.WaitGroup

@@ -106,9 +106,10 @@ func (s *service) admit(ctx context.Context, worker string, tasks ...string) err
 	return err
 }
 
-// admitWorker authorizes a request from the remote worker with session id. It
-// returns [scheduler.ErrNotFound] if there is no such worker. The caller must then
-// not use id, which may belong to a cluster node.
+// admitWorker authorizes a request from the remote worker whose session ID is id.
+// Cluster nodes have sessions too, and a worker must not be able to act as a node. So
+// admitWorker returns [scheduler.ErrNotFound] for a node's session as well as for an
+// unknown ID. After that error, the caller must not act on id.
 func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
 	if err := s.checkConn(ctx); err != nil {
 		return store.Session{}, err

@@ -112,7 +112,7 @@ func checkOptionalName(what, name string) error {
 	return runspec.CheckUnreservedName(what, name)
 }
 
-// readSpecs validates encoded run options and returns their task names.
+// readSpecs validates each encoded [store.Spec] and returns the task that each names.
 func readSpecs(encoded [][]byte) ([]string, error) {
 	var specs store.Specs
 	tasks := make([]string, len(encoded))

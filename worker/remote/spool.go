@@ -26,12 +26,11 @@ type runResultSpool struct {
 
 const spoolPattern = "*.reports"
 
-// save writes the attempt reports that are not yet on disk. Each call must pass the
-// previous reports followed by any new ones. Disk errors are only logged.
+// save writes the attempt reports that are not yet on disk. reports must start with
+// the reports passed to the previous call. Disk errors are only logged.
 //
-// If the worker's session has changed, save writes all reports again under the new
-// session. Nodes accept a report only from the session that holds the lease, so the
-// earlier copies might be rejected.
+// Nodes accept a report only from the worker session that holds the lease. So when
+// the session changes, save writes all reports again under the new one.
 func (s *runResultSpool) save(session uint64, reports []store.Report) {
 	if session != s.session {
 		s.n, s.session = 0, session
@@ -96,8 +95,9 @@ func (s *runResultSpool) write(data []byte) (name string, err error) {
 	return name, err
 }
 
-// clear deletes all saved attempt results. Call it after a node acknowledges a batch.
-// Results outside that batch are saved again if their delivery is delayed.
+// clear deletes all attempt results saved on disk. Call it after a node acknowledges a
+// batch. The files may also hold unsent results, but the worker pool still has those in
+// memory. They are saved to disk again if a later send is slow or fails.
 func (s *runResultSpool) clear() {
 	for _, file := range s.files {
 		_ = os.Remove(file)
@@ -106,7 +106,7 @@ func (s *runResultSpool) clear() {
 }
 
 // recovered yields the batches of attempt results that earlier processes left on
-// disk. Calling clear deletes the batch last yielded.
+// disk. Call [runResultSpool.clear] to delete the batch last yielded.
 func (s *runResultSpool) recovered() iter.Seq[*store.Complete] {
 	return func(yield func(*store.Complete) bool) {
 		if s.dir == "" {

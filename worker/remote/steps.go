@@ -48,7 +48,8 @@ func (l workflowStepClient) call(ctx context.Context, limit time.Duration, req *
 	return res, err
 }
 
-// CatchUp is a no-op, because nodes serve these requests with linearizable reads.
+// CatchUp does nothing, because this client never reads stale workflow steps. It sends
+// each read to a cluster node, which serves the read linearizably.
 func (l workflowStepClient) CatchUp(context.Context) error { return nil }
 
 func (l workflowStepClient) Level(ctx context.Context) (uint16, error) {
@@ -74,8 +75,9 @@ func (l workflowStepClient) Step(ctx context.Context, id store.RunID) (*store.Ru
 	return stepOf(res)
 }
 
-// Dependency reads other runs through the Runs service, so that [Authorize] controls
-// access to them. A lease gives access only to the run's own steps.
+// Dependency returns the run that a workflow step depends on. Holding the workflow's
+// lease lets the worker read that workflow's steps, but no other runs. So if id is not
+// one of those steps, Dependency uses the Runs service, where [Authorize] applies.
 func (l workflowStepClient) Dependency(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if step, err := l.Step(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
 		return step, err
@@ -327,7 +329,9 @@ func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	return encoded
 }
 
-// checkWaits validates the continue-as-new input and the signal values in u, if any.
+// checkWaits validates the payloads in workflow update u, which may be nil. These are
+// signal values, and the input for a new run that takes over from the workflow
+// (ContinueAsNew). Each must be empty or JSON, and the input must fit the size limit.
 func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	if u == nil {
 		return nil

@@ -9,7 +9,8 @@ import (
 // streamTimeout limits each send and receive on a Work stream.
 const streamTimeout = 3 * time.Second
 
-// idlePingInterval keeps the heartbeat load of idle workers low.
+// idlePingInterval is the time between heartbeats from a worker that holds no leases.
+// It is longer than a busy worker's interval, so that idle workers cause little load.
 const idlePingInterval = 3 * time.Second
 
 // A grpcStreamConn adapts a gRPC stream that receives In and sends Out to

@@ -129,16 +129,16 @@ func (w *Worker) Name() string { return w.name }
 // enqueue runs. It is closed when Run returns.
 func (w *Worker) Client() *Client { return w.client }
 
-// Run executes runs until ctx is done. It then returns unstarted runs to the scheduler
+// Run processes work until ctx is done. It then returns unstarted runs to the scheduler
 // and waits up to [scheduler.WithDrainTimeout] for handlers. It can be called only once.
 //
-// Run waits for a reachable node and fails over as needed, while handlers continue
-// and results are buffered. If the worker is disconnected for [Config].Patience, its
-// runs are reassigned, and their handlers are canceled with [scheduler.ErrLeaseLost] on
-// reconnect.
+// Run waits for a reachable node and fails over as needed. Meanwhile, handlers continue
+// and results are buffered. If the worker stays disconnected for the [Config].Patience
+// timeout, its runs are reassigned. When it reconnects, it cancels their handlers with
+// [scheduler.ErrLeaseLost].
 //
-// Run returns nil if every result was recorded. Errors: [ErrReplaced], a node's
-// rejection of the worker, or a list of stuck handlers and unreported results.
+// Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
+// says that a node rejected the worker, or lists stuck handlers and unreported results.
 func (w *Worker) Run(ctx context.Context) (err error) {
 	if w.started.Swap(true) {
 		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)

@@ -306,7 +306,7 @@ type jsonBodyValidator struct {
 	copied    int
 }
 
-// rawType is the type to check against where any JSON value is acceptable.
+// rawType tells the body validator to accept any JSON value.
 var rawType = reflect.TypeFor[json.RawMessage]()
 
 func (c *jsonBodyValidator) checkValue(t reflect.Type) error {
@@ -485,7 +485,8 @@ func typeError(t reflect.Type) error {
 // escapes matches one JSON escape sequence and captures an unpaired surrogate.
 var escapes = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|(\\ud[89a-f]..)|\\.`)
 
-// hasLoneSurrogate reports whether encoding/json would turn an escape into U+FFFD.
+// hasLoneSurrogate reports whether data has a \u escape that is half of a UTF-16
+// surrogate pair. encoding/json would replace it with U+FFFD.
 func hasLoneSurrogate(data []byte) bool {
 	for {
 		match := escapes.FindSubmatchIndex(data)

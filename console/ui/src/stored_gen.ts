@@ -2,7 +2,8 @@
 
 import type { MessageID } from './messages_gen';
 
-// A form without an ID only wraps another persisted string.
+// A DisplayForm converts a stored message into text for the user. id selects its
+// translation. Forms like "canceled: {a}" only prefix another message and have no id.
 type DisplayForm = { id?: MessageID; stored: RegExp; display: string };
 
 export const displayForms: readonly DisplayForm[] = [

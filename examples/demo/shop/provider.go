@@ -11,7 +11,7 @@ type paymentProvider struct {
 	expiry time.Time  // zero means never
 }
 
-// setExpiry replaces the certificate's expiry time, canceling any planned outage.
+// setExpiry sets when the simulated certificate expires. The zero time means never.
 func (p *paymentProvider) setExpiry(t time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -46,7 +46,7 @@ var (
 	publishTask   = scheduler.NewTask[int, string]("catalog.publish")
 )
 
-// editors is the approval required to publish a catalog.
+// editors is the signal that approves or rejects publishing a catalog.
 var editors = scheduler.NewSignal[scheduler.Approval]("editors")
 
 func (dc *demoCluster) options() []scheduler.Option {

@@ -116,8 +116,8 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
 }
 
-// endBefore sets the index and time of the last log entry in s. It copies them from
-// next's header h if next directly follows s, and otherwise scans s.
+// endBefore sets s.Last and s.To, the index and time of the last log entry in s. It
+// scans s unless next directly follows s, in which case next's header h records both.
 func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == s.Index {
 		s.Last, s.To = h.After, time.Unix(0, h.Until).UTC()
@@ -342,13 +342,16 @@ func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error]
 	}
 }
 
-// State rebuilds the scheduler's state as of time t by loading an archived snapshot
-// and replaying the log that follows. It also returns the snapshot's log index. The
+// State rebuilds the scheduler's state as of time t. It loads an archived snapshot and
+// replays the log entries that follow. It also returns the snapshot's log index. The
 // state has no history from before that index.
 //
-// Snapshots with a log index above common are not used; get that value from
-// [Archive.Covering]. If eviction is not nil, it must have a Spill function. check
-// is called after each entry and can abort the replay by returning an error.
+// Restoring a cluster to an earlier time discards the later log entries. common, from
+// [Archive.Covering], is the last log index that such a restore kept. State uses no
+// snapshot beyond that index.
+//
+// eviction, if not nil, limits memory use and must have a Spill function to save the
+// evicted runs. check is called after each entry and can abort the replay with an error.
 //
 // Errors: [store.ErrNotFound], [store.ErrCorrupt], the context's error.
 func (a *Archive) State(ctx context.Context, t time.Time, common uint64, eviction *store.Eviction, check func(*store.State) error) (state *store.State, from uint64, err error) {
@@ -374,11 +377,12 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, evictio
 	return state, segment.Index, nil
 }
 
-// throttleFunc returns a function that limits CPU use by calling ctx.Err. On a
-// context from package throttle, Err sleeps once the CPU time slice is used up.
+// throttleFunc returns a function that sleeps if ctx has used up its CPU time slice.
+// This relies on package throttle, whose contexts sleep inside their Err method.
 func throttleFunc(ctx context.Context) func() { return func() { _ = ctx.Err() } }
 
-// checkContext returns ctx's cause if it is done. A throttled ctx may sleep here.
+// checkContext returns ctx's cause if ctx is done. It may block, because a throttled
+// context limits the CPU use of background work by sleeping in its Err method.
 func checkContext(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return nil
@@ -414,10 +418,10 @@ func (a *Archive) Predecessor() *Archive {
 	return predecessor
 }
 
-// Covering returns the archive that contains time t. That is normally the receiver,
-// and common is math.MaxUint64. If the cluster was restored from a backup after t,
-// it may be the original cluster's archive. common is then the last log index that
-// the two archives share.
+// Covering returns the archive that contains time t, and the last log index that this
+// archive shares with the receiver. Normally it returns the receiver and math.MaxUint64.
+// But if t is before the cluster was restored from a backup, Covering may return the
+// original cluster's archive.
 func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
 	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {

@@ -90,8 +90,9 @@ func OpenAll(dir string) (all []*Archive, err error) {
 	return slices.DeleteFunc(all, func(a *Archive) bool { return len(a.Backups)+len(a.Segments)+len(a.BadSegments) == 0 }), nil
 }
 
-// SupersededBy reports whether this archive was used to restore a new cluster whose
-// archive is in others.
+// SupersededBy reports whether a newer archive has taken over from this one. Restoring
+// a backup creates a new cluster, which writes its own archive. The result is true if
+// any of the given archives belongs to a cluster that was restored from this archive.
 func (a *Archive) SupersededBy(others []*Archive) bool {
 	return slices.ContainsFunc(others, func(o *Archive) bool {
 		return len(o.Segments) > 0 && o.Segments[0].Meta.Origin != nil && DirName(o.Segments[0].Meta.Origin.Cluster) == filepath.Base(a.Dir)

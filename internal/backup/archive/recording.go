@@ -129,8 +129,8 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 	return n, err
 }
 
-// redactSnapshot wraps a state snapshot so that personal data is redacted as it is read. It
-// omits replicated documents and the audit log.
+// redactSnapshot wraps a state snapshot so that personal data is redacted as it is read.
+// It omits the audit log, and every [store.Record] outside [store.KeyBreakerSpace].
 func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
 	rd.redact(&c.Meta)

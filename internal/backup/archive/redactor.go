@@ -36,8 +36,8 @@ const (
 	keepDates                        // keep only the times of an iCalendar file
 )
 
-// fieldRules lists the exceptions to full redaction: names that come from the
-// program, trigger definitions, and messages written by the scheduler.
+// fieldRules lists the fields that are not fully redacted, such as task and queue
+// names, trigger definitions, and messages written by the scheduler.
 var fieldRules = map[string]redactionRule{
 	"Spec.Task": keepField, "Spec.Queue": keepField, "Spec.Labels": keepField, "Spec.Uses": keepField, "Spec.Zone": keepField,
 	"Pair.Key": keepField, "Schedule.Input": hashBytes, "Canary.Input": hashBytes,
@@ -145,8 +145,8 @@ func (rd *redactor) redactString(s string, rule redactionRule) string {
 	return first + "\x00" + strings.Join(parts, "\x00")
 }
 
-// pseudonymAlphabet omits hex digits because the grouping of error messages ignores
-// them, which would make different pseudonyms look the same.
+// pseudonymAlphabet has no hex digits. Errors are grouped by message with hex digits
+// ignored, so hex pseudonyms would put different errors in the same group.
 const pseudonymAlphabet = "ghijklmnopqrstuv"
 
 func (rd *redactor) pseudonym(s string) string {

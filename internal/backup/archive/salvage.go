@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// ScanPayloads searches the newest archive file for the payloads of the given
-// unfinished runs. It calls found with each encoded record or log entry that may
-// hold one; see [store.Run.SalvagePayloads].
+// ScanPayloads helps recover lost payloads of the given unfinished runs from the newest
+// archive file. It calls found with each encoded record or log entry that might
+// contain such a payload. Use [store.Run.SalvagePayloads] to extract the payloads.
 //
 // Errors: [store.ErrCorrupt], I/O errors, the context's error.
 func (a *Archive) ScanPayloads(ctx context.Context, runs []*store.Run, found func(data []byte)) error {

@@ -12,7 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Newest is the time that selects the latest archived state.
+// Newest is a sentinel time far in the future. Pass it in place of a real time to
+// request the latest state in the archive.
 var Newest = time.Unix(0, math.MaxInt64)
 
 // An ArchivedTimeRange is a period for which the Raft log is archived without gaps.
@@ -35,10 +36,11 @@ func (a *Archive) Spans() (list []ArchivedTimeRange) {
 	return list
 }
 
-// ResolveEnds keeps a dead node's files from hiding a gap in the archive. Each
-// node's newest segment is normally assumed to be still growing, so it appears to
-// cover all later entries. If the given node's log has a gap, ResolveEnds scans the
-// other nodes' newest segments to find where they really end.
+// ResolveEnds keeps a gap in the given node's archived log from looking restorable.
+// Another node's log files may hold the missing entries. However, [Open] assumes that
+// each node's newest file is still growing and holds all later entries. A dead node's
+// last file would thus seem to fill any later gap. So if there is a gap, ResolveEnds
+// reads the other nodes' newest files to find where they really end.
 func (a *Archive) ResolveEnds(node string) {
 	if !slices.ContainsFunc(a.Segments, func(segment Segment) bool {
 		return segment.Node == node && segment.Last != math.MaxUint64 && a.next(&segment) == nil
@@ -77,9 +79,10 @@ func (a *Archive) Restorable() (list []ArchivedTimeRange) {
 
 func (s *ArchivedTimeRange) contains(index uint64) bool { return s.first <= index && index <= s.last }
 
-// lineageSpans calls spans for this archive and for every archive linked to it by
-// restores, and returns all the time ranges, oldest first. A cluster's ranges are
-// cut off where the next cluster's archive begins, as in [Archive.Covering].
+// lineageSpans lists the time ranges covered by a chain of archives, oldest first. Each
+// restore creates a cluster with a new archive, which extends the chain. lineageSpans
+// calls the spans function on every archive in the receiver's chain. It cuts off an
+// older archive's ranges at the time the next archive begins, as [Archive.Covering] does.
 func (a *Archive) lineageSpans(spans func(*Archive) []ArchivedTimeRange) (list []ArchivedTimeRange) {
 	for a.successor != nil {
 		a = a.successor
@@ -229,10 +232,11 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 	return a.indexBeyondLog(index, last, t)
 }
 
-// indexBeyondLog returns the log index to restore to when t is after the final
-// archived entry, whose index and time are given. If a newer backup started at or
-// before t, it returns that backup's index. It fails if an unreadable archive file
-// may hold further changes made before t.
+// indexBeyondLog returns the log index to restore to when the archived log ends before
+// time t. index and last are the final archived entry's index and time. Normally the
+// result is index. But if log archiving failed, a backup started by time t may be newer
+// than that entry, and the newest such backup's index is returned. It fails if an
+// unreadable archive file may hold later changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
 	for _, backup := range a.Backups {
 		if backup.Index > index && !backup.Started.After(t) {

@@ -31,9 +31,9 @@ func (a *Archive) next(segment *Segment) *Segment {
 	return nil
 }
 
-// Verify replays an archive file's log and compares the result with the snapshot
-// that begins the next file. Errors: [store.ErrCorrupt] if they differ or either is
-// unreadable; the context's error.
+// Verify checks that replaying a [Segment] produces the snapshot stored in the next
+// segment. Errors: [store.ErrCorrupt] if the states differ or either segment is
+// unreadable; [store.ErrNotFound] if there is no next segment; the context's error.
 func (a *Archive) Verify(ctx context.Context, segment *Segment) error {
 	next := a.next(segment)
 	if next == nil {

@@ -38,7 +38,6 @@ const (
 	minUploadRate  = 128 << 10 // bytes per second
 )
 
-// put uploads an object, with a timeout that depends on its size.
 func put(ctx context.Context, b Bucket, key string, r io.Reader, size int64) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(size/minUploadRate)*time.Second)
 	defer cancel()

@@ -125,12 +125,13 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeoverTime returns a cutoff in Unix ns. Any other backup in the bucket that was
-// last written before the cutoff is considered abandoned and replaced by s.
+// takeoverTime returns when backup s took over from the scheduler's other backups, in
+// Unix ns. A backup last written before that time counts as superseded.
 //
-// The cutoff is normally the time of the second-newest snapshot in s, or the start
-// of s if it has fewer than two. Even an idle scheduler takes snapshots, so a
-// scheduler that wrote nothing for a whole snapshot interval must have stopped.
+// Another instance might still be writing its own backup. But even an idle instance
+// takes snapshots, so silence for a whole snapshot interval means that it has stopped.
+// The result is therefore the start of the last whole interval, which is the time of
+// the second-newest snapshot in s. Without two snapshots, it is the time s started.
 func (s *leaderTermBackup) takeoverTime() int64 {
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back

@@ -181,7 +181,8 @@ func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
 	return c.out.Bytes(), err
 }
 
-// read downloads the chunk's log entries and checks them against its object key.
+// read downloads and decodes the chunk's log entries. It reports corruption unless the
+// entries run without gaps from the chunk's first log index to its last.
 func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
 	data, err := download(ctx, b, c.key())
 	if err != nil {

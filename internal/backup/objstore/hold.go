@@ -13,13 +13,15 @@ import (
 // holdText is the contents of the marker object that protects a backup from pruning.
 const holdText = "Delete this object to let the backup history of the same name expire.\n"
 
-// holdKey returns the key of the marker object that protects s from pruning. It is
-// outside the directory of s, so that one listing finds both backups and markers.
+// holdKey returns the object key of this backup's hold marker. While that object
+// exists, pruning keeps the backup's latest state. The marker sits next to the backup's
+// directory, not inside it, so listing the bucket's top level finds all the markers.
 func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams protects backups from pruning if they contain changes that
-// this node lacks, as when the node starts from an outdated data directory. It checks
-// the backups in lineage, which are this scheduler's, except superseded ones.
+// holdDivergedStreams keeps pruning from deleting changes that this node lacks. That can
+// happen when the node starts from an outdated data directory. lineage lists this
+// scheduler's backups, one stream of uploads per leader term. Each stream with such
+// changes gets a protective marker object, unless a later stream has replaced it.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })
@@ -42,7 +44,8 @@ func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalo
 	return nil
 }
 
-// describeHolds returns a warning for each backup stream protected from pruning.
+// describeHolds returns a warning for each backup that [Uploader.holdDivergedStreams]
+// put on hold. Such a backup cannot expire until an operator releases it.
 func (c backupCatalog) describeHolds(b Bucket) (messages []string) {
 	for _, s := range c {
 		if s.held {

@@ -6,9 +6,10 @@ import (
 	"slices"
 )
 
-// prune deletes expired backup objects. It keeps enough to restore to any time
-// since cutoff (Unix ns). It also keeps the latest state of every backup stream
-// that is current or protected from pruning.
+// prune deletes expired backup objects, keeping enough to restore to any time since
+// cutoff (Unix ns). A backup that ended before cutoff keeps its final state if:
+//   - no newer backup of the same scheduler has taken over from it, or
+//   - [Uploader.holdDivergedStreams] has put it on hold.
 func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err

@@ -15,8 +15,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A RestoreSource implements [backup.RestoreSource] for a bucket. Each timeline is
-// one leader term's uploads plus the earlier uploads that they continue.
+// A RestoreSource implements [backup.RestoreSource] for a bucket. Each leader term
+// uploads its own backup, which may continue the log of an earlier term's backup. One
+// backup and the earlier ones that it continues form a [backup.RestoreTimeline].
 type RestoreSource struct{ Bucket Bucket }
 
 func (src RestoreSource) String() string { return src.Bucket.String() }
@@ -112,8 +113,8 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
 
-// choose returns the backup stream to restore: the one named id or, if id is empty,
-// the only one not superseded.
+// choose returns the backup to restore. An empty id selects the latest backup, and
+// is an error if several independent backups qualify.
 func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	current := c.current()
 	switch s := c.find(id); {
@@ -129,10 +130,10 @@ func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	return current[0], nil
 }
 
-// unrestorableChanges returns a warning for each leader term whose uploaded log
-// cannot be restored for lack of a snapshot. If such a term's manifest is unreadable,
-// it returns that error instead. It ignores superseded backups and those that started
-// after the given time (Unix ns).
+// unrestorableChanges returns a warning for each backup that has no snapshot to apply
+// its log entries to. If such a backup's manifest is also unreadable, the call fails.
+// It ignores backups that a newer one has replaced, and those started after the
+// restore's target time, until (Unix ns).
 func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err error) {
 	for _, s := range c {
 		if s.restorable || s.superseded || s.started > until {
@@ -147,8 +148,9 @@ func (c backupCatalog) unrestorableChanges(until int64) (warnings []string, err 
 	return warnings, nil
 }
 
-// issuedIDs returns upper bounds of the fencing tokens and session IDs issued so
-// far, assuming fewer than 2²⁰ of each per second.
+// issuedIDs returns upper bounds on the fencing tokens and session IDs issued so far.
+// Each backup records only the last IDs issued before it started. issuedIDs assumes
+// that both counters then grew by at most 2²⁰ per second until the backup's last write.
 func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 	for _, s := range c {
 		issued := uint64(time.Duration(s.lastWrite()-s.started)/time.Second+1) << 20

@@ -130,7 +130,7 @@ func (u *Uploader) logContains(p logPosition) (bool, error) {
 	return false, nil
 }
 
-// uploadLog uploads the applied Raft log entries, except those of later terms.
+// uploadLog uploads the applied Raft log entries, up to the end of w's leader term.
 func (w *leaderTermBackupWriter) uploadLog(ctx context.Context) error {
 	if w.objectsDeleted.Load() {
 		return errStreamLost

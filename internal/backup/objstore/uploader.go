@@ -155,8 +155,8 @@ func (u *Uploader) recordResult(ctx context.Context, kind backupOperationKind, e
 	})
 }
 
-// reportOtherWriters records a health message for each other backup in the bucket
-// that is protected from pruning or would make a restore ambiguous.
+// reportOtherWriters records health warnings about backups that other instances left
+// in the bucket. These may hold changes this cluster lacks, or make a restore ambiguous.
 func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
 	lineageStart := append(c.ofLineage(own.lineage), own)[0].started
 	problems := c.ofLineage(own.lineage).describeHolds(u.Bucket)

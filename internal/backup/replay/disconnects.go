@@ -14,7 +14,8 @@ type workerDisconnectDetector struct {
 	lost      map[uint64]bool
 }
 
-// beforeApply records the worker disconnections that b implies. Call it before applying b.
+// beforeApply records a worker disconnection for each command in b that ends a
+// worker's session or reports a lost worker. Call it before applying b.
 func (d *workerDisconnectDetector) beforeApply(st *store.State, b *store.Batch, leases map[uint64]*recordedAttempt) {
 	for i := range b.Commands {
 		switch cmd := &b.Commands[i]; {
@@ -31,8 +32,9 @@ func (d *workerDisconnectDetector) beforeApply(st *store.State, b *store.Batch, 
 	}
 }
 
-// disconnect adds a worker's disconnection to the trace, at the later of "at" and
-// the time the worker was last seen. It ignores workers that stopped or restarted.
+// disconnect records in the [Trace] that a worker lost its connection. The parameter
+// at estimates when. If the worker sent a command after that time, the time of its last
+// command is used instead. A worker that stopped or restarted does not count.
 func (d *workerDisconnectDetector) disconnect(ses *store.Session, at int64) {
 	if ses.ID == 0 || ses.Ended || ses.Stops || d.lost[ses.ID] {
 		return

@@ -6,15 +6,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// OutcomeCollector collects the results of ticks and runs.
+// An OutcomeCollector records which schedule ticks ran and how each run went. It is
+// used to compare a replay with the original execution.
 type OutcomeCollector struct {
 	ticks map[tickKey]store.Tick
 	runs  map[store.RunID]*runOutcome
 	order []store.RunID // by first appearance
 }
 
-// A tickKey identifies a schedule's firing by its scheduled time. Firings that were
-// recorded as one group share the key of the first.
+// A tickKey identifies a schedule's tick by its scheduled time. When one [store.Tick]
+// record covers a range of ticks, its key has the time of the first tick.
 type tickKey struct {
 	schedule string
 	nominal  int64

@@ -61,8 +61,8 @@ func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer
 	return p
 }
 
-// Mint returns the ID that a schedule's run for the given tick time had in the
-// recording, or zero if there is none or it is in use. See [dispatch.Config.Mint].
+// Mint implements [dispatch.Config.Mint] by reusing the run ID recorded for a schedule's
+// tick at time nominal. It returns zero if none was recorded or the ID is already taken.
 func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	id := p.trace.tickRuns[tickKey{schedule, nominal}]
 	if p.Outcomes.runs[id] != nil { // already in use
@@ -71,7 +71,8 @@ func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	return id
 }
 
-// Override makes the schedules and queues declared in b replace the recorded ones.
+// Override lets a replay use new definitions of schedules and queues. For each one
+// that a command in b defines, the replay ignores the definitions in the trace.
 func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declaredName(&b.Commands[i]); name != "" {
@@ -80,7 +81,9 @@ func (p *TracePlayer) Override(b *store.Batch) {
 	}
 }
 
-// declaredName identifies the schedule or queue that c declares, or returns "".
+// declaredName identifies the schedule or queue that command c declares, for example
+// "schedule nightly" or "queue mail". A declaration is a change that comes from an
+// application's configuration. For any other command, the result is "".
 func declaredName(c *store.Command) string {
 	switch {
 	case c.Schedule != nil && c.Schedule.Declared != 0:
@@ -153,8 +156,9 @@ func (p *TracePlayer) setTime(elapsed int64) {
 	p.target.Set(p.trace.start.wallTime(p.now).UnixNano())
 }
 
-// applyEntry applies the given recorded calls, and the worker actions that are now
-// due, as one log entry. It reports whether any command was applied.
+// applyEntry advances the replay by one log entry. The entry holds the given calls
+// from the trace. It also holds the commands that simulated workers are due to send
+// by now, such as attempt results. applied is false if no command was applied.
 func (p *TracePlayer) applyEntry(calls []recordedInputEvent) (applied bool, err error) {
 	var commands []store.Command
 	opened := make(map[int]*recordedInputEvent)
@@ -202,8 +206,8 @@ func (p *TracePlayer) reportSlots() {
 }
 
 // rewrite adapts a recorded command to the session IDs and log indexes of the
-// replay. It returns false if the command must be skipped, because
-// [TracePlayer.Override] replaced the schedule or queue that it declares.
+// replay. It returns false if the command must be skipped because it declares a
+// schedule or queue that was overridden with [TracePlayer.Override].
 func (p *TracePlayer) rewrite(c store.Command) (_ store.Command, ok bool) {
 	if p.overridden[declaredName(&c)] {
 		return c, false
@@ -292,8 +296,9 @@ func (w *simulatedWorker) Cancel(_ *store.Run, fence uint64) {
 // Preempt implements [dispatch.Worker]. The trace already determines when attempts end.
 func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 
-// nextAttemptActions returns the actions of a run's next attempt. An unrecorded attempt
-// succeeds after the task's median duration.
+// nextAttemptActions returns the commands that a simulated worker sends during the
+// next attempt of run r. They come from the same attempt in the trace. If the trace
+// has no such attempt, the worker reports success after the task's median duration.
 func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedWorkerCommand {
 	n := p.attemptCounts[r.ID]
 	p.attemptCounts[r.ID]++
@@ -304,8 +309,8 @@ func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedWorkerCommand {
 	return []recordedWorkerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
-// workerCommand returns a recorded worker command with the replay's fencing token, or false
-// if the attempt's lease has ended.
+// workerCommand returns a recorded worker command, updated to use the fencing token
+// issued during the replay. ok is false if the attempt's lease has ended.
 func (p *TracePlayer) workerCommand(action *scheduledWorkerCommand) (c store.Command, ok bool) {
 	a := p.attempts[action.fence]
 	if a == nil {

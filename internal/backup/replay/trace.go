@@ -43,9 +43,9 @@ type recordedWorkerCommand struct {
 	command store.Command
 }
 
-// NewTrace builds a trace that ends at time "to" by applying the log entries to
-// state. lostAfter is the default time for which a disconnected worker kept its
-// leases. check is called after each entry, and aborts by returning an error.
+// NewTrace applies the log entries to state and returns their commands and run outcomes
+// as a [Trace] that ends at time "to". lostAfter is how long a disconnected worker keeps
+// its leases by default. check is called after each entry; an error from it aborts.
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
@@ -167,8 +167,8 @@ func isExternal(c *store.Command) bool {
 	}
 }
 
-// recordAction adds a worker's command to the attempt that sent it. Checkpoints are
-// skipped, since recordings omit their data.
+// recordAction appends the worker command c to the recording of the attempt that it
+// concerns. It skips checkpoints, because recordings omit checkpoint data.
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if attempt := leases[fence]; attempt != nil {

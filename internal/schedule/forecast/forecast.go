@@ -97,8 +97,9 @@ func (sc *Schedule) ticks(from, to int64) iter.Seq[int64] {
 	}
 }
 
-// searchStart returns a tick shortly before from, so that a forecast can skip earlier
-// ones. It returns sc.Next if that is later, or if ticks must be counted for MaxRuns.
+// searchStart picks the tick at which to start a forecast, normally one shortly before
+// time from. It returns the schedule's next tick, sc.Next, if no tick precedes that time.
+// It does so too if the schedule has a MaxRuns limit, since every tick must be counted.
 func (sc *Schedule) searchStart(from int64) int64 {
 	at, every := sc.Next, sc.Trigger.Every
 	switch {

@@ -15,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// Lint rules that check more of a schedule than its cron expression.
+// Lint rules for schedule problems that the cron expression alone does not reveal.
 const (
 	RuleHotMinute cron.Rule = "hot-minute"
 	RuleOverlaps  cron.Rule = "predicted-overlap"

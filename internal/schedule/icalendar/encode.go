@@ -102,8 +102,9 @@ func (e *encoder) bytes() []byte {
 }
 
 // encodeEnd returns the DURATION or DTEND line for an event occurrence. It prefers
-// DURATION, so that equally long occurrences can be stored together. Times without a
-// zone need DTEND, because the time between them depends on the zone chosen later.
+// DURATION, because occurrences of equal length can then be written as one event with
+// several start times. Times without a zone need DTEND, because the duration between
+// them depends on the trigger's time zone.
 func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	switch {
 	case p.start.allDay:
@@ -115,8 +116,8 @@ func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true
 }
 
-// encodeWorkday returns "" or, if workday is true, a SUMMARY line that marks a likely
-// weekend day worked in exchange for a holiday; see [Calendar.HasWorkdays].
+// encodeWorkday returns a SUMMARY line that marks a weekend day as worked in exchange
+// for a holiday, or "" if workday is false. See [Calendar.HasWorkdays].
 func encodeWorkday(workday bool) string {
 	if workday {
 		return "SUMMARY:" + appleWorkday + "\n"

@@ -24,8 +24,9 @@ func (e *Error) Error() string {
 	return text
 }
 
-// invalid returns an error for p's value. p must be a standard iCalendar property,
-// because its name is not removed by [Error.Redacted].
+// invalid returns an error that reports p's value as invalid. Call it only for standard
+// iCalendar properties. [Error.Redacted] must hide all text from the file, but it keeps
+// the property's name, so a custom name would leak.
 func (p property) invalid(reason string) *Error {
 	return &Error{Line: p.line, Msg: "invalid " + p.name + ": " + reason, Cause: fmt.Errorf("got %.64q", p.value)}
 }

@@ -69,8 +69,8 @@ func (im *importer) readEvent(c *component) (e *event, err *Error) {
 	return e, err
 }
 
-// parseCost estimates the work of parsing e's times, in the units of [maxWork]. If e
-// overrides an occurrence, the cost applies once per event with the same UID.
+// parseCost estimates the work of parsing e's times once, in the units of [maxWork].
+// An event that overrides an occurrence is parsed for every event that shares its UID.
 func (e *event) parseCost() int {
 	return len(e.props) + len(e.id.value) + len(e.get("DTSTART").value) + len(e.get("DTEND").value) + len(e.get("DURATION").value)
 }

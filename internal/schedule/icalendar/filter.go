@@ -68,9 +68,9 @@ func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) 
 	return found, nil
 }
 
-// matches reports whether an event matches the filter. own is s.search's result for
-// the event. series is the result for its parent recurring event, which is used for
-// properties that the event lacks.
+// matches reports whether any property of an event matches the filter. Both arguments
+// come from [propertySubstringFilter.search]: the first for the event itself, the second
+// for its recurring series. The event inherits from the series any property it lacks.
 func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
 		if found, present := own[name]; found || !present && series[name] {

@@ -61,8 +61,8 @@ func newRecurrenceEvaluator(o rrule.ROption, first epochDay) *recurrenceEvaluato
 	return r
 }
 
-// period returns the days [from, to) of the year, month, week or day (per FREQ) that
-// is n*INTERVAL such units after the one in which the rule starts.
+// period returns the days [from, to) of the rule's nth period, counting from 0. A period
+// is one year, month, week or day, as set by FREQ. INTERVAL sets their spacing.
 func (r *recurrenceEvaluator) period(n int) (from, to epochDay) {
 	n *= r.Interval
 	y, m, _ := r.first.utc().Date()

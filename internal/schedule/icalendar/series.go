@@ -64,8 +64,8 @@ func (im *importer) addSeries(e *event, overrides []*event) (err *Error) {
 	return nil
 }
 
-// readExceptions records a recurring event's canceled and moved occurrences in s,
-// and encodes the moved ones.
+// readExceptions records a recurring event's canceled and moved occurrences in s. It
+// adds the moved occurrences, at their new times, to the imported calendar.
 func (im *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 	for p := range s.items("EXDATE") {
 		t, err := im.parseOccurrenceStart(p, s.first.start)

@@ -11,9 +11,9 @@ import (
 
 const sourceProperty = "X-ESCAPEMENT-SOURCE:"
 
-// AttachSource embeds a compressed copy of the original file in data, the output of
-// [Import]. The copy does not affect the events that any release reads. It returns
-// data unchanged if file is empty, is not UTF-8 or does not fit in [MaxStored] bytes.
+// AttachSource returns data, the output of [Import], with a compressed copy of the
+// original file embedded. Every scheduler version still reads the same events from it.
+// If file is empty, is not UTF-8 or does not fit in [MaxStored] bytes, data is unchanged.
 func AttachSource(data, file []byte) []byte {
 	if len(file) == 0 || len(file) > MaxStored || !utf8.Valid(file) {
 		return data

@@ -12,8 +12,9 @@ import (
 	"github.com/emersion/go-ical"
 )
 
-// maxTransitions limits the offset changes of all zones that a file defines and
-// uses. A zone with daylight saving time has about 460.
+// maxTransitions limits the total number of UTC offset changes across all time zones
+// that a file defines and uses. A zone with daylight saving time has about 460: two a
+// year from 1970 through 2199.
 const maxTransitions = 50_000
 
 const maxTZID = 256 // bytes

@@ -99,7 +99,7 @@ func formatSeconds(n uint32) string {
 	return fmt.Sprintf("%ds", n)
 }
 
-// pausef marks the job as paused and reports why it needs manual changes.
+// pausef imports the job as paused, and adds the reason to the importer's Issues.
 func (c cronJobConverter) pausef(format string, args ...any) {
 	c.job.Paused = true
 	c.reportf(c.job.Source, Paused, format, args...)
@@ -141,8 +141,8 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 	return nil
 }
 
-// reportUnsupported reports pod features that the imported job cannot provide, such
-// as sidecars and service accounts. Most of them also pause the job.
+// reportUnsupported reports pod features that cannot be imported, such as sidecars
+// and service accounts. For most such features, it also marks the job as paused.
 func (c cronJobConverter) reportUnsupported(pod *podSpec) {
 	container := &pod.Containers[0]
 	if container.SecurityContext.Privileged || pod.HostPID {

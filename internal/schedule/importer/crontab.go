@@ -132,7 +132,9 @@ func (r *crontabReader) addEntry(source, line string) error {
 	return nil
 }
 
-// checkAssumptions reports the format, time zone and user that had to be guessed.
+// checkAssumptions adds a [Note] to the import report for each thing that had to be
+// guessed: the crontab's format, time zone or user. It returns an error instead if the
+// format was not specified and a command seems to start with a system user's name.
 func (r *crontabReader) checkAssumptions(name string, jobs []*ImportedJob) error {
 	mayHaveUsers := r.format == Auto && len(jobs) > 0
 	for _, job := range jobs {

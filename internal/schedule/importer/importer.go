@@ -22,7 +22,7 @@ const (
 	Kubernetes    = "kubernetes"
 )
 
-// Effects of a [ConversionIssue] on its job.
+// How a [ConversionIssue] affected the import of the job that it concerns.
 const (
 	Note    = "note"    // the job was imported
 	Paused  = "paused"  // the job was imported paused, because it needs manual changes
@@ -69,7 +69,7 @@ type ImportedJob struct {
 	program commandSpec
 }
 
-// A commandSpec holds the fields of exec.Program and, if image is set, exec.Container.
+// A commandSpec describes an imported job's program, run in a container if image is set.
 type commandSpec struct {
 	path, dir, user string
 	args            []string
@@ -85,8 +85,8 @@ type commandSpec struct {
 
 var manifestStart = regexp.MustCompile(`(?m)\A\s*[{\[]|^[ -]*["']?(apiVersion|kind)["']?\s*:`)
 
-// Add converts the UTF-8 text of the named file. Problems with single jobs become
-// issues; an error means that the file as a whole is unusable.
+// Add converts a file's UTF-8 text to scheduled jobs in im.Jobs. Problems with single
+// jobs go to im.Issues. An error means that the whole file is unusable.
 func (im *Importer) Add(name, text, format string) (err error) {
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("%s: not a text file", name)

@@ -138,7 +138,7 @@ func requoteForYAML(literal string) string {
 	return strconv.Quote(value)
 }
 
-// addObjects converts CronJobs and lists of them, and reports other objects.
+// addObjects imports Kubernetes CronJobs, even from lists. Other objects get a note.
 func (im *Importer) addObjects(name string, nodes []*yaml.Node) {
 	for _, node := range nodes {
 		source := fmt.Sprintf("%s:%d", name, node.Line)

@@ -33,7 +33,8 @@ func (q quotedYAMLString) MarshalYAML() (any, error) {
 	return &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Value: string(q)}, nil
 }
 
-// GoFile returns a file of the named package that declares the jobs' commands.
+// GoFile generates a Go source file in package pkg for the imported jobs. For each job,
+// the file declares a task that executes the job's program or container.
 func (im *Importer) GoFile(pkg string) ([]byte, error) {
 	var options strings.Builder
 	imports, helpers := make(map[string]bool), make(map[string]bool)
@@ -128,7 +129,7 @@ return p
 `
 
 const secretFromEnvSource = `
-// secretFromEnv reads a secret from the worker's environment.
+// secretFromEnv returns a function that reads a secret from an environment variable.
 func secretFromEnv(name string) exec.Secret {
 return func(context.Context) (string, error) {
 value, ok := os.LookupEnv(name)

@@ -12,13 +12,14 @@ const (
 	maxBackfillSpans = 1024
 )
 
-// Missing finds the ticks in [from, to) that have neither run nor been queued. It
-// returns a backfill command for them, and their count. It ignores ticks from sc.Next
-// onward. sc must have been read before r was created.
+// Missing finds the ticks of sc in [from, to) that have neither run nor been queued.
+// It returns a backfill command that would run them, and their count. The search stops
+// before sc.Next, the first tick that the scheduler has yet to process. The caller must
+// read sc before creating r, so that r's tick history is at least as recent as sc.
 //
-// pruned must return the wall time before which tick history may have been deleted.
-// It is called after the history is read, so that ticks deleted meanwhile do not
-// count as missing.
+// Old tick history gets deleted, so a tick with no record may still have run. pruned
+// must return the wall time before which history may have been deleted. Missing calls
+// pruned after reading the history, so ticks deleted meanwhile do not count as missing.
 //
 // Missing returns [store.ErrInvalid] for an interval trigger or too many ticks.
 func (r *TickReader) Missing(sc *store.Schedule, from, to int64, pruned func() int64) (*store.Backfill, int, error) {

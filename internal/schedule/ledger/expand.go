@@ -25,7 +25,8 @@ type tickRangeExpander struct {
 	backfill []*store.Tick // buffered backfill rows, in order
 }
 
-// addRow consumes a tick history entry. It returns false if iteration has stopped.
+// addRow buffers a tick history entry. Unless it is a backfill entry, addRow first yields
+// the ticks of the range buffered before it. It returns false if iteration has stopped.
 func (e *tickRangeExpander) addRow(row *store.Tick) bool {
 	if row.Backfill {
 		e.backfill = append(e.backfill, row)
@@ -70,8 +71,9 @@ func (e *tickRangeExpander) yieldBackfills(to int64) bool {
 	return true
 }
 
-// yieldTick yields the outcome that row records for the tick at the given time, or the
-// outcome of that tick's backfill if there is one.
+// yieldTick yields the outcome of the tick at the given time. row is the history entry
+// that covers that tick. If the tick was backfilled (run later on request), the outcome
+// of the backfill is yielded instead. It returns false if iteration has stopped.
 func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	t := e.tickAt(row, at)
 	if len(e.backfill) == 0 || e.backfill[0].From != at || t.To != at {
@@ -88,8 +90,9 @@ func (e *tickRangeExpander) yieldTick(row *store.Tick, at int64) bool {
 	return e.yield(t, nil)
 }
 
-// tickAt narrows row, which covers a range of ticks, to the tick at the given time. If
-// the trigger has changed since row was recorded, the result still extends to row.To.
+// tickAt narrows row, a history entry that may cover many ticks, to a single tick.
+// It returns a copy of row with both From and To set to the given time. If row cannot
+// be split (see [tickRangeExpander.canExpand]), the copy keeps the original To.
 func (e *tickRangeExpander) tickAt(row *store.Tick, at int64) store.Tick {
 	t := *row
 	if t.From = at; e.canExpand(row) {
@@ -115,8 +118,9 @@ func shortTime(t, other time.Time) string {
 	return t.Format(layout)
 }
 
-// canExpand reports whether a history entry can be split into individual ticks,
-// which requires that it was recorded under the schedule's current trigger.
+// canExpand reports whether a history entry such as "missed from 09:00 to 12:00" can be
+// split into single ticks. Their times must be recomputed from the schedule's trigger,
+// such as a cron expression. That requires a usable trigger that has not changed since.
 func (e *tickRangeExpander) canExpand(row *store.Tick) bool {
 	return e.reader.Rule != nil && row.Version >= e.reader.Schedule.Since
 }
@@ -124,8 +128,9 @@ func (e *tickRangeExpander) canExpand(row *store.Tick) bool {
 // errInconsistentTrigger indicates a nondeterministic or modified custom trigger.
 var errInconsistentTrigger = errors.New("trigger's fire times differ from the recorded ones; it was modified or is nondeterministic")
 
-// ticks yields each firing time in [e.from, e.to) that the history entry row covers. If
-// the trigger has changed since row was recorded, it yields only row.From.
+// ticks yields the time of each tick that a history entry covers, within the queried
+// range [e.from, e.to). The times are recomputed from the schedule's trigger. That is
+// impossible if the trigger has changed, so then only the entry's start time is yielded.
 func (e *tickRangeExpander) ticks(row *store.Tick) iter.Seq[int64] {
 	return func(yield func(int64) bool) {
 		if row.From == row.To || !e.canExpand(row) {

@@ -100,8 +100,8 @@ func (r *TickReader) Ticks(from, to int64) iter.Seq2[store.Tick, error] {
 	}
 }
 
-// readHistory yields the ticks in [from, to) from the tick history with the given ID. A
-// schedule has separate cron and interval histories; see [store.Schedule.Ledgers].
+// readHistory yields the recorded ticks in [from, to). A schedule has separate cron and
+// interval histories, and number selects one; see [store.Schedule.Ledgers].
 func (r *TickReader) readHistory(number uint64, from, to int64) iter.Seq2[store.Tick, error] {
 	return func(yield func(store.Tick, error) bool) {
 		expander := tickRangeExpander{reader: r, from: from, to: to, yield: yield}

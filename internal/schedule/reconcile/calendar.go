@@ -59,9 +59,10 @@ func AsWorkingDays(list []store.Exclusion) []store.Exclusion {
 	return list
 }
 
-// SplitWorkingDays splits a trigger's Except list into excluded times and added
-// working days. Working days are always stored at the end of the list, so that
-// reordering a schedule's options does not change its definition.
+// SplitWorkingDays separates the two kinds of entry in a trigger's Except list. Despite
+// its name, the list holds both times to skip (except) and extra days to fire on
+// (working). Working days are always stored last, so a schedule's definition is the
+// same whichever kind the user listed first.
 func SplitWorkingDays(all []store.Exclusion) (except, working []store.Exclusion) {
 	if i := slices.IndexFunc(all, func(x store.Exclusion) bool { return x.WorkingDays }); i >= 0 {
 		return all[:i], all[i:]

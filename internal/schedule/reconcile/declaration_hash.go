@@ -11,9 +11,9 @@ import (
 )
 
 // declarationSum hashes the declared schedule sc to detect changes to it. stored is the
-// existing schedule, or nil. If stored's hash equals the [legacySum] of sc, that hash
-// is returned. Otherwise upgrading this library would look like a schedule change,
-// which would undo manual edits and restart reverted canaries.
+// existing schedule, or nil. If stored has the old-format hash of sc ([legacySum]), the
+// result is that old hash. This keeps a library upgrade from looking like a schedule
+// change, which would undo manual edits and restart rolled-back canary rollouts.
 func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	sum := store.Sum(sc, canary)
 	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {

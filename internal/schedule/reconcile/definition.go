@@ -27,7 +27,7 @@ type ScheduleDefinition struct {
 	steps        *WorkflowDefinition // set if this definition specifies steps
 }
 
-// Check validates what does not depend on the scheduler's configuration or state.
+// Check validates d on its own, without the scheduler's configuration or state.
 func (d *ScheduleDefinition) Check() error {
 	sc := &d.Schedule
 	if err := runspec.CheckName("schedule ID", sc.ID); err != nil {

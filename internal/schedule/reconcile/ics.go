@@ -69,10 +69,10 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
-// inlineICSWithSource is like [inlineICS], but also stores the original iCalendar text,
-// so that API callers read back what they sent. old is the existing schedule, or nil.
-// If old has the same calendar without the text, the text is omitted, because adding
-// it would count as a trigger change.
+// inlineICSWithSource is like [inlineICS], but also keeps the original iCalendar text,
+// so that API callers can read back what they sent. old is the existing schedule, or
+// nil. If old has the same calendar without its text, the text is left out again.
+// Otherwise, resubmitting an unchanged calendar would look like an edit.
 func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	var stored []store.Exclusion
 	if old != nil {
@@ -88,12 +88,15 @@ func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	}
 }
 
-// scheduleToStore returns d.Schedule, adjusted to replace stored, which may be nil.
+// scheduleToStore returns the schedule to save, which is normally d.Schedule.
+// stored is the schedule being replaced, or nil.
 //
-// Earlier releases stored iCalendar files as raw text. An unchanged file stays raw,
-// because converting it would count as a new definition and overwrite manual edits.
-// The exception is a file that those releases misread: it is converted unless d is a
-// canary, which must not change the trigger.
+// Earlier releases saved iCalendar files as raw text, but d holds only their event
+// times. After an upgrade, an unchanged schedule would thus look new, and saving it
+// would overwrite manual edits. To prevent that, the result keeps the raw text.
+// The exception is a file whose raw text is misread, such as one with a canceled
+// event. Replacing that text changes the trigger, so it is done only if d has no
+// [store.Canary]: a canary must use the existing trigger.
 func (d *ScheduleDefinition) scheduleToStore(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule

@@ -28,7 +28,8 @@ type schedulePatch struct {
 	icsFiles []ICSFile // imported so far
 }
 
-// buildDefinition converts a patch to a schedule definition. Errors include their position.
+// buildDefinition builds a complete schedule definition from p, the fields that a user
+// wrote in a file or API request. Errors point to the mistake in that text.
 func (c *Config) buildDefinition(p *schedulePatch) (*ScheduleDefinition, error) {
 	d := &ScheduleDefinition{At: p.At("id")}
 	d.Note = p.Note
@@ -121,7 +122,6 @@ func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefault
 	return t, nil
 }
 
-// definitionOf copies a schedule without its runtime state.
 func definitionOf(sc *store.Schedule) store.Schedule {
 	return store.Schedule{
 		ID: sc.ID, Spec: sc.Spec, Trigger: sc.Trigger, Input: sc.Input, Meta: sc.Meta, Overlap: sc.Overlap, QueueMax: sc.QueueMax,
@@ -235,7 +235,8 @@ func (p *schedulePatch) parseTrigger() (t store.Trigger, field string, err error
 	return t, field, p.triggerError(field, err)
 }
 
-// triggerError adds a position to err, including the offset in a cron expression.
+// triggerError wraps a non-nil err with the line and column where the user wrote the
+// field. For a cron syntax error, the column points inside the expression.
 func (p *schedulePatch) triggerError(field string, err error) error {
 	if err == nil {
 		return nil
@@ -347,10 +348,13 @@ func (p *schedulePatch) applyPolicies(sc *store.Schedule) error {
 	return p.FieldError("catch_up", checkCatchUp(sc))
 }
 
-// NewCanary returns the settings for a canary rollout. share is the fraction of ticks
-// that use the new version; [ScheduleDefinition.Check] validates it later. failures is
-// how many runs may fail, counting those slower than maxLatency (0 means no limit).
-// runs is how many must finish before automatic promotion (0 means manual promotion).
+// NewCanary returns the settings for a canary rollout, which tries a new version of
+// a schedule on some of its ticks. The parameters are:
+//   - share: the fraction of ticks to use, validated by [ScheduleDefinition.Check].
+//   - failures: how many failed runs are tolerated. One more reverts the canary.
+//   - maxLatency: a run that takes longer counts as failed. 0 means no limit.
+//   - runs: how many runs must finish before the new version is promoted
+//     automatically. 0 means that it must be promoted manually.
 func NewCanary(share float64, failures int, maxLatency time.Duration, runs int) *store.Canary {
 	return &store.Canary{
 		Share: uint32(max(min(share, 2), 0)*1000 + 0.5), Allowed: uint32(min(max(failures, 0), math.MaxInt32)),

@@ -115,10 +115,13 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 	}
 }
 
-// accept reports whether the dry run should replace the stored schedule with next, and
-// adds any problems to p.Rejected. It returns false if a newer application version
-// owns the schedule, or if next repeats its last declaration and the schedule has
-// been edited since. An invalid definition is accepted, so that it is still linted.
+// accept reports whether the proposed schedule next belongs in the plan. It returns
+// false when the stored schedule must not be overwritten:
+//   - A newer version of the application owns the stored schedule.
+//   - Someone edited the stored schedule, and the application's own copy is unchanged.
+//
+// accept records these cases, and any validation errors, in p.Rejected. An invalid
+// schedule can still be part of the plan, so that the lint checks cover it.
 func (p *Plan) accept(next *proposedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.position()}
@@ -180,7 +183,7 @@ type proposedSchedule struct {
 	errs []error         // validation errors, excluding those of the trigger
 }
 
-// unchanged reports whether the schedule is the same as when last declared.
+// unchanged reports whether the application last declared this same definition.
 func (u *proposedSchedule) unchanged() bool {
 	return u.old != nil && u.old.Declared == declarationSum(u.old, &u.sc, u.def.Canary)
 }
@@ -211,9 +214,9 @@ func (u *proposedSchedule) toForecast(wall, elapsed int64) forecast.Schedule {
 	return sc
 }
 
-// checkDefinitions validates defs against the stored schedules. Each result has an
-// error if the schedule belongs to another application, is declared both in code and in
-// a file, or uses an unknown task.
+// checkDefinitions returns one result per definition, with any validation errors: the
+// schedule belongs to another application, is declared both in code and in a file, or
+// uses an unknown task. Stored schedules are consulted only if started is true.
 func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*ScheduleDefinition, started bool) []proposedSchedule {
 	list := make([]proposedSchedule, len(defs))
 	anyTask := !started && r.cfg.NoTasks // nothing to check task names against

@@ -53,9 +53,9 @@ func findUndeclared(all iter.Seq[*store.Schedule], sets ...*DeclaredSchedules) (
 
 const pruneRetryInterval = 10 * time.Second
 
-// prune deletes undeclared schedules if their owner enabled pruning, and otherwise
-// logs them. While any node runs an older application version, deletion is deferred
-// and retried in the background.
+// prune handles schedules that were removed from the code or the schedule files. It
+// deletes them if the declaring application enabled pruning, and otherwise logs them.
+// While any node runs an older application version, deletion waits in the background.
 func (r *Reconciler) prune(ctx context.Context, files *DeclaredSchedules) error {
 	if r.cancelPrune != nil {
 		r.cancelPrune() // superseded by the new files
@@ -141,8 +141,8 @@ func (r *Reconciler) confirmUndeclared(ctx context.Context, list []orphanedSched
 	}, r.cfg.InCode(), files), nil
 }
 
-// declaredSchedules yields the stored schedules that came from declarations, in
-// unspecified order. It avoids materializing the rest, which may be millions.
+// declaredSchedules yields the stored schedules that were defined in code or schedule
+// files, in any order. There may be millions of others, so it does not decode those.
 func (r *Reconciler) declaredSchedules() iter.Seq[*store.Schedule] {
 	return func(yield func(*store.Schedule) bool) {
 		for p := range node.Walk(r.node, (*store.State).Schedules) {

@@ -72,9 +72,10 @@ func (r *Reconciler) checkStepTasks(d *ScheduleDefinition) (err error) {
 	return err
 }
 
-// checkStepsSupported returns an error if a workflow step uses an option that some nodes
-// do not support yet. Steps need their own check because they are encoded in the
-// schedule's input, which [store.Command.RequiredLevel] does not inspect.
+// checkStepsSupported returns an error if a step of d's workflow uses an option that
+// some nodes do not support yet. [store.Command.RequiredLevel] normally detects such
+// options. However, a schedule's workflow is encoded as its task's input, which
+// RequiredLevel does not inspect.
 func (r *Reconciler) checkStepsSupported(ctx context.Context, d *ScheduleDefinition) error {
 	if d.steps == nil {
 		return nil
@@ -133,8 +134,8 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 	}
 }
 
-// Draft returns the definition that [Reconciler.Change] would store, and the
-// current schedule, if any.
+// Draft is a dry run of [Reconciler.Change], which edits a schedule. It returns the
+// definition that would be stored, and the current schedule or nil.
 func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *ScheduleDefinition, old *store.Schedule, err error) {
 	old = r.stored(id)
 	if old == nil && version != 0 {
@@ -155,9 +156,11 @@ func (r *Reconciler) changedSince(id string, old *store.Schedule) bool {
 	return (current == nil) != (old == nil) || current != nil && current.Version != old.Version
 }
 
-// Rollback restores a schedule's earlier version as a new version. If a canary is
-// running and the requested version equals the non-canary definition, Rollback only
-// reverts the canary. It returns [store.ErrNotFound] or an error from [Reconciler.Put].
+// Rollback restores an earlier version of a schedule by saving it as a new version.
+// During a [store.Canary] rollout, the schedule keeps its old definition while some
+// ticks try a new one. Rolling back to that old definition just ends the rollout.
+// Rollback returns [store.ErrNotFound] for an unknown schedule or version, or an error
+// from [Reconciler.Put].
 func (r *Reconciler) Rollback(ctx context.Context, id string, version uint64, author, note string) error {
 	rows, err := r.Versions(id)
 	if err != nil {

@@ -41,7 +41,6 @@ func (r *Reconciler) stored(id string) (sc *store.Schedule) {
 	return sc
 }
 
-// findWithDeleted returns a schedule, its tombstone, or nil.
 func findWithDeleted(st *store.State, id string) *store.Schedule {
 	if sc := st.Schedule(id); sc != nil {
 		return sc
@@ -145,9 +144,9 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 	}
 }
 
-// Missing finds a schedule's past ticks in [from, to) that did not run, and returns a
-// backfill command and the tick count. This node must have applied all acknowledged
-// writes first.
+// Missing finds a schedule's past ticks in [from, to) that did not run. It returns a
+// command to backfill them, and their count. The caller must first wait for this node
+// to apply all acknowledged writes.
 func (r *Reconciler) Missing(ctx context.Context, id string, from, to int64) (*store.Backfill, int, error) {
 	sc := r.stored(id)
 	if sc == nil {

@@ -60,8 +60,8 @@ const (
 	keySchedules  = "schedules" // a count
 )
 
-// Start applies the declared calendars and then the schedules. It retries deferred
-// declarations and watches the files until the node stops.
+// Start stores the configured calendars, then the schedules. Until the node stops, it
+// watches the schedule files and retries schedules that could not be stored yet.
 func (r *Reconciler) Start(ctx context.Context) error {
 	if err := r.declareCalendars(ctx); err != nil {
 		return err
@@ -194,8 +194,9 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	return nil
 }
 
-// recordDeferred stores in status why declared schedules await a retry, and logs
-// any change. A nil err clears status.
+// recordDeferred records the outcome of applying the schedules defined in code or
+// files. err is the reason that they must be retried, or nil on success. It saves err
+// in *status, and logs only if err differs from the error saved before.
 func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	switch {
 	case !swapError(status, err):
@@ -215,14 +216,14 @@ func swapError(status *atomic.Pointer[error], err error) (changed bool) {
 	return last == nil || (*last).Error() != err.Error()
 }
 
-// Retries of declarations back off exponentially, as each may write to the Raft log.
+// Retries to store a schedule back off exponentially, as each may write to the Raft log.
 const (
 	minRetryDelay = time.Second
 	maxRetryDelay = 30 * time.Second
 )
 
-// retryDeferred keeps trying to store schedules declared in code, until all succeed
-// or ctx is done.
+// retryDeferred keeps trying to store the schedules declared in code that failed
+// with a retryable error, until all are stored or ctx is done.
 func (r *Reconciler) retryDeferred(ctx context.Context, deferred []*ScheduleDefinition) {
 	for delay, next := minRetryDelay, minRetryDelay; clock.Sleep(ctx, delay); delay, next = next, min(2*next, maxRetryDelay) {
 		remaining, err := r.declareAll(ctx, deferred, &r.codeDeferred)

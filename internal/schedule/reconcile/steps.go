@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// StepsTask is the built-in task that runs a schedule's steps, which are its input.
-// Every node handles it. Because the input is copied into each run, editing the
-// schedule does not affect runs in progress.
+// StepsTask names the built-in task that runs a workflow for a schedule. The task's
+// input is the list of workflow steps, and every node has its handler. Each run gets
+// its own copy of the input, so editing the schedule does not affect runs in progress.
 const StepsTask = "schedule.steps"
 
 // A WorkflowDefinition holds the workflow steps that a schedule runs. It is stored
@@ -152,7 +152,8 @@ type workflowInput struct {
 	Steps []json.RawMessage `json:"steps,omitempty"`
 }
 
-// encode returns the input of [StepsTask], with the steps in file order.
+// encode returns the steps as JSON, in the order the schedule file lists them. The
+// result is the input of [StepsTask], the built-in task that runs them.
 func (def *WorkflowDefinition) encode(parsed []*schedfile.WorkflowStep) ([]byte, error) {
 	all := make(map[string]*WorkflowStep, len(def.All))
 	for i := range def.All {

@@ -166,7 +166,6 @@ type neverFiringSchedule struct{}
 
 func (neverFiringSchedule) Next(time.Time) time.Time { return time.Time{} }
 
-// timeOrZero converts Unix nanoseconds to UTC, and 0 to the zero Time.
 func timeOrZero(ns int64) time.Time {
 	if ns == 0 {
 		return time.Time{}

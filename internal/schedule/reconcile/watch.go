@@ -143,7 +143,6 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinit
 	return nil
 }
 
-// rejectFiles records err as the reason for rejection, and logs it if it changed.
 func (r *Reconciler) rejectFiles(err error) {
 	r.filesDeferred.Store(nil)
 	if swapError(&r.filesErr, err) {
@@ -190,9 +189,9 @@ func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 	return store.SameDefinition(current, &desired)
 }
 
-// checkFires returns an error if the trigger of schedule p never fires or cannot be
-// evaluated. A custom trigger is not checked if the schedule's stored next tick
-// remains valid.
+// checkFires returns an error if the trigger of proposed schedule p never fires or
+// cannot be evaluated. Checking a custom trigger means calling application code, so
+// that is done only if saving p would require computing the next tick again.
 func (r *Reconciler) checkFires(ctx context.Context, p *proposedSchedule, timeout time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
 		if p.def.Canary != nil || p.unchanged() || p.old != nil && store.KeepsTick(p.old, &p.sc) {

@@ -39,7 +39,7 @@ func (f *RunOptionFields) Has(field string) bool {
 	return ok
 }
 
-// At returns a field's file position, or that of the schedule or step if it is absent.
+// At returns a field's position in the file. For an omitted field, it returns f.Pos.
 func (f *RunOptionFields) At(field string) Pos {
 	if p, ok := f.Positions[field]; ok {
 		return p

@@ -35,9 +35,10 @@ type CompileDependencies struct {
 	Shift int64
 }
 
-// A CompiledTrigger computes the times at which a schedule fires (its ticks). Times
-// are nanoseconds of wall or elapsed time, depending on the trigger. It is safe for
-// concurrent use, provided that any custom trigger it wraps is too.
+// A CompiledTrigger computes the times at which a schedule fires (its ticks). It is
+// safe for concurrent use, provided that any custom trigger it wraps is too.
+// Times are nanoseconds since the Unix epoch, on the trigger's [store.Clock]. For
+// example, cron uses the wall clock, and intervals use the cluster's monotonic clock.
 type CompiledTrigger struct {
 	def       *store.Trigger
 	loc       *time.Location
@@ -159,8 +160,9 @@ func (ct *CompiledTrigger) Cron() *cron.Expr { return ct.cron }
 // Location returns the trigger's time zone.
 func (ct *CompiledTrigger) Location() *time.Location { return ct.loc }
 
-// Excluded returns the end of the excluded period, such as a holiday, that contains
-// the tick at the given time. It returns 0 if that time is not a tick or not excluded.
+// Excluded checks whether an exclusion, such as a holiday, suppresses the tick at the
+// given time. If so, the result is the end time of the exclusion. The result is 0 if
+// no exclusion applies, or if the trigger has no tick at that time.
 func (ct *CompiledTrigger) Excluded(at int64) int64 {
 	if ct.nextInBounds(at-1) != at {
 		return 0
@@ -168,7 +170,7 @@ func (ct *CompiledTrigger) Excluded(at int64) int64 {
 	return ct.exclusionEnd(at)
 }
 
-// maxSkips is how many excluded ranges Next crosses before returning 0.
+// maxSkips is how many excluded ranges [CompiledTrigger.Next] skips before it gives up.
 const maxSkips = 10_000
 
 // Next returns the first tick strictly after the given time, 0 if there is none.

@@ -39,8 +39,8 @@ func (ct *CompiledTrigger) addWorkingDays(x *store.Exclusion, env *CompileDepend
 	return ct.appendTimeSets(&ct.workingDays, x, env)
 }
 
-// nextCron returns the cron expression's next match. On extra working days, the
-// day-of-week field is ignored.
+// nextCron returns the cron expression's next match. A date in ct.workingDays, such as
+// a Saturday declared a working day, matches regardless of the day-of-week field.
 func (ct *CompiledTrigger) nextCron(after time.Time) time.Time {
 	regular := ct.cron.Next(after)
 	for len(ct.workingDays) > 0 {

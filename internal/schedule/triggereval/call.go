@@ -43,12 +43,13 @@ type triggerCall struct {
 	err     error
 }
 
-// do calls f to answer the custom trigger query q. If an equivalent query is
-// already in flight, do shares its result instead. A panic in f becomes a
-// [*worker.PanicError].
-//
-// It gives up with [dispatch.ErrSlow] when the caller has waited for timeout, when
-// the call itself has run for [Timeout], or when the done channel is closed.
+// do evaluates a custom trigger by calling f, without blocking forever if f hangs.
+// If a call already in progress can answer request q, do shares that call's result.
+// A panic in f becomes a [*worker.PanicError].
+// do stops waiting and returns [dispatch.ErrSlow] as soon as:
+//   - done is closed,
+//   - this caller has waited for the duration given by the timeout argument, or
+//   - the trigger call, whoever started it, has been running for the fixed [Timeout].
 func (c *inFlightTriggerCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (dispatch.TriggerEvalResult, error) {
 	for deadline := time.Now().Add(timeout); ; {
 		call, matches := c.joinOrStart(key, q, f)
@@ -70,9 +71,10 @@ func (c *inFlightTriggerCalls) do(done <-chan struct{}, timeout time.Duration, k
 	}
 }
 
-// joinOrStart returns the running custom trigger call for key, or starts f if there is
-// none. matches reports whether that call's result will answer q. If not, the caller
-// must wait for it to finish and retry.
+// joinOrStart returns the custom trigger call to wait for. Only one call may run per
+// key, so it starts f only if key has none. An existing call may be serving a different
+// request than q. In that case matches is false, and the caller must wait for the call
+// to finish and then try again.
 func (c *inFlightTriggerCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (call *triggerCall, matches bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -123,7 +125,8 @@ func (c *inFlightTriggerCalls) remove(key triggerCallKey, call *triggerCall) {
 	}
 }
 
-// busy reports whether key has a running call whose result cannot be reused for q.
+// busy reports whether request q must wait its turn to evaluate a custom trigger. It
+// must if a call for the same key is still running and cannot also answer q.
 func (c *inFlightTriggerCalls) busy(key triggerCallKey, q *dispatch.TriggerEvalRequest) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -59,7 +59,7 @@ func New(cfg Config) *Evaluator {
 	return &Evaluator{cfg: cfg, calls: inFlightTriggerCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
 }
 
-// Start enables evaluation until [Evaluator.Close]. It ignores ctx's cancellation.
+// Start lets e call custom triggers until [Evaluator.Close], even if ctx is canceled.
 func (e *Evaluator) Start(ctx context.Context) {
 	e.ctx, e.stop = context.WithCancel(context.WithoutCancel(ctx))
 }
@@ -224,8 +224,9 @@ func (e *Evaluator) evalLocal(ctx context.Context, q *dispatch.TriggerEvalReques
 
 type evalFunc func(ctx context.Context) (dispatch.TriggerEvalResult, error)
 
-// firstSuccess runs funcs concurrently and returns the first successful result, or
-// else the highest-ranked error.
+// firstSuccess runs funcs concurrently and returns the first successful result. If
+// all fail, it returns the most informative error. From most to least informative:
+// the trigger itself failed, it timed out, its node was unreachable, it was not found.
 func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerEvalResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	type evalResult struct {

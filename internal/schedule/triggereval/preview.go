@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 )
 
-// A TriggerPreviewEvaluator evaluates local custom triggers for one read-only operation, such as a
-// forecast. Its time limit halves whenever a call times out. It is not safe for
-// concurrent use.
+// A TriggerPreviewEvaluator evaluates the custom triggers registered on this node for
+// one read-only operation, such as a forecast. Each trigger call has a time limit, which
+// halves whenever a call times out. The evaluator is not safe for concurrent use.
 type TriggerPreviewEvaluator struct {
 	evaluator *Evaluator
 	done      <-chan struct{} // the context's Done
@@ -93,7 +93,6 @@ func (t *timeLimitedTrigger) call(f func() error) {
 	}
 }
 
-// wrapError adds the trigger's name, and [ErrUnavailable] if err is transient.
 func wrapError(name string, err error) error {
 	if priorityOf(err) == prioritySlow || priorityOf(err) == priorityUnreachable || errors.As(err, new(*triggerPanic)) {
 		return fmt.Errorf("trigger %q: %w: %w", name, ErrUnavailable, err)

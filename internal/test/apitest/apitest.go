@@ -238,7 +238,7 @@ func ExactBackoff(initial time.Duration, attempts uint32) scheduler.RunOption {
 	return scheduler.Retry(scheduler.Backoff{Initial: initial, Jitter: scheduler.NoJitter, Attempts: attempts})
 }
 
-// Block is a task for use with [Blocker].
+// Block is a task whose runs wait until the test releases them. [Blocker] is its handler.
 var Block = scheduler.NewTask[int, int]("block")
 
 // Blocker returns a handler that blocks until release is closed or its ctx is done.

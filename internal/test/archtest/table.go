@@ -210,7 +210,6 @@ var Escapement = ImportPolicy{
 
 var testKits = []string{"internal/test/s3test", "internal/test/testmain", "internal/test/golden", "internal/test/apitest/...", "store/storetest", "schedulertest", "internal/test/sim", "internal/test/harness"}
 
-// rel returns path relative to the module; the root is ".".
 func (t ImportPolicy) rel(path string) (rel string, ours bool) {
 	if path == t.Module {
 		return ".", true

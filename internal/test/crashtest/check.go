@@ -275,8 +275,9 @@ func (c *historyChecker) checkCheckpoints() {
 	}
 }
 
-// earlyTolerance is how early a start may appear on the wall clock. Delays use the
-// monotonic clock, which wall clock corrections do not affect.
+// earlyTolerance is how long before its due time a run may start without failing the
+// test. The scheduler measures delays on the monotonic clock, but the test compares wall
+// clock times. A wall clock correction can therefore make a punctual run look early.
 const earlyTolerance = 100 * time.Millisecond
 
 func (c *historyChecker) checkDueTimes() {

@@ -34,7 +34,7 @@ type SuccessfulAPICall struct {
 // APICallKind identifies the scheduler method of a [SuccessfulAPICall].
 type APICallKind string
 
-// Operations.
+// The kinds of scheduler API calls that a crash test records.
 const (
 	OpStarted APICallKind = "started" // the scheduler started
 	OpEnqueue APICallKind = "enqueue"
@@ -52,7 +52,7 @@ type RunInput struct {
 // HandlerBehavior selects how the test's task handler treats a run.
 type HandlerBehavior string
 
-// Handler behaviors.
+// The ways in which the test's task handler can treat a run.
 const (
 	Plain      HandlerBehavior = "plain"  // succeeds
 	Flaky      HandlerBehavior = "flaky"  // fails twice, then succeeds
@@ -85,7 +85,7 @@ type HandlerEvent struct {
 // HandlerEventKind identifies a handler action.
 type HandlerEventKind string
 
-// Handler actions.
+// Events that a handler records as it executes.
 const (
 	Started HandlerEventKind = "began"  // resumed from checkpoint Step
 	Saved   HandlerEventKind = "saved"  // saved checkpoint Step

@@ -62,8 +62,9 @@ func Start(t *testing.T) (url string) {
 // WithPrefix returns the URL of another key prefix on the same S3 server.
 func WithPrefix(url, name string) string { return strings.Replace(url, "?", "-"+name+"?", 1) }
 
-// Serve runs a server in dir until stop is called, and returns the URL of an empty
-// prefix. ctx limits only startup.
+// Serve starts a local S3 server (SeaweedFS) that keeps its data in dir. It returns an
+// s3:// URL for an empty location in the server's bucket. The server runs until stop
+// is called; ctx limits only the wait for startup.
 func Serve(ctx context.Context, dir string) (url string, stop func(), err error) {
 	if err := os.WriteFile(filepath.Join(dir, "s3.json"), []byte(identities), 0o600); err != nil {
 		return "", nil, err

@@ -27,8 +27,9 @@ const (
 	maxCost       = 7
 )
 
-// inAdmissionQueue returns options that put a run in one of admissionQueues. n
-// deterministically selects the queue, the concurrency key and the cost.
+// inAdmissionQueue returns options that enqueue a run on one of [admissionQueues], the
+// queues that test ordering and limits. The options also set the run's concurrency key
+// and its cost in rate limit tokens. The same n always gives the same options.
 func inAdmissionQueue(n int) []scheduler.RunOption {
 	queue := admissionQueues[n%len(admissionQueues)].name
 	return []scheduler.RunOption{scheduler.InQueue(queue), scheduler.Key(fmt.Sprint("k", n%5)), scheduler.Cost(1 + n%maxCost)}

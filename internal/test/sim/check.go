@@ -162,8 +162,9 @@ const clockFormat = "15:04:05.000000"
 // crashBudget is the number of lost leases that fails a run.
 const crashBudget = 3
 
-// checkResults verifies that every run finished as its HandlerBehavior dictates or for a
-// recorded reason. No run may expire, since simulations last less than an hour.
+// checkResults verifies that every run finished as its HandlerBehavior dictates, unless
+// the trace shows why it was canceled or that it crashed too often. A simulation lasts
+// under an hour, which is too short for a run to expire.
 func checkResults(s *Trace) (b Violations) {
 	canceled := make(map[store.RunID]bool)
 	for i := range s.Calls {
@@ -273,7 +274,8 @@ type leaderTerm struct {
 	since  time.Time
 }
 
-// leaderTerms returns the terms that have timestamped entries, in order.
+// leaderTerms returns the Raft terms in the log, oldest first. It omits terms with no
+// scheduler commands, only Raft's own entries such as no-ops and membership changes.
 func (s *Trace) leaderTerms() (all []leaderTerm) {
 	for i := range s.Log {
 		e := &s.Log[i]

@@ -45,9 +45,9 @@ func checkMaxActive(s *Trace) (b Violations) {
 	return b
 }
 
-// runAdmissionModel is the reference model for checking ordered queues and limits
-// on active runs. It uses events alone to track each key's runs and which runs have
-// started. It assumes that a queue is configured before it has runs.
+// runAdmissionModel is the reference model for checking ordered queues and limits on
+// active runs. From events alone, it tracks which runs share a concurrency key and
+// which have started. It assumes that a queue is configured before it has runs.
 type runAdmissionModel struct {
 	queues  queueAndTenantSettings
 	queued  map[store.RunID]*store.Run // unfinished runs that the settings apply to
@@ -56,9 +56,9 @@ type runAdmissionModel struct {
 	exempts map[store.RunID]bool // runs whose steps are exempt
 }
 
-// followAdmissions replays the trace through a runAdmissionModel. It invokes the
-// callback whenever a run is leased, if queue ordering or a limit on active runs
-// applies to that run.
+// followAdmissions calls leased for each lease in the trace whose run is subject to
+// queue ordering or to a limit on active runs. The model m reflects all events up to
+// and including that lease.
 func followAdmissions(s *Trace, leased func(m *runAdmissionModel, index uint64, r *store.Run)) {
 	m := &runAdmissionModel{
 		queues: make(queueAndTenantSettings), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),

@@ -6,13 +6,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkHandlersStopped verifies that a cleanup step starts only after the canceled
-// handlers of its run, and of the run's descendants, have stopped. A handler counts
-// as stopped once it reports a result, is declared lost, or exceeds [store.StopTimeout].
+// checkHandlersStopped verifies that two actions wait until the canceled handlers of a
+// run and of its descendants have stopped:
+//   - starting one of the run's cleanup steps
+//   - finishing the run, if it is debounced or has a key in an ordered queue, because
+//     finishing lets the next run with that key start
 //
-// A run with an ordering or debounce key must also wait for those handlers before
-// it finishes, because finishing unblocks the key's next run. Both rules apply from
-// data format version 2 on.
+// A handler counts as stopped once it reports a result, is declared lost, or exceeds
+// [store.StopTimeout]. Both rules apply from data format version 2 on.
 func checkHandlersStopped(s *Trace) (b Violations) {
 	type leaseRevocation struct {
 		run      store.RunID

@@ -2,10 +2,12 @@ package sim
 
 import "github.com/escapement-go/scheduler/store"
 
-// checkCrashes verifies that a run's crash count equals the number of leases it has lost
-// since it last saved a checkpoint or added a workflow step. A loss does not count if the
-// worker was shutting down. Nor does it count if the handler had released its concurrency
-// permit to wait, unless the run allows only one attempt and has no steps.
+// checkCrashes verifies each run's crash count. Losing a lease adds one to the count.
+// Saving a checkpoint or adding a workflow step resets it.
+// A lost lease must not count as a crash in two cases:
+//   - The worker was shutting down.
+//   - The handler had given up its place under the concurrency limits to wait, for
+//     example for another run. This applies only if the run has steps or allows retries.
 func checkCrashes(s *Trace) (b Violations) {
 	stops := make(map[uint64]bool) // by session
 	waits := make(map[uint64]bool) // fences of waiting handlers

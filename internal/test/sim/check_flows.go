@@ -9,9 +9,10 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// checkSteps verifies that a workflow step starts, or receives a signal, only after
-// its dependencies succeed, and that step names are unique. A retried workflow may
-// repeat a successful step only if a Finally step cleaned up the work it relied on.
+// checkSteps verifies that workflow steps run in order and have unique names. A step
+// may start, or receive a signal, only after its dependencies succeed. A retried
+// workflow must not repeat a successful step, with one exception. Steps that a Finally
+// (cleanup) step has cleaned up after may run again, as may their dependents.
 func checkSteps(s *Trace) (b Violations) {
 	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {

@@ -16,9 +16,9 @@ type BlockedRunReport struct {
 	At    time.Time
 }
 
-// checkGates verifies that each limit that Explain reported as blocking a run really
-// was reached. The Raft log may confirm this up to maxStartDelay after the report,
-// because Explain also sees the leader's uncommitted decisions.
+// checkGates verifies that whenever Explain reported a run as blocked by a limit, the
+// Raft log shows that limit being reached. The log may lag the report by up to
+// maxStartDelay, because Explain also sees the leader's uncommitted decisions.
 func checkGates(s *Trace) (b Violations) {
 	w := &concurrencyUsageModel{
 		set: make(queueAndTenantSettings), busy: make(map[string]int), has: make(map[store.RunID]bool),
@@ -102,7 +102,9 @@ func (w *concurrencyUsageModel) follow(e *store.Event, now int64) {
 	}
 }
 
-// blocks reports whether the model agrees that the limit named in c could block its run.
+// blocks reports whether the scheduler's explanation for a blocked run is plausible.
+// The report c names the limit that supposedly kept the run from starting. blocks
+// returns false only if the model contradicts c, for example if a "full" queue had room.
 func (w *concurrencyUsageModel) blocks(s *Trace, c *BlockedRunReport) bool {
 	r := cmp.Or(w.runs[c.Run], s.last[c.Run])
 	if r == nil || r.Spec.Task == store.Locks {

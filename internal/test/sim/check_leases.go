@@ -87,9 +87,9 @@ func (m *leaseModel) end(a *AppliedEntry, e *store.Event, state store.RunState) 
 	m.states[id] = e.Run.State
 }
 
-// caused reports whether the log entry contains a command that could have produced
-// event e. It accepts automatic workflow and debounce transitions without a
-// command, because other checkers cover them.
+// caused reports whether a command in the given log entry could explain event e.
+// Workflows and runs that use [scheduler.Debounce] can change state with no command.
+// caused returns true for such changes, because other checkers verify them.
 func (m *leaseModel) caused(a *AppliedEntry, e *store.Event) bool {
 	id := e.Run.ID
 	canceled := e.Run.State == store.Canceled || e.Outcome == store.OutcomeCanceled // a run with steps finishes later
@@ -157,7 +157,7 @@ func replaces(e *store.Event, schedule string) bool {
 	return e.Run.State == store.Canceled && e.Run.More != nil && e.Run.More.Schedule == schedule
 }
 
-// retriedByTick reports whether e shows tick t making a pending retry due sooner.
+// retriedByTick reports whether e shows that tick t cut short a run's retry backoff.
 func retriedByTick(e *store.Event, t *store.TickCommand) bool {
 	return e.Kind == store.EventRescheduled && e.Fence == 0 && t.Nominal != 0 && e.Run.More != nil && e.Run.More.Schedule == t.Schedule
 }

@@ -45,7 +45,7 @@ type linearizabilityInput struct {
 	end runStatus // opEnd
 }
 
-// opEnd is the modeled operation in which a worker or the leader finishes a run.
+// opEnd is the linearizability model's operation for a worker or leader ending a run.
 const opEnd ClientCallKind = "end"
 
 type linearizabilityOutput struct {

@@ -12,7 +12,7 @@ import (
 //   - A schedule has at most one unfinished run, except under OverlapAllow.
 //   - The number of queued ticks is bounded.
 //   - A tick is skipped only while an earlier run is executing.
-//   - If a tick is merged into a pending run, that run becomes due at once.
+//   - If a tick reuses a pending run instead of creating one, that run is due at once.
 func checkOverlap(s *Trace) (b Violations) {
 	s.overlaps(&b)
 	return b
@@ -102,8 +102,8 @@ func (m *overlapPolicyModel) tick(a *AppliedEntry, e *store.Event, o *scheduleMo
 	}
 }
 
-// fires reports whether the log entry fires the tick in event e. It is false for a
-// tick that was queued earlier and is now dropped by a schedule change.
+// fires reports whether the tick in event e is firing in the given log entry. A tick
+// event can also mean that a postponed tick was dropped because its schedule changed.
 func fires(a *AppliedEntry, e *store.Event) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindTick && c.Tick.Schedule == e.Schedule.ID && c.Tick.Nominal == e.Tick.From

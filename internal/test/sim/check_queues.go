@@ -122,8 +122,9 @@ func checkRates(s *Trace) (b Violations) {
 	return b
 }
 
-// perUnit returns one copy of the log entry's timestamp for each rate limit token
-// that a run consumes. A cost of 0 counts as one token.
+// perUnit returns one timestamp for each rate limit token that a run uses, so that the
+// caller can count tokens per time window. cost is the number of tokens; 0 means 1.
+// Every timestamp is a.Elapsed, the time of the log entry being checked.
 func perUnit(a *AppliedEntry, cost uint32) []int64 {
 	return slices.Repeat([]int64{a.Elapsed}, int(max(cost, 1)))
 }

@@ -114,12 +114,13 @@ func checkBreakers(s *Trace) (b Violations) {
 	return b
 }
 
-// checkCounts verifies that the state's counters match a scan of the live runs at
-// each sample.
+// checkCounts reports errors in the store's counts of runs, such as the number waiting
+// in each queue. [Trace.recount] found these errors while the log was being replayed.
 func checkCounts(s *Trace) Violations { return s.miscounts }
 
-// recount compares the state's counters with a scan of the live runs and records
-// mismatches in s.miscounts.
+// recount verifies the store's counts of runs per queue, tenant and concurrency key. It
+// counts the unfinished runs in live from scratch and adds any mismatch to s.miscounts.
+// index is the log entry just applied, and is used only in the messages.
 func (s *Trace) recount(index uint64, live iter.Seq[*store.Run]) {
 	type runCounts struct{ waiting, leased, yielded int }
 	want := make(map[string]runCounts)

@@ -67,7 +67,8 @@ func (b *Violations) checkCatchUpTick(a *AppliedEntry, sc *store.Schedule, t *st
 	}
 }
 
-// A rateLimitKey groups the starts of a schedule's runs that share one rate limit.
+// A rateLimitKey identifies a group of runs that must start a minimum time apart. Each
+// schedule has one group per reason for waiting, such as backfill or catch-up.
 type rateLimitKey struct {
 	schedule string
 	kind     store.WaitKind
@@ -223,8 +224,9 @@ func definition(sc *store.Schedule) []byte {
 }
 
 // checkTimeouts verifies default run timeouts: one hour for a schedule's runs, and none
-// for other runs. A manually triggered run may have 24 hours instead, which happens if
-// one log entry creates both the schedule and the run.
+// for other runs. A manually triggered run may have 24 hours instead. That is the
+// leader's fallback when it cannot look up the schedule yet, because the same log entry
+// both creates the schedule and triggers the run.
 func checkTimeouts(s *Trace) (b Violations) {
 	for a, e := range s.events() {
 		if e.Kind != store.EventLeased {

@@ -74,9 +74,10 @@ func checkStorage(s *Trace) (b Violations) {
 }
 
 // withLateSteps returns a copy of finals, the expected records of finished runs, with
-// the cleanup steps that a canceled handler added after its run finished. No event
-// records such steps, so they are copied from the run stored in st, but only if that
-// run has the step count given in lateSteps.
+// late steps added. A canceled handler can add a cleanup step after its run has
+// finished. No event describes that step, so it is copied from the disk contents st.
+// lateSteps gives the total number of steps that each such run should have. If the disk
+// disagrees, nothing is copied, so that the mismatch is not hidden.
 func withLateSteps(finals map[store.RunID]*store.Run, lateSteps map[*store.Run]uint32, st FinalDiskContents) map[store.RunID]*store.Run {
 	finals = maps.Clone(finals)
 	for id, final := range finals {

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// queueAndTenantSettings holds queue and tenant settings by stored name. It resolves inherited
-// settings independently of the code under test.
+// queueAndTenantSettings holds settings by queue name or [store.TenantQueue] name. It
+// computes what tenants inherit from each other without using the code under test.
 type queueAndTenantSettings map[string]store.Queue
 
 func (b queueAndTenantSettings) follow(e *store.Event) {
@@ -140,7 +140,8 @@ func (b queueAndTenantSettings) concerns(tenant, other string) bool {
 	return tenant == other || tenant == store.AnyTenant || tenant == b[store.TenantQueue(other)].Like
 }
 
-// mayRun reports whether a tenant has due runs that only worker capacity can delay.
+// mayRun reports whether a tenant has due runs, is not paused, and has no concurrency
+// or rate limit.
 func (b queueAndTenantSettings) mayRun(tenant string, u *tenantUsage) bool {
 	q := b.of(store.TenantQueue(tenant))
 	return len(u.ready) > 0 && q.Limit == 0 && q.Rate.N == 0 && !q.Paused

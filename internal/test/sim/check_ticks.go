@@ -198,8 +198,9 @@ func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*tickHistory, b *Violations
 	}
 }
 
-// waited reports whether the log entry creates run r from a queued tick. Such a run
-// can appear to be early if the clock stepped back while the tick was queued.
+// waited reports whether the log entry creates run r for a tick that had been postponed,
+// for example until the schedule's previous run finished. If the clock was set back
+// during that wait, r can appear to be due before its own tick.
 func waited(a *AppliedEntry, r *store.Run) bool {
 	return slices.ContainsFunc(a.Batch.Commands, func(c store.Command) bool {
 		return c.Kind == store.KindStart && slices.ContainsFunc(c.Start.Ticks, func(t store.RunNow) bool { return t.Run == r.ID })
@@ -264,9 +265,10 @@ type RunStart struct {
 	At  time.Time
 }
 
-// Match pairs each window in targets with a distinct start inside it, and returns the
-// unpaired windows and starts. It goes by earliest deadline, which pairs every window
-// whenever that is possible.
+// Match compares when runs should have started with when they did. It pairs each time
+// window in targets with a different run that started inside it. missed holds the
+// windows left over, and extra the runs left over. Windows may overlap, so the one that
+// ends soonest is paired first. That order pairs every window if any order can.
 func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedStartWindow, extra []RunStart) {
 	targets = slices.Clone(targets)
 	slices.SortFunc(targets, func(a, b ExpectedStartWindow) int { return a.Before.Compare(b.Before) })
@@ -283,9 +285,9 @@ func Match(targets []ExpectedStartWindow, starts []RunStart) (missed []ExpectedS
 	return missed, extra
 }
 
-// checkWindows verifies that each tick starts a run on time, for schedules that are
-// never paused. A tick due during fault injection may start its run as late as shortly
-// after the faults end, or not at all if the tick history records why.
+// checkWindows verifies that each tick of a never-paused schedule starts a run on
+// time. A tick due during injected faults may be delayed until shortly after they end.
+// Such a tick may also start no run, if the schedule's history records why.
 func checkWindows(s *Trace) (b Violations) {
 	first := make(map[store.RunID]time.Time)
 	for i := range s.HandlerEvents {
@@ -330,7 +332,8 @@ func (s *Trace) dueBeforeStable(id store.RunID) bool {
 	return s.last[id].More.Nominal < s.Stable.UnixNano()
 }
 
-// tickWindows returns the intervals of true time in which a schedule's runs must start.
+// tickWindows returns the time windows in which a schedule's runs must start, one per
+// tick. The windows use the simulation's true time, not a node's possibly skewed clock.
 func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (targets []ExpectedStartWindow) {
 	base, ahead := s.tickPhase(l, p)
 	early := make(map[int64]bool) // ticks decided before the stable phase
@@ -353,9 +356,11 @@ func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (tar
 	return append(targets, s.stableWindows(p, base, ahead, early)...)
 }
 
-// tickPhase returns the values needed to predict a schedule's ticks after faults
-// end. Ticks occur at base plus multiples of the period. ahead is how far the
-// schedule's clock leads simulation time. Both are 0 for a wall clock schedule.
+// tickPhase returns the values needed to predict a schedule's ticks after faults end.
+// Both are 0 for a schedule that follows the wall clock. Otherwise:
+//   - base is the time of the first tick, on the cluster's monotonic clock. Later ticks
+//     follow at multiples of the schedule's period.
+//   - ahead is the cluster's monotonic time minus the simulation's true time.
 func (s *Trace) tickPhase(l *tickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0
@@ -379,9 +384,10 @@ func later(a, b time.Time) time.Time {
 // releaseAhead is how long before a tick is due the leader may record its outcome.
 const releaseAhead = time.Second
 
-// stableWindows returns, for each tick due after faults end, the interval in which
-// its run must start. It computes the ticks from p rather than trusting the log,
-// and skips the tick times in the early set. base and ahead come from tickPhase.
+// stableWindows returns the time window in which a run must start, for each tick due
+// after faults end. Rather than trust the log, it computes the ticks as base plus
+// multiples of p.Every. Subtracting the clock offset (ahead) gives simulation time. It
+// skips the ticks in the set early, which were handled before faults ended.
 func (s *Trace) stableWindows(p ExpectedTicks, base int64, ahead time.Duration, early map[int64]bool) (targets []ExpectedStartWindow) {
 	every := int64(p.Every)
 	stable := s.Stable.Add(ahead).UnixNano()

@@ -29,7 +29,8 @@ type packet struct {
 // window is the number of unread bytes at which writes block.
 const window = 1 << 20
 
-// retransmit is the maximum extra delay of a held packet after a partition heals.
+// retransmit is the maximum simulated retransmission delay. When a network partition
+// heals, the packets that it blocked are delayed by a random time up to this limit.
 const retransmit = 200 * time.Millisecond
 
 // waitLocked returns a channel that is closed when the pipe's state changes.
@@ -56,7 +57,8 @@ func (f *oneWayPipe) pushLocked(c packet) {
 	f.fireLocked()
 }
 
-// timeLocked sets c's arrival time to the link's delay plus more, keeping packet order.
+// timeLocked sets when packet c arrives: after the link's delay and the given extra
+// delay, but never before the previous packet.
 func (f *oneWayPipe) timeLocked(c *packet, more time.Duration) {
 	at := later(time.Now().Add(f.net.delayLocked(f.link)+more), f.last)
 	c.at, f.last = at, at

@@ -106,7 +106,9 @@ func (c *workloadClient) backfill(ctx context.Context) {
 	}
 }
 
-// setBlackout schedules a blackout in the near future and applies it to a schedule.
+// setBlackout tests blackouts, which are periods when a schedule must not fire. It saves
+// a calendar with a short random blackout that begins within a few seconds. It then
+// defines a schedule that fires every second, except during that blackout.
 func (c *workloadClient) setBlackout(ctx context.Context) {
 	s := c.proc.s
 	from := time.Now().Round(0).Add(time.Duration(c.rng.IntN(8)) * time.Second)

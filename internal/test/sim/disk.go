@@ -207,9 +207,9 @@ func (d *Disk) applyLocked(op writeOp) {
 	}
 }
 
-// installLocked records that a snapshot replaced the Raft log up to index. Replaced
-// entries that were not known to be committed may differ from the leader's, so they
-// are removed from [Disk.Archive].
+// installLocked records that a snapshot replaced the Raft log up to the given index.
+// The disk keeps past log entries for [Disk.Archive]. Replaced entries that were not
+// known to be committed may differ from the leader's, so they are removed from there.
 func (d *Disk) installLocked(index uint64) {
 	maps.DeleteFunc(d.archive, func(i uint64, _ raft.Log) bool { return i > d.committed && i <= index })
 	d.committed = max(d.committed, index)
@@ -237,7 +237,7 @@ type DiskHandle struct {
 	generation int
 }
 
-// Mount returns a handle for a new process.
+// Mount returns the handle through which a newly started simulated process uses d.
 func (d *Disk) Mount() DiskHandle {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -443,7 +443,8 @@ func (m *durableLogState) last() uint64 {
 	return m.first + uint64(len(m.logs)) - 1
 }
 
-// append overwrites the log from the first entry's index on.
+// append adds entries to the stored Raft log. If a new entry's index is already in use,
+// the old entry at that index and all later ones are discarded first.
 func (m *durableLogState) append(logs []raft.Log) {
 	for _, l := range logs {
 		switch last := m.last(); {

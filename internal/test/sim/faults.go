@@ -227,8 +227,12 @@ func (w *simulation) inject(ctx context.Context, n *node, b faultEvent) (undo fu
 	}
 }
 
-// injectSkew temporarily skews a clock: for SkewAtElection, that of the likely next
-// leader; for SkewAtBoot, that of n, which it crashes and undo restarts.
+// injectSkew temporarily makes a node's clock wrong. b.fault selects how:
+//   - [SkewAtElection] cuts off node n, the leader, and skews its likely successor.
+//   - [SkewAtBoot] crashes node n. Calling undo restarts it with a skewed clock, waits
+//     for b.lasts and then corrects the clock.
+//
+// undo ends the fault. impaired is true if node n cannot count toward a quorum meanwhile.
 func (w *simulation) injectSkew(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	if b.fault == SkewAtElection {
 		next := w.nodes[len(w.nodes)-1] // usually wins the election
@@ -248,8 +252,9 @@ func (w *simulation) injectSkew(ctx context.Context, n *node, b faultEvent) (und
 	}, true
 }
 
-// injectOutage crashes or partitions a node until undo is called. Half the time,
-// undo also crashes and restarts the node while it catches up from a snapshot.
+// injectOutage crashes or partitions a node until undo is called. Half the time, undo
+// adds a second crash and restart while the node catches up from a snapshot. impaired
+// reports whether the outage keeps the node from counting toward a quorum.
 func (w *simulation) injectOutage(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	back, impaired := func() { w.start(ctx, n) }, true
 	if b.amount%2 == 0 {

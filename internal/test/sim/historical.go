@@ -51,10 +51,10 @@ func (w *simulation) openHistoricalViews(ctx context.Context) {
 // resumed is the task that verifies that a restored cluster executes runs.
 var resumed = scheduler.NewTask[emptyPayload, emptyPayload]("resumed")
 
-// restore checks point-in-time recovery by restoring a new cluster to the given
-// time. That cluster must have the runs of that time and no later ones, execute new
-// runs, and issue higher fencing tokens than the original. The parameters then and
-// now give the original cluster's past and current state.
+// restore checks point-in-time recovery by restoring a new cluster to a past time.
+// The new cluster must hold exactly the runs that existed at that time, execute new
+// runs, and issue higher fencing tokens than the original cluster. The "then" argument
+// shows the original cluster at that time, and "now" shows it at present.
 func (w *simulation) restore(ctx context.Context, at time.Time, then, now *scheduler.Scheduler) {
 	const name = "restored"
 	failf := func(format string, args ...any) {
@@ -133,8 +133,8 @@ func runsOf(ctx context.Context, s *scheduler.Scheduler) map[scheduler.RunID]sch
 	return all
 }
 
-// checkHistoricalViews verifies that each point-in-time read reflects exactly the
-// log entries up to the requested time. checkDigests verifies the state that was read.
+// checkHistoricalViews verifies that each point-in-time read stopped at the right log
+// entry. A read as of time T must include all entries up to T, and no later ones.
 func checkHistoricalViews(s *Trace) (b Violations) {
 	for _, v := range s.Samples {
 		if v.AsOf.IsZero() {

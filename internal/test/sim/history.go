@@ -58,7 +58,7 @@ type ClientCall struct {
 // ClientCallKind identifies the API operation of a ClientCall.
 type ClientCallKind string
 
-// Operations.
+// The API operations that simulated clients call.
 const (
 	OpEnqueue  ClientCallKind = "enqueue"
 	OpRepeat   ClientCallKind = "repeat" // retries an OpEnqueue with the same run IDs
@@ -85,7 +85,7 @@ const (
 // CallOutcome classifies the result of a ClientCall.
 type CallOutcome uint8
 
-// Call outcomes.
+// The possible results of an API call made by a simulated client ([ClientCall]).
 const (
 	Unknown  CallOutcome = iota // may have taken effect
 	Done                        // took effect
@@ -104,7 +104,7 @@ type RunInput struct {
 // HandlerBehavior selects how the simulated task handler treats a run.
 type HandlerBehavior string
 
-// Handler behaviors.
+// The ways in which the simulated task handler can treat a run.
 const (
 	Plain        HandlerBehavior = "plain"  // succeeds immediately
 	Slow         HandlerBehavior = "slow"   // succeeds after RunInput.For

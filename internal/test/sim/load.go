@@ -29,8 +29,8 @@ func (l *nodeProcess) handle(ctx context.Context, w RunInput) (RunOutput, error)
 	return RunOutput{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
-// attempt calls do, a handler's body, and records its start and exit. If do exits
-// without returning, as a workflow handler may, the exit is recorded as a suspension.
+// attempt calls do, a handler's body, and records its start and end. If do never
+// returns, as when a workflow calls runtime.Goexit to wait, it records Suspended.
 func (l *nodeProcess) attempt(ctx context.Context, do func() error) (err error) {
 	x := scheduler.Current(ctx)
 	f := HandlerEvent{Kind: Began, Node: l.node.id, Run: store.RunID(x.ID()), Attempt: x.Attempt(), Fence: x.Fence()}
@@ -45,7 +45,6 @@ func (l *nodeProcess) attempt(ctx context.Context, do func() error) (err error) 
 	return err
 }
 
-// record adds a handler event to the history, unless the process has crashed.
 func (l *nodeProcess) record(f HandlerEvent) {
 	if f.At = time.Now(); !l.dead.Load() {
 		l.sim.rec.handlerEvent(f)

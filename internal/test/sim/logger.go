@@ -26,10 +26,11 @@ func (p *logSink) hang(hangs bool) {
 	}
 }
 
-// awaitLogSink blocks while the node's log destination hangs, or until the process dies.
+// awaitLogSink blocks while the node's log output is hung, or until the node stops.
 //
-// Only the telemetry queue may block on the logger. Any other caller is reported
-// instead of blocked, since it might hold a mutex and freeze virtual time.
+// Scheduler and Raft code must log in the background, through package telemetry. A
+// direct call could block while holding a mutex, which would freeze virtual time.
+// awaitLogSink reports such a call as a test failure, without blocking.
 func (l *nodeProcess) awaitLogSink() {
 	if caller := blockingCaller(); caller != "" {
 		l.sim.rec.failf(l.node.id, "%s calls the logger synchronously", caller)

@@ -13,8 +13,9 @@ import (
 
 const removeTimeout = 10 * time.Second
 
-// injectMembershipFault erases a node's disk. For Leave and Expel, it first removes
-// the node from the cluster.
+// injectMembershipFault crashes node n and erases its disk. If b.fault is [Leave], the
+// node first removes itself from the cluster. If it is [Expel], the leader removes it.
+// undo restarts the node. impaired is always true: n cannot count toward a quorum.
 func (w *simulation) injectMembershipFault(ctx context.Context, n *node, b faultEvent) (undo func(), impaired bool) {
 	odd := b.lasts%2 == 1
 	switch l := n.live; {

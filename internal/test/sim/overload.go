@@ -19,7 +19,8 @@ const (
 // overloadSlots is how many runs a node executes at once in the overload workload.
 const overloadSlots = 8
 
-// Tenant bronze has changing limits, and tenant iron has long preemptible runs.
+// Names of the tenants that the simulation overloads. Clients keep changing the
+// limits of "bronze", and enqueue long, preemptible runs for "iron".
 const (
 	bronze = "bronze"
 	iron   = "iron"

@@ -31,7 +31,6 @@ type nodeProcess struct {
 	client  context.CancelFunc
 }
 
-// current returns the node's running process, or nil.
 func (n *node) current() *nodeProcess {
 	n.mu.Lock()
 	defer n.mu.Unlock()

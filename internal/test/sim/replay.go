@@ -18,7 +18,7 @@ type AppliedEntry struct {
 	Events  []store.Event
 }
 
-// A Trace is a History with its log replayed, as input for the checkers.
+// A Trace adds the results of replaying the Raft log to a simulation's [History].
 type Trace struct {
 	*History
 	Applied []AppliedEntry

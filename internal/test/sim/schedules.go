@@ -19,7 +19,7 @@ const (
 // slots is how many runs a node executes at once.
 const slots = 64
 
-// gpu is a scarce worker resource that one run in eight uses.
+// The simulation has one scarce worker resource, gpu. One in eight runs needs it.
 const (
 	gpu         = "press"
 	gpusPerNode = 2

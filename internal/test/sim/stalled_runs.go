@@ -38,9 +38,10 @@ func (w *simulation) watchStalledRuns(ctx context.Context, stable time.Duration)
 	}
 }
 
-// unblockedRuns finds the due runs that nothing blocks, according to Explain, and
-// maps each to its attempt count. If the map from an earlier call is passed in, it
-// considers only the runs in that map that have not started an attempt since.
+// unblockedRuns finds due runs that should be starting, as Explain shows nothing
+// blocking them. It maps each run's ID to its attempt count. To detect stuck runs,
+// call it again later with that map as the last argument. The second call considers
+// only the runs in the map whose attempt count has not changed.
 func (l *nodeProcess) unblockedRuns(ctx context.Context, of map[scheduler.RunID]int) map[scheduler.RunID]int {
 	free := make(map[scheduler.RunID]int)
 	for r, err := range l.s.Runs(ctx, scheduler.RunFilter{States: []scheduler.RunState{scheduler.Ready}}) {

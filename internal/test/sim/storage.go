@@ -16,8 +16,8 @@ type Storage struct {
 	seen func(index, digest uint64, installed bool) // see OpenStorage
 }
 
-// OpenStorage opens the state store. If seen is not nil, it receives the stored index
-// and digest after each commit (installed is false) or snapshot restore (true).
+// OpenStorage opens the state store. The optional callback seen receives the state's
+// [Digest] after each commit or snapshot restore. Only a restore sets installed.
 func (m DiskHandle) OpenStorage(seen func(index, digest uint64, installed bool)) *Storage {
 	return &Storage{Store: m.disk.state, DiskHandle: m, seen: seen}
 }

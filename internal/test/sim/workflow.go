@@ -85,8 +85,8 @@ func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
 	return job.With(w, opts...)
 }
 
-// declareSteps declares a workflow's steps and returns futures for all but Undo and
-// Finally steps.
+// declareSteps declares a workflow's steps. It returns the futures of the regular
+// (non-cleanup) steps, and the specs of all steps.
 func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOutput], stages []WorkflowStepSpec) {
 	stages = w.StepPlans()
 	all := make([]scheduler.Future[RunOutput], len(stages))
@@ -139,8 +139,8 @@ func (l *nodeProcess) relay(ctx context.Context, in RunOutput) (RunOutput, error
 	return in, l.attempt(ctx, func() error { return nil })
 }
 
-// flow is the handler of the workflows that wait for their steps. Half of them also
-// wait for signals and sleep.
+// flow is a test workflow handler that declares steps and then waits for each one.
+// If w.N is even, it also waits for signals and sleeps.
 func (l *nodeProcess) flow(ctx context.Context, w RunInput) error {
 	now, stages := declareSteps(ctx, w)
 	if w.N%2 == 0 {

@@ -2,7 +2,6 @@ package testmain
 
 import "syscall"
 
-// usableTempDir reports whether dir has enough free space and allows executables.
 func usableTempDir(dir string) bool {
 	const (
 		room   = 2 << 30
