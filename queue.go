@@ -111,7 +111,7 @@ type Breaker struct {
 	Within time.Duration // length of the window; default 1 minute
 }
 
-type breakerJSON struct {
+type circuitBreakerJSON struct {
 	Share  float64 `json:"share"`
 	Min    int     `json:"min"`
 	Within string  `json:"within"`
@@ -119,13 +119,13 @@ type breakerJSON struct {
 
 // MarshalJSON implements [json.Marshaler].
 func (b Breaker) MarshalJSON() ([]byte, error) {
-	return json.Marshal(breakerJSON{b.Share, b.Min, b.Within.String()})
+	return json.Marshal(circuitBreakerJSON{b.Share, b.Min, b.Within.String()})
 }
 
 // UnmarshalJSON implements [json.Unmarshaler]. The "within" field is a duration
 // string such as "1m". Unknown fields are rejected.
 func (b *Breaker) UnmarshalJSON(data []byte) (err error) {
-	var decoded breakerJSON
+	var decoded circuitBreakerJSON
 	if err := decodeStrict(data, &decoded); err != nil {
 		return err
 	}

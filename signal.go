@@ -92,8 +92,8 @@ func ValidateAfterReturn() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.validateAfterReturn = true })
 }
 
-func (sig Signal[T]) decoder(codec Codec) workflow.SignalDecoder {
-	d := workflow.SignalDecoder{Guard: store.GuardShape, Decode: func(value []byte) error {
+func (sig Signal[T]) decoder(codec Codec) workflow.SignalPayloadValidator {
+	d := workflow.SignalPayloadValidator{Guard: store.GuardShape, Decode: func(value []byte) error {
 		_, err := decodeResult[T](value)
 		return err
 	}}

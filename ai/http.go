@@ -103,11 +103,11 @@ func (h *httpAPI) serveAnalysis(ctx context.Context, _ Caller, in analysisQuery)
 	}{report, h.cfg.Model != nil}, err
 }
 
-type proposalsQuery struct {
+type listProposalsQuery struct {
 	States []string `query:"state"`
 }
 
-func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in proposalsQuery) (any, error) {
+func (h *httpAPI) serveProposals(ctx context.Context, _ Caller, in listProposalsQuery) (any, error) {
 	var states []State
 	for _, name := range in.States {
 		if !slices.Contains([]State{Open, Watched, Kept, Reverted, Rejected, Expired, Stale}, State(name)) {
@@ -157,13 +157,13 @@ func authorize(r *http.Request, who func(r *http.Request) (Caller, error), right
 // A forbiddenError produces status 403.
 type forbiddenError struct{ error }
 
-type reviewDecisionInput struct {
+type proposalReviewInput struct {
 	proposalPathParams
 	Decision string                       `path:"what"`
 	Body     struct{ Digest, Why string } `body:""`
 }
 
-func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in reviewDecisionInput) (any, error) {
+func (h *httpAPI) serveDecision(ctx context.Context, c Caller, in proposalReviewInput) (any, error) {
 	if in.Body.Why != "" && in.Decision != "reject" {
 		return nil, fmt.Errorf("field \"why\" is allowed only when rejecting a proposal: %w", scheduler.ErrInvalid)
 	}

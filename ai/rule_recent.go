@@ -14,19 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/ai/stat"
 )
 
-type taskAndSchedule struct{ schedule, task string }
+type retryGroupKey struct{ schedule, task string }
 
 // checkRecentRuns samples the newest runs of the last week to detect two problems:
 // retry backoffs that are too short, and slow workers.
 func (a *ruleBasedAnalyzer) checkRecentRuns(ctx context.Context, s *scheduleAnalysisInput) (found []Finding, err error) {
-	retries := make(map[taskAndSchedule][]stat.Retry)
+	retries := make(map[retryGroupKey][]stat.Retry)
 	took := make(map[string]map[string][]time.Duration) // by worker and task
 	for r, err := range scanRuns(ctx, a.sched, scheduler.RunFilter{From: s.now.Add(-lastWeek), Limit: maxSampledRuns}) {
 		if err != nil {
 			return nil, err
 		}
 		if len(r.Attempts) > 0 {
-			by := taskAndSchedule{r.Schedule, r.Task}
+			by := retryGroupKey{r.Schedule, r.Task}
 			retries[by] = append(retries[by], retriesOf(&r)...)
 		}
 		if r.State == scheduler.Succeeded && r.Worker != "" {
@@ -37,7 +37,7 @@ func (a *ruleBasedAnalyzer) checkRecentRuns(ctx context.Context, s *scheduleAnal
 		}
 	}
 
-	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y taskAndSchedule) int {
+	for _, by := range slices.SortedFunc(maps.Keys(retries), func(x, y retryGroupKey) int {
 		return cmp.Or(cmp.Compare(x.schedule, y.schedule), cmp.Compare(x.task, y.task))
 	}) {
 		if f := s.checkBackoff(by, retries[by]); f != nil {
@@ -64,7 +64,7 @@ func retriesOf(r *scheduler.Run) (list []stat.Retry) {
 }
 
 // checkBackoff proposes a longer backoff if early retries fail more often than late ones.
-func (s *scheduleAnalysisInput) checkBackoff(by taskAndSchedule, retries []stat.Retry) *Finding {
+func (s *scheduleAnalysisInput) checkBackoff(by retryGroupKey, retries []stat.Retry) *Finding {
 	wait, sooner, later := stat.Patience(retries)
 	if wait == 0 {
 		return nil

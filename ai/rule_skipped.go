@@ -84,8 +84,8 @@ func (s *scheduleAnalysisInput) mayOverlap(sc *scheduler.Schedule) bool {
 	return false
 }
 
-// weeklyScheduleHistory holds a schedule's ticks and attempts over the last week.
-type weeklyScheduleHistory struct {
+// lastWeekScheduleHistory holds a schedule's ticks and attempts over the last week.
+type lastWeekScheduleHistory struct {
 	ticks    []stat.Start
 	skipped  int
 	attempts attemptStats
@@ -95,7 +95,7 @@ type weeklyScheduleHistory struct {
 // simulating changes to it. A skipped tick has no run, so its duration is estimated
 // from the previous successful run. Attempts from before the last schedule change
 // are ignored, because their timeout may have differed.
-func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w weeklyScheduleHistory, err error) {
+func loadScheduleWeek(ctx context.Context, sched *scheduler.Scheduler, sc *scheduler.Schedule, now time.Time) (w lastWeekScheduleHistory, err error) {
 	id, from := sc.ID, now.Add(-lastWeek)
 	runs := make(map[scheduler.RunID]stat.Start)
 	for r, err := range scanRuns(ctx, sched, scheduler.RunFilter{Schedule: id, From: from, Limit: maxTicks}) {
@@ -180,7 +180,7 @@ func policyOf(definition json.RawMessage) (p stat.Policy) {
 // draftOverlapFix drafts a change that makes sc skip fewer ticks. It first
 // simulates a shorter timeout, and then an overlap policy that queues one tick. It
 // returns nil if neither helps enough.
-func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week weeklyScheduleHistory) *Draft {
+func (s *scheduleAnalysisInput) draftOverlapFix(sc *scheduler.Schedule, week lastWeekScheduleHistory) *Draft {
 	before := policyOf(sc.Definition())
 	if before.Overlap != "" && before.Overlap != "skip" {
 		return nil

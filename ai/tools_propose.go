@@ -18,17 +18,17 @@ var proposalTools = []Tool{
 	tool("propose_action", Propose, "Propose a one-time action. Needs human approval unless you have the Act right.", (*toolset).proposeAction),
 }
 
-type proposalToolResult struct {
+type proposeChangeResult struct {
 	Proposal Proposal `json:"proposal"`
 	Review   string   `json:"review,omitzero"` // URL of the review page
 	Now      string   `json:"now"`
 }
 
-func (ts *toolset) proposalToolResult(p Proposal, err error) (any, error) {
+func (ts *toolset) proposeChangeResult(p Proposal, err error) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := proposalToolResult{Proposal: ts.redactProposal(p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
+	out := proposeChangeResult{Proposal: ts.redactProposal(p), Now: "nothing has changed yet: a reviewer must approve " + p.ID + "; use the proposals tool to check its status"}
 	if p.State != Open {
 		out.Now = "executed; see the log"
 	}
@@ -48,7 +48,7 @@ func (ts *toolset) proposeChange(ctx context.Context, c Caller, in struct {
 	if _, err := ts.visibleSchedule(ctx, c, in.Schedule); err != nil {
 		return nil, err
 	}
-	return ts.proposalToolResult(ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Version: in.Version, Set: in.Set, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+	return ts.proposeChangeResult(ts.planner.propose(ctx, Draft{Schedule: in.Schedule, Version: in.Version, Set: in.Set, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
 }
 
 func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
@@ -73,7 +73,7 @@ func (ts *toolset) proposeSchedule(ctx context.Context, c Caller, in struct {
 		set["tenant"], _ = json.Marshal(c.Tenant)
 		in.Definition, _ = json.Marshal(set)
 	}
-	return ts.proposalToolResult(ts.planner.propose(ctx, Draft{Schedule: in.ID, Set: in.Definition, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
+	return ts.proposeChangeResult(ts.planner.propose(ctx, Draft{Schedule: in.ID, Set: in.Definition, Why: in.Why, By: c.Name, Tenant: c.Tenant}))
 }
 
 func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
@@ -104,7 +104,7 @@ func (ts *toolset) proposeAction(ctx context.Context, c Caller, in struct {
 			return nil, err
 		}
 		p, err = ts.reviewer.apply(ctx, r, c.Name, false)
-		return ts.proposalToolResult(p, err)
+		return ts.proposeChangeResult(p, err)
 	}
-	return ts.proposalToolResult(p, err)
+	return ts.proposeChangeResult(p, err)
 }

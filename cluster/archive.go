@@ -82,7 +82,7 @@ const MaxHeldBack = 1 << 30
 // truncationLimit returns the index up to which the log may be truncated. Normally
 // that is flushed, the last index written to Storage. The result is lower if the
 // archive still needs older entries, unless those exceed [MaxHeldBack].
-func (n *Node) truncationLimit(g *faultHandlingLogStore, flushed uint64) uint64 {
+func (n *Node) truncationLimit(g *failStopLogStore, flushed uint64) uint64 {
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
 		return flushed
 	}

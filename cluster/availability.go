@@ -14,9 +14,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
-// unavailableReasonTracker records why a node is unavailable. [Status] reports the
+// nodeAvailabilityTracker records why a node is unavailable. [Status] reports the
 // reason immediately; it is logged only if it persists.
-type unavailableReasonTracker struct {
+type nodeAvailabilityTracker struct {
 	log *slog.Logger
 
 	mu          sync.Mutex
@@ -32,7 +32,7 @@ const (
 
 // set records why the node is unavailable and reports whether the reason changed.
 // It logs a warning once the node has been unavailable for warnAfter.
-func (t *unavailableReasonTracker) set(reason string, warnAfter time.Duration) (updated bool) {
+func (t *nodeAvailabilityTracker) set(reason string, warnAfter time.Duration) (updated bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
@@ -49,13 +49,13 @@ func (t *unavailableReasonTracker) set(reason string, warnAfter time.Duration) (
 	return updated
 }
 
-func (t *unavailableReasonTracker) clear() {
+func (t *nodeAvailabilityTracker) clear() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.reason = ""
 }
 
-func (t *unavailableReasonTracker) current() string {
+func (t *nodeAvailabilityTracker) current() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.reason

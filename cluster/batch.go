@@ -42,19 +42,19 @@ type commandBatcher struct {
 	remote       *peerConn     // connection to the leader, or nil
 	rejectErr    error         // returned while raft and remote are nil
 	inflight     []*proposalBatch
-	drained      chan struct{}    // closed when inflight becomes empty, if not nil
-	senders      *batchSenderPool // nil before start
-	lastReleased chan struct{}    // the released field of the senders' last batch, or nil
+	drained      chan struct{}      // closed when inflight becomes empty, if not nil
+	senders      *commandSenderPool // nil before start
+	lastReleased chan struct{}      // the released field of the senders' last batch, or nil
 	stall        proposalStallDetector
 
 	commitLatency atomic.Int64 // moving average, ns
 	pool          sync.Pool    // of *pendingProposal
 }
 
-// batchSenderPool is a group of goroutines that take turns sending batches of
+// commandSenderPool is a group of goroutines that take turns sending batches of
 // commands to Raft or to a remote leader. A hung disk can block all of them inside
 // Raft. The pool is then replaced, so that commands can still reach the next leader.
-type batchSenderPool struct {
+type commandSenderPool struct {
 	token   chan struct{} // held while building and submitting an entry
 	retired chan struct{} // closed when another pool takes over
 }
@@ -103,7 +103,7 @@ func newCommandBatcher(n *Node) *commandBatcher {
 
 // start launches the goroutines that submit batches, replacing any earlier ones.
 func (b *commandBatcher) start() {
-	s := &batchSenderPool{token: make(chan struct{}, 1), retired: make(chan struct{})}
+	s := &commandSenderPool{token: make(chan struct{}, 1), retired: make(chan struct{})}
 	s.token <- struct{}{}
 
 	b.mu.Lock()

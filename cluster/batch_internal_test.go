@@ -71,7 +71,7 @@ func TestBatcher_LargeCallSharesEntryWithReports(t *testing.T) {
 
 // An idle batcher must not pin its last entry, which may be megabytes.
 func TestBatcher_DoesNotRetainSubmittedBatch(t *testing.T) {
-	b, s := newCommandBatcher(new(Node)), new(batchSenderPool)
+	b, s := newCommandBatcher(new(Node)), new(commandSenderPool)
 	b.senders = s
 	bt := &proposalBatch{released: make(chan struct{})}
 	stored := weak.Make(bt)

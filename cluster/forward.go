@@ -36,7 +36,7 @@ func (b *commandBatcher) leaderConn() *peerConn {
 }
 
 // forward sends a batch to the leader and returns a function that waits for the
-// reply and delivers the results. The caller must hold batchSenderPool.token.
+// reply and delivers the results. The caller must hold commandSenderPool.token.
 func (b *commandBatcher) forward(bt *proposalBatch, conn *peerConn) (awaitReply func()) {
 	req, err := b.buildForwardRequest(bt)
 	var response <-chan *forwardResponse

@@ -16,7 +16,7 @@ import (
 // goroutine and never panic.
 type raftFSM struct {
 	node  *Node
-	guard *faultHandlingLogStore
+	guard *failStopLogStore
 }
 
 var (

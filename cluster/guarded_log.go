@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// faultHandlingLogStore shields Raft from disk faults in its log. Without it, Raft
+// failStopLogStore shields Raft from disk faults in its log. Without it, Raft
 // could become leader again while missing an entry that it failed to write, trust a
 // retried fsync after the kernel dropped the data, or panic on its own goroutine.
 //
@@ -26,7 +26,7 @@ import (
 //     (hashicorp/raft#697). If that index is at or past the snapshot's, the wrapper
 //     disables the log to force a restart.
 //   - A hung write also disables the log, or Raft would wait forever as leader.
-type faultHandlingLogStore struct {
+type failStopLogStore struct {
 	inner LogStore
 	size  *logSizeEstimator
 
@@ -51,13 +51,13 @@ var errLogDisabled = errors.New("Raft log is disabled after a failed write")
 // errStaleTail disables the log so that Raft restarts and rereads its last index.
 var errStaleTail = errors.New("Raft must restart because an installed snapshot discarded the log's tail")
 
-func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*faultHandlingLogStore, error) {
+func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*failStopLogStore, error) {
 	first, last, err := logBounds(inner)
 	if err != nil {
 		return nil, err
 	}
 
-	g := &faultHandlingLogStore{inner: inner, size: newLogSizeEstimator(retainBytes, first, last, inner.Bytes()), faulted: make(chan struct{})}
+	g := &failStopLogStore{inner: inner, size: newLogSizeEstimator(retainBytes, first, last, inner.Bytes()), faulted: make(chan struct{})}
 	g.writes.limit = logWriteTimeout
 	g.writes.onTimeout = func() { g.disable(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
@@ -65,10 +65,10 @@ func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*faultHandling
 
 // IsMonotonic implements [raft.MonotonicLogStore]. It makes Raft empty the log
 // after installing a snapshot, even if the store tolerates gaps.
-func (s *faultHandlingLogStore) IsMonotonic() bool { return true }
+func (s *failStopLogStore) IsMonotonic() bool { return true }
 
 // disable records the first disk error and makes all later log writes fail.
-func (s *faultHandlingLogStore) disable(err error) {
+func (s *failStopLogStore) disable(err error) {
 	s.once.Do(func() {
 		s.fault = err
 		s.disabled.Store(true)
@@ -76,7 +76,7 @@ func (s *faultHandlingLogStore) disable(err error) {
 	})
 }
 
-func (s *faultHandlingLogStore) failure() error {
+func (s *failStopLogStore) failure() error {
 	if !s.disabled.Load() {
 		return nil
 	}
@@ -84,11 +84,11 @@ func (s *faultHandlingLogStore) failure() error {
 	return s.fault
 }
 
-func (s *faultHandlingLogStore) stalled(limit time.Duration) bool { return s.writes.exceeds(limit) }
+func (s *failStopLogStore) stalled(limit time.Duration) bool { return s.writes.exceeds(limit) }
 
 // write performs one log write and disables the log if it fails. It returns the
 // result of do even if the write was slow enough to be reported as hung.
-func (s *faultHandlingLogStore) write(operation string, do func() error) error {
+func (s *failStopLogStore) write(operation string, do func() error) error {
 	if s.disabled.Load() {
 		return errLogDisabled
 	}
@@ -102,7 +102,7 @@ func (s *faultHandlingLogStore) write(operation string, do func() error) error {
 	return err
 }
 
-func (s *faultHandlingLogStore) StoreLogs(logs []*raft.Log) error {
+func (s *failStopLogStore) StoreLogs(logs []*raft.Log) error {
 	err := s.write("write log", func() error { return s.inner.StoreLogs(logs) })
 
 	if err == nil {
@@ -111,9 +111,9 @@ func (s *faultHandlingLogStore) StoreLogs(logs []*raft.Log) error {
 	return err
 }
 
-func (s *faultHandlingLogStore) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
+func (s *failStopLogStore) StoreLog(log *raft.Log) error { return s.StoreLogs([]*raft.Log{log}) }
 
-func (s *faultHandlingLogStore) DeleteRange(lo, hi uint64) error {
+func (s *failStopLogStore) DeleteRange(lo, hi uint64) error {
 	err := s.write("truncate log", func() error { return s.inner.DeleteRange(lo, hi) })
 
 	if staleTail := s.staleTail.Load(); err == nil && staleTail != 0 && hi >= staleTail {
@@ -123,14 +123,14 @@ func (s *faultHandlingLogStore) DeleteRange(lo, hi uint64) error {
 }
 
 // beginInstall durably records that a snapshot at index is about to replace the log.
-func (s *faultHandlingLogStore) beginInstall(index uint64) error {
+func (s *failStopLogStore) beginInstall(index uint64) error {
 	return s.SetUint64(installedKey, index)
 }
 
 // finishInstall is called after a snapshot at index is installed. Raft then empties
 // the log but still caches the position of the old last entry. If that entry is at or
 // after index, Raft would keep using it, so finishInstall arranges a Raft restart.
-func (s *faultHandlingLogStore) finishInstall(index uint64) {
+func (s *failStopLogStore) finishInstall(index uint64) {
 	last, err := s.inner.LastIndex()
 	switch {
 	case err != nil:
@@ -140,26 +140,26 @@ func (s *faultHandlingLogStore) finishInstall(index uint64) {
 	}
 }
 
-func (s *faultHandlingLogStore) startsAtOrBefore(index uint64) bool {
+func (s *failStopLogStore) startsAtOrBefore(index uint64) bool {
 	first, err := s.inner.FirstIndex()
 	return err == nil && first != 0 && first <= index
 }
 
 // hasEntry reports whether the log contains the entry with this index and term. By
 // Raft's log matching property, all earlier entries then match too.
-func (s *faultHandlingLogStore) hasEntry(index, term uint64) bool {
+func (s *failStopLogStore) hasEntry(index, term uint64) bool {
 	var l raft.Log
 	return !s.disabled.Load() && s.inner.GetLog(index, &l) == nil && l.Index == index && l.Term == term
 }
 
 // Set implements [raft.StableStore]. Raft does not grant a vote that it fails to store.
-func (s *faultHandlingLogStore) Set(key, value []byte) error {
+func (s *failStopLogStore) Set(key, value []byte) error {
 	return s.write("save vote", func() error { return s.inner.Set(key, value) })
 }
 
 // SetUint64 implements [raft.StableStore]. Once Raft is running, a failure to save
 // the term disables the log but returns nil, because Raft would panic on an error.
-func (s *faultHandlingLogStore) SetUint64(key []byte, n uint64) error {
+func (s *failStopLogStore) SetUint64(key []byte, n uint64) error {
 	err := s.write("save term", func() error { return s.inner.SetUint64(key, n) })
 
 	if !bytes.Equal(key, termKey) {
@@ -172,9 +172,9 @@ func (s *faultHandlingLogStore) SetUint64(key []byte, n uint64) error {
 	return nil
 }
 
-func (s *faultHandlingLogStore) Get(key []byte) ([]byte, error) { return s.inner.Get(key) }
+func (s *failStopLogStore) Get(key []byte) ([]byte, error) { return s.inner.Get(key) }
 
-func (s *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
+func (s *failStopLogStore) GetUint64(key []byte) (uint64, error) {
 	n, err := s.inner.GetUint64(key)
 	if err == nil && bytes.Equal(key, termKey) {
 		s.term.Store(n)
@@ -182,13 +182,13 @@ func (s *faultHandlingLogStore) GetUint64(key []byte) (uint64, error) {
 	return n, err
 }
 
-func (s *faultHandlingLogStore) FirstIndex() (uint64, error) { return s.inner.FirstIndex() }
+func (s *failStopLogStore) FirstIndex() (uint64, error) { return s.inner.FirstIndex() }
 
 // suppressIdleWakeups keeps Raft from waking an idle single node, until end is called.
 // A Raft goroutine reads the oldest log entry every ten seconds for an unused metric,
 // so GetLog is made to block that read. This is safe because, without followers,
 // Raft has no other reason to read an applied entry.
-func (s *faultHandlingLogStore) suppressIdleWakeups() (end func()) {
+func (s *failStopLogStore) suppressIdleWakeups() (end func()) {
 	released := make(chan struct{})
 	s.idleReadsBlocked.Store(&released)
 	return func() {
@@ -197,13 +197,13 @@ func (s *faultHandlingLogStore) suppressIdleWakeups() (end func()) {
 	}
 }
 
-func (s *faultHandlingLogStore) LastIndex() (uint64, error) { return s.inner.LastIndex() }
+func (s *failStopLogStore) LastIndex() (uint64, error) { return s.inner.LastIndex() }
 
 // GetLog implements [raft.LogStore]. Once Raft is running, it panics if it cannot read
 // a committed entry. So if an entry is corrupt or lost, GetLog hides the error and
 // returns a no-op entry instead. It also disables the log: all later writes fail and
 // all later reads return no-ops, so nothing is applied past the bad entry.
-func (s *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
+func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	if released := s.idleReadsBlocked.Load(); released != nil && !s.awaitsApply(index) {
 		<-*released
 	}
@@ -239,14 +239,14 @@ func (s *faultHandlingLogStore) GetLog(index uint64, log *raft.Log) error {
 }
 
 // isOutOfRange reports whether index is outside the log; false if that is unknown.
-func (s *faultHandlingLogStore) isOutOfRange(index uint64) bool {
+func (s *failStopLogStore) isOutOfRange(index uint64) bool {
 	first, last, err := logBounds(s.inner)
 	return err == nil && (index < first || index > last)
 }
 
 // awaitsApply reports whether the log entry is committed but not yet applied. Raft
 // panics if such an entry is missing.
-func (s *faultHandlingLogStore) awaitsApply(index uint64) bool {
+func (s *failStopLogStore) awaitsApply(index uint64) bool {
 	awaitsApplyFunc := s.awaitsApplyFunc.Load()
 	return awaitsApplyFunc != nil && (*awaitsApplyFunc)(index)
 }
@@ -283,7 +283,7 @@ func checkConfiguration(data []byte) (err error) {
 // truncate deletes up to truncateStep of the oldest entries if the log is too large,
 // and reports whether more remain to delete. It deletes only entries before flushed,
 // the last index written to Storage. Only the flusher calls it.
-func (s *faultHandlingLogStore) truncate(flushed uint64) (more bool) {
+func (s *failStopLogStore) truncate(flushed uint64) (more bool) {
 	s.truncateTo = max(s.truncateTo, s.size.trimToLimit())
 	upTo := min(s.truncateTo, flushed-min(flushed, minTrailing))
 

@@ -13,7 +13,7 @@ var installedKey = []byte("escapement.installed")
 
 // checkConsistency returns ErrDamaged if the Raft log does not continue from the last
 // entry flushed to Storage, lacks applied entries, or has an implausibly high term.
-func (s *faultHandlingLogStore) checkConsistency(at flushedLogPosition, applied uint64) error {
+func (s *failStopLogStore) checkConsistency(at flushedLogPosition, applied uint64) error {
 	if err := s.checkStorage(at.index, at.term); err != nil {
 		return err
 	}
@@ -35,7 +35,7 @@ func (s *faultHandlingLogStore) checkConsistency(at flushedLogPosition, applied 
 // checkStorage verifies that the log continues without a gap from the last entry
 // flushed to Storage, given by index and term. A mismatch is expected if a crash
 // interrupted a snapshot installation. In that case it empties the obsolete log.
-func (s *faultHandlingLogStore) checkStorage(index, term uint64) error {
+func (s *failStopLogStore) checkStorage(index, term uint64) error {
 	first, last, err := logBounds(s.inner)
 	if err != nil {
 		return err
@@ -67,12 +67,12 @@ func (s *faultHandlingLogStore) checkStorage(index, term uint64) error {
 	return nil
 }
 
-func (s *faultHandlingLogStore) isInstalledSnapshot(index uint64) bool {
+func (s *failStopLogStore) isInstalledSnapshot(index uint64) bool {
 	at, err := s.inner.GetUint64(installedKey)
 	return err == nil && at == index
 }
 
-func (s *faultHandlingLogStore) discard(first, last uint64) error {
+func (s *failStopLogStore) discard(first, last uint64) error {
 	if last == 0 {
 		return nil
 	}

@@ -33,7 +33,7 @@ func (b *brokenLog) SetUint64(key []byte, n uint64) error {
 	return b.memoryLogStore.SetUint64(key, n)
 }
 
-func newBrokenLog(t *testing.T) (*brokenLog, *faultHandlingLogStore) {
+func newBrokenLog(t *testing.T) (*brokenLog, *failStopLogStore) {
 	t.Helper()
 	log := &brokenLog{memoryLogStore: newMemoryLogStore()}
 	g, err := newFaultHandlingLogStore(log, 1<<20)

@@ -16,7 +16,7 @@ import (
 // raftInstance is a running Raft with its open log. It is replaced after a log fault.
 type raftInstance struct {
 	raft          *raft.Raft
-	guard         *faultHandlingLogStore
+	guard         *failStopLogStore
 	transport     *raftTransport
 	leaderChanges chan raft.Observation // signals a leader change
 	observer      *raft.Observer
@@ -166,7 +166,7 @@ func memberIDs(members raft.Configuration) string {
 
 // bootstrap writes the initial configuration to an empty log, unless the node is
 // joining and will receive it from the leader.
-func (n *Node) bootstrap(g *faultHandlingLogStore) error {
+func (n *Node) bootstrap(g *failStopLogStore) error {
 	last, err := g.LastIndex()
 	if err != nil {
 		return corruptf("read last index of the log: %v", err)
@@ -190,7 +190,7 @@ func (n *Node) bootstrap(g *faultHandlingLogStore) error {
 
 // bootstrap stores the initial term, then a first log entry that lists the members.
 // Unlike raft.BootstrapCluster, it can be rerun after a crash between the two writes.
-func (s *faultHandlingLogStore) bootstrap(members []string) error {
+func (s *failStopLogStore) bootstrap(members []string) error {
 	term, err := s.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read the stored Raft term: %v", err)

@@ -51,7 +51,7 @@ func (c *leaderConnector) run() {
 		conn, err := n.conns.dial(n.ctx, leader, streamCalls)
 		if err != nil {
 			c.leaderHint.Store(nil)
-			c.recordResult(err, unavailableReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
+			c.recordResult(err, nodeUnavailableReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
 			_ = awaitChange(n.ctx, changed) // the loop checks for shutdown
 			continue
 		}
@@ -125,9 +125,9 @@ func (c *leaderConnector) forwardTo(leaderConn *peerConn) {
 	wg.Wait()
 }
 
-// An unavailableReason describes why a node is unavailable and how long to wait before
+// A nodeUnavailableReason describes why a node is unavailable and how long to wait before
 // logging a warning. The zero value means that the node is available.
-type unavailableReason struct {
+type nodeUnavailableReason struct {
 	reason    string
 	warnAfter time.Duration
 }
@@ -135,7 +135,7 @@ type unavailableReason struct {
 // recordResult updates the node's availability after it tried to reach the leader. The
 // node is marked unavailable if a reason is given, and available if not. A transient
 // error changes nothing. If err shows that the node can never rejoin, the node halts.
-func (c *leaderConnector) recordResult(err error, unavailable unavailableReason) {
+func (c *leaderConnector) recordResult(err error, unavailable nodeUnavailableReason) {
 	n := c.node
 	switch {
 	case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrNotMember):
@@ -151,7 +151,7 @@ func (c *leaderConnector) recordResult(err error, unavailable unavailableReason)
 // discoverLeader queries all peers for the leader's ID. If there is no leader, the
 // second result explains why. An error means that this node was removed from the
 // cluster or that another process uses its ID.
-func (c *leaderConnector) discoverLeader() (leader string, unavailable unavailableReason, err error) {
+func (c *leaderConnector) discoverLeader() (leader string, unavailable nodeUnavailableReason, err error) {
 	type leaderLookupResult struct {
 		id, leader string
 		err        error
@@ -180,7 +180,7 @@ func (c *leaderConnector) discoverLeader() (leader string, unavailable unavailab
 		}
 	}
 	if leader != "" || err != nil {
-		return leader, unavailableReason{}, err
+		return leader, nodeUnavailableReason{}, err
 	}
 	return "", c.explainNoLeader(missing), nil
 }
@@ -250,7 +250,7 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 
 // explainNoLeader explains why there is no leader, for example that too few voters
 // are reachable. failures maps the ID of each unreachable node to its error.
-func (c *leaderConnector) explainNoLeader(failures map[string]error) unavailableReason {
+func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavailableReason {
 	voters := c.latestVoters()
 	missing, lost := make(map[string]string), 0
 	for id, err := range failures {
@@ -262,21 +262,21 @@ func (c *leaderConnector) explainNoLeader(failures map[string]error) unavailable
 	}
 	if len(voters) == 0 { // just joined, or the log is closed
 		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
-		return unavailableReason{reason, electionWarnDelay}
+		return nodeUnavailableReason{reason, electionWarnDelay}
 	}
 
 	maps.DeleteFunc(missing, func(id, _ string) bool { return !voters[id] })
 	reachableVoters := len(voters) - len(missing)
 	reachable := describeReachable(reachableVoters, len(voters), slices.Collect(maps.Values(missing)))
 	if 2*reachableVoters > len(voters) {
-		return unavailableReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
+		return nodeUnavailableReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
 	}
 
 	remedy := message.QuorumRemedy
 	if 2*lost >= len(voters) {
 		remedy = message.QuorumUnrecoverable
 	}
-	return unavailableReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
+	return nodeUnavailableReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

@@ -22,10 +22,10 @@ type logSizeEstimator struct {
 	mu          sync.Mutex
 	retainBytes int64
 	total       int64
-	chunks      []logRangeSize // oldest first
+	chunks      []logChunkByteCount // oldest first
 }
 
-type logRangeSize struct {
+type logChunkByteCount struct {
 	last  uint64 // index of its last entry
 	bytes int64
 }
@@ -63,7 +63,7 @@ func (s *logSizeEstimator) add(last uint64, bytes int64) {
 		return
 	}
 
-	s.chunks = append(s.chunks, logRangeSize{last, bytes})
+	s.chunks = append(s.chunks, logChunkByteCount{last, bytes})
 }
 
 // bytesBetween estimates the size of the retained log entries in (after, upTo].

@@ -58,8 +58,8 @@ type Node struct {
 
 	health       diskHealth
 	haltState    *nodeHaltState
-	availability *unavailableReasonTracker // why the node is unavailable
-	changes      chansync.Broadcast        // role, leader, fault or halt state changed
+	availability *nodeAvailabilityTracker // why the node is unavailable
+	changes      chansync.Broadcast       // role, leader, fault or halt state changed
 
 	supervisor  *raftSupervisor
 	term        atomic.Uint64 // current or last term as leader
@@ -96,7 +96,7 @@ func newNode(ctx context.Context, cfg Setup) *Node {
 		stop:   make(chan struct{}), stopped: make(chan struct{}),
 	}
 	n.ctx, n.cancel = context.WithCancel(context.WithoutCancel(ctx))
-	n.haltState, n.availability = newNodeHaltState(n.log), &unavailableReasonTracker{log: n.log}
+	n.haltState, n.availability = newNodeHaltState(n.log), &nodeAvailabilityTracker{log: n.log}
 
 	n.batcher, n.flusher, n.snapshots = newCommandBatcher(n), newStateFlusher(n), &snapshotStore{node: n}
 	n.replica = &replica{cfg: &n.cfg, clocks: n.clocks, parking: n.haltState, onChange: n.flusher.noteChange}

@@ -12,7 +12,7 @@ import (
 )
 
 // run builds and submits batches until shutdown or until the pool s is replaced.
-func (b *commandBatcher) run(s *batchSenderPool) {
+func (b *commandBatcher) run(s *commandSenderPool) {
 	for {
 		select {
 		case <-s.token:
@@ -60,7 +60,7 @@ func (b *commandBatcher) backOff() bool { return !chansync.Wait(b.quit, rejected
 // nextBatch waits for queued commands and returns them as a batch, along with its
 // destination. That is the local Raft on the leader, and the connection to the
 // leader on a follower. A nil batch means that the sender must exit.
-func (b *commandBatcher) nextBatch(s *batchSenderPool) (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
+func (b *commandBatcher) nextBatch(s *commandSenderPool) (bt *proposalBatch, r *raft.Raft, remote *peerConn) {
 	for {
 		if chansync.IsClosed(s.retired) {
 			chansync.Notify(b.wakeup) // pass the signal on to the next pool
@@ -166,7 +166,7 @@ func (q *proposalQueue) moveTo(bt *proposalBatch, capacity int) (remaining int) 
 
 // send prepares and encodes a batch and submits it to Raft. The caller must hold
 // s.token. It returns nil, nil for an empty batch.
-func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raft) (raft.ApplyFuture, error) {
+func (b *commandBatcher) send(s *commandSenderPool, bt *proposalBatch, r *raft.Raft) (raft.ApplyFuture, error) {
 	if !b.node.replica.prepare(&bt.body) {
 		return nil, ErrNotLeader
 	}
@@ -188,7 +188,7 @@ func (b *commandBatcher) send(s *batchSenderPool, bt *proposalBatch, r *raft.Raf
 // awaitPrevious waits for the previous batch to commit, if there is no cluster. Raft
 // might otherwise write the new batch to disk before applying the previous one, which
 // delays workers. In a cluster it returns at once, as each wait would cost a round trip.
-func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
+func (b *commandBatcher) awaitPrevious(s *commandSenderPool) {
 	if b.node.cfg.Cluster != nil {
 		return
 	}
@@ -207,7 +207,7 @@ func (b *commandBatcher) awaitPrevious(s *batchSenderPool) {
 // markSubmitted records that batch bt is about to go to Raft, encoded as data. The node
 // later uses data to match the applied log entry to the batch. If a newer pool of sender
 // goroutines has replaced pool s, it returns false and the batch must not be sent.
-func (b *commandBatcher) markSubmitted(s *batchSenderPool, bt *proposalBatch, data []byte) bool {
+func (b *commandBatcher) markSubmitted(s *commandSenderPool, bt *proposalBatch, data []byte) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.senders != s {

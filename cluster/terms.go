@@ -22,7 +22,7 @@ func rejectedf(format string, args ...any) error {
 }
 
 // checkTerm rejects an implausible term from a corrupt or malicious peer.
-func (s *faultHandlingLogStore) checkTerm(term uint64) error {
+func (s *failStopLogStore) checkTerm(term uint64) error {
 	if current := s.term.Load(); term > current && term-current > maxTermJump {
 		return rejectedf("peer sent implausible term %d; current term is %d", term, current)
 	}
@@ -31,7 +31,7 @@ func (s *faultHandlingLogStore) checkTerm(term uint64) error {
 
 // checkStoredTerm returns ErrDamaged if the saved Raft term is implausibly far ahead
 // of both the last log entry's term and flushedTerm, the last term in Storage.
-func (s *faultHandlingLogStore) checkStoredTerm(flushedTerm uint64) error {
+func (s *failStopLogStore) checkStoredTerm(flushedTerm uint64) error {
 	current, err := s.inner.GetUint64(termKey)
 	if err != nil && !isNotFound(err) {
 		return corruptf("read the stored Raft term: %v", err)
@@ -57,7 +57,7 @@ func (s *faultHandlingLogStore) checkStoredTerm(flushedTerm uint64) error {
 
 // checkRPC rejects malformed Raft RPCs. That includes entries with a term above
 // the sender's: a node that stored one would win every election or never vote again.
-func (s *faultHandlingLogStore) checkRPC(command any) error {
+func (s *failStopLogStore) checkRPC(command any) error {
 	var term, last uint64
 	switch req := command.(type) {
 	case *raft.AppendEntriesRequest:

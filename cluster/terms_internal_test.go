@@ -13,7 +13,7 @@ func TestCheckCommand_RejectsWithoutReportingCorruption(t *testing.T) {
 		members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: "a"}}}
 		return &raft.InstallSnapshotRequest{Term: term, LastLogTerm: 3, SnapshotVersion: 1, Configuration: raft.EncodeConfiguration(members)}
 	}
-	if err := new(faultHandlingLogStore).checkRPC(snapshot(3)); err != nil {
+	if err := new(failStopLogStore).checkRPC(snapshot(3)); err != nil {
 		t.Errorf("current snapshot: %v", err)
 	}
 
@@ -22,7 +22,7 @@ func TestCheckCommand_RejectsWithoutReportingCorruption(t *testing.T) {
 		"append from a former leader":   &raft.AppendEntriesRequest{Term: 2, PrevLogTerm: 3},
 		"implausible term":              &raft.RequestVoteRequest{Term: math.MaxUint64},
 	} {
-		if err := new(faultHandlingLogStore).checkRPC(rpc); !errors.Is(err, errRPCRejected) || errors.Is(err, ErrDamaged) {
+		if err := new(failStopLogStore).checkRPC(rpc); !errors.Is(err, errRPCRejected) || errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: got %v, want an error other than ErrDamaged", name, err)
 		}
 	}

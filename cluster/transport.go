@@ -25,7 +25,7 @@ import (
 // It must implement RequestPreVote, or Raft disables pre-votes.
 type raftTransport struct {
 	raft.Transport
-	guard   *faultHandlingLogStore
+	guard   *failStopLogStore
 	lease   time.Duration
 	applied func() uint64
 	members func() raft.Configuration // latest configuration, committed or not

@@ -30,7 +30,7 @@ func (f *flakyTransport) AppendEntries(_ raft.ServerID, _ raft.ServerAddress, ar
 
 func newFlakyTransport() (*raftTransport, *flakyTransport) {
 	f := &flakyTransport{Transport: newLoopback("a"), down: true}
-	return &raftTransport{Transport: f, guard: new(faultHandlingLogStore), lease: time.Hour, paused: neverPaused, done: make(chan struct{})}, f
+	return &raftTransport{Transport: f, guard: new(failStopLogStore), lease: time.Hour, paused: neverPaused, done: make(chan struct{})}, f
 }
 
 var (

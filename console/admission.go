@@ -13,9 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// A httpRequestGuard identifies the caller and enforces the limits common to
+// An authAndLimitsMiddleware identifies the caller and enforces the limits common to
 // all routes.
-type httpRequestGuard struct {
+type authAndLimitsMiddleware struct {
 	sched   *scheduler.Scheduler
 	config  *Config
 	redact  *redactor
@@ -28,7 +28,7 @@ type httpRequestGuard struct {
 const requestTimeout = 30 * time.Second
 
 // begin identifies a request's user and sets its timeout. The caller must call end.
-func (a *httpRequestGuard) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
+func (a *authAndLimitsMiddleware) begin(route apiRoute, w http.ResponseWriter, r *http.Request) (q *apiRequest, end func()) {
 	timeout := requestTimeout
 	if route.streams() {
 		timeout = math.MaxInt64
@@ -62,7 +62,7 @@ func (a *httpRequestGuard) begin(route apiRoute, w http.ResponseWriter, r *http.
 // check enforces CSRF protection, content type, read-only mode and the write rate limit.
 // The client's previous request may have gone to a node with newer data, so check also
 // waits briefly for this node to catch up.
-func (a *httpRequestGuard) check(q *apiRequest) error {
+func (a *authAndLimitsMiddleware) check(q *apiRequest) error {
 	if q.route.method != http.MethodGet {
 		if err := a.csrf.Check(q.http); err != nil {
 			return fmt.Errorf("%w: %w", errCrossOrigin, err)
@@ -87,7 +87,7 @@ func (a *httpRequestGuard) check(q *apiRequest) error {
 
 // waitForClientIndex waits up to two seconds for this node to apply the Raft log index that
 // the client has seen. This provides monotonic reads behind a load balancer.
-func (a *httpRequestGuard) waitForClientIndex(r *http.Request) error {
+func (a *authAndLimitsMiddleware) waitForClientIndex(r *http.Request) error {
 	text := r.Header.Get("Escapement-Index")
 	if text == "" {
 		return nil
@@ -109,7 +109,7 @@ func (a *httpRequestGuard) waitForClientIndex(r *http.Request) error {
 }
 
 // acquireSearch waits for the user's search lock and holds it until the request ends.
-func (a *httpRequestGuard) acquireSearch(q *apiRequest) error {
+func (a *authAndLimitsMiddleware) acquireSearch(q *apiRequest) error {
 	if len(q.cleanups) > 0 {
 		return nil // already held
 	}

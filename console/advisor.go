@@ -19,7 +19,7 @@ import (
 // advisor covers all tenants and queues, so it requires an unrestricted scope.
 type aiAdvisorProxy struct {
 	sched     *scheduler.Scheduler
-	admission *httpRequestGuard
+	admission *authAndLimitsMiddleware
 	denials   *accessDenialLog
 	next      http.Handler
 }

@@ -61,7 +61,7 @@ type tenantPathParams struct {
 	Name string `path:"name"`
 }
 
-type queueInput struct {
+type updateQueueLimitsInput struct {
 	queuePathParams
 	Body queueLimitsPatch `body:""`
 }
@@ -110,7 +110,7 @@ type calendarPathParams struct {
 	Name string `path:"name"`
 }
 
-type calendarInput struct {
+type setCalendarInput struct {
 	Name string             `path:"name"`
 	Body calendarDefinition `body:""`
 }

@@ -2,7 +2,7 @@ package console
 
 import "time"
 
-type ticksQuery struct {
+type tickRangeQuery struct {
 	schedulePathParams
 	From time.Time `query:"from"` // start of the range; default: 14 days before to for ticks, 30 for days
 	To   time.Time `query:"to"`   // end of the range, exclusive; default: now
@@ -54,7 +54,7 @@ type TickAnswer struct {
 	Run  *Run      `json:"run,omitempty"` // the run that the tick created, or that blocked it
 }
 
-type triggerInput struct {
+type triggerPreviewInput struct {
 	Body triggerPreviewRequest `body:""`
 }
 

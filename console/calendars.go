@@ -30,7 +30,7 @@ func (h *calendarHTTPHandler) get(q *apiRequest, in calendarPathParams) (out cal
 
 var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
 
-func (h *calendarHTTPHandler) set(q *apiRequest, in calendarInput) (noContent, error) {
+func (h *calendarHTTPHandler) set(q *apiRequest, in setCalendarInput) (noContent, error) {
 	if !q.scope.unrestricted() {
 		return noContent{}, errCalendarScope
 	}

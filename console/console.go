@@ -22,8 +22,8 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		log.Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
 	}
 
-	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[accessDenialKey]map[string]int)}}
-	rt.admission = &httpRequestGuard{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
+	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}
+	rt.admission = &authAndLimitsMiddleware{sched: s, config: &c, redact: &redactor{&c}, budget: &cacheRefreshBudget{spawn: newSpawner(s), log: log}}
 
 	for i, r := range rt.live.routes {
 		rt.mux.Handle(r.method+" /api/v1/"+r.path, rt.routeHandler(i))
@@ -42,12 +42,12 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 
 // A router is the console's entry point. Every API request passes through the same
 // stages, so no handler can skip one: authentication, general checks such as CSRF
-// ([httpRequestGuard.check]), the choice of live or historical data, and finally
+// ([authAndLimitsMiddleware.check]), the choice of live or historical data, and finally
 // input validation and authorization ([apiHandlers.admit]).
 type router struct {
 	config    *Config
 	mux       *http.ServeMux // matches paths relative to the mount point
-	admission *httpRequestGuard
+	admission *authAndLimitsMiddleware
 	denials   *accessDenialLog
 	live      *apiHandlers
 }

@@ -19,11 +19,11 @@ import (
 type accessDenialLog struct {
 	sched *scheduler.Scheduler
 
-	mu      sync.Mutex                         // guards repeats
-	repeats map[accessDenialKey]map[string]int // by target
+	mu      sync.Mutex                        // guards repeats
+	repeats map[denialDedupKey]map[string]int // by target
 }
 
-type accessDenialKey struct {
+type denialDedupKey struct {
 	user   string
 	action Action
 }
@@ -47,7 +47,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 	if !errors.Is(err, errForbidden) && !errors.Is(err, errReadOnly) && !errors.Is(err, errCrossOrigin) && !errors.Is(err, errUnauthorized) {
 		return
 	}
-	key := accessDenialKey{q.callerKey(), q.route.action}
+	key := denialDedupKey{q.callerKey(), q.route.action}
 	target, first := d.count(key, deniedTarget(q.target))
 	if !first {
 		return
@@ -64,7 +64,7 @@ func (d *accessDenialLog) record(q *apiRequest, err error) {
 // returns the target name to log, and whether the denial is new and should be logged now.
 // Once key has maxDenialTargets targets, further targets share the name "". Once
 // maxDenialKeys keys are tracked, a denial with a new key is not logged.
-func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, first bool) {
+func (d *accessDenialLog) count(key denialDedupKey, target string) (_ string, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	targets := d.repeats[key]
@@ -89,7 +89,7 @@ func (d *accessDenialLog) count(key accessDenialKey, target string) (_ string, f
 
 // flushRepeats periodically logs the number of repeated access denials for a
 // resource, until they stop. It flushes immediately on shutdown.
-func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key accessDenialKey, target string) {
+func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reason error, key denialDedupKey, target string) {
 	for {
 		clock.Sleep(ctx, denialFlushInterval)
 		n := d.takeRepeats(key, target)
@@ -102,7 +102,7 @@ func (d *accessDenialLog) flushRepeats(ctx context.Context, q *apiRequest, reaso
 
 // takeRepeats returns and resets the number of denials of target not yet logged. If
 // that number is 0, it deletes the counter.
-func (d *accessDenialLog) takeRepeats(key accessDenialKey, target string) int {
+func (d *accessDenialLog) takeRepeats(key denialDedupKey, target string) int {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	n := d.repeats[key][target]
@@ -112,7 +112,7 @@ func (d *accessDenialLog) takeRepeats(key accessDenialKey, target string) int {
 	return n
 }
 
-func (d *accessDenialLog) forgetLocked(key accessDenialKey, target string) {
+func (d *accessDenialLog) forgetLocked(key denialDedupKey, target string) {
 	if delete(d.repeats[key], target); len(d.repeats[key]) == 0 {
 		delete(d.repeats, key)
 	}

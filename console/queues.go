@@ -245,7 +245,7 @@ func (h *queueHTTPHandler) queueForUpdate(q *apiRequest, in queuePathParams) (sc
 	return current.Queue(), nil
 }
 
-func (h *queueHTTPHandler) update(q *apiRequest, in queueInput) (Queue, error) {
+func (h *queueHTTPHandler) update(q *apiRequest, in updateQueueLimitsInput) (Queue, error) {
 	next, err := h.queueForUpdate(q, in.queuePathParams)
 	if err != nil {
 		return Queue{}, err

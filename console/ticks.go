@@ -31,7 +31,7 @@ func (h *tickHTTPHandler) history(ctx context.Context, id string, from, to time.
 	}
 }
 
-func (in *ticksQuery) timeRange(now time.Time, defaultDays int) (from, to time.Time) {
+func (in *tickRangeQuery) timeRange(now time.Time, defaultDays int) (from, to time.Time) {
 	if to = in.To; to.IsZero() {
 		to = now
 	}
@@ -106,7 +106,7 @@ func (h *tickHTTPHandler) describeTick(ctx context.Context, s *scheduler.Schedul
 	return out, d, nil
 }
 
-func (h *tickHTTPHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
+func (h *tickHTTPHandler) list(q *apiRequest, in tickRangeQuery) (Ticks, error) {
 	now := h.now()
 	from, to := in.timeRange(now, 14)
 	out := Ticks{Zone: "UTC", Ticks: []Tick{}}
@@ -144,7 +144,7 @@ func (h *tickHTTPHandler) list(q *apiRequest, in ticksQuery) (Ticks, error) {
 	return out, nil
 }
 
-func (h *tickHTTPHandler) days(q *apiRequest, in ticksQuery) (Days, error) {
+func (h *tickHTTPHandler) days(q *apiRequest, in tickRangeQuery) (Days, error) {
 	out := Days{Zone: "UTC", Days: []Day{}}
 	from, to := in.timeRange(h.now(), 30)
 

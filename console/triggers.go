@@ -11,7 +11,7 @@ import (
 
 // preview returns a trigger's description and next ticks. Validation errors are
 // part of a successful response, since editors call it as the user types.
-func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerInput) (TriggerPreview, error) {
+func (h *tickHTTPHandler) preview(_ *apiRequest, in triggerPreviewInput) (TriggerPreview, error) {
 	from := in.Body.From
 	if from.IsZero() {
 		from = time.Now()

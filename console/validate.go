@@ -91,7 +91,7 @@ func (in *runCountsQuery) validate() error {
 	return nil
 }
 
-func (in *triggerInput) validate() error {
+func (in *triggerPreviewInput) validate() error {
 	t := &in.Body
 	if countTrue(t.Cron != "", t.Every != "", t.After != "", len(t.Times) > 0) > 1 {
 		return invalid("set only one of the trigger fields cron, every, after and times")
@@ -99,7 +99,7 @@ func (in *triggerInput) validate() error {
 	return checkNonNegative("ticks", t.N)
 }
 
-func (in *calendarInput) validate() error {
+func (in *setCalendarInput) validate() error {
 	for i, p := range in.Body.Except {
 		if countTrue(len(p.Days) > 0, p.ICS != "", p.Window != "" || p.Length != "", !p.From.IsZero() || !p.To.IsZero()) > 1 {
 			return invalidField(fmt.Sprintf("except[%d]", i), "a calendar entry must set only one of: days, ics, window and length, or from and to")

@@ -19,7 +19,7 @@ import (
 type alertEvaluator struct {
 	sched     *scheduler.Scheduler
 	overview  *overviewHTTPHandler
-	admission *httpRequestGuard
+	admission *authAndLimitsMiddleware
 }
 
 func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
@@ -34,7 +34,7 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 	budget := &cacheRefreshBudget{log: internals.Node(s).Logger()}
 	return &alertEvaluator{
 		sched: s, overview: newView(s, config, time.Now).overview,
-		admission: &httpRequestGuard{sched: s, config: config, redact: &redactor{config}, budget: budget},
+		admission: &authAndLimitsMiddleware{sched: s, config: config, redact: &redactor{config}, budget: budget},
 	}
 }
 

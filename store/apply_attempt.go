@@ -14,7 +14,7 @@ type attemptCommandHandler struct {
 	runs      *runTable
 	schedules *scheduleTable
 	finalizer *runFinalizer
-	steps     *stepCommandHandler
+	steps     *workflowStepCommandHandler
 }
 
 // maxLeaseLead is how long before its due time a run may be leased, in ns. It covers

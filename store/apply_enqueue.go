@@ -226,7 +226,7 @@ type duplicateRunChecker struct {
 	runs      []NewRun
 	known     map[RunID]struct{}
 	holders   map[string]RunID
-	debounced map[debounceKeyHash]batchDebounceTargetRun
+	debounced map[debounceKeyHash]debounceGroup
 }
 
 // repeatsID reports whether run i of the enqueue command has the same ID as an earlier one.

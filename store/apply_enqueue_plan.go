@@ -77,9 +77,9 @@ func (h *enqueueCommandHandler) uniqueHolder(n *NewRun, spec *Spec, seen *duplic
 	return seen.claimKey(uniqueKey(spec.Task, key), n.ID)
 }
 
-// batchDebounceTargetRun lets requests in the same [Enqueue] batch merge into one run when
+// debounceGroup lets requests in the same [Enqueue] batch merge into one run when
 // they share a debounce key. It describes that key's requests checked so far.
-type batchDebounceTargetRun struct {
+type debounceGroup struct {
 	run     RunID // the run that they create or update
 	relayed RunID // the highest [relayRank] among those from an outbox
 }
@@ -123,9 +123,9 @@ func (h *enqueueCommandHandler) debounceTarget(n *NewRun, spec *Spec, seen *dupl
 
 	if len(seen.runs) > 1 {
 		if seen.debounced == nil {
-			seen.debounced = make(map[debounceKeyHash]batchDebounceTargetRun, len(seen.runs))
+			seen.debounced = make(map[debounceKeyHash]debounceGroup, len(seen.runs))
 		}
-		seen.debounced[hash] = batchDebounceTargetRun{cmp.Or(target, n.ID), earlier.relayed}
+		seen.debounced[hash] = debounceGroup{cmp.Or(target, n.ID), earlier.relayed}
 	}
 	return target, OK
 }

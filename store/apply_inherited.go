@@ -25,7 +25,7 @@ func (s *Step) validInheritance() bool {
 //
 // A step succeeds, fails or expires only after its dependencies have succeeded, and the handler
 // may rely on that, so such a step still waits for them.
-func (h *stepCommandHandler) finishInheritedSteps(steps []NewStep) {
+func (h *workflowStepCommandHandler) finishInheritedSteps(steps []NewStep) {
 	for i := range steps {
 		if !steps[i].Step.skipsExecution() {
 			continue

@@ -28,7 +28,7 @@ func (r *Run) AcceptsLateSteps(fence uint64) bool {
 
 // targetRun returns the workflow run to which the command adds steps. If the
 // sending attempt may no longer add them, it returns nil and the rejection code.
-func (h *stepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
+func (h *workflowStepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
 	r, late := h.runs.LiveRun(a.Run), a.Late
 	if r != nil && r.Fence == a.Fence && (r.State == Running || h.acceptsRevoked(r, a)) {
 		return r, OK
@@ -53,7 +53,7 @@ func (h *stepCommandHandler) targetRun(a *AddSteps) (*Run, Code) {
 
 // amendFinished updates the history of n, a finished workflow run, with steps that its
 // handler reported after being canceled. It emits no event: the outcome is unchanged.
-func (h *stepCommandHandler) amendFinished(n *Run, a *AddSteps) {
+func (h *workflowStepCommandHandler) amendFinished(n *Run, a *AddSteps) {
 	st := n.More.Steps
 	for i := range a.Steps {
 		step := &a.Steps[i]

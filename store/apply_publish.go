@@ -10,7 +10,7 @@ func (r *Run) Published() *Published {
 
 // publishState replaces the value that a running handler exposes to queries. A
 // duplicate that arrives after a newer value is ignored.
-func (h *stepCommandHandler) publishState(r *Run, p Published) Result {
+func (h *workflowStepCommandHandler) publishState(r *Run, p Published) Result {
 	p.Fence = r.Fence
 	if last := r.Published(); last == nil || last.Fence != p.Fence || last.Seq < p.Seq {
 		h.stepIndex.ensure(r.ID)

@@ -6,7 +6,7 @@ import "slices"
 // identified by run is retried, its child workflows may wait for other steps before
 // resuming. Each dependency must be an unfinished, non-cleanup step of that workflow.
 // Steps that the same command creates or retries also count; the map added lists them.
-func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
+func (h *workflowStepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
 			when, ok := added[need]
@@ -27,7 +27,7 @@ func (h *stepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added
 // blockResumed makes a child workflow wait for its dependencies when its parent is
 // retried. The run argument is the parent, after.Run.ID is the child, and
 // after.Step.Needs lists the dependencies. If one has failed, the child is skipped.
-func (h *stepCommandHandler) blockResumed(run RunID, after *NewStep) {
+func (h *workflowStepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := h.runs.LiveRun(after.Run.ID)
 	if !r.isStepOf(run) || r.State != Scheduled || r.Due == Never {
 		return // the command is a duplicate

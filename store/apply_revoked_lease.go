@@ -232,7 +232,7 @@ func (s *stepIndex) hasWork(id RunID) bool {
 // acceptsRevoked reports whether to accept a.Steps from a handler that is still
 // executing after its run r was canceled. Such a handler may not start new work. It may
 // only add cleanup steps, or record the results of steps that it executed inline.
-func (h *stepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
+func (h *workflowStepCommandHandler) acceptsRevoked(r *Run, a *AddSteps) bool {
 	entry := h.stepIndex.revoked[a.Fence]
 	return entry.Run == r.ID && entry.holder == r.ID && a.Publish == nil && SurvivesCancel(a.Steps)
 }

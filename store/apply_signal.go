@@ -17,7 +17,7 @@ const (
 )
 
 // signal delivers a signal unless its idempotency key was seen before.
-func (h *stepCommandHandler) signal(c *SendSignal, author *Author) Result {
+func (h *workflowStepCommandHandler) signal(c *SendSignal, author *Author) Result {
 	r := h.runs.LiveRun(c.Run)
 	if r == nil {
 		return Result{Code: CodeNotFound, Run: c.Run}
@@ -48,7 +48,7 @@ func (h *stepCommandHandler) signal(c *SendSignal, author *Author) Result {
 	return res
 }
 
-func (h *stepCommandHandler) enqueueWithSignal(e *Enqueue, author *Author) Result {
+func (h *workflowStepCommandHandler) enqueueWithSignal(e *Enqueue, author *Author) Result {
 	res := h.enqueuer.enqueue(e)
 	if res.Code != OK || len(e.Runs) == 0 {
 		return res
@@ -57,7 +57,7 @@ func (h *stepCommandHandler) enqueueWithSignal(e *Enqueue, author *Author) Resul
 }
 
 // deliver completes the step that waits for a signal, or buffers the signal.
-func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
+func (h *workflowStepCommandHandler) deliver(r *Run, message Signal) Result {
 	if r.IsSignalWait() {
 		switch {
 		case r.Spec.Task != message.Name:
@@ -90,7 +90,7 @@ func (h *stepCommandHandler) deliver(r *Run, message Signal) Result {
 // arguments are the workflow and its step that waits for the signal. Normally the handler
 // checks the type, because a deploy may change the type that it expects. That fails if
 // the handler has returned, or if the signal would start other steps without the handler.
-func (h *stepCommandHandler) bypassesHandler(run, wait *Run) bool {
+func (h *workflowStepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }
 
@@ -119,7 +119,7 @@ func typeMismatch(wait *Run) Result {
 	return Result{Code: CodeInvalid, Run: wait.ID, Text: "the value does not match the signal's type, which has the form " + wait.Step.More.Shape}
 }
 
-func (h *stepCommandHandler) buffer(r *Run, message Signal) Result {
+func (h *workflowStepCommandHandler) buffer(r *Run, message Signal) Result {
 	n := r.mutableCopy()
 	st := n.editSteps()
 	size := len(message.Value)
@@ -140,7 +140,7 @@ func (h *stepCommandHandler) buffer(r *Run, message Signal) Result {
 
 // findWait returns the run's first step that waits for the named signal, or nil. It
 // returns a step with unmet dependencies only if there is no other.
-func (h *stepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
+func (h *workflowStepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
 	group := h.stepIndex.byParent[run]
 	if group == nil || group.signals == 0 {
 		return nil

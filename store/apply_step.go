@@ -2,8 +2,8 @@ package store
 
 import "slices"
 
-// stepCommandHandler adds workflow steps, suspends handlers and delivers signals.
-type stepCommandHandler struct {
+// workflowStepCommandHandler adds workflow steps, suspends handlers and delivers signals.
+type workflowStepCommandHandler struct {
 	*stateMachineContext
 	sessions  *sessionTable
 	runs      *runTable
@@ -12,7 +12,7 @@ type stepCommandHandler struct {
 	enqueuer  *enqueueCommandHandler
 }
 
-func (h *stepCommandHandler) add(a *AddSteps) Result {
+func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	r, code := h.targetRun(a)
 	if code != OK {
 		return Result{Code: code, Run: a.Run}
@@ -78,7 +78,7 @@ func (h *stepCommandHandler) add(a *AddSteps) Result {
 }
 
 // validateSteps validates all new workflow steps up front, so no rollback is needed.
-func (h *stepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []*Spec) Result {
+func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []*Spec) Result {
 	if st := r.Steps(); len(a.Steps) > MaxSteps || st != nil && int(st.Added)+len(a.Steps) > MaxSteps {
 		return Result{Code: CodeFull, Run: r.ID, Text: "a run has at most 1,000,000 steps"}
 	}
@@ -150,7 +150,7 @@ func (h *stepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []*Spec) R
 // than maxBlocked steps waiting for dependencies. The limit exists because a single
 // log entry may have to update all of them. The steps are counted only if a cached
 // upper bound exceeds the limit.
-func (h *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
+func (h *workflowStepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 	waiting := 0
 	for i := range a.Steps {
 		if len(a.Steps[i].Open()) > 0 {
@@ -174,7 +174,7 @@ func (h *stepCommandHandler) tooManyBlocked(r *Run, a *AddSteps) bool {
 }
 
 // addStep adds a validated step to a workflow. The step inherits the workflow's metadata.
-func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStepSet, node *stepGraphNode, number uint32, more *RunMore) {
+func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStepSet, node *stepGraphNode, number uint32, more *RunMore) {
 	node.run = n.Run.ID
 	step := n.Step
 	step.Parent, step.Number, step.Adoption, step.node = group.parent.run, number, nil, node
@@ -221,7 +221,7 @@ func (h *stepCommandHandler) addStep(n *NewStep, spec *Spec, group *workflowStep
 // It stores the change in n, a copy of r. The workflow resumes when all those steps have
 // finished, which may be at once. With rep.AwaitsAny, one finished step is enough.
 // Cleanup steps and other workflows' steps cannot be awaited, and count as finished.
-func (h *stepCommandHandler) suspend(r, n *Run, rep *Report) {
+func (h *workflowStepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.cloneMore()
 	st := n.editSteps()
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
@@ -244,7 +244,7 @@ func (h *stepCommandHandler) suspend(r, n *Run, rep *Report) {
 // the worker's report of the attempt, and rep.Follow is the step that the handler chose.
 // It returns false if that step has finished but the report lacks the step's result.
 // The handler must then be replayed so that it can read the result.
-func (h *stepCommandHandler) delegateResult(n *Run, rep *Report) bool {
+func (h *workflowStepCommandHandler) delegateResult(n *Run, rep *Report) bool {
 	if !rep.Followed && h.runs.LiveRun(rep.Follow) == nil {
 		return false
 	}
@@ -255,7 +255,7 @@ func (h *stepCommandHandler) delegateResult(n *Run, rep *Report) bool {
 
 // canDelegateResult reports whether workflow r may use the result of run id as its own.
 // Any finished run is allowed. An unfinished run must be a non-cleanup step of r.
-func (h *stepCommandHandler) canDelegateResult(r *Run, id RunID) bool {
+func (h *workflowStepCommandHandler) canDelegateResult(r *Run, id RunID) bool {
 	other := h.runs.LiveRun(id)
 	return other == nil || other.isStepOf(r.ID) && other.Step.When == StepNow
 }

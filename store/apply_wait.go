@@ -39,7 +39,7 @@ func (a *AddSteps) onlyRecordsWaits() bool {
 //
 // The update may resume child workflows, and new steps in the same command may depend
 // on them. Those children are therefore added to needable, the allowed dependencies.
-func (h *stepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
+func (h *workflowStepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
 		return Result{}
@@ -117,7 +117,7 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	}
 }
 
-func (h *stepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
+func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	for _, w := range u.Withdraw {
 		if r := h.runs.LiveRun(w.Step); r != nil && r.IsSignalWait() && r.Step.Parent == run {
 			n := *r

@@ -2,10 +2,10 @@ package store
 
 import "iter"
 
-// A readyRunPredictor predicts which runs a batch of completions will unblock, so the
+// An unblockedRunPredictor predicts which runs a batch of completions will unblock, so the
 // leader can lease them in the same log entry as the completions. It does not change
 // the state. If another command invalidates the prediction, Apply rejects the lease.
-type readyRunPredictor struct {
+type unblockedRunPredictor struct {
 	steps   *stepIndex
 	yield   func(*Run) bool
 	met     map[*stepGraphNode]int   // finishing needs, by dependent
@@ -22,7 +22,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 			return
 		}
 
-		p := readyRunPredictor{steps: s, yield: yield}
+		p := unblockedRunPredictor{steps: s, yield: yield}
 		for rep := range reports {
 			r := s.runs.leasedRun(rep.Run, rep.Fence)
 			if r == nil || r.Step == nil || rep.Outcome != OutcomeSucceeded {
@@ -43,7 +43,7 @@ func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 }
 
 // assumeSuccess yields the runs that would be unblocked if step succeeded.
-func (p *readyRunPredictor) assumeSuccess(step *Run) {
+func (p *unblockedRunPredictor) assumeSuccess(step *Run) {
 	for _, other := range step.Step.node.dependents {
 		if other.unmet == 0 {
 			continue // no longer waiting

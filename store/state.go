@@ -40,7 +40,7 @@ type State struct {
 	scheduleHandler *scheduleCommandHandler
 	finalizer       *runFinalizer
 	enqueuer        *enqueueCommandHandler
-	steps           *stepCommandHandler
+	steps           *workflowStepCommandHandler
 	attempts        *attemptCommandHandler
 	runCreator      *scheduledRunCreator
 }
@@ -62,7 +62,7 @@ func NewState() *State {
 	s.scheduleHandler = &scheduleCommandHandler{shared, s.queueTable, s.sessionTable, s.calendarTable, s.runTable, s.scheduleTable, s.tickRecorder}
 	s.finalizer = &runFinalizer{stateMachineContext: shared, history: s.historySegmentTable, runs: s.runTable, uniques: s.uniqueKeyTable, stepIndex: s.stepIndex, scheduleHandler: s.scheduleHandler}
 	s.enqueuer = &enqueueCommandHandler{shared, s.historySegmentTable, s.sessionTable, s.runTable, s.uniqueKeyTable, s.stepIndex, s.scheduleTable, s.scheduleHandler, s.finalizer}
-	s.steps = &stepCommandHandler{shared, s.sessionTable, s.runTable, s.stepIndex, s.finalizer, s.enqueuer}
+	s.steps = &workflowStepCommandHandler{shared, s.sessionTable, s.runTable, s.stepIndex, s.finalizer, s.enqueuer}
 	s.attempts = &attemptCommandHandler{shared, s.queueTable, s.sessionTable, s.runTable, s.scheduleTable, s.finalizer, s.steps}
 	s.runCreator = &scheduledRunCreator{shared, s.runTable, s.calendarTable, s.scheduleTable, s.tickRecorder, s.scheduleHandler, s.finalizer}
 	return s

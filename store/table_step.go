@@ -62,7 +62,7 @@ type workflowStepSet struct {
 	liveCleanup  int
 	unpropagated int // finished steps that [runFinalizer.propagate] has yet to process
 	signals      int // live signal waits
-	blocked      int // upper bound on steps with unmet needs; see [stepCommandHandler.tooManyBlocked]
+	blocked      int // upper bound on steps with unmet needs; see [workflowStepCommandHandler.tooManyBlocked]
 }
 
 func (s *workflowStepSet) remove(step *Step) {

@@ -23,14 +23,14 @@ type Batch[In, Out any] struct {
 	wait time.Duration
 	call func(ctx context.Context, in []In) ([]Out, []error)
 
-	open map[batchGroupingKey]*attemptBatch[In, Out] // groups accepting members; guarded by the pool's mu
+	open map[batchGroupingKey]*batchHandlerCall[In, Out] // groups accepting members; guarded by the pool's mu
 }
 
 // NewBatch returns a batch that collects up to size attempts for at most wait. call
 // returns a result and an error per input, or one error for all. A Batch must be
 // used with a single pool.
 func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.Context, in []In) ([]Out, []error)) *Batch[In, Out] {
-	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchGroupingKey]*attemptBatch[In, Out])}
+	return &Batch[In, Out]{size: size, wait: wait, call: call, open: make(map[batchGroupingKey]*batchHandlerCall[In, Out])}
 }
 
 // batchGroupingKey holds the properties that attempts must share to be batched.
@@ -40,11 +40,11 @@ type batchGroupingKey struct {
 	exclusive bool
 }
 
-// An attemptBatch is the set of attempts in one call of a batch handler. The pool's
+// A batchHandlerCall is the set of attempts in one call of a batch handler. The pool's
 // mu guards it.
-type attemptBatch[In, Out any] struct {
+type batchHandlerCall[In, Out any] struct {
 	like    batchGroupingKey
-	members []*batchedExecution[In, Out] // in arrival order; fixed once begun
+	members []*batchItem[In, Out] // in arrival order; fixed once begun
 	begun   bool
 	ended   int // members canceled during the call
 
@@ -55,7 +55,7 @@ type attemptBatch[In, Out any] struct {
 	call *Execution
 }
 
-type batchedExecution[In, Out any] struct {
+type batchItem[In, Out any] struct {
 	x   *Execution
 	in  In
 	out Out
@@ -64,7 +64,7 @@ type batchedExecution[In, Out any] struct {
 
 // Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
-	m := &batchedExecution[In, Out]{x: Current(ctx), in: in}
+	m := &batchItem[In, Out]{x: Current(ctx), in: in}
 	g := b.join(m)
 	if g == nil {
 		m.x.end(ErrShutdown)
@@ -92,7 +92,7 @@ func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 
 // join adds an attempt to a compatible batch that still has room, or starts a new
 // batch. It returns nil if the pool is draining.
-func (b *Batch[In, Out]) join(m *batchedExecution[In, Out]) *attemptBatch[In, Out] {
+func (b *Batch[In, Out]) join(m *batchItem[In, Out]) *batchHandlerCall[In, Out] {
 	x, p := m.x, m.x.pool
 	now := p.now().at
 	p.mu.Lock()
@@ -107,7 +107,7 @@ func (b *Batch[In, Out]) join(m *batchedExecution[In, Out]) *attemptBatch[In, Ou
 	if g != nil && !alone {
 		p.yieldSlotLocked(x, now)
 	} else {
-		g = &attemptBatch[In, Out]{
+		g = &batchHandlerCall[In, Out]{
 			like: like, full: make(chan struct{}), done: make(chan struct{}),
 			call: &Execution{pool: p, run: x.run, class: x.class, hasSlot: x.hasSlot},
 		}
@@ -136,7 +136,7 @@ func (x *Execution) lastTry() bool {
 	return r.Failures > 0 && r.Failures+1 >= r.Spec.Retry.Attempts || r.Crashes > 0 && r.Spec.LastChance(r.Crashes)
 }
 
-func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
+func (b *Batch[In, Out]) closeLocked(g *batchHandlerCall[In, Out]) {
 	if b.open[g.like] == g { // otherwise slots.seats describes another group
 		delete(b.open, g.like)
 		g.call.pool.slots.seats[g.call.Task()] = 0
@@ -150,7 +150,7 @@ func (b *Batch[In, Out]) closeLocked(g *attemptBatch[In, Out]) {
 // leave handles the cancellation of attempt m in batch g. left reports whether m
 // was removed, which is possible only until the batch function starts. last reports
 // whether all attempts in the batch have now been canceled.
-func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In, Out]) (left, last bool) {
+func (b *Batch[In, Out]) leave(g *batchHandlerCall[In, Out], m *batchItem[In, Out]) (left, last bool) {
 	p := m.x.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -159,7 +159,7 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In,
 		return false, g.ended == len(g.members)
 	}
 
-	g.members = slices.DeleteFunc(g.members, func(other *batchedExecution[In, Out]) bool { return other == m })
+	g.members = slices.DeleteFunc(g.members, func(other *batchItem[In, Out]) bool { return other == m })
 	if len(g.members) > 0 {
 		return true, false
 	}
@@ -168,7 +168,7 @@ func (b *Batch[In, Out]) leave(g *attemptBatch[In, Out], m *batchedExecution[In,
 	return true, true
 }
 
-func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
+func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 	b.takeSlot(g)
 	chansync.Wait(g.full, b.wait)
 
@@ -193,7 +193,7 @@ func (b *Batch[In, Out]) execute(g *attemptBatch[In, Out]) {
 
 // takeSlot waits for a worker slot in which to run batch g. Attempts that join g later
 // share that slot. The wait also ends if every attempt in g is canceled.
-func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
+func (b *Batch[In, Out]) takeSlot(g *batchHandlerCall[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -209,7 +209,7 @@ func (b *Batch[In, Out]) takeSlot(g *attemptBatch[In, Out]) {
 }
 
 // begin closes batch g to new attempts and returns the inputs for the batch function.
-func (b *Batch[In, Out]) begin(g *attemptBatch[In, Out]) (in []In) {
+func (b *Batch[In, Out]) begin(g *batchHandlerCall[In, Out]) (in []In) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -227,7 +227,7 @@ func (b *Batch[In, Out]) begin(g *attemptBatch[In, Out]) (in []In) {
 	return in
 }
 
-func (b *Batch[In, Out]) releaseSlotLocked(g *attemptBatch[In, Out]) {
+func (b *Batch[In, Out]) releaseSlotLocked(g *batchHandlerCall[In, Out]) {
 	if p := g.call.pool; g.call.hasSlot {
 		now := p.now().at
 		p.slots.vacate(g.call)
@@ -238,7 +238,7 @@ func (b *Batch[In, Out]) releaseSlotLocked(g *attemptBatch[In, Out]) {
 }
 
 // finish gives each attempt in the batch its result and releases the worker slot.
-func (b *Batch[In, Out]) finish(g *attemptBatch[In, Out], out []Out, errs []error) {
+func (b *Batch[In, Out]) finish(g *batchHandlerCall[In, Out], out []Out, errs []error) {
 	for i, m := range g.members {
 		if m.err = errs[min(i, len(errs)-1)]; m.err == nil {
 			m.out = out[i]
@@ -261,7 +261,7 @@ type batchContextKey struct{}
 
 // context returns the context for the handler that processes the whole batch. It carries
 // all of the attempts for [CurrentBatch], and [Current] returns nil for it.
-func (g *attemptBatch[In, Out]) context(ctx context.Context) context.Context {
+func (g *batchHandlerCall[In, Out]) context(ctx context.Context) context.Context {
 	xs := make([]*Execution, len(g.members))
 	for i, m := range g.members {
 		xs[i] = m.x

@@ -100,7 +100,7 @@ func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 // is canceled immediately. Call the returned function to release it.
 func (x *Execution) Lasting(ctx context.Context) (context.Context, func()) {
 	write, cancel := x.writeContext()
-	return valueOverlayContext{write, ctx}, cancel
+	return contextWithValuesFrom{write, ctx}, cancel
 }
 
 // Unquoted returns the decoding error err without any payload data that it quotes, since
@@ -119,10 +119,10 @@ func (x *Execution) Unquoted(err error) error {
 	return &bare
 }
 
-// valueOverlayContext combines one context's cancellation with another's values.
-type valueOverlayContext struct {
+// contextWithValuesFrom combines one context's cancellation with another's values.
+type contextWithValuesFrom struct {
 	context.Context                 //nolint:containedctx // implements a context
 	values          context.Context //nolint:containedctx // likewise
 }
 
-func (c valueOverlayContext) Value(key any) any { return c.values.Value(key) }
+func (c contextWithValuesFrom) Value(key any) any { return c.values.Value(key) }

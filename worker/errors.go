@@ -68,15 +68,15 @@ func Misfit(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &incompatibleCodeError{err}
+	return &workflowCodeMismatchError{err}
 }
 
-type incompatibleCodeError struct{ err error }
+type workflowCodeMismatchError struct{ err error }
 
-func isMisfit(err error) bool { _, is := errors.AsType[*incompatibleCodeError](err); return is }
+func isMisfit(err error) bool { _, is := errors.AsType[*workflowCodeMismatchError](err); return is }
 
-func (e *incompatibleCodeError) Error() string { return e.err.Error() }
-func (e *incompatibleCodeError) Unwrap() error { return e.err }
+func (e *workflowCodeMismatchError) Error() string { return e.err.Error() }
+func (e *workflowCodeMismatchError) Unwrap() error { return e.err }
 
 type undecodableInputError struct{ err error }
 

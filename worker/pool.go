@@ -54,13 +54,13 @@ type Pool struct {
 	seen      recentFencingTokens
 	delayed   delayQueue
 	ready     readyQueue
-	joining   executionQueue     // due attempts that start without a slot
-	running   runningAttemptList // includes handlers that have yielded
+	joining   unstartedAttemptQueue // due attempts that start without a slot
+	running   runningAttemptList    // includes handlers that have yielded
 	slots     slotManager
 	prefetch  prefetchEstimator
 	resources resourceAllocator
 	health    goroutineLatencySampler // has its own lock
-	timers    poolTimerDeadlines
+	timers    poolWakeupTimes
 	executors handlerGoroutinePool
 	deadline  attemptStartCutoff
 	watchdog  stuckHandlerWatchdog
@@ -105,7 +105,7 @@ func New(cfg Config) (*Pool, error) {
 	p.running.init()
 	p.prefetch.slots = cfg.Slots
 	p.prefetch.offered = cfg.Slots
-	p.timers = poolTimerDeadlines{alarmAt: never, overdueAt: never}
+	p.timers = poolWakeupTimes{alarmAt: never, overdueAt: never}
 	return p, nil
 }
 
@@ -298,7 +298,7 @@ func (p *Pool) dropAllLocked(now clockReading) {
 			p.dropLocked(x, store.OutcomeReleased, now)
 		}
 	}
-	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, executionQueue{}
+	p.delayed, p.ready, p.joining = delayQueue{}, readyQueue{}, unstartedAttemptQueue{}
 }
 
 // forgetLocked removes an attempt, remembering its fencing token to detect

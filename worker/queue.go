@@ -157,7 +157,7 @@ type fairQueue struct {
 
 type tenantQueue struct {
 	tenant string
-	executionQueue
+	unstartedAttemptQueue
 	next *tenantQueue
 }
 
@@ -235,17 +235,17 @@ func (l *fairQueue) sift(limit int, wanted func(x *Execution) bool) (out []*Exec
 
 	// Put the skipped attempts back at the front.
 	for c := passed.first; c != nil; c = c.next {
-		l.queueOf(c.tenant).putBefore(&c.executionQueue)
+		l.queueOf(c.tenant).putBefore(&c.unstartedAttemptQueue)
 	}
 	l.n += passed.n
 	return out
 }
 
-// An executionQueue is an intrusive FIFO of unstarted attempts. An attempt can be
+// An unstartedAttemptQueue is an intrusive FIFO of unstarted attempts. An attempt can be
 // in only one such queue.
-type executionQueue struct{ first, last *Execution }
+type unstartedAttemptQueue struct{ first, last *Execution }
 
-func (q *executionQueue) push(x *Execution) {
+func (q *unstartedAttemptQueue) push(x *Execution) {
 	if q.first == nil {
 		q.first = x
 	} else {
@@ -255,7 +255,7 @@ func (q *executionQueue) push(x *Execution) {
 }
 
 // pop removes the first attempt. The queue must not be empty.
-func (q *executionQueue) pop() *Execution {
+func (q *unstartedAttemptQueue) pop() *Execution {
 	x := q.first
 	if q.first, x.next = x.next, nil; q.first == nil {
 		q.last = nil // do not retain its input
@@ -263,7 +263,7 @@ func (q *executionQueue) pop() *Execution {
 	return x
 }
 
-func (q *executionQueue) putBefore(other *executionQueue) {
+func (q *unstartedAttemptQueue) putBefore(other *unstartedAttemptQueue) {
 	switch {
 	case other.first == nil:
 	case q.first == nil:

@@ -10,9 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// poolTimerDeadlines records when the pool's timer goroutine must next wake up.
+// poolWakeupTimes records when the pool's timer goroutine must next wake up.
 // Times are in ns on the pool's clock. The constant "never" marks an unset deadline.
-type poolTimerDeadlines struct {
+type poolWakeupTimes struct {
 	alarmAt   int64  // an attempt becomes due
 	overdueAt int64  // check for attempts that waited too long for a slot
 	mark      uint64 // slots.started when overdueAt was set

@@ -56,10 +56,12 @@ func (c *CanaryRollout) has(tenant string, id store.RunID) bool {
 }
 
 // A canaryTracker holds the active canary rollouts of task handlers.
-type canaryTracker struct{ byTask map[string]*canaryState }
+type canaryTracker struct {
+	byTask map[string]*canaryRolloutState
+}
 
-// canaryState is the leader's copy of a CanaryRollout record.
-type canaryState struct {
+// canaryRolloutState is the leader's copy of a CanaryRollout record.
+type canaryRolloutState struct {
 	CanaryRollout
 	record   uint64 // the version of its record
 	dirty    bool   // has failures that are not yet proposed
@@ -158,14 +160,14 @@ func (t *canaryTracker) load(st *store.State) {
 		}
 		c := had[r.Key]
 		if c == nil || c.record != r.Version {
-			c = &canaryState{record: r.Version}
+			c = &canaryRolloutState{record: r.Version}
 			if json.Unmarshal(r.Data, &c.CanaryRollout) != nil { // not a canary record
 				continue
 			}
 		}
 		c.dirty, c.proposed = c.dirty || c.proposed != nil, nil // the update in flight may be lost
 		if t.byTask == nil {
-			t.byTask = make(map[string]*canaryState)
+			t.byTask = make(map[string]*canaryRolloutState)
 		}
 		t.byTask[r.Key] = c
 	}

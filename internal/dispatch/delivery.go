@@ -18,19 +18,19 @@ import (
 type deliveryQueue struct {
 	wake chan struct{} // capacity 1: wake-ups coalesce
 
-	pending []pendingRunDelivery // including the batch being loaded
-	failed  []pendingRunDelivery // to retry after loadRetryDelay
-	lost    []*store.Run         // to fail; see [store.Run.PayloadLost]
-	resets  int                  // invalidates the batch being loaded
+	pending []workerOutboxEntry // including the batch being loaded
+	failed  []workerOutboxEntry // to retry after loadRetryDelay
+	lost    []*store.Run        // to fail; see [store.Run.PayloadLost]
+	resets  int                 // invalidates the batch being loaded
 
 	// unstarted holds the leases that ended before they were delivered. Their
 	// workers will not report them, so nothing must wait for a report.
 	unstarted []store.RevokedLease
 }
 
-// A pendingRunDelivery is a leased run on its way to a worker, or a marker that
+// A workerOutboxEntry is a leased run on its way to a worker, or a marker that
 // lets [Dispatcher.AwaitDeliveries] wait for the deliveries queued before it.
-type pendingRunDelivery struct {
+type workerOutboxEntry struct {
 	run     *store.Run
 	first   bool          // the worker cannot have received it before
 	barrier chan struct{} // if not nil, closed in place of a delivery
@@ -58,7 +58,7 @@ func (q *deliveryQueue) reset() {
 	q.resets++
 }
 
-func (q *deliveryQueue) push(x pendingRunDelivery) {
+func (q *deliveryQueue) push(x workerOutboxEntry) {
 	if q.pending = append(q.pending, x); len(q.pending) == 1 {
 		chansync.Notify(q.wake)
 	}
@@ -73,7 +73,7 @@ func (r *leaseTracker) deliver(w *workerState, grants []LeaseGrant, first bool) 
 		// A lock is never delayed, because recallLock must find it at the worker.
 		if g.Run.Evicted() || g.Run.PayloadLost() || len(r.deliveries.pending) > 0 && g.Run.Spec.Task != store.Locks {
 			r.countLoaded(w, g.Run)
-			r.deliveries.push(pendingRunDelivery{run: g.Run, first: first})
+			r.deliveries.push(workerOutboxEntry{run: g.Run, first: first})
 		} else {
 			direct = append(direct, g)
 		}
@@ -136,7 +136,7 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 
 // loadBatch returns all of the batch's runs and loads their payloads. If err is not
 // nil, some runs may lack their payloads.
-func loadBatch(batch []pendingRunDelivery, load func([]*store.Run) error) (runs []*store.Run, err error) {
+func loadBatch(batch []workerOutboxEntry, load func([]*store.Run) error) (runs []*store.Run, err error) {
 	runs = make([]*store.Run, len(batch))
 	for i := range batch {
 		runs[i] = batch[i].run
@@ -153,7 +153,7 @@ func loadBatch(batch []pendingRunDelivery, load func([]*store.Run) error) (runs 
 // It removes batch from the front of the [deliveryQueue]; runs[i] is the loaded run
 // for batch[i]. Runs whose leases have ended are not sent. If the queue's reset count
 // no longer equals resets, the batch is stale and is ignored.
-func (d *Dispatcher) deliverLoaded(batch []pendingRunDelivery, runs []*store.Run, resets int) {
+func (d *Dispatcher) deliverLoaded(batch []workerOutboxEntry, runs []*store.Run, resets int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	q := &d.tracker.deliveries
@@ -175,7 +175,7 @@ func (d *Dispatcher) deliverLoaded(batch []pendingRunDelivery, runs []*store.Run
 			}
 		case w == nil: // delivered again if it reattaches
 		case runs[i].Evicted():
-			q.failed = append(q.failed, pendingRunDelivery{run: x.run})
+			q.failed = append(q.failed, workerOutboxEntry{run: x.run})
 		case runs[i].PayloadLost():
 			q.lost = append(q.lost, x.run)
 			d.wakeUp()
@@ -202,7 +202,7 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	q := &d.tracker.deliveries
 	empty := len(q.pending) == 0
 	if !empty {
-		q.push(pendingRunDelivery{barrier: barrier})
+		q.push(workerOutboxEntry{barrier: barrier})
 	}
 	d.mu.Unlock()
 	if empty {

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// runStartCheckInput holds what a [runStartCheck] needs to evaluate a run. It
+// runStartCandidate holds what a [runStartCondition] needs to evaluate a run. It
 // points into the dispatcher's data, so it is valid only while the lock is held.
-type runStartCheckInput struct {
+type runStartCandidate struct {
 	clockReading
 	slots        uint64 // [store.State.Slots]
 	at           runPartitionKey
@@ -68,12 +68,12 @@ func (w *runHeap) prefetch() prefetchPolicy {
 	return prefetchPolicyOf(w.partition.queue, w.partition.tenant, w.head().lastAttempt)
 }
 
-// inputFor builds the [runStartCheckInput] that is used to check whether a run may
+// inputFor builds the [runStartCandidate] that is used to check whether a run may
 // start. It works from the run's options, so the run need not be queued yet. For a
 // queued run, see [readyQueue.headInput]. The caller must set the result's due time.
-func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCheckInput {
+func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID, crashes uint32, now clockReading) runStartCandidate {
 	needs := b.index.requirementsOf(spec, id)
-	l := runStartCheckInput{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
+	l := runStartCandidate{clockReading: now, slots: b.limits.slots, queue: b.limits.queue(spec.Queue), tenant: b.fair.tenant(spec.Tenant), group: b.index.group(spec.Task, needs), class: spec.Priority}
 	l.at = runPartitionKey{spec.Queue, spec.Task, spec.Tenant, nil, spec.Within, needs, false}
 	l.cost = spec.Cost
 	l.prefetch, l.reservation = prefetchPolicyOf(l.queue, l.tenant, spec.LastChance(crashes)), &b.reservation
@@ -82,7 +82,7 @@ func (b *readyQueue) inputFor(id store.RunID, spec *store.Spec, key store.KeyID,
 }
 
 // setKey changes l's concurrency key, so that l can be reused for a similar run.
-func (l *runStartCheckInput) setKey(lim *rateAndConcurrencyLimiter, key store.KeyID) {
+func (l *runStartCandidate) setKey(lim *rateAndConcurrencyLimiter, key store.KeyID) {
 	l.key, l.at.key = nil, nil
 	if l.queue.Keyed() {
 		l.key = lim.key(key)
@@ -91,16 +91,16 @@ func (l *runStartCheckInput) setKey(lim *rateAndConcurrencyLimiter, key store.Ke
 }
 
 // headInput returns the data needed to decide whether the first run in w may start.
-func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCheckInput {
+func (b *readyQueue) headInput(w *runHeap, now clockReading) runStartCandidate {
 	e := w.head()
-	return runStartCheckInput{
+	return runStartCandidate{
 		clockReading: now, slots: b.limits.slots, at: w.partition.at, queue: w.partition.queue, tenant: w.partition.tenant, key: w.partition.at.key, group: w.partition.group, class: w.class, clock: e.clock, due: e.due,
 		prefetch: w.prefetch(), avoidSession: e.avoidSession, debouncing: e.debouncing, cost: e.cost, reservation: &b.reservation,
 	}
 }
 
 // ahead returns how early, in ns, the run may be sent to a worker.
-func (l *runStartCheckInput) ahead() int64 {
+func (l *runStartCandidate) ahead() int64 {
 	if l.debouncing || l.prefetch != prefetchFull || l.queue.Rate.N > 0 || l.queue.KeyRate.N > 0 || l.tenant.Rate.N > 0 { // rate limits are charged at grant time
 		return 0
 	}
@@ -108,22 +108,22 @@ func (l *runStartCheckInput) ahead() int64 {
 }
 
 // left returns the time until the run is due, in ns.
-func (l *runStartCheckInput) left() int64 { return l.due - l.on(l.clock) }
+func (l *runStartCandidate) left() int64 { return l.due - l.on(l.clock) }
 
-// A runStartCheck, or gate, is a condition that a run must meet to be leased.
-type runStartCheck struct {
+// A runStartCondition, or gate, is a condition that a run must meet to be leased.
+type runStartCondition struct {
 	name string
 	// blocker returns what to suspend when the gate blocks a heap's first run:
 	// its queue, tenant, key or the heap. If nil, the whole [priorityTier] waits.
 	blocker func(*runHeap) runStartBlocker
 	// blocks reports whether the run must wait.
-	blocks func(*runStartCheckInput) bool
+	blocks func(*runStartCandidate) bool
 	// reason explains why the run must wait.
-	reason func(*runStartCheckInput) string
+	reason func(*runStartCandidate) string
 	// counts, if set, fills in the usage of a concurrency limit.
-	counts func(*runStartCheckInput, *RunStartCheckResult)
+	counts func(*runStartCandidate, *RunStartCheckResult)
 	// opens, if set, returns when the gate opens, in elapsed ns.
-	opens func(*runStartCheckInput) int64
+	opens func(*runStartCandidate) int64
 	// reserve, if set, creates a [rateLimitReservation] for a heap's first run.
 	reserve func(*rateAndConcurrencyLimiter, *runHeap)
 	// listed, if set, reports whether Explain includes the gate for a queue.
@@ -136,45 +136,45 @@ func keyBlocker(w *runHeap) runStartBlocker    { return w.partition.at.key }
 func heapBlocker(w *runHeap) runStartBlocker   { return w }
 
 // gates lists the conditions for leasing a run, in evaluation order. Explain uses it too.
-var gates = [...]runStartCheck{
+var gates = [...]runStartCondition{
 	{
 		name:    "paused",
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.queue.Paused },
-		reason:  func(l *runStartCheckInput) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
+		blocks:  func(l *runStartCandidate) bool { return l.queue.Paused },
+		reason:  func(l *runStartCandidate) string { return fmt.Sprintf(message.QueuePaused, l.at.queue) },
 	},
 	{
 		name:    "breaker",
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.queue.Shut.Until > l.elapsed },
-		reason:  func(l *runStartCheckInput) string { return l.queue.breakerReason(l.elapsed) },
-		opens:   func(l *runStartCheckInput) int64 { return l.queue.Shut.Until },
+		blocks:  func(l *runStartCandidate) bool { return l.queue.Shut.Until > l.elapsed },
+		reason:  func(l *runStartCandidate) string { return l.queue.breakerReason(l.elapsed) },
+		opens:   func(l *runStartCandidate) int64 { return l.queue.Shut.Until },
 	},
 	{
 		name:    "tenant_paused",
 		blocker: tenantBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.tenant.Paused },
-		reason:  func(l *runStartCheckInput) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
+		blocks:  func(l *runStartCandidate) bool { return l.tenant.Paused },
+		reason:  func(l *runStartCandidate) string { return fmt.Sprintf(message.TenantPaused, l.at.tenant) },
 	},
 	{
 		name:    "key_breaker",
 		blocker: keyBlocker,
-		blocks:  (*runStartCheckInput).keyTripped,
-		reason: func(l *runStartCheckInput) string {
+		blocks:  (*runStartCandidate).keyTripped,
+		reason: func(l *runStartCandidate) string {
 			s := l.key.breakerState()
 			return fmt.Sprintf(message.KeyBreakerTripped, l.key.Key, l.at.queue, s.Failed, s.Of, time.Duration(s.Until-l.elapsed).Round(time.Millisecond))
 		},
-		opens:  func(l *runStartCheckInput) int64 { return l.key.breakerState().Until },
+		opens:  func(l *runStartCandidate) int64 { return l.key.breakerState().Until },
 		listed: func(q *queueState) bool { return q.KeyBreaker.Min > 0 },
 	},
 	{
 		name:    "queue_active",
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
-		reason: func(l *runStartCheckInput) string {
+		blocks:  func(l *runStartCandidate) bool { return l.at.activates && l.queue.active.free(l.queue.MaxActive) == 0 },
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.QueueAtMaxActive, l.at.queue, l.queue.MaxActive)
 		},
-		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
+		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.queue.active.total(), int(l.queue.MaxActive)
 		},
 		listed: func(q *queueState) bool { return q.MaxActive > 0 },
@@ -182,11 +182,11 @@ var gates = [...]runStartCheck{
 	{
 		name:    "key_active",
 		blocker: keyBlocker,
-		blocks:  (*runStartCheckInput).keyAtMaxActive,
-		reason: func(l *runStartCheckInput) string {
+		blocks:  (*runStartCandidate).keyAtMaxActive,
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.KeyAtMaxActive, l.key.Key, l.at.queue, l.queue.KeyMaxActive)
 		},
-		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
+		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.key.active.total(), int(l.queue.KeyMaxActive)
 		},
 		listed: func(q *queueState) bool { return q.KeyMaxActive > 0 },
@@ -194,36 +194,36 @@ var gates = [...]runStartCheck{
 	{
 		name:    "tenant_limit",
 		blocker: tenantBlocker,
-		blocks: func(l *runStartCheckInput) bool {
+		blocks: func(l *runStartCandidate) bool {
 			return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l)
 		},
-		reason: func(l *runStartCheckInput) string {
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots))
 		},
-		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
+		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.tenant.executing(l.slots), int(l.tenant.Limit)
 		},
 	},
 	{
 		name:    "queue_limit",
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
-		reason: func(l *runStartCheckInput) string {
+		blocks:  func(l *runStartCandidate) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
+		reason: func(l *runStartCandidate) string {
 			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots))
 			if n := l.queue.permits[store.PlaceResuming]; n > 0 {
 				text += fmt.Sprintf("; "+message.ResumingAhead, n)
 			}
 			return text
 		},
-		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
+		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most = l.queue.executing(l.slots), int(l.queue.Limit)
 		},
 	},
 	{
 		name:    "key_limit",
 		blocker: keyBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
-		reason: func(l *runStartCheckInput) string {
+		blocks:  func(l *runStartCandidate) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
+		reason: func(l *runStartCandidate) string {
 			if l.at.queue == store.Locks {
 				return fmt.Sprintf(message.LockHeld, l.key.Key, l.key.last)
 			}
@@ -232,29 +232,29 @@ var gates = [...]runStartCheck{
 			}
 			return fmt.Sprintf(message.KeyAtLimit, l.key.Key, l.at.queue, l.queue.KeyLimit)
 		},
-		counts: func(l *runStartCheckInput, g *RunStartCheckResult) {
+		counts: func(l *runStartCandidate, g *RunStartCheckResult) {
 			g.Have, g.Most, g.By = l.key.busy(), int(l.queue.KeyLimit), l.key.last
 		},
 	},
 	{
 		name:    "tenant_rate",
 		blocker: tenantBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
-		reason: func(l *runStartCheckInput) string {
+		blocks:  func(l *runStartCandidate) bool { return l.tenant.Rate.Opens(l.tenant.next) > l.elapsed },
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.TenantRateLimited, l.at.tenant, l.describeRate(l.tenant.Rate, l.tenant.Rate.Opens(l.tenant.next)))
 		},
-		opens: func(l *runStartCheckInput) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
+		opens: func(l *runStartCandidate) int64 { return l.tenant.Rate.Opens(l.tenant.next) },
 	},
 	{
 		name:    "queue_rate",
 		blocker: queueBlocker,
-		blocks: func(l *runStartCheckInput) bool {
+		blocks: func(l *runStartCandidate) bool {
 			return l.queue.Rate.N > 0 && l.queue.rateOpens(l.queue.Rate, l) > l.elapsed
 		},
-		reason: func(l *runStartCheckInput) string {
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.QueueRateLimited, l.at.queue, l.describeRate(l.queue.Rate, l.queue.rateOpens(l.queue.Rate, l))) + l.describeCost()
 		},
-		opens: func(l *runStartCheckInput) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
+		opens: func(l *runStartCandidate) int64 { return l.queue.rateOpens(l.queue.Rate, l) },
 		reserve: func(lim *rateAndConcurrencyLimiter, w *runHeap) {
 			lim.reserveRate(w, &w.partition.queue.rateAndConcurrencyUsage, w.partition.queue.Rate)
 		},
@@ -262,19 +262,19 @@ var gates = [...]runStartCheck{
 	{
 		name:    "key_rate",
 		blocker: keyBlocker,
-		blocks:  (*runStartCheckInput).keyRateLimited,
-		reason: func(l *runStartCheckInput) string {
+		blocks:  (*runStartCandidate).keyRateLimited,
+		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.KeyRateLimited, l.key.Key, l.at.queue, l.describeRate(l.queue.KeyRate, l.key.rateOpens(l.queue.KeyRate, l))) + l.describeCost()
 		},
-		opens: func(l *runStartCheckInput) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
+		opens: func(l *runStartCandidate) int64 { return l.key.rateOpens(l.queue.KeyRate, l) },
 		reserve: func(lim *rateAndConcurrencyLimiter, w *runHeap) {
 			lim.reserveRate(w, &w.partition.at.key.rateAndConcurrencyUsage, w.partition.queue.KeyRate)
 		},
 	},
 	{
 		name:   "clock",
-		blocks: func(l *runStartCheckInput) bool { return l.doubt },
-		reason: func(l *runStartCheckInput) string {
+		blocks: func(l *runStartCandidate) bool { return l.doubt },
+		reason: func(l *runStartCandidate) string {
 			if l.awaitsSync {
 				return message.AwaitingClockSync
 			}
@@ -287,33 +287,33 @@ var gates = [...]runStartCheck{
 	{
 		name:    "due",
 		blocker: heapBlocker,
-		blocks:  func(l *runStartCheckInput) bool { return l.left() > l.ahead() },
-		reason:  func(l *runStartCheckInput) string { return message.NotDue },
-		opens:   func(l *runStartCheckInput) int64 { return l.elapsedAt(l.clock, l.due) },
+		blocks:  func(l *runStartCandidate) bool { return l.left() > l.ahead() },
+		reason:  func(l *runStartCandidate) string { return message.NotDue },
+		opens:   func(l *runStartCandidate) int64 { return l.elapsedAt(l.clock, l.due) },
 	},
 	{
 		name: "worker",
-		blocks: func(l *runStartCheckInput) bool {
+		blocks: func(l *runStartCandidate) bool {
 			l.worker = l.choose()
 			return l.worker == nil && len(l.group.workers) > 0 // with no workers, an earlier gate blocks the run
 		},
-		reason: (*runStartCheckInput).busy,
+		reason: (*runStartCandidate).busy,
 	},
 }
 
-func (l *runStartCheckInput) keyTripped() bool {
+func (l *runStartCandidate) keyTripped() bool {
 	return l.key != nil && l.key.breakerState().Until > l.elapsed
 }
 
-func (l *runStartCheckInput) keyAtMaxActive() bool {
+func (l *runStartCandidate) keyAtMaxActive() bool {
 	return l.key != nil && l.at.activates && l.key.active.free(l.queue.KeyMaxActive) == 0
 }
 
-func (l *runStartCheckInput) keyRateLimited() bool {
+func (l *runStartCandidate) keyRateLimited() bool {
 	return l.key != nil && l.key.rateOpens(l.queue.KeyRate, l) > l.elapsed
 }
 
-func (l *runStartCheckInput) describeCost() string {
+func (l *runStartCandidate) describeCost() string {
 	if l.cost <= 1 {
 		return ""
 	}
@@ -322,13 +322,13 @@ func (l *runStartCheckInput) describeCost() string {
 
 // describeRate describes rate limit r and how long the next run must wait to start.
 // opens is the earliest start time, in ns on the monotonic clock.
-func (l *runStartCheckInput) describeRate(r store.Rate, opens int64) string {
+func (l *runStartCandidate) describeRate(r store.Rate, opens int64) string {
 	wait := time.Duration(opens - l.elapsed).Round(time.Millisecond)
 	return fmt.Sprintf(message.RateAndNextStart, r.N, time.Duration(r.Per), wait)
 }
 
 // busy explains why no worker accepts the run.
-func (l *runStartCheckInput) busy() string {
+func (l *runStartCandidate) busy() string {
 	if l.needsResources() {
 		return fmt.Sprintf(message.ResourcesBusy, useText(l.at.requires.uses), l.at.task)
 	}
@@ -358,7 +358,7 @@ func (l *runStartCheckInput) busy() string {
 // soleTenant returns the other tenant that is monopolizing this run's eligible
 // workers. It returns nil unless all their occupied slots belong to a single named
 // tenant, different from the run's own.
-func (l *runStartCheckInput) soleTenant() (t *tenantState) {
+func (l *runStartCandidate) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {
 			continue // occupies none of those slots
@@ -372,7 +372,7 @@ func (l *runStartCheckInput) soleTenant() (t *tenantState) {
 }
 
 // blocked returns the first start check that the run fails, or nil if it can start.
-func (l *runStartCheckInput) blocked() *runStartCheck {
+func (l *runStartCandidate) blocked() *runStartCondition {
 	for i := range gates {
 		if gates[i].blocks(l) {
 			return &gates[i]
@@ -394,7 +394,7 @@ type RunStartCheckResult struct {
 	By   store.RunID `json:"by,omitzero"`    // for a key limit, the most recently started run
 }
 
-func (g *runStartCheck) evaluate(l *runStartCheckInput) RunStartCheckResult {
+func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {
 	if !g.blocks(l) {
 		return RunStartCheckResult{Name: g.name, Open: true}
 	}

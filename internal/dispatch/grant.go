@@ -54,7 +54,7 @@ type schedulingPass struct {
 	waiting runSortKey              // upper bound on the urgency of grantable queued runs
 	leases  map[uint64]*store.Lease // by session
 
-	input runStartCheckInput // input of the previous fresh run, for reuse
+	input runStartCandidate // input of the previous fresh run, for reuse
 	last  uncommittedRun
 	held  *store.Spec // last spec blocked regardless of key; gates never reopen within a pass
 
@@ -191,7 +191,7 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 // lease assigns the run to l.worker by adding it to the command that grants that
 // worker's leases. The run counts toward rate and concurrency limits at once, so the
 // caller must check those limits again before every call.
-func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
+func (g *schedulingPass) lease(l *runStartCandidate, run store.RunID) {
 	w := l.worker
 	if g.leases == nil {
 		g.leases = make(map[uint64]*store.Lease)
@@ -218,7 +218,7 @@ func (g *schedulingPass) lease(l *runStartCheckInput, run store.RunID) {
 // forbid that. Such a run is still a candidate, so less urgent runs do not overtake it.
 type leaseCandidate struct {
 	heap  *runHeap
-	input runStartCheckInput
+	input runStartCandidate
 	runSortKey
 
 	prefetching []*workerState // not empty if the run must wait for a slot on one of these
@@ -258,7 +258,7 @@ func (g *schedulingPass) pick() leaseCandidate {
 // front finds the next run to lease in a priority tier; see [readyQueue.front] for the
 // results. If the clock was set back, some ready runs may no longer be due. front moves
 // those back to the timer queue, so that they do not block the runs behind them.
-func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCheckInput, *runStartCheck) {
+func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCandidate, *runStartCondition) {
 	for {
 		w, lk, closed := g.ready.front(t, g.clockReading)
 		if w == nil || lk.left() <= releaseAhead {

@@ -260,7 +260,7 @@ func (r *leaseTracker) assignHeld(st *store.State, session uint64) {
 }
 
 // reserve counts a proposed, uncommitted lease toward run limits and its worker's load.
-func (r *leaseTracker) reserve(run store.RunID, input *runStartCheckInput) {
+func (r *leaseTracker) reserve(run store.RunID, input *runStartCandidate) {
 	w := input.worker
 	l := leaseState{session: w.session, queue: input.queue, tenant: input.tenant, key: input.key, uses: input.at.uses(), urgent: input.class == store.Critical}
 	l.activates, l.cost = input.at.activates, input.cost

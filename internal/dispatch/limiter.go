@@ -128,7 +128,7 @@ func (lim *rateAndConcurrencyLimiter) keyOf(r *store.Run) *concurrencyKeyUsage {
 // block suspends dispatch from the run heap w, whose first run failed the start check
 // g. Some checks suspend the run's whole queue or tenant. If the check will pass at
 // a known time, block sets a timer to resume dispatch.
-func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCheckInput, g *runStartCheck) {
+func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCandidate, g *runStartCondition) {
 	by := g.blocker(w)
 	by.block(w)
 	if l.cost > 1 && g.reserve != nil {

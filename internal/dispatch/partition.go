@@ -68,7 +68,7 @@ type queuedRun struct {
 	clock store.Clock
 
 	lastAttempt bool // see prefetchLimited
-	debouncing  bool // see [runStartCheckInput]
+	debouncing  bool // see [runStartCandidate]
 
 	loose        internedKeyID // the run's key, if its partition is shared by many keys
 	avoidSession uint32

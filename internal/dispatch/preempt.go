@@ -27,7 +27,7 @@ type preemptionVictim struct {
 
 // critical calls yield for each Critical run that is next in line and waits only
 // for a free worker.
-func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *runStartCheckInput)) {
+func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *runStartCandidate)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {
 			for i := range aging.tiers[store.Critical] {
@@ -47,7 +47,7 @@ func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	if len(d.tracker.victims) == 0 {
 		return sleep
 	}
-	d.ready.critical(now, func(w *runHeap, _ *runStartCheckInput) {
+	d.ready.critical(now, func(w *runHeap, _ *runStartCandidate) {
 		at := w.head().since + preemptAfter
 		if looked := d.tracker.lastPreempt; looked >= at {
 			at = looked + int64(time.Second)
@@ -63,7 +63,7 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 		return
 	}
 	d.tracker.lastPreempt = e.elapsed
-	d.ready.critical(e.clockReading, func(w *runHeap, l *runStartCheckInput) {
+	d.ready.critical(e.clockReading, func(w *runHeap, l *runStartCandidate) {
 		if e.elapsed-w.head().since >= preemptAfter {
 			d.tracker.preemptFor(e, l, len(w.entries))
 		}
@@ -73,7 +73,7 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 // preemptFor interrupts executing runs to free worker slots for the Critical run
 // described by l. wanted is the number of slots needed. Preemptions in progress are
 // limited to an eighth of the eligible workers' slots, but one is always allowed.
-func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wanted int) {
+func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCandidate, wanted int) {
 	slots, queried := 0, 0
 	for _, w := range l.group.workers {
 		slots += w.slots
@@ -114,7 +114,7 @@ func (r *leaseTracker) preemptFor(e *logEntryBuilder, l *runStartCheckInput, wan
 
 // makesRoom reports whether freeing the given resources would leave the worker with
 // enough for the run that l describes.
-func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
+func (w *workerState) makesRoom(l *runStartCandidate, has []store.Use) bool {
 	for _, u := range l.at.uses() {
 		left := w.capabilities.Has(u.Name) - w.used[u.Name]
 		for _, had := range has {
@@ -131,7 +131,7 @@ func (w *workerState) makesRoom(l *runStartCheckInput, has []store.Use) bool {
 
 // keeps returns how many of the worker's slots the candidate run l may not use. A slot
 // freed by interrupting a run is briefly reserved for runs of Critical priority.
-func (w *workerState) keeps(l *runStartCheckInput) int {
+func (w *workerState) keeps(l *runStartCandidate) int {
 	if w.kept == 0 || l.class == store.Critical || l.elapsed > w.keptUntil {
 		return 0
 	}

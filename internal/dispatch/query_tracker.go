@@ -9,13 +9,13 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A triggerEvalTracker tracks outstanding queries to custom triggers and their results.
+// A pendingTriggerEvaluations tracks outstanding queries to custom triggers and their results.
 //
 // A custom trigger may be slow, hang, panic or exist only on another node, so the
 // dispatcher never calls one. It sends a [TriggerEvalRequest] when it sets a tick's timer
 // and receives the result through [Dispatcher.Deliver]. A missing result delays
 // only its own schedule, and a failed query is retried with backoff.
-type triggerEvalTracker struct {
+type pendingTriggerEvaluations struct {
 	cfg     *Config
 	pending map[triggerEvalKey]*pendingTriggerEval
 	retryAt int64 // earliest retry, elapsed ns
@@ -53,22 +53,22 @@ const (
 	maxSlowBackoff  = 4 * time.Second
 )
 
-func (q *triggerEvalTracker) get(number uint64, kind TriggerEvalKind) *pendingTriggerEval {
+func (q *pendingTriggerEvaluations) get(number uint64, kind TriggerEvalKind) *pendingTriggerEval {
 	return q.pending[triggerEvalKey{number, kind}]
 }
 
-func (q *triggerEvalTracker) drop(number uint64, kind TriggerEvalKind) {
+func (q *pendingTriggerEvaluations) drop(number uint64, kind TriggerEvalKind) {
 	delete(q.pending, triggerEvalKey{number, kind})
 }
 
-func (q *triggerEvalTracker) forget(number uint64) {
+func (q *pendingTriggerEvaluations) forget(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		q.drop(number, kind)
 	}
 }
 
 // invalidate makes a schedule's custom trigger be reevaluated when next needed.
-func (q *triggerEvalTracker) invalidate(number uint64) {
+func (q *pendingTriggerEvaluations) invalidate(number uint64) {
 	for kind := QueryTick; kind <= lastKind; kind++ {
 		if a := q.get(number, kind); a != nil {
 			a.outdated = true
@@ -79,7 +79,7 @@ func (q *triggerEvalTracker) invalidate(number uint64) {
 // retryNow makes all failed evaluations of custom triggers due for a retry at once.
 // A custom trigger is application code that may be registered on only some nodes.
 // An evaluation that failed may therefore succeed after another node joins.
-func (q *triggerEvalTracker) retryNow() {
+func (q *pendingTriggerEvaluations) retryNow() {
 	for _, a := range q.pending {
 		if a.retryAt != 0 {
 			a.retryAt, q.retryAt = 1, 0
@@ -89,7 +89,7 @@ func (q *triggerEvalTracker) retryNow() {
 
 // deliver records the result or error of evaluating a schedule's custom trigger. It
 // returns true if the evaluation succeeded and the schedule is waiting for the result.
-func (q *triggerEvalTracker) deliver(query *TriggerEvalRequest, result *TriggerEvalResult, err error, slow bool) (awaited bool) {
+func (q *pendingTriggerEvaluations) deliver(query *TriggerEvalRequest, result *TriggerEvalResult, err error, slow bool) (awaited bool) {
 	sc := query.Schedule
 	a := q.get(sc.Number, query.Kind)
 	if a == nil || a.query != query {
@@ -108,7 +108,7 @@ func (q *triggerEvalTracker) deliver(query *TriggerEvalRequest, result *TriggerE
 	return awaited
 }
 
-func (q *triggerEvalTracker) failed(a *pendingTriggerEval, err error, slow bool) {
+func (q *pendingTriggerEvaluations) failed(a *pendingTriggerEval, err error, slow bool) {
 	elapsed := q.cfg.now().elapsed
 	if a.failures == 0 {
 		a.failed = elapsed

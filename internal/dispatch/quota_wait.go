@@ -8,19 +8,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// quotaPollInterval is how often (ns) a [QuotaBlockedTick] is reconsidered.
+// quotaPollInterval is how often (ns) a [QuotaBlockedSchedule] is reconsidered.
 const quotaPollInterval = int64(10 * time.Second)
 
-// A QuotaBlockedTick is a schedule tick that cannot create its run, because the queue
+// A QuotaBlockedSchedule is a schedule tick that cannot create its run, because the queue
 // or tenant has reached its limit on pending runs (MaxWaiting).
-type QuotaBlockedTick struct {
+type QuotaBlockedSchedule struct {
 	Schedule string
 	Queue    store.Queue // effective configuration of the full queue or tenant
 }
 
 // BlockedTicks returns, for each schedule, the first tick that is blocked by a limit
 // on pending runs (MaxWaiting). The result is unordered, and empty on a follower.
-func (d *Dispatcher) BlockedTicks() []QuotaBlockedTick {
+func (d *Dispatcher) BlockedTicks() []QuotaBlockedSchedule {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Collect(maps.Values(d.timers.overQuota))
@@ -33,7 +33,7 @@ func (a *timerQueue) deferOverQuota(e *logEntryBuilder, sc *store.Schedule) bool
 	queue, blocked := e.st.BlockingQuota(sc, store.Moment{Wall: e.wall, Elapsed: e.elapsed})
 	if blocked {
 		a.armWait(sc, e.elapsed+quotaPollInterval+releaseAhead-gather)
-		a.overQuota[sc.Number] = QuotaBlockedTick{sc.ID, e.st.Bounds(queue)}
+		a.overQuota[sc.Number] = QuotaBlockedSchedule{sc.ID, e.st.Bounds(queue)}
 	}
 	return blocked
 }

@@ -13,7 +13,7 @@ import "github.com/escapement-go/scheduler/store"
 type rateLimitReservation [store.NumPriorities]int64
 
 // rateOpens returns the monotonic time (ns) at which a rate limit lets the run start.
-func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCheckInput) int64 {
+func (u *rateAndConcurrencyUsage) rateOpens(rate store.Rate, l *runStartCandidate) int64 {
 	at := rate.OpensFor(u.next, l.cost)
 	if u.reserved != nil {
 		return max(at, u.reserved[l.class])

@@ -151,7 +151,7 @@ func (b *readyQueue) push(r *store.Run, now clockReading) {
 // admitKey reports whether the limits of run r's concurrency key allow r to start.
 // If not, it puts r back in the ready queue, in a [pendingRunPartition] for that key
 // alone. There r can wait without blocking runs that have other keys.
-func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStartCheckInput) bool {
+func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStartCandidate) bool {
 	if key == nil {
 		return true
 	}
@@ -219,7 +219,7 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 //   - the input for the run's start checks
 //   - the first check that the run fails, such as having no free worker, or nil if
 //     it can start
-func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStartCheckInput, *runStartCheck) {
+func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStartCandidate, *runStartCondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
 		if own := w.partition.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
@@ -233,7 +233,7 @@ func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStar
 		}
 		b.limits.block(w, &lk, g)
 	}
-	return nil, runStartCheckInput{}, nil
+	return nil, runStartCandidate{}, nil
 }
 
 // next returns the time, in ns, until a blocked run may become eligible to start.

@@ -31,7 +31,7 @@ func (b *readyQueue) updateReservation(now clockReading) {
 	if len(b.index.interned) == 0 {
 		return
 	}
-	first, needs, in := leastUrgent, (*runStartCheckInput)(nil), (*pendingRunPartition)(nil)
+	first, needs, in := leastUrgent, (*runStartCandidate)(nil), (*pendingRunPartition)(nil)
 	for t := range b.index.tiers() {
 		w, lk, g := b.front(t, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
@@ -61,7 +61,7 @@ func (b *readyQueue) updateReservation(now clockReading) {
 
 // nearest returns the worker that is closest to having enough free resources for
 // the run, or nil if all workers are draining.
-func (l *runStartCheckInput) nearest() (best *workerState) {
+func (l *runStartCandidate) nearest() (best *workerState) {
 	least := 0
 	for _, w := range l.group.workers {
 		if w.draining() {
@@ -79,7 +79,7 @@ func (l *runStartCheckInput) nearest() (best *workerState) {
 }
 
 // excludes reports whether the run would use resources reserved on w.
-func (s *resourceReservation) excludes(w *workerState, l *runStartCheckInput) bool {
+func (s *resourceReservation) excludes(w *workerState, l *runStartCandidate) bool {
 	if s.worker != w || s.partition.group == l.group && slices.Equal(s.partition.at.uses(), l.at.uses()) {
 		return false
 	}

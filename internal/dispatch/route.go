@@ -13,7 +13,7 @@ const (
 )
 
 // choose returns the best worker with capacity for the run, or nil.
-func (l *runStartCheckInput) choose() *workerState {
+func (l *runStartCandidate) choose() *workerState {
 	if l.queue.Routing == store.RouteByKey && l.key != nil {
 		l.loadLimit = l.group.loadLimit()
 	}
@@ -31,7 +31,7 @@ func (l *runStartCheckInput) choose() *workerState {
 // and some runs, such as rate-limited ones, do not allow it. The caller must limit
 // prefetching on the returned workers, or less urgent runs would take every freed slot.
 // The closed parameter is the condition that kept the run from starting.
-func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers []*workerState) {
+func (l *runStartCandidate) prefetchingWorkers(closed *runStartCondition) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (l *runStartCheckInput) prefetchingWorkers(closed *runStartCheck) (workers 
 }
 
 // prefers reports whether w is a better choice than other under the queue's routing.
-func (l *runStartCheckInput) prefers(w, other *workerState) bool {
+func (l *runStartCandidate) prefers(w, other *workerState) bool {
 	if a, b := l.avoids(w), l.avoids(other); a != b {
 		return b
 	}
@@ -74,7 +74,7 @@ func (l *runStartCheckInput) prefers(w, other *workerState) bool {
 
 // avoids reports whether the run should go to w only as a last resort, because w is
 // unhealthy or has failed to decode the run's input.
-func (l *runStartCheckInput) avoids(w *workerState) bool {
+func (l *runStartCandidate) avoids(w *workerState) bool {
 	return w.health < poorHealth || l.avoidSession != 0 && uint32(w.session) == l.avoidSession
 }
 

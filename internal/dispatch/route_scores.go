@@ -87,7 +87,7 @@ func (w *workerState) score(task string) (score float64, ok bool) {
 // explainRouter adds the custom router's view to the given results, which explain why a
 // run can or cannot start. It appends the router's error, or else its preferred worker.
 // The caller must first evaluate the start conditions for l, which sets l.worker.
-func (d *Dispatcher) explainRouter(all []RunStartCheckResult, l *runStartCheckInput) []RunStartCheckResult {
+func (d *Dispatcher) explainRouter(all []RunStartCheckResult, l *runStartCandidate) []RunStartCheckResult {
 	if l.queue.Routing != store.RouteLeastLoaded {
 		return all
 	}

@@ -22,7 +22,7 @@ func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
 		if len(l.group.workers) > 0 {
 			continue
 		}
-		gate, why := (&runStartCheckInput{at: key, group: l.group}).lacking()
+		gate, why := (&runStartCandidate{at: key, group: l.group}).lacking()
 		if gate == "handler" {
 			why = ""
 		}

@@ -26,12 +26,12 @@ type timerQueue struct {
 	expiries map[store.RunID]engine.Handle // deadline timers; see watch
 
 	schedules   scheduleTable
-	waits       map[uint64]int64            // timer of the first pending start (elapsed ns), by schedule number
-	overQuota   map[uint64]QuotaBlockedTick // by schedule number; a subset of waits
-	held        []deferredTick              // ticks that must not be decided early
-	toRecompute []uint64                    // schedule numbers whose next tick must be recomputed
+	waits       map[uint64]int64                // timer of the first pending start (elapsed ns), by schedule number
+	overQuota   map[uint64]QuotaBlockedSchedule // by schedule number; a subset of waits
+	held        []deferredTick                  // ticks that must not be decided early
+	toRecompute []uint64                        // schedule numbers whose next tick must be recomputed
 	triggers    triggerCache
-	queries     triggerEvalTracker
+	queries     pendingTriggerEvaluations
 
 	leap   *store.Leap           // unconfirmed jump of the elapsed clock, if any
 	hold   *clockSyncGracePeriod // nil unless runs are waiting for clock synchronization
@@ -77,9 +77,9 @@ func (a *timerQueue) reset() {
 		expiries:  make(map[store.RunID]engine.Handle),
 		schedules: make(scheduleTable),
 		waits:     make(map[uint64]int64),
-		overQuota: make(map[uint64]QuotaBlockedTick),
+		overQuota: make(map[uint64]QuotaBlockedSchedule),
 		triggers:  triggerCache{cfg: a.cfg, rules: make(map[uint64]triggerCacheEntry)},
-		queries:   triggerEvalTracker{cfg: a.cfg, pending: make(map[triggerEvalKey]*pendingTriggerEval), retryAt: math.MaxInt64},
+		queries:   pendingTriggerEvaluations{cfg: a.cfg, pending: make(map[triggerEvalKey]*pendingTriggerEval), retryAt: math.MaxInt64},
 	}
 }
 

@@ -50,7 +50,7 @@ func freePermits(limit uint32, busy int) int {
 // slots. With a limit of 10 and 8 slots, only 8 runs can execute, and the rest wait in
 // the workers' buffers. The result is false while a run of Critical priority is pending,
 // because buffered runs would keep the queue at its limit and block that run.
-func (q *queueState) limitExceedsSlots(l *runStartCheckInput) bool {
+func (q *queueState) limitExceedsSlots(l *runStartCandidate) bool {
 	return l.class < store.Critical && q.urgent == 0 && q.permits[store.PlaceResuming] == 0 && l.slots+uint64(q.critical) <= uint64(q.Limit)
 }
 

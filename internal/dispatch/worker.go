@@ -26,7 +26,7 @@ type workerState struct {
 	loadedBytes    int     // see maxLoadedBytes
 	early          []int64 // due times (elapsed ns) of grants that are not yet due
 
-	prefetch prefetchPolicy // applies to all runs until the next grant pass; see [runStartCheckInput.prefetchingWorkers]
+	prefetch prefetchPolicy // applies to all runs until the next grant pass; see [runStartCandidate.prefetchingWorkers]
 
 	kept      int   // preempted slots reserved for Critical runs
 	keptUntil int64 // ns elapsed
@@ -52,7 +52,7 @@ func (w *workerState) expireEarly(elapsed int64) {
 
 func (w *workerState) draining() bool { return w.retired || w.capacity == 0 }
 
-func (w *workerState) accepts(l *runStartCheckInput) bool {
+func (w *workerState) accepts(l *runStartCandidate) bool {
 	if l.at.task == store.Locks { // locks use no slot
 		return !w.draining()
 	}

@@ -212,7 +212,7 @@ func (w *workerState) count(l *leaseState, n int) {
 // lacking explains why no worker can execute the run. It returns the unmet
 // requirement ("handler", "labels" or "resources") and a message for the user. Both
 // are empty if some worker is eligible.
-func (l *runStartCheckInput) lacking() (gate, what string) {
+func (l *runStartCandidate) lacking() (gate, what string) {
 	if len(l.group.workers) > 0 {
 		return "", ""
 	}
@@ -261,8 +261,8 @@ func (n *workerRequirements) unmatchedReason(task string) string {
 
 // lacks returns a predicate that reports whether no worker meets the named
 // requirement: "handler", "labels" or "resources".
-func lacks(gate string) func(*runStartCheckInput) bool {
-	return func(l *runStartCheckInput) bool {
+func lacks(gate string) func(*runStartCandidate) bool {
+	return func(l *runStartCandidate) bool {
 		if len(l.group.workers) > 0 { // nearly always
 			return false
 		}
@@ -271,14 +271,14 @@ func lacks(gate string) func(*runStartCheckInput) bool {
 	}
 }
 
-func lackingReason(l *runStartCheckInput) string {
+func lackingReason(l *runStartCandidate) string {
 	_, what := l.lacking()
 	return what
 }
 
 // needsResources reports whether the run would find a free worker if it did not
 // require resources, such as GPUs. It is false for a run that requires none.
-func (l *runStartCheckInput) needsResources() bool {
+func (l *runStartCandidate) needsResources() bool {
 	if len(l.at.uses()) == 0 {
 		return false
 	}

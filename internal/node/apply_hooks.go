@@ -31,14 +31,14 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.events.record(st, events)
 }
 
-// An eventRecorder turns state machine events into metrics, alerts and warnings.
-type eventRecorder struct {
+// An eventTelemetryReporter turns state machine events into metrics, alerts and warnings.
+type eventTelemetryReporter struct {
 	tel    *telemetry.Telemetry
 	alerts *alertQueue
 	log    *slog.Logger
 }
 
-func (rec *eventRecorder) record(st *store.State, events []store.Event) {
+func (rec *eventTelemetryReporter) record(st *store.State, events []store.Event) {
 	for i := range events {
 		e := &events[i]
 		if e.Run != nil && e.Run.Step != nil && e.Run.Step.Inherited() != nil {
@@ -58,7 +58,7 @@ func (rec *eventRecorder) record(st *store.State, events []store.Event) {
 	}
 }
 
-func (rec *eventRecorder) recordLease(st *store.State, r *store.Run) {
+func (rec *eventTelemetryReporter) recordLease(st *store.State, r *store.Run) {
 	now := st.Meta()
 	at := now.Elapsed
 	if r.Clock == store.Wall {
@@ -67,7 +67,7 @@ func (rec *eventRecorder) recordLease(st *store.State, r *store.Run) {
 	rec.tel.Leased(r.Spec.Task, time.Duration(at-r.Due))
 }
 
-func (rec *eventRecorder) recordTick(e *store.Event) {
+func (rec *eventTelemetryReporter) recordTick(e *store.Event) {
 	rec.tel.Tick(e.Tick.Outcome)
 	rec.alerts.addForTick(e.Schedule, e.Tick)
 	if e.Tick.Outcome == store.TickSkipped && e.Schedule.Skips == store.ManySkips {
@@ -78,7 +78,7 @@ func (rec *eventRecorder) recordTick(e *store.Event) {
 
 // recordEnd emits the metrics and alerts for a finished attempt, or for a run that
 // finished while pending.
-func (rec *eventRecorder) recordEnd(st *store.State, e *store.Event) {
+func (rec *eventTelemetryReporter) recordEnd(st *store.State, e *store.Event) {
 	now := st.Meta()
 	if e.Outcome != store.OutcomeSucceeded {
 		rec.tel.Failed(e.Run, e.Outcome, time.Duration(max(e.Run.Due-now.Elapsed, 0)))

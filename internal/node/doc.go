@@ -12,6 +12,6 @@
 //	RemoteWorkers  sessions of out-of-process workers
 //
 // The main internal components are lifecycle (startup and shutdown state),
-// localWorker (the handler pool), workerLeaderConnector (the pool's connection to the leader)
+// localWorker (the handler pool), dispatcherConnector (the pool's connection to the leader)
 // and backpressureController (load shedding). No component refers to the Node.
 package node

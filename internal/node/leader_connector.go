@@ -16,11 +16,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A workerLeaderConnector keeps the local worker pool attached to the leader's
+// A dispatcherConnector keeps the local worker pool attached to the leader's
 // dispatcher: directly while this node is the leader, and otherwise through a
 // network session. It also serves the leader's end of sessions, which even a single
 // node needs for remote workers.
-type workerLeaderConnector struct {
+type dispatcherConnector struct {
 	replica       *Replica
 	worker        *localWorker
 	log           *slog.Logger
@@ -38,8 +38,8 @@ type workerLeaderConnector struct {
 	endTerm context.CancelFunc // nil unless this node is the leader
 }
 
-func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *workerLeaderConnector {
-	l := &workerLeaderConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
+func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *dispatcherConnector {
+	l := &dispatcherConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
@@ -50,7 +50,7 @@ func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *workerLea
 
 // newClient creates the client that connects the worker pool to the leader. Call it
 // only after the pool and its session are open.
-func (c *workerLeaderConnector) newClient() *session.Client {
+func (c *dispatcherConnector) newClient() *session.Client {
 	c.client = session.NewClient(session.ClientConfig{
 		Dial:    c.dialLeader,
 		Session: func() uint64 { return c.worker.session },
@@ -63,7 +63,7 @@ func (c *workerLeaderConnector) newClient() *session.Client {
 	return c.client
 }
 
-func (c *workerLeaderConnector) dialLeader(ctx context.Context) (session.Conn, error) {
+func (c *dispatcherConnector) dialLeader(ctx context.Context) (session.Conn, error) {
 	conn, err := c.replica.raft.DialLeader(ctx)
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (c *workerLeaderConnector) dialLeader(ctx context.Context) (session.Conn, e
 
 // setLeaderTerm records the Raft term in which this node leads, or 0 if it does not
 // lead. It is called with the state lock held.
-func (c *workerLeaderConnector) setLeaderTerm(term uint64) {
+func (c *dispatcherConnector) setLeaderTerm(term uint64) {
 	c.mu.Lock()
 	if c.endTerm != nil {
 		c.endTerm()
@@ -87,10 +87,10 @@ func (c *workerLeaderConnector) setLeaderTerm(term uint64) {
 	c.wake()
 }
 
-func (c *workerLeaderConnector) wake() { chansync.Notify(c.leaderChanged) }
+func (c *dispatcherConnector) wake() { chansync.Notify(c.leaderChanged) }
 
 // serve handles another node's worker session.
-func (c *workerLeaderConnector) serve(ctx context.Context, conn net.Conn, from string) {
+func (c *dispatcherConnector) serve(ctx context.Context, conn net.Conn, from string) {
 	if err := c.serveStream(ctx, session.NewConn(conn, 0)); err != nil {
 		c.log.Debug("worker session ended", keyPeer, from, keyError, err)
 	}
@@ -98,7 +98,7 @@ func (c *workerLeaderConnector) serve(ctx context.Context, conn net.Conn, from s
 
 // serveStream handles a worker session until ctx is done, the stream closes or
 // leadership is lost.
-func (c *workerLeaderConnector) serveStream(ctx context.Context, conn session.Conn) error {
+func (c *dispatcherConnector) serveStream(ctx context.Context, conn session.Conn) error {
 	c.mu.Lock()
 	termCtx := c.termCtx
 	c.mu.Unlock()
@@ -114,7 +114,7 @@ func (c *workerLeaderConnector) serveStream(ctx context.Context, conn session.Co
 }
 
 // run keeps the worker pool connected to the leader until ctx is done.
-func (c *workerLeaderConnector) run(ctx context.Context) {
+func (c *dispatcherConnector) run(ctx context.Context) {
 	for ctx.Err() == nil {
 		if c.term.Load() == 0 {
 			c.attachRemote(ctx)
@@ -138,7 +138,7 @@ func (c *workerLeaderConnector) run(ctx context.Context) {
 
 // attachRemote keeps the worker pool attached to a remote leader until this node is
 // the leader.
-func (c *workerLeaderConnector) attachRemote(ctx context.Context) {
+func (c *dispatcherConnector) attachRemote(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var wg sync.WaitGroup
 	wg.Go(func() { c.client.Run(ctx) })
@@ -158,7 +158,7 @@ func (c *workerLeaderConnector) attachRemote(ctx context.Context) {
 //
 // The request may continue in the background. The returned function aborts it and
 // waits for it to end. cancel must be the cancel function of ctx.
-func (c *workerLeaderConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
+func (c *dispatcherConnector) retire(ctx context.Context, cancel context.CancelFunc) (await func()) {
 	if c.client == nil {
 		return func() {}
 	}
@@ -178,7 +178,7 @@ func (c *workerLeaderConnector) retire(ctx context.Context, cancel context.Cance
 // retireSession records that a worker is shutting down. Once it returns, the session
 // gets no new leases, so the worker can release the runs that it has not started.
 // Call it before draining, because the process may be killed during the drain.
-func (c *workerLeaderConnector) retireSession(ctx context.Context, session uint64) error {
+func (c *dispatcherConnector) retireSession(ctx context.Context, session uint64) error {
 	_, err := c.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {
 		return err

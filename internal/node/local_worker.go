@@ -34,7 +34,7 @@ type localWorker struct {
 	log       *slog.Logger
 	permits   *concurrencyPermitTracker
 	logSender *runlog.Sender
-	stalls    *stall.RetryStallDetector
+	stalls    *stall.StuckRetryDetector
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
 

@@ -40,7 +40,7 @@ type Node struct {
 	alarm        *clock.Timer
 	dispatch     *dispatch.Dispatcher
 	worker       *localWorker
-	connector    *workerLeaderConnector
+	connector    *dispatcherConnector
 	waiters      *runWaiters
 	permits      *concurrencyPermitTracker
 	backpressure *backpressureController
@@ -48,7 +48,7 @@ type Node struct {
 	snapshots    *backupSource
 	backups      *backup.Service
 	alerts       *alertQueue // nil if no callbacks are configured
-	events       *eventRecorder
+	events       *eventTelemetryReporter
 	diagnostics  *diagnosticsCollector
 	background   backgroundTaskGroup
 
@@ -77,7 +77,7 @@ func New(cfg Config) (*Node, error) {
 	n.backpressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
-	stalls := new(stall.RetryStallDetector)
+	stalls := new(stall.StuckRetryDetector)
 	storing := stalls.Loop("storing run logs")
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		return storing.Try(func() error { return logStore.Put(chunks) })
@@ -100,7 +100,7 @@ func New(cfg Config) (*Node, error) {
 	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
 	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
-	n.events = &eventRecorder{tel: tel, alerts: n.alerts, log: n.log}
+	n.events = &eventTelemetryReporter{tel: tel, alerts: n.alerts, log: n.log}
 	n.background = newBackgroundTaskGroup(cfg.Background, n.log)
 	return n, nil
 }

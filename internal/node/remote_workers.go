@@ -17,7 +17,7 @@ import (
 type RemoteWorkerService struct {
 	runs       *RunService
 	replica    *Replica
-	link       *workerLeaderConnector
+	link       *dispatcherConnector
 	permits    *concurrencyPermitTracker
 	maxPayload int
 }

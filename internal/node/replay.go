@@ -95,7 +95,7 @@ var ErrStateMismatch = errors.New("replaying the log with this build did not rep
 // An archivedLogReplayer drives an offline node through recorded log entries and acts
 // as its clock.
 type archivedLogReplayer struct {
-	recording *archive.ReplayRecording
+	recording *archive.RaftLogRecording
 	trace     *replay.Trace
 	player    *replay.TracePlayer
 	check     func(*store.State) error

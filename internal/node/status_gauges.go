@@ -43,7 +43,7 @@ func (n *Node) observeStatus() {
 // scheduleGauges yields the metrics of each unpaused schedule, or nothing on a
 // follower. Only a limited number of schedules get their own time series, so those
 // declared in code or files come before those created at run time.
-func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleGauge) bool) {
+func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealthMetrics) bool) {
 	if !d.replica.raft.Leading() {
 		return
 	}
@@ -63,7 +63,7 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleGauge
 				now = elapsed
 			}
 			age := min(now-sc.Done, wall-sc.CreatedAt) // initially, Done precedes the schedule's creation
-			if !yield(telemetry.ScheduleGauge{Schedule: sc.ID, SuccessAge: time.Duration(max(age, 0)), Failures: sc.Failing, Skips: sc.Skips}) {
+			if !yield(telemetry.ScheduleHealthMetrics{Schedule: sc.ID, SuccessAge: time.Duration(max(age, 0)), Failures: sc.Failing, Skips: sc.Skips}) {
 				return
 			}
 		}

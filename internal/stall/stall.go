@@ -11,9 +11,9 @@ import (
 // Timeout is how long retries must keep failing to count as a stall.
 const Timeout = 10 * time.Second
 
-// A RetryStallDetector detects retry loops that make no progress. The zero value is
+// A StuckRetryDetector detects retry loops that make no progress. The zero value is
 // ready, and safe for concurrent use.
-type RetryStallDetector struct {
+type StuckRetryDetector struct {
 	mu      sync.Mutex
 	failing map[*RetryLoopMonitor]failureStreak
 }
@@ -26,12 +26,12 @@ type failureStreak struct {
 }
 
 // Loop returns a handle for one retry loop.
-func (t *RetryStallDetector) Loop(operation string) *RetryLoopMonitor {
+func (t *StuckRetryDetector) Loop(operation string) *RetryLoopMonitor {
 	return &RetryLoopMonitor{tracker: t, operation: operation}
 }
 
 // Check returns an error for the loop that has been stalled longest, if any.
-func (t *RetryStallDetector) Check() (err error) {
+func (t *StuckRetryDetector) Check() (err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	longest := Timeout
@@ -47,9 +47,9 @@ func (t *RetryStallDetector) Check() (err error) {
 	return err
 }
 
-// A RetryLoopMonitor tells a [RetryStallDetector] whether one retry loop is still failing.
+// A RetryLoopMonitor tells a [StuckRetryDetector] whether one retry loop is still failing.
 type RetryLoopMonitor struct {
-	tracker   *RetryStallDetector
+	tracker   *StuckRetryDetector
 	operation string
 }
 

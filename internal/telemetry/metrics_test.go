@@ -148,8 +148,10 @@ func touchAll(tel *telemetry.Telemetry) {
 	tel.Reported(time.Millisecond)
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
 		return telemetry.NodeStatusMeasurements{
-			Backups:   []telemetry.BackupGauge{{Destination: "local"}},
-			Schedules: func(yield func(telemetry.ScheduleGauge) bool) { yield(telemetry.ScheduleGauge{Schedule: "nightly"}) },
+			Backups: []telemetry.BackupGauge{{Destination: "local"}},
+			Schedules: func(yield func(telemetry.ScheduleHealthMetrics) bool) {
+				yield(telemetry.ScheduleHealthMetrics{Schedule: "nightly"})
+			},
 		}
 	})
 	tel.ObserveScheduleFiles(func() bool { return true })

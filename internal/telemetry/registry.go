@@ -14,9 +14,9 @@ type metricRegistry struct {
 	instruments
 	samples *callbackQueue[histogramSample] // for the histograms
 
-	tasks  *boundedLabelMap[*taskCounters]
-	leases *enumLabeledCounters[store.Outcome]
-	ticks  *enumLabeledCounters[store.TickOutcome]
+	tasks  *boundedLabelMap[*perTaskRunCounters]
+	leases *countersByEnumValue[store.Outcome]
+	ticks  *countersByEnumValue[store.TickOutcome]
 
 	duplicates        *boundedLabelMap[*metricSeries] // outbox rows, by task
 	flushErrors       *metricSeries
@@ -37,16 +37,16 @@ type metricRegistry struct {
 	usedSlots, freeSlots *metricSeries
 }
 
-type taskCounters struct {
+type perTaskRunCounters struct {
 	enqueued, started *metricSeries
 	failed            *metricSeries // attempts
-	attempts          *enumLabeledCounters[store.Outcome]
-	finished          *enumLabeledCounters[store.RunState]
+	attempts          *countersByEnumValue[store.Outcome]
+	finished          *countersByEnumValue[store.RunState]
 }
 
-func newTaskCounters(name string) *taskCounters {
+func newTaskCounters(name string) *perTaskRunCounters {
 	task := attribute.String("task", name)
-	return &taskCounters{
+	return &perTaskRunCounters{
 		enqueued: newSeries(task),
 		started:  newSeries(task),
 		failed:   newSeries(task),

@@ -37,8 +37,8 @@ const (
 	numStateSeries   = int(store.Skipped) + 2
 )
 
-// enumLabeledCounters holds a counter for each value of the enum E, created on first use.
-type enumLabeledCounters[E stringerEnum] struct {
+// countersByEnumValue holds a counter for each value of the enum E, created on first use.
+type countersByEnumValue[E stringerEnum] struct {
 	key    string               // attribute key of the enum
 	attrs  []attribute.KeyValue // the other attributes
 	series []atomic.Pointer[metricSeries]
@@ -49,11 +49,11 @@ type stringerEnum interface {
 	String() string
 }
 
-func newEnumLabeledCounters[E stringerEnum](size int, key string, attrs ...attribute.KeyValue) *enumLabeledCounters[E] {
-	return &enumLabeledCounters[E]{key: key, attrs: attrs, series: make([]atomic.Pointer[metricSeries], size)}
+func newEnumLabeledCounters[E stringerEnum](size int, key string, attrs ...attribute.KeyValue) *countersByEnumValue[E] {
+	return &countersByEnumValue[E]{key: key, attrs: attrs, series: make([]atomic.Pointer[metricSeries], size)}
 }
 
-func (e *enumLabeledCounters[E]) get(value E) *metricSeries {
+func (e *countersByEnumValue[E]) get(value E) *metricSeries {
 	if int(value) >= len(e.series)-1 {
 		value = math.MaxUint8
 	}
@@ -65,7 +65,7 @@ func (e *enumLabeledCounters[E]) get(value E) *metricSeries {
 	return slot.Load()
 }
 
-func (e *enumLabeledCounters[E]) report(o metric.Observer, c metric.Int64Observable) {
+func (e *countersByEnumValue[E]) report(o metric.Observer, c metric.Int64Observable) {
 	for i := range e.series {
 		if s := e.series[i].Load(); s != nil {
 			s.report(o, c)

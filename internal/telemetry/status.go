@@ -13,7 +13,7 @@ type NodeStatusMeasurements struct {
 	Ready     bool
 	DiskFree  int64 // bytes; negative without a data directory
 	Backups   []BackupGauge
-	Schedules iter.Seq[ScheduleGauge]
+	Schedules iter.Seq[ScheduleHealthMetrics]
 }
 
 // A BackupGauge describes the backups at one destination.
@@ -23,8 +23,8 @@ type BackupGauge struct {
 	Failing     bool
 }
 
-// A ScheduleGauge describes a schedule's recent outcomes.
-type ScheduleGauge struct {
+// A ScheduleHealthMetrics describes a schedule's recent outcomes.
+type ScheduleHealthMetrics struct {
 	Schedule        string
 	SuccessAge      time.Duration
 	Failures, Skips uint32 // consecutive
@@ -56,11 +56,11 @@ func (m *metricRegistry) reportStatus(o metric.Observer) {
 	}
 
 	// Schedules beyond the cardinality limit share a series with their worst values.
-	worst := make(map[*metricSeries]ScheduleGauge)
+	worst := make(map[*metricSeries]ScheduleHealthMetrics)
 	for sc := range g.Schedules {
 		series := m.schedules.get(sc.Schedule)
 		w := worst[series]
-		worst[series] = ScheduleGauge{SuccessAge: max(w.SuccessAge, sc.SuccessAge), Failures: max(w.Failures, sc.Failures), Skips: max(w.Skips, sc.Skips)}
+		worst[series] = ScheduleHealthMetrics{SuccessAge: max(w.SuccessAge, sc.SuccessAge), Failures: max(w.Failures, sc.Failures), Skips: max(w.Skips, sc.Skips)}
 	}
 	for series, sc := range worst {
 		o.ObserveFloat64(m.successAge, sc.SuccessAge.Seconds(), series.observeOptions...)

@@ -10,8 +10,8 @@ import (
 func TestObserveStatus_BoundsScheduleSeries(t *testing.T) {
 	tel, reader := newMetrics(t)
 	tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
-		return telemetry.NodeStatusMeasurements{Schedules: func(yield func(telemetry.ScheduleGauge) bool) {
-			for i := 1500; i > 0 && yield(telemetry.ScheduleGauge{Schedule: strconv.Itoa(i), Failures: uint32(i)}); i-- {
+		return telemetry.NodeStatusMeasurements{Schedules: func(yield func(telemetry.ScheduleHealthMetrics) bool) {
+			for i := 1500; i > 0 && yield(telemetry.ScheduleHealthMetrics{Schedule: strconv.Itoa(i), Failures: uint32(i)}); i-- {
 			}
 		}}
 	})

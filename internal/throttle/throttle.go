@@ -38,10 +38,10 @@ func (b *CPUBudget) Context(ctx context.Context) context.Context {
 	if b == nil {
 		return ctx
 	}
-	return &throttledContext{Context: ctx, pause: b.Pause, sliceEnd: time.Now().Add(minSlice)}
+	return &cpuLimitedContext{Context: ctx, pause: b.Pause, sliceEnd: time.Now().Add(minSlice)}
 }
 
-type throttledContext struct {
+type cpuLimitedContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	pause           time.Duration
 
@@ -50,7 +50,7 @@ type throttledContext struct {
 }
 
 // Err sleeps if the CPU time slice is used up, then returns the parent's error.
-func (c *throttledContext) Err() error {
+func (c *cpuLimitedContext) Err() error {
 	now := time.Now()
 	c.mu.Lock()
 	expired := !now.Before(c.sliceEnd)

@@ -7,25 +7,25 @@ import (
 	"strings"
 )
 
-// An errorConverter is an error with an As method.
-type errorConverter interface{ As(target any) bool }
+// An errorWithAsMethod is an error with an As method.
+type errorWithAsMethod interface{ As(target any) bool }
 
 // A delegate records an inner error that an outer error exposes by forwarding Is or
 // As calls to it. Error lists often do this instead of implementing Unwrap.
 // Delegates are persisted as JSON.
 type delegate struct {
-	Error *recordedError `json:"error"`
-	Is    bool           `json:"is,omitempty"`
-	As    bool           `json:"as,omitempty"`
+	Error *serializedError `json:"error"`
+	Is    bool             `json:"is,omitempty"`
+	As    bool             `json:"as,omitempty"`
 }
 
 // recordDelegates saves in r the inner errors that err exposes only by forwarding Is
 // or As calls to them, as error lists often do. v is err, dereferenced. To find them,
 // it copies v and replaces each inner error with a [probeError]. It then calls
 // Is and As on the copy, and checks which detectors were called.
-func (r *recordedError) recordDelegates(err error, v reflect.Value, budget *int) {
+func (r *serializedError) recordDelegates(err error, v reflect.Value, budget *int) {
 	_, matches := err.(errorMatcher)
-	if _, converts := err.(errorConverter); !matches && !converts {
+	if _, converts := err.(errorWithAsMethod); !matches && !converts {
 		return
 	}
 	probed := reflect.New(v.Type())
@@ -37,7 +37,7 @@ func (r *recordedError) recordDelegates(err error, v reflect.Value, budget *int)
 	if m, ok := reflect.TypeAssert[errorMatcher](probed); ok {
 		tryIs(m, probeTargetError{})
 	}
-	if c, ok := reflect.TypeAssert[errorConverter](probed); ok {
+	if c, ok := reflect.TypeAssert[errorWithAsMethod](probed); ok {
 		tryAs(c, new(probeTargetError))
 	}
 
@@ -53,11 +53,11 @@ func (r *recordedError) recordDelegates(err error, v reflect.Value, budget *int)
 	}
 }
 
-func (r *recordedError) delegateIs(target error) bool {
+func (r *serializedError) delegateIs(target error) bool {
 	return slices.ContainsFunc(r.Delegates, func(d delegate) bool { return d.Is && errors.Is(d.Error, target) })
 }
 
-func (r *recordedError) delegateAs(target any) bool {
+func (r *serializedError) delegateAs(target any) bool {
 	return slices.ContainsFunc(r.Delegates, func(d delegate) bool { return d.As && errors.As(d.Error, target) })
 }
 
@@ -117,7 +117,7 @@ func (probeTargetError) Error() string { return "probe target" }
 
 // tryAs calls c.As and ignores any panic. The caller has replaced the errors nested
 // in c with stand-ins (see [insertProbes]), and As may panic on their unexpected type.
-func tryAs(c errorConverter, target any) {
+func tryAs(c errorWithAsMethod, target any) {
 	defer func() { _ = recover() }()
 	c.As(target)
 }

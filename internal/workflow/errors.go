@@ -17,14 +17,14 @@ import (
 // maxErrorNodes limits how much of an error tree is recorded.
 const maxErrorNodes = 64
 
-// A recordedError is the stored form of an error, which a replayed handler
+// A serializedError is the stored form of an error, which a replayed handler
 // receives in place of the original. Its JSON encoding is persisted.
-type recordedError struct {
+type serializedError struct {
 	errorTypeAndMessage
 	Value   json.RawMessage            `json:"value,omitempty"`  // if it is not a struct
 	Fields  map[string]json.RawMessage `json:"fields,omitempty"` // exported plain fields
 	Matches []errorTypeAndMessage      `json:"is,omitempty"`     // targets that an Is method accepted
-	Wrapped []*recordedError           `json:"wraps,omitempty"`
+	Wrapped []*serializedError         `json:"wraps,omitempty"`
 	Matcher *serializedErrorFields     `json:"matcher,omitempty"`
 
 	Delegates []delegate `json:"delegates,omitempty"`
@@ -46,18 +46,18 @@ var standardTargets = [...]error{
 	fs.ErrNotExist, fs.ErrExist, fs.ErrPermission, errors.ErrUnsupported,
 }
 
-func recordError(err error) *recordedError {
+func recordError(err error) *serializedError {
 	budget := maxErrorNodes
 	return recordNode(err, &budget)
 }
 
-func recordNode(err error, budget *int) *recordedError {
+func recordNode(err error, budget *int) *serializedError {
 	*budget--
-	if e, ok := err.(*recordedError); ok { //nolint:errorlint // one node at a time
+	if e, ok := err.(*serializedError); ok { //nolint:errorlint // one node at a time
 		return new(*e)
 	}
 
-	r := &recordedError{errorTypeAndMessage: errorKey(err)}
+	r := &serializedError{errorTypeAndMessage: errorKey(err)}
 	v := reflect.Indirect(reflect.ValueOf(err))
 	if !v.IsValid() { // a nil pointer, whose methods may panic
 		return r
@@ -78,7 +78,7 @@ func recordNode(err error, budget *int) *recordedError {
 // recordValue saves the data of error value v, so that a replay can rebuild it. Of
 // a struct, it saves only exported scalars and lists of scalars. It skips pointers,
 // because they may lead to secrets such as a request's credentials.
-func (r *recordedError) recordValue(v reflect.Value) {
+func (r *serializedError) recordValue(v reflect.Value) {
 	if v.Kind() != reflect.Struct {
 		r.Value = plainJSON(v)
 		return
@@ -107,9 +107,9 @@ func plainJSON(v reflect.Value) json.RawMessage {
 	return data
 }
 
-func (r *recordedError) Error() string { return r.Text }
+func (r *serializedError) Error() string { return r.Text }
 
-func (r *recordedError) Unwrap() []error {
+func (r *serializedError) Unwrap() []error {
 	errs := make([]error, len(r.Wrapped))
 	for i, child := range r.Wrapped {
 		errs[i] = child
@@ -119,7 +119,7 @@ func (r *recordedError) Unwrap() []error {
 
 // Is reports whether the original error matches target. It compares types and
 // messages, because pointer identity does not survive a restart.
-func (r *recordedError) Is(target error) bool {
+func (r *serializedError) Is(target error) bool {
 	key := errorKey(target)
 	if r.Type == "" {
 		return r.Text == key.Text || strings.HasSuffix(r.Text, ": "+key.Text)
@@ -128,14 +128,14 @@ func (r *recordedError) Is(target error) bool {
 }
 
 // retryRequests lists the error types, such as Snooze, that request another attempt.
-// [recordedError.As] never rebuilds a stored error as one of these types. Otherwise
+// [serializedError.As] never rebuilds a stored error as one of these types. Otherwise
 // every replay of the workflow would request yet another attempt.
 var retryRequests = []reflect.Type{
 	reflect.TypeOf(worker.Snooze(0)), reflect.TypeOf(worker.Misfit(errors.ErrUnsupported)),
 }
 
 // As rebuilds the error with its recorded fields if target points to its type.
-func (r *recordedError) As(target any) bool {
+func (r *serializedError) As(target any) bool {
 	v := reflect.ValueOf(target).Elem()
 	if v.Type().String() != r.Type || slices.Contains(retryRequests, v.Type()) {
 		return r.delegateAs(target)

@@ -49,7 +49,7 @@ func TestRecordedError_CallsCustomIsMethods(t *testing.T) {
 	for _, original := range []error{
 		codeError(1), codeError(2), notFound, &kindError{kind: io.ErrClosedPipe}, embeddingError{notFound}, errors.Join(notFound),
 	} {
-		replayed := new(recordedError)
+		replayed := new(serializedError)
 		data, err := json.Marshal(recordError(original))
 		if err = errors.Join(err, json.Unmarshal(data, replayed)); err != nil || bytes.Contains(data, []byte("secret")) {
 			t.Fatalf("record = %s, %v, want one without the token", data, err)
@@ -65,7 +65,7 @@ func TestRecordedError_CallsCustomIsMethods(t *testing.T) {
 func TestRecordedError_ReadsStoredMatcher(t *testing.T) {
 	const stored = `{"type":"*workflow.kindError","text":"kind",` +
 		`"matcher":{"package":"github.com/escapement-go/scheduler/internal/workflow","fields":{".detail.status":404}}}`
-	replayed := new(recordedError)
+	replayed := new(serializedError)
 	if err := json.Unmarshal([]byte(stored), replayed); err != nil || !errors.Is(replayed, io.EOF) {
 		t.Errorf("stored error does not match io.EOF: %v", err)
 	}
@@ -116,7 +116,7 @@ func TestRecordedError_MatchesErrorsBehindIsAndAsMethods(t *testing.T) {
 		"no causes": listError{},
 	} {
 		t.Run(name, func(t *testing.T) {
-			replayed := new(recordedError)
+			replayed := new(serializedError)
 			data, err := json.Marshal(recordError(original))
 			if err = errors.Join(err, json.Unmarshal(data, replayed)); err != nil {
 				t.Fatal(err)

@@ -13,8 +13,8 @@ import (
 // each one last ran in the child's first execution and is still in effect. The
 // node corrects this from the records of the child's earlier executions.
 
-// A FindFunc returns the current record of a run, or [store.ErrNotFound].
-type FindFunc func(store.RunID) (*store.Run, error)
+// A RunLookupFunc returns the current record of a run, or [store.ErrNotFound].
+type RunLookupFunc func(store.RunID) (*store.Run, error)
 
 // assumedKey guesses the idempotency key for the named step of a restarted child
 // workflow. The guess is the key that the step had the first time the child ran. If
@@ -31,7 +31,7 @@ func ReusesKeys(add *store.AddSteps) bool {
 // reuse their previous keys, so that external services do not do the work twice. But a
 // cleanup or compensation step may have undone a step's work. That step gets a new
 // key, because a service that saw the old key would skip work that must be redone.
-func CorrectInheritedKeys(find FindFunc, add *store.AddSteps) (*store.AddSteps, error) {
+func CorrectInheritedKeys(find RunLookupFunc, add *store.AddSteps) (*store.AddSteps, error) {
 	run, err := find(add.Run)
 	if errors.Is(err, store.ErrNotFound) { // Apply rejects the command
 		return add, nil
@@ -59,7 +59,7 @@ func CorrectInheritedKeys(find FindFunc, add *store.AddSteps) (*store.AddSteps, 
 // inheritedKey returns the idempotency key that step should reuse after its workflow
 // has restarted. executions lists the workflow's earlier runs, newest first. The
 // result is zero if the step's work was undone, since redoing it needs a new key.
-func inheritedKey(find FindFunc, executions []*store.Run, step *store.Step) (store.RunID, error) {
+func inheritedKey(find RunLookupFunc, executions []*store.Run, step *store.Step) (store.RunID, error) {
 	for _, owner := range executions {
 		records, err := stepRecords(find, owner, step.Name)
 		if err != nil {
@@ -79,7 +79,7 @@ func inheritedKey(find FindFunc, executions []*store.Run, step *store.Step) (sto
 
 // earlierExecutions returns, newest first, the runs that executed the same step as r with
 // the same idempotency key, before r's workflow or one of its ancestors was retried.
-func earlierExecutions(find FindFunc, r *store.Run) (earlier []*store.Run, err error) {
+func earlierExecutions(find RunLookupFunc, r *store.Run) (earlier []*store.Run, err error) {
 	if r.Step == nil || r.Step.First.IsZero() {
 		return nil, nil
 	}
@@ -111,7 +111,7 @@ func earlierExecutions(find FindFunc, r *store.Run) (earlier []*store.Run, err e
 
 // stepRecords returns every stored run of the named step in the given workflow, newest
 // first. There can be several, as each retry of the workflow may run the step again.
-func stepRecords(find FindFunc, owner *store.Run, name string) (records []*store.Run, _ error) {
+func stepRecords(find RunLookupFunc, owner *store.Run, name string) (records []*store.Run, _ error) {
 	if owner.Steps() == nil {
 		return nil, nil
 	}

@@ -22,7 +22,7 @@ import (
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
 // if its outcome no longer stands. upgrade adds the handled failures to the record
 // of a workflow that ran at format level 1.
-func FindInherited(find FindFunc, upgrade func(*store.Run) (*store.Run, error), id store.RunID, name string) (*store.Run, error) {
+func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, error), id store.RunID, name string) (*store.Run, error) {
 	run, err := find(id)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func FindInherited(find FindFunc, upgrade func(*store.Run) (*store.Run, error), 
 
 // keepsSuccess reports whether the result of owner's successful step r still stands
 // when that workflow restarts.
-func keepsSuccess(find FindFunc, owner, r *store.Run) (bool, error) {
+func keepsSuccess(find RunLookupFunc, owner, r *store.Run) (bool, error) {
 	tidied := owner.Steps().Tidied
 	switch {
 	case r.Step.Kind == store.StepValue:
@@ -107,7 +107,7 @@ func isMarker(step *store.Step) bool { return step.Marker || strings.HasPrefix(s
 
 // FindUnreadSignals returns the signals that run id had not read before it restarted,
 // oldest first. It returns nil unless the run is a restarted child workflow.
-func FindUnreadSignals(find FindFunc, id store.RunID) (unread []store.Signal, _ error) {
+func FindUnreadSignals(find RunLookupFunc, id store.RunID) (unread []store.Signal, _ error) {
 	run, err := find(id)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil, nil
@@ -128,7 +128,7 @@ func FindUnreadSignals(find FindFunc, id store.RunID) (unread []store.Signal, _ 
 
 // latestOutcome searches earlier runs of a restarted workflow, given newest first, for
 // the named step. It returns the latest match and its owner, or [store.ErrNotFound].
-func latestOutcome(find FindFunc, executions []*store.Run, name string) (owner, step *store.Run, _ error) {
+func latestOutcome(find RunLookupFunc, executions []*store.Run, name string) (owner, step *store.Run, _ error) {
 	for _, owner := range executions {
 		records, err := stepRecords(find, owner, name)
 		if err != nil {
@@ -146,7 +146,7 @@ func latestOutcome(find FindFunc, executions []*store.Run, name string) (owner, 
 // itself. But a step that waits for a signal can be canceled, and a new step can take
 // over the wait (see [signalWaiter]). The result is then the last step in that chain,
 // or [store.ErrNotFound] if the last step was also canceled and never replaced.
-func lastReplacement(find FindFunc, owner, r *store.Run) (*store.Run, error) {
+func lastReplacement(find RunLookupFunc, owner, r *store.Run) (*store.Run, error) {
 	w := signalWaiter{template: store.NewStep{Step: *r.Step}}
 	for ; owner.Waits().Withdrawn.Has(r.Step.Number); w.replacements++ {
 		records, err := stepRecords(find, owner, w.replacementName(afterRejection))

@@ -53,15 +53,15 @@ func (t *StepTracker) mayHaveMarkers() bool { return t.history.total > 0 || t.re
 // A stepFailureRecord stores a failure so that a replayed workflow gets the same error.
 // It is used for failed waits and for steps that ran inside the workflow's own handler.
 type stepFailureRecord struct {
-	Error *recordedError  `json:"error"`
-	Value json.RawMessage `json:"value,omitempty"` // returned along with the error
-	Steps []store.RunID   `json:"steps,omitempty"` // whose failures the error wraps
+	Error *serializedError `json:"error"`
+	Value json.RawMessage  `json:"value,omitempty"` // returned along with the error
+	Steps []store.RunID    `json:"steps,omitempty"` // whose failures the error wraps
 }
 
 // encodeFailure encodes a step's failure, with less detail if it is too large. It
 // returns nil if even the message does not fit.
 func (t *StepTracker) encodeFailure(ctx context.Context, rec stepFailureRecord) ([]byte, error) {
-	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
+	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: &serializedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = t.attempt.Seal(ctx, data)
@@ -76,7 +76,7 @@ func (t *StepTracker) encodeFailure(ctx context.Context, rec stepFailureRecord) 
 // decodeFailure decodes the stored error of a failed step. Earlier releases stored
 // only the message.
 func (t *StepTracker) decodeFailure(ctx context.Context, r *store.Run) (rec stepFailureRecord, err error) {
-	rec.Error = &recordedError{errorTypeAndMessage: errorTypeAndMessage{Text: r.More.Error}}
+	rec.Error = &serializedError{errorTypeAndMessage: errorTypeAndMessage{Text: r.More.Error}}
 	data, err := t.host.Result(ctx, r)
 	if err == nil && len(data) > 0 {
 		err = json.Unmarshal(data, &rec)

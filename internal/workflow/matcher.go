@@ -27,7 +27,7 @@ type serializedErrorFields struct {
 
 // recordMatcher saves error m's fields and the targets that its Is method matches, so
 // that errors.Is behaves the same when the workflow is replayed. v is m, dereferenced.
-func (r *recordedError) recordMatcher(m errorMatcher, v reflect.Value) {
+func (r *serializedError) recordMatcher(m errorMatcher, v reflect.Value) {
 	targets := slices.Clone(standardTargets[:])
 	switch pkg := v.Type().PkgPath(); pkg {
 	case "syscall", "net", "net/http", reflect.TypeFor[worker.Execution]().PkgPath():

@@ -125,13 +125,13 @@ func (t *StepTracker) startValidatorLocked(ctx context.Context) {
 	})
 }
 
-// A SignalDecoder validates the payloads of signals that a workflow awaits.
-type SignalDecoder struct {
+// A SignalPayloadValidator validates the payloads of signals that a workflow awaits.
+type SignalPayloadValidator struct {
 	Decode func(value []byte) error
 	Guard  store.SignalGuard // applies once a step depends on the wait
 }
 
-func (d SignalDecoder) accepts(value []byte) (ok bool) {
+func (d SignalPayloadValidator) accepts(value []byte) (ok bool) {
 	defer func() { _ = recover() }()
 	return d.Decode(value) == nil
 }

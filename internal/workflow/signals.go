@@ -19,7 +19,7 @@ type signalWaiter struct {
 	id       store.RunID // of the current step
 	template store.NewStep
 	spec     *store.Spec
-	decoder  SignalDecoder
+	decoder  SignalPayloadValidator
 	scope    *inlineStepScope
 
 	replacements int
@@ -100,7 +100,7 @@ func (t *StepTracker) NextWaitName(ctx context.Context, signal string) string {
 // added it, and returns the step's ID. If decoder rejects a signal's payload, that
 // signal is never delivered and the wait continues. n.Step.More must not be nil.
 // The errors are those of [StepTracker.Declare].
-func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalDecoder) (id store.RunID, err error) {
+func (t *StepTracker) DeclareSignal(ctx context.Context, n store.NewStep, spec *store.Spec, decoder SignalPayloadValidator) (id store.RunID, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		w := &signalWaiter{template: n, spec: spec, decoder: decoder, scope: t.scopes.current(ctx), index: len(t.signals.all)}
 		w.template.Step.Nested = w.scope != nil

@@ -61,12 +61,12 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		next.meta = s.header.meta
 	}
 
-	return s.update(next, func(w *flushTransaction) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
+	return s.update(next, func(w *stateWriteTransaction) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
 }
 
 // update calls change in a write transaction and commits it. On success, next
 // becomes the database's header. The caller holds s.writeMu.
-func (s *Store) update(next databaseHeader, change func(*flushTransaction) error) error {
+func (s *Store) update(next databaseHeader, change func(*stateWriteTransaction) error) error {
 	w, stuck, err := s.write(&next, change)
 	if err != nil {
 		s.needsReopen = true
@@ -95,8 +95,8 @@ const releasePagesEvery = 16
 
 // write calls change in one transaction and commits it. stuck is true if a fault in the
 // memory-mapped file prevented the rollback, so that bbolt's locks are still held.
-func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error) (w *flushTransaction, stuck bool, err error) {
-	w = &flushTransaction{
+func (s *Store) write(next *databaseHeader, change func(*stateWriteTransaction) error) (w *stateWriteTransaction, stuck bool, err error) {
+	w = &stateWriteTransaction{
 		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next,
 		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
@@ -130,9 +130,9 @@ func (s *Store) write(next *databaseHeader, change func(*flushTransaction) error
 	return w, false, nil
 }
 
-// A flushTransaction writes a set of state changes in one transaction. It maintains the
+// A stateWriteTransaction writes a set of state changes in one transaction. It maintains the
 // bucket checksums, with which the next Open detects lost pages.
-type flushTransaction struct {
+type stateWriteTransaction struct {
 	tx      *bbolt.Tx
 	rows    *rowArena
 	oldSums map[string]bucketChecksum // before this transaction
@@ -146,7 +146,7 @@ type flushTransaction struct {
 	moved        []store.ChangedRun     // see retainSteps
 }
 
-func (w *flushTransaction) flush(f *store.Flush) error {
+func (w *stateWriteTransaction) flush(f *store.Flush) error {
 	if err := w.dropSegments(f); err != nil {
 		return err
 	}
@@ -161,7 +161,7 @@ func (w *flushTransaction) flush(f *store.Flush) error {
 	return w.next.write(w.tx, w.rows)
 }
 
-func (w *flushTransaction) openBucket(path string, fill float64) (*checksummedBucket, error) {
+func (w *stateWriteTransaction) openBucket(path string, fill float64) (*checksummedBucket, error) {
 	if bucket := w.buckets[path]; bucket != nil {
 		return bucket, nil
 	}
@@ -184,7 +184,7 @@ func (w *flushTransaction) openBucket(path string, fill float64) (*checksummedBu
 	return bucket, nil
 }
 
-func (w *flushTransaction) dropSegments(f *store.Flush) error {
+func (w *stateWriteTransaction) dropSegments(f *store.Flush) error {
 	for _, key := range f.Dropped {
 		if err := w.retainSteps(key, f.Keeps[key]); err != nil {
 			return err
@@ -204,7 +204,7 @@ func (w *flushTransaction) dropSegments(f *store.Flush) error {
 	return nil
 }
 
-func (w *flushTransaction) dropBucket(path string) error {
+func (w *stateWriteTransaction) dropBucket(path string) error {
 	parent, child := splitPath(path)
 	err := w.tx.Bucket([]byte(parent)).DeleteBucket([]byte(child))
 	if err != nil && !errors.Is(err, berrors.ErrBucketNotFound) {
@@ -218,7 +218,7 @@ func (w *flushTransaction) dropBucket(path string) error {
 	return cmp.Or(tallies.Delete([]byte(child)), tallies.Delete(filterIndexKey([]byte(child))))
 }
 
-func (w *flushTransaction) writeChecksums() error {
+func (w *stateWriteTransaction) writeChecksums() error {
 	bucket := &checksummedBucket{b: w.tx.Bucket([]byte(sumsBucket)), sum: w.next.totals, last: []byte{0xff}}
 	for _, path := range slices.Sorted(maps.Keys(w.buckets)) {
 		key := []byte(path)

@@ -156,7 +156,7 @@ func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
 			return err
 		}
 	}
-	return m.commit(func(*flushTransaction) error { return nil }) // an empty database needs its header too
+	return m.commit(func(*stateWriteTransaction) error { return nil }) // an empty database needs its header too
 }
 
 // copyBucket converts a bucket to the current format, verifying its checksums.
@@ -169,7 +169,7 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 	got := bucketChecksum{runs: want.runs}
 	c := bucketAt(tx, path).Cursor()
 	for key, row := c.First(); key != nil; releasePages(tx) {
-		err := m.commit(func(w *flushTransaction) error {
+		err := m.commit(func(w *stateWriteTransaction) error {
 			var runs store.Flush
 			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
 				got.add(key, row)
@@ -190,8 +190,8 @@ func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
 }
 
 // commit runs fill in one transaction on the migrated file and updates its checksums.
-func (m *migration) commit(fill func(*flushTransaction) error) error {
-	w := &flushTransaction{
+func (m *migration) commit(fill func(*stateWriteTransaction) error) error {
+	w := &stateWriteTransaction{
 		rows: &rowArena{pool: &m.chunks}, oldSums: m.next.sums, next: &m.next,
 		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
 	}
@@ -216,7 +216,7 @@ func (m *migration) commit(fill func(*flushTransaction) error) error {
 
 // copyRow writes one key and value in the current format. Runs are added to pending
 // instead, to be packed several to a value.
-func (m *migration) copyRow(w *flushTransaction, pending *store.Flush, path string, key, row []byte) error {
+func (m *migration) copyRow(w *stateWriteTransaction, pending *store.Flush, path string, key, row []byte) error {
 	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return err

@@ -116,7 +116,7 @@ func (r *corruptBlockRepairPlan) scan(b *bbolt.Bucket) error {
 	})
 }
 
-func (r *corruptBlockRepairPlan) write(w *flushTransaction) error {
+func (r *corruptBlockRepairPlan) write(w *stateWriteTransaction) error {
 	t, err := w.openBucket(runsBucket, appendFill)
 	if err != nil {
 		return err

@@ -10,7 +10,7 @@ import (
 // retainSteps saves workflow steps from a history segment that is being deleted. keep
 // selects the steps, and they are added to w.moved. A step's ID starts with the same
 // timestamp as its workflow's, so only the blocks with those ID prefixes are read.
-func (w *flushTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
+func (w *stateWriteTransaction) retainSteps(key store.SegmentKey, keep *store.Keep) error {
 	// Rows moved here by an earlier drop in this flush move again.
 	var movedAgain []store.ChangedRun
 	w.moved = slices.DeleteFunc(w.moved, func(c store.ChangedRun) bool {
@@ -72,7 +72,7 @@ const timeBytes = 6
 // withMoved returns the run records to write: w.moved followed by the runs argument.
 // w.moved holds workflow steps rescued from deleted history segments. They come first so
 // that any newer record of the same step overrides them.
-func (w *flushTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
+func (w *stateWriteTransaction) withMoved(runs []store.ChangedRun) []store.ChangedRun {
 	if len(w.moved) == 0 {
 		return runs
 	}

@@ -30,7 +30,7 @@ func newRunCountsBuilder() *runCountsBuilder {
 	return all
 }
 
-func (c *bucketRunCounts) builder() *runCountsBuilder {
+func (c *finishedRunCounts) builder() *runCountsBuilder {
 	all := newRunCountsBuilder()
 	for i, base := range c.base {
 		if base == nil {
@@ -45,9 +45,9 @@ func (c *bucketRunCounts) builder() *runCountsBuilder {
 
 // build returns the accumulated run counts as a cache entry. Pass the checksum of the
 // bbolt bucket that holds the runs. The entry is valid until that checksum changes.
-func (b *runCountsBuilder) build(checksum bucketChecksum) *bucketRunCounts {
+func (b *runCountsBuilder) build(checksum bucketChecksum) *finishedRunCounts {
 	b.dropOversized()
-	return &bucketRunCounts{sum: checksum, base: b.tallies, rollups: make(map[store.Field]store.Tally)}
+	return &finishedRunCounts{sum: checksum, base: b.tallies, rollups: make(map[store.Field]store.Tally)}
 }
 
 func (b *runCountsBuilder) dropOversized() {

@@ -23,7 +23,7 @@ import (
 // An hour's counts are therefore valid until a later transaction changes that hour.
 type runCountsCache struct {
 	mu       sync.Mutex // guards the fields below
-	buckets  map[string]*bucketRunCounts
+	buckets  map[string]*finishedRunCounts
 	groups   int                             // total in buckets
 	live     map[uint32]*unfinishedRunCounts // by hour
 	changes  map[uint32]int                  // by hour: last transaction that may have changed its live runs
@@ -43,9 +43,9 @@ func baseGroupingIndex(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }
 
-// A bucketRunCounts caches how many finished runs one bbolt bucket holds, grouped
+// A finishedRunCounts caches how many finished runs one bbolt bucket holds, grouped
 // by fields such as task and state. The counts are immutable.
-type bucketRunCounts struct {
+type finishedRunCounts struct {
 	sum     bucketChecksum
 	stored  bool                            // base is only in the database
 	base    [len(baseGroupings)]store.Tally // nil if there are too many groups
@@ -88,9 +88,9 @@ func (rc *runCountsCache) get(path string, checksum bucketChecksum, by store.Fie
 	return tally, true
 }
 
-func (rc *runCountsCache) putLocked(path string, p *bucketRunCounts) {
+func (rc *runCountsCache) putLocked(path string, p *finishedRunCounts) {
 	if rc.buckets == nil {
-		rc.buckets = make(map[string]*bucketRunCounts)
+		rc.buckets = make(map[string]*finishedRunCounts)
 	}
 	rc.dropLocked(path)
 	rc.buckets[path] = p
@@ -100,7 +100,7 @@ func (rc *runCountsCache) putLocked(path string, p *bucketRunCounts) {
 
 // putRollupLocked caches tally, the run counts of bucket p aggregated by the given
 // fields, and evicts other buckets if the cache is full.
-func (rc *runCountsCache) putRollupLocked(path string, p *bucketRunCounts, by store.Field, tally store.Tally) {
+func (rc *runCountsCache) putRollupLocked(path string, p *finishedRunCounts, by store.Field, tally store.Tally) {
 	rc.groups += len(tally) - len(p.rollups[by])
 	p.rollups[by] = tally
 	rc.trimLocked(path)
@@ -118,7 +118,7 @@ func (rc *runCountsCache) putStored(path string, checksum bucketChecksum, by sto
 	defer rc.mu.Unlock()
 	p := rc.buckets[path]
 	if p == nil || p.sum != checksum {
-		p = &bucketRunCounts{sum: checksum, stored: true, rollups: make(map[store.Field]store.Tally)}
+		p = &finishedRunCounts{sum: checksum, stored: true, rollups: make(map[store.Field]store.Tally)}
 		rc.putLocked(path, p)
 	}
 	rc.putRollupLocked(path, p, by, tally)
@@ -138,7 +138,7 @@ func (rc *runCountsCache) trimLocked(newest string) {
 	}
 }
 
-func (c *bucketRunCounts) groups() (n int) {
+func (c *finishedRunCounts) groups() (n int) {
 	for _, base := range c.base {
 		n += len(base)
 	}
@@ -148,7 +148,7 @@ func (c *bucketRunCounts) groups() (n int) {
 	return n
 }
 
-func (rc *runCountsCache) applyCommit(w *flushTransaction) {
+func (rc *runCountsCache) applyCommit(w *stateWriteTransaction) {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	if time.Since(rc.lastUsed) > tallyTTL {

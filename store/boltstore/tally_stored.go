@@ -29,7 +29,7 @@ const maxTallyChecks = 16
 //
 // The saved values are only a cache, and each records its bucket's checksum. If a
 // value is stale, missing or corrupt, readers scan the bucket instead.
-func (s *Store) persistTallies(w *flushTransaction, written int) error {
+func (s *Store) persistTallies(w *stateWriteTransaction, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
@@ -75,7 +75,7 @@ func (s *Store) persistTallies(w *flushTransaction, written int) error {
 	return nil
 }
 
-func (w *flushTransaction) isIdle(name []byte) bool {
+func (w *stateWriteTransaction) isIdle(name []byte) bool {
 	hour, part := parseSegmentName(name)
 	seg := readRunSegment(w.tx, hour, part)
 	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(bucketIdleTime)
@@ -83,7 +83,7 @@ func (w *flushTransaction) isIdle(name []byte) bool {
 
 // getComplete returns a bbolt bucket's run counts if they are current and fully in
 // memory, or else nil.
-func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *bucketRunCounts {
+func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *finishedRunCounts {
 	rc.mu.Lock()
 	defer rc.mu.Unlock()
 	if p := rc.buckets[path]; p != nil && p.sum == checksum && !p.stored {
@@ -96,7 +96,7 @@ func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *buc
 // 32-byte checksum comes first. One section follows for each entry of [storedGroupings],
 // prefixed by its length in bytes as a uvarint. [appendTally] defines the contents of a
 // section. A length of 0 means that there were too many groups to save.
-func (c *bucketRunCounts) append(b []byte) []byte {
+func (c *finishedRunCounts) append(b []byte) []byte {
 	b = c.sum.append(b)
 	for _, by := range storedGroupings {
 		base := c.base[baseGroupingIndex(by)]

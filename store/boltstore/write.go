@@ -17,7 +17,7 @@ const (
 )
 
 // writeRuns writes the changed runs in ID order. Finished ones go to the history.
-func (w *flushTransaction) writeRuns(f *store.Flush) error {
+func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 	changes := runChangesByBucket{byPath: make(map[string]*bucketRunChanges)}
 	live := changes.forPath(runsBucket)
 	for _, c := range sortedRuns(w.withMoved(f.Runs)) {
@@ -124,7 +124,7 @@ func sortedRuns(runs []store.ChangedRun) []*store.ChangedRun {
 }
 
 // writeRecords writes schedules, queues, sessions and all other current state except runs.
-func (w *flushTransaction) writeRecords(f *store.Flush) error {
+func (w *stateWriteTransaction) writeRecords(f *store.Flush) error {
 	err := cmp.Or(
 		putAll(w, schedulesBucket, randomFill, f.Schedules, stringKey),
 		putAll(w, queuesBucket, randomFill, f.Queues, stringKey),
@@ -157,7 +157,7 @@ func (w *flushTransaction) writeRecords(f *store.Flush) error {
 func putAll[K comparable, R any, P interface {
 	*R
 	sizedMarshaler
-}](w *flushTransaction, path string, fill float64, recs map[K]P, key func(K) []byte) error {
+}](w *stateWriteTransaction, path string, fill float64, recs map[K]P, key func(K) []byte) error {
 	if len(recs) == 0 {
 		return nil
 	}
@@ -184,7 +184,7 @@ type rowChange struct {
 
 // putSorted applies the changes to t in key order. It is separate from the generic
 // putAll so that it is compiled only once.
-func (w *flushTransaction) putSorted(t *checksummedBucket, rows []rowChange) error {
+func (w *stateWriteTransaction) putSorted(t *checksummedBucket, rows []rowChange) error {
 	slices.SortFunc(rows, func(a, b rowChange) int { return bytes.Compare(a.key, b.key) })
 	for _, r := range rows {
 		if r.rec == nil {
@@ -205,7 +205,7 @@ func (w *flushTransaction) putSorted(t *checksummedBucket, rows []rowChange) err
 }
 
 // writeTicks writes schedule tick outcomes in key order. For equal keys the last one wins.
-func (w *flushTransaction) writeTicks(f *store.Flush) error {
+func (w *stateWriteTransaction) writeTicks(f *store.Flush) error {
 	order := make([]int, len(f.Ticks))
 	for i := range order {
 		order[i] = i
@@ -252,7 +252,7 @@ func (w *flushTransaction) writeTicks(f *store.Flush) error {
 const journalChunks = 16
 
 // writeEvents stores f's events and drops the oldest to stay within the journal's size limit.
-func (w *flushTransaction) writeEvents(f *store.Flush) error {
+func (w *stateWriteTransaction) writeEvents(f *store.Flush) error {
 	if len(f.Events) == 0 {
 		return nil
 	}
@@ -291,7 +291,7 @@ func (w *flushTransaction) writeEvents(f *store.Flush) error {
 
 // journalChunks returns the paths of the bbolt buckets that hold the event journal,
 // oldest first, and their total size in bytes.
-func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
+func (w *stateWriteTransaction) journalChunks() (chunks []string, total uint64) {
 	for path, sum := range w.oldSums {
 		if parent, _ := splitPath(path); parent == journalBucket {
 			chunks = append(chunks, path)
@@ -303,7 +303,7 @@ func (w *flushTransaction) journalChunks() (chunks []string, total uint64) {
 }
 
 // currentChecksum returns a bucket's checksum, including this transaction's changes.
-func (w *flushTransaction) currentChecksum(path string) bucketChecksum {
+func (w *stateWriteTransaction) currentChecksum(path string) bucketChecksum {
 	if t, used := w.buckets[path]; used {
 		if t == nil {
 			return bucketChecksum{}

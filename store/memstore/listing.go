@@ -128,7 +128,7 @@ func (s *Store) ticks(schedule uint64, from, to int64) (found []*store.Tick, clo
 			continue
 		}
 
-		rows := s.db.ticks.between(period, tickKey{schedule: schedule, to: from}, tickKey{schedule: schedule + 1, to: math.MinInt64})
+		rows := s.db.ticks.between(period, scheduleTickKey{schedule: schedule, to: from}, scheduleTickKey{schedule: schedule + 1, to: math.MinInt64})
 		for _, t := range rows {
 			if t.From >= to && !t.Backfill {
 				return found, false

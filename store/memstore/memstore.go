@@ -63,7 +63,7 @@ type database struct {
 	recentRunIDs map[uint64]*store.Arrivals
 
 	history historySegmentSet[store.RunID, *store.Run]
-	ticks   historySegmentSet[tickKey, *store.Tick]
+	ticks   historySegmentSet[scheduleTickKey, *store.Tick]
 
 	journal      []store.PackedEvents
 	journalBytes int64
@@ -84,7 +84,7 @@ func newDatabase() *database {
 		segments:     make(map[store.SegmentKey]*store.Segment),
 		recentRunIDs: make(map[uint64]*store.Arrivals),
 		history:      newHistorySegmentSet[store.RunID, *store.Run](store.RunID.Compare),
-		ticks:        newHistorySegmentSet[tickKey, *store.Tick](tickKey.compare),
+		ticks:        newHistorySegmentSet[scheduleTickKey, *store.Tick](scheduleTickKey.compare),
 	}
 }
 

@@ -9,22 +9,22 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// tickKey orders tick outcomes by schedule, then scheduled time, with backfills last.
-type tickKey struct {
+// scheduleTickKey orders tick outcomes by schedule, then scheduled time, with backfills last.
+type scheduleTickKey struct {
 	schedule uint64
 	to       int64
 	backfill uint8 // 0 or 1
 }
 
-func tickKeyOf(t *store.Tick) tickKey {
-	k := tickKey{schedule: t.Schedule, to: t.To}
+func tickKeyOf(t *store.Tick) scheduleTickKey {
+	k := scheduleTickKey{schedule: t.Schedule, to: t.To}
 	if t.Backfill {
 		k.backfill = 1
 	}
 	return k
 }
 
-func (k tickKey) compare(other tickKey) int {
+func (k scheduleTickKey) compare(other scheduleTickKey) int {
 	return cmp.Or(cmp.Compare(k.schedule, other.schedule), cmp.Compare(k.to, other.to), cmp.Compare(k.backfill, other.backfill))
 }
 

@@ -61,8 +61,8 @@ func discardsSignal(ctx context.Context, e *dockerClient, name, signal string, t
 	}
 }
 
-// processSignalState describes how a process treats signals. Bit n-1 of a mask is signal n.
-type processSignalState struct {
+// signalDispositions describes how a process treats signals. Bit n-1 of a mask is signal n.
+type signalDispositions struct {
 	caught, ignored, blocked uint64
 	state                    string // "R" if runnable
 
@@ -71,7 +71,7 @@ type processSignalState struct {
 	waitingIn string
 }
 
-func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p processSignalState, ok bool) {
+func readSignalState(ctx context.Context, e *dockerClient, info *containerInfo) (p signalDispositions, ok bool) {
 	var fields []string
 	if e.podman { // its top endpoint would need ps in the image
 		fields = signalFieldsFromProc(info)

@@ -73,7 +73,7 @@ func checkPatience(d time.Duration) error {
 type failoverConn struct {
 	addresses []string
 	options   []grpc.DialOption
-	stalls    stall.RetryStallDetector
+	stalls    stall.StuckRetryDetector
 
 	mu          sync.Mutex
 	index       int

@@ -39,16 +39,16 @@ type Budget struct {
 // Context returns a context that throttles the work that uses it: its Err method
 // sleeps as needed to stay within the CPU budget. Each goroutine needs its own context.
 func (b *Budget) Context(ctx context.Context) context.Context {
-	return &throttledContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
+	return &cpuLimitedContext{Context: ctx, budget: b, start: time.Now(), slice: minSlice}
 }
 
 // IsMetered reports whether ctx was returned by [Budget.Context].
 func IsMetered(ctx context.Context) bool {
-	_, ok := ctx.(*throttledContext)
+	_, ok := ctx.(*cpuLimitedContext)
 	return ok
 }
 
-type throttledContext struct {
+type cpuLimitedContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	budget          *Budget
 
@@ -58,7 +58,7 @@ type throttledContext struct {
 }
 
 // Err sleeps if the current time slice is used up, then returns the parent context's error.
-func (c *throttledContext) Err() error {
+func (c *cpuLimitedContext) Err() error {
 	if err := c.Context.Err(); err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (c *throttledContext) Err() error {
 
 // charge deducts the time worked since the last pause from the CPU budget and
 // returns how long to pause. It returns zero until the work has lasted c.slice.
-func (c *throttledContext) charge() time.Duration {
+func (c *cpuLimitedContext) charge() time.Duration {
 	b, now := c.budget, time.Now()
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -88,7 +88,7 @@ func (c *throttledContext) charge() time.Duration {
 
 // pause sleeps for d. If it oversleeps, as on a busy machine, it compensates by
 // allowing more work before the next pause.
-func (c *throttledContext) pause(d time.Duration) {
+func (c *cpuLimitedContext) pause(d time.Duration) {
 	end := time.Now().Add(d)
 	sleep, cancel := context.WithDeadline(c.Context, end)
 	defer cancel()

@@ -18,10 +18,10 @@ import (
 	"github.com/escapement-go/scheduler/store/frames"
 )
 
-// A ReplayRecording is an anonymized, compressed extract of the Raft log for a time
+// A RaftLogRecording is an anonymized, compressed extract of the Raft log for a time
 // range. It starts with a state snapshot, possibly from before From, and ends with
 // a digest of the final state.
-type ReplayRecording struct {
+type RaftLogRecording struct {
 	From, To time.Time
 
 	compressed []byte
@@ -183,12 +183,12 @@ func (rd *redactor) redactEntry(e store.Entry) (store.Entry, error) {
 
 // ReadRecording reads the output of [Archive.Record]. Errors: [store.ErrCorrupt],
 // [store.ErrNewer], those of r.
-func ReadRecording(r io.Reader) (*ReplayRecording, error) {
+func ReadRecording(r io.Reader) (*RaftLogRecording, error) {
 	compressed, err := io.ReadAll(r)
 	if err != nil {
 		return nil, err
 	}
-	rec := &ReplayRecording{compressed: compressed}
+	rec := &RaftLogRecording{compressed: compressed}
 	f, h, err := rec.open()
 	if err != nil {
 		return nil, err
@@ -210,7 +210,7 @@ func ReadRecording(r io.Reader) (*ReplayRecording, error) {
 	}
 }
 
-func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) {
+func (r *RaftLogRecording) open() (f *frames.Reader, h segmentHeader, err error) {
 	unpacked, err := gzip.NewReader(bytes.NewReader(r.compressed))
 	if err == nil {
 		f, err = newFrameReader(unpacked, segmentBufferSize)
@@ -227,7 +227,7 @@ func (r *ReplayRecording) open() (f *frames.Reader, h segmentHeader, err error) 
 
 // State returns the scheduler's state at time r.From. Errors: [store.ErrCorrupt],
 // [store.ErrFormat].
-func (r *ReplayRecording) State() (*store.State, error) {
+func (r *RaftLogRecording) State() (*store.State, error) {
 	f, _, err := r.open()
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ func (r *ReplayRecording) State() (*store.State, error) {
 
 // Entries yields the recorded Raft log entries after an index. Each is valid only
 // until the next iteration.
-func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
+func (r *RaftLogRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
 		f, _, err := r.open()
 		if err == nil {
@@ -271,7 +271,7 @@ func (r *ReplayRecording) Entries(after uint64) iter.Seq2[store.Entry, error] {
 }
 
 // Matches reports whether state equals the recorded final state.
-func (r *ReplayRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
+func (r *RaftLogRecording) Matches(state *store.State) bool { return state.Digest() == r.digest }
 
 // readEntries yields the log entries left in f, each valid until the next iteration.
 func readEntries(f *frames.Reader) iter.Seq2[store.Entry, error] {

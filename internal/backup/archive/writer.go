@@ -30,7 +30,7 @@ type segmentHeader struct {
 	Until int64  `json:"until,omitempty"` // Unix ns of entry After
 	Prev  uint64 `json:"prev,omitempty"`  // start index of the previous segment
 
-	From int64 `json:"from,omitempty"` // Unix ns; only in a [ReplayRecording]
+	From int64 `json:"from,omitempty"` // Unix ns; only in a [RaftLogRecording]
 	To   int64 `json:"to,omitempty"`
 }
 

@@ -23,7 +23,7 @@ type OutcomeMismatch struct {
 const tolerance = int64(time.Second)
 
 // Differences compares the recorded and replayed outcomes, in time order.
-func (t *Trace) Differences(replayed *OutcomeCollector) (all []OutcomeMismatch) {
+func (t *Trace) Differences(replayed *RunOutcomeCollector) (all []OutcomeMismatch) {
 	for tick := range t.Recorded.ticks {
 		all = t.diffTick(all, tick, replayed)
 	}
@@ -49,7 +49,7 @@ func (t *Trace) Differences(replayed *OutcomeCollector) (all []OutcomeMismatch) 
 // nearEnd reports whether a time is too near the recording's end to compare outcomes.
 func (t *Trace) nearEnd(elapsed int64) bool { return elapsed > t.end-tolerance }
 
-func (t *Trace) diffTick(all []OutcomeMismatch, tick tickKey, replayed *OutcomeCollector) []OutcomeMismatch {
+func (t *Trace) diffTick(all []OutcomeMismatch, tick scheduleTickKey, replayed *RunOutcomeCollector) []OutcomeMismatch {
 	a, inRecording := t.Recorded.ticks[tick]
 	b, inReplay := replayed.ticks[tick]
 	if inRecording && inReplay && a.Outcome == b.Outcome && a.To == b.To {
@@ -79,7 +79,7 @@ func describeTick(t store.Tick, exists bool) string {
 // diffRun appends any difference between a run's recorded and replayed outcomes. It
 // skips a scheduled run that exists on only one side, since comparing the schedule's
 // ticks already reports that.
-func (t *Trace) diffRun(all []OutcomeMismatch, id store.RunID, replayed *OutcomeCollector) []OutcomeMismatch {
+func (t *Trace) diffRun(all []OutcomeMismatch, id store.RunID, replayed *RunOutcomeCollector) []OutcomeMismatch {
 	a, b := t.Recorded.runs[id], replayed.runs[id]
 	r := cmp.Or(a, b)
 	d := OutcomeMismatch{Time: t.start.wallTime(r.last), Run: id, Task: r.run.Spec.Task}

@@ -6,17 +6,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// An OutcomeCollector records which schedule ticks ran and how each run went. It is
+// A RunOutcomeCollector records which schedule ticks ran and how each run went. It is
 // used to compare a replay with the original execution.
-type OutcomeCollector struct {
-	ticks map[tickKey]store.Tick
+type RunOutcomeCollector struct {
+	ticks map[scheduleTickKey]store.Tick
 	runs  map[store.RunID]*runOutcome
 	order []store.RunID // by first appearance
 }
 
-// A tickKey identifies a schedule's tick by its scheduled time. When one [store.Tick]
+// A scheduleTickKey identifies a schedule's tick by its scheduled time. When one [store.Tick]
 // record covers a range of ticks, its key has the time of the first tick.
-type tickKey struct {
+type scheduleTickKey struct {
 	schedule string
 	nominal  int64
 }
@@ -27,19 +27,19 @@ type runOutcome struct {
 	last   int64   // latest change, ns elapsed
 }
 
-func newOutcomeCollector() *OutcomeCollector {
-	return &OutcomeCollector{ticks: make(map[tickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
+func newOutcomeCollector() *RunOutcomeCollector {
+	return &RunOutcomeCollector{ticks: make(map[scheduleTickKey]store.Tick), runs: make(map[store.RunID]*runOutcome)}
 }
 
 // Observe records the events of a Raft log entry. st is the state after it.
-func (c *OutcomeCollector) Observe(st *store.State, events []store.Event) {
+func (c *RunOutcomeCollector) Observe(st *store.State, events []store.Event) {
 	now := st.Meta()
 	for i := range events {
 		e := &events[i]
 		switch e.Kind {
 		case store.EventTick:
 			if !e.Tick.Backfill {
-				c.ticks[tickKey{e.Schedule.ID, e.Tick.From}] = *e.Tick
+				c.ticks[scheduleTickKey{e.Schedule.ID, e.Tick.From}] = *e.Tick
 			}
 		case store.EventEnqueued:
 			c.track(e.Run).last = now.Elapsed
@@ -54,7 +54,7 @@ func (c *OutcomeCollector) Observe(st *store.State, events []store.Event) {
 	}
 }
 
-func (c *OutcomeCollector) track(r *store.Run) *runOutcome {
+func (c *RunOutcomeCollector) track(r *store.Run) *runOutcome {
 	outcome := c.runs[r.ID]
 	if outcome == nil {
 		outcome = new(runOutcome)

@@ -27,7 +27,7 @@ type TracePlayer struct {
 	initialSessions []store.Session
 
 	now        int64 // ns elapsed
-	Outcomes   *OutcomeCollector
+	Outcomes   *RunOutcomeCollector
 	overridden map[string]bool // schedules and queues whose recorded declarations are superseded
 
 	sessions      map[uint64]uint64            // recorded ID to replayed ID
@@ -64,7 +64,7 @@ func NewTracePlayer(s *Trace, initial *store.State, tasks []string) *TracePlayer
 // Mint implements [dispatch.Config.Mint] by reusing the run ID recorded for a schedule's
 // tick at time nominal. It returns zero if none was recorded or the ID is already taken.
 func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
-	id := p.trace.tickRuns[tickKey{schedule, nominal}]
+	id := p.trace.tickRuns[scheduleTickKey{schedule, nominal}]
 	if p.Outcomes.runs[id] != nil { // already in use
 		return store.RunID{}
 	}
@@ -299,14 +299,14 @@ func (w *simulatedWorker) Preempt(*store.Run, uint64) {}
 // nextAttemptActions returns the commands that a simulated worker sends during the
 // next attempt of run r. They come from the same attempt in the trace. If the trace
 // has no such attempt, the worker reports success after the task's median duration.
-func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedWorkerCommand {
+func (p *TracePlayer) nextAttemptActions(r *store.Run) []recordedCommandFromWorker {
 	n := p.attemptCounts[r.ID]
 	p.attemptCounts[r.ID]++
 	if attempts := p.trace.attempts[r.ID]; n < len(attempts) {
 		return attempts[n].actions
 	}
 	report := store.Report{Run: r.ID, Outcome: store.OutcomeSucceeded}
-	return []recordedWorkerCommand{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
+	return []recordedCommandFromWorker{{p.trace.medianDuration[r.Spec.Task], store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: []store.Report{report}}}}}
 }
 
 // workerCommand returns a recorded worker command, updated to use the fencing token

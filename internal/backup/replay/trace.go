@@ -12,7 +12,7 @@ import (
 
 // A Trace holds the commands and run outcomes recorded in part of the Raft log.
 type Trace struct {
-	Recorded *OutcomeCollector
+	Recorded *RunOutcomeCollector
 
 	start          elapsedToWallConverter
 	end            int64                              // ns elapsed
@@ -20,7 +20,7 @@ type Trace struct {
 	inputs         []recordedInputEvent               // in time order
 	attempts       map[store.RunID][]*recordedAttempt // of each run, in order
 	medianDuration map[string]int64                   // of successful attempts by task, ns
-	tickRuns       map[tickKey]store.RunID
+	tickRuns       map[scheduleTickKey]store.RunID
 }
 
 // A recordedInputEvent is a recorded API call, worker disconnection or reconnection.
@@ -35,10 +35,10 @@ type recordedInputEvent struct {
 type recordedAttempt struct {
 	start   int64 // ns elapsed
 	session uint64
-	actions []recordedWorkerCommand
+	actions []recordedCommandFromWorker
 }
 
-type recordedWorkerCommand struct {
+type recordedCommandFromWorker struct {
 	after   int64 // ns since the attempt started
 	command store.Command
 }
@@ -50,7 +50,7 @@ func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time
 	m := state.Meta()
 	s := &Trace{
 		Recorded: newOutcomeCollector(), start: elapsedToWallConverter{m.Wall, m.Elapsed}, attempts: make(map[store.RunID][]*recordedAttempt), medianDuration: make(map[string]int64),
-		tickRuns: make(map[tickKey]store.RunID),
+		tickRuns: make(map[scheduleTickKey]store.RunID),
 	}
 	s.end = m.Elapsed + to.UnixNano() - m.Wall
 
@@ -129,7 +129,7 @@ func (t *Trace) observe(leases map[uint64]*recordedAttempt, durations map[string
 		switch e.Kind {
 		case store.EventEnqueued:
 			if m := e.Run.More; m != nil && m.Schedule != "" && m.Nominal != 0 {
-				t.tickRuns[tickKey{m.Schedule, m.Nominal}] = e.Run.ID
+				t.tickRuns[scheduleTickKey{m.Schedule, m.Nominal}] = e.Run.ID
 			}
 		case store.EventLeased:
 			leases[e.Run.Fence] = t.addAttempt(e.Run, attemptStart(now, e.Run))
@@ -172,7 +172,7 @@ func isExternal(c *store.Command) bool {
 func recordAction(leases map[uint64]*recordedAttempt, c *store.Command, now *store.Meta) {
 	add := func(fence uint64, c store.Command) {
 		if attempt := leases[fence]; attempt != nil {
-			attempt.actions = append(attempt.actions, recordedWorkerCommand{max(now.Elapsed-attempt.start, 0), c})
+			attempt.actions = append(attempt.actions, recordedCommandFromWorker{max(now.Elapsed-attempt.start, 0), c})
 		}
 	}
 	switch c.Kind {

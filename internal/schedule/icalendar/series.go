@@ -12,14 +12,14 @@ type eventSeries struct {
 	*event
 	included        bool
 	first           eventOccurrence
-	removed         map[int64]dateTime          // excluded and overridden starts, by Unix time
-	excludedByRule  map[int64]bool              // by Unix start time
-	futureOverrides []futureOccurrencesOverride // sorted by from
+	removed         map[int64]dateTime      // excluded and overridden starts, by Unix time
+	excludedByRule  map[int64]bool          // by Unix start time
+	futureOverrides []thisAndFutureOverride // sorted by from
 }
 
-// A futureOccurrencesOverride moves or cancels one occurrence of a recurring event and
+// A thisAndFutureOverride moves or cancels one occurrence of a recurring event and
 // all later ones (RANGE=THISANDFUTURE).
-type futureOccurrencesOverride struct {
+type thisAndFutureOverride struct {
 	from     dateTime
 	to       eventOccurrence
 	included bool
@@ -83,7 +83,7 @@ func (im *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 		}
 		s.removed[from.Unix()] = from
 
-		change := futureOccurrencesOverride{from: from, included: im.includes(o, s.event)}
+		change := thisAndFutureOverride{from: from, included: im.includes(o, s.event)}
 		if change.included {
 			if change.to, err = im.firstOccurrence(o); err != nil {
 				return err
@@ -94,7 +94,7 @@ func (im *importer) readExceptions(s *eventSeries, overrides []*event) *Error {
 			s.futureOverrides = append(s.futureOverrides, change)
 		}
 	}
-	slices.SortStableFunc(s.futureOverrides, func(a, b futureOccurrencesOverride) int { return a.from.Compare(b.from.Time) })
+	slices.SortStableFunc(s.futureOverrides, func(a, b thisAndFutureOverride) int { return a.from.Compare(b.from.Time) })
 	return nil
 }
 

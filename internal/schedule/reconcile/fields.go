@@ -98,9 +98,9 @@ type scheduleTimingFields struct {
 	WorkingDays []calendarExclusionFields `json:"working_days,omitempty"`
 }
 
-// schedulePolicyFields are the last fields of a schedule's JSON form: its overlap,
+// schedulePolicyJSON are the last fields of a schedule's JSON form: its overlap,
 // catch-up, run limit and pause settings.
-type schedulePolicyFields struct {
+type schedulePolicyJSON struct {
 	Overlap      string `json:"overlap,omitempty"`
 	CatchUp      string `json:"catch_up,omitempty"`
 	CatchUpAge   string `json:"catch_up_age,omitempty"`
@@ -126,7 +126,7 @@ type calendarExclusionFields struct {
 func Fields(sc *store.Schedule) json.RawMessage {
 	f := scheduleTimingFields{ID: sc.ID, TriggerFields: TriggerFieldsOf(&sc.Trigger)}
 	run := runspec.RunTemplate{Spec: sc.Spec.Copy(), Input: sc.Input, Meta: sc.Meta}
-	policy := schedulePolicyFields{
+	policy := schedulePolicyJSON{
 		CatchUpAge: durationOrEmpty(sc.MaxAge), CatchUpCount: sc.MaxCount, CatchUpPace: durationOrEmpty(sc.Pace), MaxRuns: sc.MaxRuns, Paused: sc.Paused,
 	}
 

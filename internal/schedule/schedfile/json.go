@@ -49,9 +49,9 @@ func (p *parser) jsonSyntaxError(data []byte) *Error {
 	return p.errorAfter(data[:at], fmt.Errorf("want a JSON object: %w", err))
 }
 
-// A jsonNodeBuilder converts JSON to YAML nodes, so that both formats share a
+// A jsonToYAMLConverter converts JSON to YAML nodes, so that both formats share a
 // parser. The YAML library itself rejects some valid JSON and rounds long numbers.
-type jsonNodeBuilder struct {
+type jsonToYAMLConverter struct {
 	data   []byte
 	dec    *json.Decoder
 	isFile bool // data is a file rather than a single schedule
@@ -63,7 +63,7 @@ type jsonNodeBuilder struct {
 // parseJSON returns the root node of data, which must be valid JSON.
 func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
 	p.isJSON = true
-	b := &jsonNodeBuilder{data: data, dec: json.NewDecoder(bytes.NewReader(data)), isFile: isFile}
+	b := &jsonToYAMLConverter{data: data, dec: json.NewDecoder(bytes.NewReader(data)), isFile: isFile}
 	b.dec.UseNumber()
 	root := b.nextNode("", 1)
 	if b.tooDeep {
@@ -72,7 +72,7 @@ func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
 	return root, nil
 }
 
-func (b *jsonNodeBuilder) moveTo(at int) {
+func (b *jsonToYAMLConverter) moveTo(at int) {
 	for ; b.at < at; b.at++ {
 		if b.data[b.at] == '\n' {
 			b.line, b.lineStart = b.line+1, b.at+1
@@ -92,7 +92,7 @@ var rawFields = map[string]bool{".input": true, ".custom.params": true, ".steps[
 const maxPath = 32
 
 // nextNode converts the next JSON value. path identifies its field.
-func (b *jsonNodeBuilder) nextNode(path string, depth int) *yaml.Node {
+func (b *jsonToYAMLConverter) nextNode(path string, depth int) *yaml.Node {
 	start := int(b.dec.InputOffset())
 	start += len(b.data[start:]) - len(bytes.TrimLeft(b.data[start:], ":, \t\r\n"))
 	b.moveTo(start)

@@ -68,7 +68,7 @@ func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 }
 
 func (p *parser) payloadScalar(n *yaml.Node) any {
-	jsonNumber := n.Tag == "" // see [jsonNodeBuilder.nextNode]
+	jsonNumber := n.Tag == "" // see [jsonToYAMLConverter.nextNode]
 	switch {
 	case n.Tag == "!!str", n.Tag == "!!timestamp": // 2026-01-31 must not gain a time of day
 		return n.Value

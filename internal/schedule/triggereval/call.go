@@ -21,12 +21,12 @@ const Timeout = 5 * time.Second
 // resultTTL is how long the result of a timed-out call is cached for a retry.
 const resultTTL = time.Minute
 
-// inFlightTriggerCalls runs each call to a custom trigger in a goroutine, which is
+// inFlightEvaluations runs each call to a custom trigger in a goroutine, which is
 // abandoned if it hangs. Each schedule has at most one call in flight for the
 // dispatcher and one for previews; further calls wait.
-type inFlightTriggerCalls struct {
+type inFlightEvaluations struct {
 	mu      sync.Mutex // guards running
-	running map[triggerCallKey]*triggerCall
+	running map[triggerCallKey]*triggerEvaluation
 }
 
 type triggerCallKey struct {
@@ -34,10 +34,10 @@ type triggerCallKey struct {
 	preview  bool
 }
 
-type triggerCall struct {
+type triggerEvaluation struct {
 	query   *dispatch.TriggerEvalRequest // nil for a preview
 	started time.Time
-	waiters int           // callers awaiting the result; guarded by inFlightTriggerCalls.mu
+	waiters int           // callers awaiting the result; guarded by inFlightEvaluations.mu
 	done    chan struct{} // closed once the fields below are set
 	result  dispatch.TriggerEvalResult
 	err     error
@@ -50,7 +50,7 @@ type triggerCall struct {
 //   - done is closed,
 //   - this caller has waited for the duration given by the timeout argument, or
 //   - the trigger call, whoever started it, has been running for the fixed [Timeout].
-func (c *inFlightTriggerCalls) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (dispatch.TriggerEvalResult, error) {
+func (c *inFlightEvaluations) do(done <-chan struct{}, timeout time.Duration, key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (dispatch.TriggerEvalResult, error) {
 	for deadline := time.Now().Add(timeout); ; {
 		call, matches := c.joinOrStart(key, q, f)
 		finished := call.wait(done, time.Until(deadline))
@@ -75,13 +75,13 @@ func (c *inFlightTriggerCalls) do(done <-chan struct{}, timeout time.Duration, k
 // key, so it starts f only if key has none. An existing call may be serving a different
 // request than q. In that case matches is false, and the caller must wait for the call
 // to finish and then try again.
-func (c *inFlightTriggerCalls) joinOrStart(key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (call *triggerCall, matches bool) {
+func (c *inFlightEvaluations) joinOrStart(key triggerCallKey, q *dispatch.TriggerEvalRequest, f func() (dispatch.TriggerEvalResult, error)) (call *triggerEvaluation, matches bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	call = c.running[key]
 	switch {
 	case call == nil:
-		call = &triggerCall{query: q, started: time.Now(), done: make(chan struct{}), err: errGoexit}
+		call = &triggerEvaluation{query: q, started: time.Now(), done: make(chan struct{}), err: errGoexit}
 		c.running[key] = call
 		go c.run(key, call, f) // abandoned if it hangs
 	case q == nil || !canReuseResult(call.query, q):
@@ -91,7 +91,7 @@ func (c *inFlightTriggerCalls) joinOrStart(key triggerCallKey, q *dispatch.Trigg
 	return call, true
 }
 
-func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
+func (c *triggerEvaluation) wait(done <-chan struct{}, timeout time.Duration) bool {
 	timer := time.NewTimer(min(timeout, Timeout-time.Since(c.started)))
 	defer timer.Stop()
 	select {
@@ -102,7 +102,7 @@ func (c *triggerCall) wait(done <-chan struct{}, timeout time.Duration) bool {
 	return chansync.IsClosed(c.done)
 }
 
-func (c *inFlightTriggerCalls) run(key triggerCallKey, call *triggerCall, f func() (dispatch.TriggerEvalResult, error)) {
+func (c *inFlightEvaluations) run(key triggerCallKey, call *triggerEvaluation, f func() (dispatch.TriggerEvalResult, error)) {
 	defer func() {
 		if v := recover(); v != nil {
 			call.err = &triggerPanic{err: worker.PanicError{Value: v, Stack: debug.Stack()}}
@@ -117,7 +117,7 @@ func (c *inFlightTriggerCalls) run(key triggerCallKey, call *triggerCall, f func
 	call.result, call.err = f()
 }
 
-func (c *inFlightTriggerCalls) remove(key triggerCallKey, call *triggerCall) {
+func (c *inFlightEvaluations) remove(key triggerCallKey, call *triggerEvaluation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.running[key] == call {
@@ -127,7 +127,7 @@ func (c *inFlightTriggerCalls) remove(key triggerCallKey, call *triggerCall) {
 
 // busy reports whether request q must wait its turn to evaluate a custom trigger. It
 // must if a call for the same key is still running and cannot also answer q.
-func (c *inFlightTriggerCalls) busy(key triggerCallKey, q *dispatch.TriggerEvalRequest) bool {
+func (c *inFlightEvaluations) busy(key triggerCallKey, q *dispatch.TriggerEvalRequest) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	call := c.running[key]

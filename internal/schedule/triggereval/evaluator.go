@@ -43,7 +43,7 @@ const peerTimeout = 4 * time.Second
 // An Evaluator calls local and remote custom triggers. It is safe for concurrent use.
 type Evaluator struct {
 	cfg   Config
-	calls inFlightTriggerCalls
+	calls inFlightEvaluations
 	ctx   context.Context //nolint:containedctx // parent of all evaluations; set by Start
 	stop  context.CancelFunc
 	work  sync.WaitGroup // excludes the trigger calls, which may never return
@@ -56,7 +56,7 @@ type Evaluator struct {
 
 // New returns an Evaluator. Until it is started, only [Evaluator.Preview] may be used.
 func New(cfg Config) *Evaluator {
-	return &Evaluator{cfg: cfg, calls: inFlightTriggerCalls{running: make(map[triggerCallKey]*triggerCall)}, hosts: make(map[string]string)}
+	return &Evaluator{cfg: cfg, calls: inFlightEvaluations{running: make(map[triggerCallKey]*triggerEvaluation)}, hosts: make(map[string]string)}
 }
 
 // Start lets e call custom triggers until [Evaluator.Close], even if ctx is canceled.
@@ -258,17 +258,17 @@ func firstSuccess(ctx context.Context, funcs []evalFunc) (dispatch.TriggerEvalRe
 	return dispatch.TriggerEvalResult{}, bestErr
 }
 
-// An errorReportingRank selects the most informative error when several nodes fail.
-type errorReportingRank int
+// An errorPrecedence selects the most informative error when several nodes fail.
+type errorPrecedence int
 
 const (
-	priorityMissing     errorReportingRank = iota // not registered on the node
-	priorityUnreachable                           // the node did not respond
-	prioritySlow                                  // registered, but timed out
-	priorityEvaluated                             // the trigger ran, successfully or not
+	priorityMissing     errorPrecedence = iota // not registered on the node
+	priorityUnreachable                        // the node did not respond
+	prioritySlow                               // registered, but timed out
+	priorityEvaluated                          // the trigger ran, successfully or not
 )
 
-func priorityOf(err error) errorReportingRank {
+func priorityOf(err error) errorPrecedence {
 	switch {
 	case errors.Is(err, errUnreachable):
 		return priorityUnreachable

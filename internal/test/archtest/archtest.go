@@ -17,11 +17,11 @@ type Package struct {
 	IgnoredGoFiles []string // files of other platforms and build tags, tests included; base names
 	Imports        []string // non-test imports on this platform
 	Deps           []string // everything linked with it, transitively
-	Error          *ListError
+	Error          *PackageLoadError
 }
 
-// A ListError is a package loading error.
-type ListError struct{ Err string }
+// A PackageLoadError is a package loading error.
+type PackageLoadError struct{ Err string }
 
 // ReadPackages decodes the output of `go list -json`.
 func ReadPackages(r io.Reader) ([]Package, error) {

@@ -63,7 +63,7 @@ func TestCheckImports(t *testing.T) {
 		{"unknown package", pkg("util", "fmt"), []string{"util: has no row in the import table of internal/test/archtest"}},
 		{"a row does not cover subpackages", pkg("dag/sub"), []string{"dag/sub: has no row in the import table of internal/test/archtest"}},
 		{"a package that does not load", archtest.Package{
-			ImportPath: made + "/dag", Error: &archtest.ListError{Err: "expected 'package'"},
+			ImportPath: made + "/dag", Error: &archtest.PackageLoadError{Err: "expected 'package'"},
 		}, []string{"dag: does not load: expected 'package'"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -180,7 +180,7 @@ func TestReadPackages(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := []archtest.Package{{ImportPath: "a"}, {ImportPath: "b", Error: &archtest.ListError{Err: "x"}}}
+	want := []archtest.Package{{ImportPath: "a"}, {ImportPath: "b", Error: &archtest.PackageLoadError{Err: "x"}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("packages (-want +got):\n%s", diff)
 	}

@@ -11,7 +11,7 @@ type ImportPolicy struct {
 	Module         string
 	Rows           []ImportRule
 	Everyone       []string // may be imported by every package that is not pure
-	Homes          []RestrictedModule
+	Homes          []ModuleImportRule
 	RootNeverLinks []string // directly or transitively; "./x" is relative to the module
 }
 
@@ -23,8 +23,8 @@ type ImportRule struct {
 	But  []string // exceptions to purity
 }
 
-// A RestrictedModule is an external module that only the packages in In may import.
-type RestrictedModule struct {
+// A ModuleImportRule is an external module that only the packages in In may import.
+type ModuleImportRule struct {
 	Module string
 	In     []string
 	Why    string
@@ -173,7 +173,7 @@ var Escapement = ImportPolicy{
 
 	Everyone: []string{"internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
-	Homes: []RestrictedModule{
+	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},

@@ -149,7 +149,7 @@ func (c *historyChecker) checkLedgers() {
 	}
 }
 
-func (c *historyChecker) checkLedger(l *TickHistory) {
+func (c *historyChecker) checkLedger(l *ScheduleTickHistory) {
 	if len(l.Ticks) == 0 {
 		c.failf("schedule %q has no ticks", l.Schedule)
 		return
@@ -192,7 +192,7 @@ func (c *historyChecker) checkLedger(l *TickHistory) {
 	}
 }
 
-func (c *historyChecker) checkTickRun(l *TickHistory, t *scheduler.Tick, tickRuns map[scheduler.RunID]bool) {
+func (c *historyChecker) checkTickRun(l *ScheduleTickHistory, t *scheduler.Tick, tickRuns map[scheduler.RunID]bool) {
 	r, ok := c.h.Runs[t.Run]
 	switch {
 	case !ok:

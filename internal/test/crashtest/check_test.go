@@ -35,7 +35,7 @@ func mustJSON(v any) []byte {
 // validHistory has two runs. A was enqueued with a unique key and a delay, and its
 // first attempt was killed. B was created by a tick.
 func validHistory() *crashtest.History {
-	plain := crashtest.RunInput{N: 7, Kind: crashtest.Steps}
+	plain := crashtest.HandlerInput{N: 7, Kind: crashtest.Steps}
 	a := scheduler.Run{
 		ID: runA, Task: "t", Queue: "narrow", State: scheduler.Succeeded, Fence: 3, Attempt: 2, Crashes: 1,
 		Created: noon, Finished: noon.Add(3 * time.Second), UniqueKey: "k",
@@ -44,7 +44,7 @@ func validHistory() *crashtest.History {
 	b := scheduler.Run{
 		ID: runB, Task: "t", Queue: "narrow", State: scheduler.Failed, Fence: 2, Attempt: 1, Schedule: "each",
 		Nominal: noon.Add(time.Second), Created: noon.Add(4 * time.Second), Finished: noon.Add(5 * time.Second), UniqueKey: "k",
-		Input: mustJSON(crashtest.RunInput{Kind: crashtest.Failing}), Error: "no",
+		Input: mustJSON(crashtest.HandlerInput{Kind: crashtest.Failing}), Error: "no",
 	}
 	at := func(d time.Duration) int64 { return noon.Add(d).UnixNano() }
 	return &crashtest.History{
@@ -62,7 +62,7 @@ func validHistory() *crashtest.History {
 		},
 		Seen: []scheduler.Run{a},
 		Runs: map[scheduler.RunID]scheduler.Run{runA: a, runB: b},
-		Ledgers: []crashtest.TickHistory{{
+		Ledgers: []crashtest.ScheduleTickHistory{{
 			Schedule: "each", Created: noon,
 			Next: func(t time.Time) time.Time { return t.Truncate(time.Second).Add(time.Second) },
 			Ticks: []scheduler.Tick{

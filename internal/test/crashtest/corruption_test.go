@@ -88,7 +88,7 @@ func (l *load) inspect(h *crashtest.History) (o openResult) {
 		switch a.Op {
 		case crashtest.OpEnqueue:
 			get(a.Run, "enqueued", func(r *scheduler.Run) bool {
-				var w crashtest.RunInput
+				var w crashtest.HandlerInput
 				return json.Unmarshal(r.Input, &w) == nil && w == a.Work
 			})
 		case crashtest.OpCancel:

@@ -63,20 +63,20 @@ func fullDisk(t *testing.T, d *disk) {
 	args := loadArgs{Dir: filepath.Join(d.dir, "data"), EventLog: filepath.Join(t.TempDir(), "events"), Generation: 1}
 	l := startLoad(ctx, t, args)
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
-	enqueue := func(ctx context.Context, w crashtest.RunInput, meta string) (scheduler.RunID, error) {
+	enqueue := func(ctx context.Context, w crashtest.HandlerInput, meta string) (scheduler.RunID, error) {
 		f, err := job.Enqueue(ctx, l.s, w, scheduler.Meta("ballast", meta))
 		if err == nil {
 			h.Acks = append(h.Acks, crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: 1, Run: f.ID(), Work: w})
 		}
 		return f.ID(), err
 	}
-	held, err := enqueue(ctx, crashtest.RunInput{Kind: crashtest.Held}, "")
+	held, err := enqueue(ctx, crashtest.HandlerInput{Kind: crashtest.Held}, "")
 	if err != nil {
 		t.Fatal(err)
 	}
 	<-l.held
 	for n := range 50 {
-		if _, err := enqueue(ctx, crashtest.RunInput{Kind: crashtest.Plain, N: n}, ""); err != nil {
+		if _, err := enqueue(ctx, crashtest.HandlerInput{Kind: crashtest.Plain, N: n}, ""); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -86,7 +86,7 @@ func fullDisk(t *testing.T, d *disk) {
 
 	// A call in flight when the disk fills has an unknown outcome, so wait at most
 	// a second.
-	attempt := func(w crashtest.RunInput, meta string) error {
+	attempt := func(w crashtest.HandlerInput, meta string) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		_, err := enqueue(ctx, w, meta)
@@ -99,7 +99,7 @@ func fullDisk(t *testing.T, d *disk) {
 	d.fill()
 	ballast := strings.Repeat("x", 16<<10)
 	for n := 0; !errors.Is(err, scheduler.ErrStorage); n++ {
-		err = attempt(crashtest.RunInput{Kind: crashtest.Plain, N: n}, ballast)
+		err = attempt(crashtest.HandlerInput{Kind: crashtest.Plain, N: n}, ballast)
 		if n > 10_000 {
 			t.Fatal("disk never filled up")
 		}
@@ -110,7 +110,7 @@ func fullDisk(t *testing.T, d *disk) {
 		if got := l.s.Health(ctx); !got.OK && !strings.Contains(strings.Join(got.Reasons, "; "), d.full.Error()) {
 			t.Fatalf("health on a full disk: got %+v, want the reason %q", got, d.full)
 		}
-		_ = attempt(crashtest.RunInput{Kind: crashtest.Plain, N: n}, ballast[:n*len(ballast)/calls])
+		_ = attempt(crashtest.HandlerInput{Kind: crashtest.Plain, N: n}, ballast[:n*len(ballast)/calls])
 		if err := harness.Sleep(ctx, 20*time.Millisecond); err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func fullDisk(t *testing.T, d *disk) {
 	})
 
 	d.free()
-	for attempt(crashtest.RunInput{Kind: crashtest.Plain, N: 1}, "") != nil {
+	for attempt(crashtest.HandlerInput{Kind: crashtest.Plain, N: 1}, "") != nil {
 		if harness.Sleep(ctx, 20*time.Millisecond) != nil {
 			t.Fatalf("node did not recover: %+v", l.s.Health(t.Context()))
 		}

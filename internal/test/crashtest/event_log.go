@@ -42,7 +42,7 @@ func (l *EventLog) Add(ctx context.Context, e HandlerEvent) {
 
 // Handle executes an attempt as w.Kind dictates and records its events. The events
 // take their optional fields from e. A [Held] run blocks in hold.
-func (l *EventLog) Handle(ctx context.Context, w RunInput, e HandlerEvent, hold func()) (RunResult, error) {
+func (l *EventLog) Handle(ctx context.Context, w HandlerInput, e HandlerEvent, hold func()) (RunResult, error) {
 	x := scheduler.Current(ctx)
 	if !x.Resume(&e.Step) { //nolint:contextcheck // only reads the attempt's state
 		e.Step = 0
@@ -59,7 +59,7 @@ func (l *EventLog) Handle(ctx context.Context, w RunInput, e HandlerEvent, hold 
 	return RunResult{N: w.N, Fence: x.Fence()}, err
 }
 
-func (l *EventLog) work(ctx context.Context, w RunInput, e HandlerEvent, hold func()) error {
+func (l *EventLog) work(ctx context.Context, w HandlerInput, e HandlerEvent, hold func()) error {
 	switch x := scheduler.Current(ctx); w.Kind {
 	case Plain:
 	case Flaky:

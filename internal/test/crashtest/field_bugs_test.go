@@ -119,7 +119,7 @@ func scenarioRole(c *harness.ParentProcessConn) error {
 		case "enqueue":
 			id := scheduler.NewRunID()
 			c.Report(id) // report first: the run may kill the process before the call returns
-			if _, err := l.s.Enqueue(ctx, job.With(crashtest.RunInput{Kind: crashtest.HandlerBehavior(arg)}, scheduler.WithID(id))); err != nil {
+			if _, err := l.s.Enqueue(ctx, job.With(crashtest.HandlerInput{Kind: crashtest.HandlerBehavior(arg)}, scheduler.WithID(id))); err != nil {
 				return err
 			}
 		case "pause":

@@ -13,7 +13,7 @@ type History struct {
 	Events  []HandlerEvent      // in order of writing
 	Seen    []scheduler.Run     // every observation of a finished run
 	Runs    map[scheduler.RunID]scheduler.Run
-	Ledgers []TickHistory
+	Ledgers []ScheduleTickHistory
 	Limits  map[string]int // by queue
 }
 
@@ -22,7 +22,7 @@ type SuccessfulAPICall struct {
 	Op       APICallKind     `json:"op"`
 	Round    int             `json:"round"`
 	Run      scheduler.RunID `json:"run,omitzero"`
-	Work     RunInput        `json:"work,omitzero"`
+	Work     HandlerInput    `json:"work,omitzero"`
 	CalledAt int64           `json:"begun,omitempty"` // Unix nanoseconds before the call
 	Delay    time.Duration   `json:"delay,omitempty"`
 	Key      string          `json:"key,omitempty"` // unique key
@@ -43,8 +43,8 @@ const (
 	OpOther   APICallKind = "other"
 )
 
-// RunInput is a run's input, which selects the handler's behavior.
-type RunInput struct {
+// HandlerInput is a run's input, which selects the handler's behavior.
+type HandlerInput struct {
 	N    int             `json:"n"`
 	Kind HandlerBehavior `json:"kind"`
 }
@@ -94,15 +94,15 @@ const (
 	NoEvent HandlerEventKind = ""
 )
 
-// A TickHistory holds a schedule's recorded ticks.
-type TickHistory struct {
+// A ScheduleTickHistory holds a schedule's recorded ticks.
+type ScheduleTickHistory struct {
 	Schedule string
 	Created  time.Time // zero skips the check of the first tick
 	Ticks    []scheduler.Tick
 	Next     func(after time.Time) time.Time `json:"-"`
 }
 
-func decodeInput(r *scheduler.Run) (w RunInput, err error) {
+func decodeInput(r *scheduler.Run) (w HandlerInput, err error) {
 	err = json.Unmarshal(r.Input, &w)
 	return w, err
 }

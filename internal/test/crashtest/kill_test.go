@@ -258,7 +258,7 @@ func collect(ctx context.Context, t *testing.T, s *scheduler.Scheduler, h *crash
 		}
 	}
 	for _, sc := range apitest.Collect(t, s.Schedules(ctx)) {
-		l := crashtest.TickHistory{Schedule: sc.ID, Ticks: ticks(ctx, t, s, sc.ID)}
+		l := crashtest.ScheduleTickHistory{Schedule: sc.ID, Ticks: ticks(ctx, t, s, sc.ID)}
 		if onWallClock[sc.ID] {
 			l.Created = sc.Created
 		}

@@ -59,7 +59,7 @@ const (
 	narrowLimit = 2
 )
 
-var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
+var job = scheduler.NewTask[crashtest.HandlerInput, crashtest.RunResult]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
 func newLoad(a loadArgs, report func(any)) (l *load, err error) {
@@ -80,7 +80,7 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 		scheduler.WithSchedule("none", second(), tickOf(crashtest.Slow, 3), scheduler.CatchUp{Policy: scheduler.CatchUpNone}),
 		scheduler.WithSchedule("young", second(), tickOf(crashtest.Flaky, 4), scheduler.CatchUp{MaxAge: 300 * time.Millisecond}),
 		scheduler.WithSchedule("narrow", scheduler.Every(70*time.Millisecond),
-			job.With(crashtest.RunInput{Kind: crashtest.Plain, N: 5}, scheduler.InQueue(narrowQueue)), scheduler.Overlap(scheduler.OverlapAllow)),
+			job.With(crashtest.HandlerInput{Kind: crashtest.Plain, N: 5}, scheduler.InQueue(narrowQueue)), scheduler.Overlap(scheduler.OverlapAllow)),
 		scheduler.WithSchedule("paused", second(), tickOf(crashtest.Plain, 6)),
 		scheduler.WithSchedule("edited", scheduler.Every(300*time.Millisecond), tickOf(crashtest.Plain, 7)),
 	}
@@ -92,10 +92,10 @@ func newLoad(a loadArgs, report func(any)) (l *load, err error) {
 }
 
 func tickOf(k crashtest.HandlerBehavior, n int) scheduler.Call {
-	return job.With(crashtest.RunInput{N: n, Kind: k})
+	return job.With(crashtest.HandlerInput{N: n, Kind: k})
 }
 
-func (l *load) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
+func (l *load) handle(ctx context.Context, w crashtest.HandlerInput) (crashtest.RunResult, error) {
 	r := scheduler.Current(ctx).Run()
 	return l.events.Handle(ctx, w, crashtest.HandlerEvent{Queue: r.Queue, Due: r.Due.UnixNano()}, func() {
 		select {
@@ -170,7 +170,7 @@ func (l *load) drive(ctx context.Context) {
 }
 
 // enqueue enqueues a run and reports it if the call succeeds.
-func (l *load) enqueue(ctx context.Context, w crashtest.RunInput, delay time.Duration, key, queue string) (id scheduler.RunID, ok bool) {
+func (l *load) enqueue(ctx context.Context, w crashtest.HandlerInput, delay time.Duration, key, queue string) (id scheduler.RunID, ok bool) {
 	var opts []scheduler.RunOption
 	if delay > 0 {
 		opts = append(opts, scheduler.In(delay))
@@ -206,7 +206,7 @@ func (l *load) expect(ctx context.Context, err error, also ...error) {
 
 func (l *load) enqueueOne(ctx context.Context, rnd *rand.Rand, n int) {
 	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
-	w := crashtest.RunInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
+	w := crashtest.HandlerInput{N: n, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	if rnd.IntN(3) == 0 {
 		delay = time.Duration(rnd.IntN(int(500 * time.Millisecond)))
@@ -225,7 +225,7 @@ func (l *load) enqueueOne(ctx context.Context, rnd *rand.Rand, n int) {
 func (l *load) enqueueMany(ctx context.Context, rnd *rand.Rand, n int) {
 	calls := make([]scheduler.Call, 5+rnd.IntN(20))
 	for i := range calls {
-		calls[i] = job.With(crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain})
+		calls[i] = job.With(crashtest.HandlerInput{N: 100*n + i, Kind: crashtest.Plain})
 	}
 	ids, err := l.s.EnqueueMany(ctx, calls)
 	if err != nil {
@@ -233,17 +233,17 @@ func (l *load) enqueueMany(ctx context.Context, rnd *rand.Rand, n int) {
 		return
 	}
 	for i, id := range ids {
-		l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.RunInput{N: 100*n + i, Kind: crashtest.Plain}})
+		l.report(crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: l.Generation, Run: id, Work: crashtest.HandlerInput{N: 100*n + i, Kind: crashtest.Plain}})
 	}
 	_ = harness.Sleep(ctx, 20*time.Millisecond)
 }
 
 func (l *load) enqueueUnique(ctx context.Context, rnd *rand.Rand, n int) {
-	l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Slow}, 0, fmt.Sprint("key", rnd.IntN(3)), "")
+	l.enqueue(ctx, crashtest.HandlerInput{N: n, Kind: crashtest.Slow}, 0, fmt.Sprint("key", rnd.IntN(3)), "")
 }
 
 func (l *load) enqueueLimited(ctx context.Context, rnd *rand.Rand, n int) {
-	l.enqueue(ctx, crashtest.RunInput{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
+	l.enqueue(ctx, crashtest.HandlerInput{N: rnd.IntN(n + 1), Kind: crashtest.Slow}, 0, "", narrowQueue)
 	_ = harness.Sleep(ctx, 40*time.Millisecond)
 }
 
@@ -252,7 +252,7 @@ func (l *load) enqueueAndCancel(ctx context.Context, rnd *rand.Rand, n int) {
 	if rnd.IntN(2) == 0 {
 		delay = time.Second
 	}
-	id, ok := l.enqueue(ctx, crashtest.RunInput{N: n, Kind: crashtest.Cancelable}, delay, "", "")
+	id, ok := l.enqueue(ctx, crashtest.HandlerInput{N: n, Kind: crashtest.Cancelable}, delay, "", "")
 	if !ok {
 		return
 	}

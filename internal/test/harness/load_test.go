@@ -54,7 +54,7 @@ type nodeDump struct {
 
 var schedulePeriods = map[string]time.Duration{"fast": 100 * time.Millisecond, "slow": 150 * time.Millisecond, "second": time.Second}
 
-var job = scheduler.NewTask[crashtest.RunInput, crashtest.RunResult]("job",
+var job = scheduler.NewTask[crashtest.HandlerInput, crashtest.RunResult]("job",
 	scheduler.Retry(scheduler.Backoff{Initial: 5 * time.Millisecond, Max: 50 * time.Millisecond, Attempts: 10}))
 
 // A node is the child process under test.
@@ -82,7 +82,7 @@ func nodeRole(c *harness.ParentProcessConn) (err error) {
 	cfg := n.Config()
 	cfg.Heartbeat, cfg.Election, cfg.Lease = n.extra.Heartbeat, n.extra.Heartbeat, n.extra.Heartbeat*4/5
 	newCall := func(k crashtest.HandlerBehavior, n int) scheduler.Call {
-		return job.With(crashtest.RunInput{N: n, Kind: k})
+		return job.With(crashtest.HandlerInput{N: n, Kind: k})
 	}
 	n.s, err = scheduler.New(
 		scheduler.WithDataDir(n.Dir),
@@ -216,7 +216,7 @@ func (n *node) dump(ctx context.Context, o *command) error {
 	return os.WriteFile(o.Path, b, 0o600)
 }
 
-func (n *node) handle(ctx context.Context, w crashtest.RunInput) (crashtest.RunResult, error) {
+func (n *node) handle(ctx context.Context, w crashtest.HandlerInput) (crashtest.RunResult, error) {
 	return n.events.Handle(ctx, w, crashtest.HandlerEvent{}, nil) // the load has no Held runs
 }
 
@@ -246,13 +246,13 @@ func (n *node) reportError(call string, err error) {
 	n.child.Report(nodeReport{Fault: fmt.Sprintf("node %s, %s: %v", n.ID, call, err)})
 }
 
-func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.RunInput, calledAt int64, delay time.Duration) {
+func (n *node) reportEnqueue(id scheduler.RunID, w crashtest.HandlerInput, calledAt int64, delay time.Duration) {
 	n.child.Report(nodeReport{Ack: &crashtest.SuccessfulAPICall{Op: crashtest.OpEnqueue, Round: n.Generation, Run: id, Work: w, CalledAt: calledAt, Delay: delay}})
 }
 
 func (n *node) enqueueOne(ctx context.Context, rnd *rand.Rand, number int) {
 	kinds := []crashtest.HandlerBehavior{crashtest.Plain, crashtest.Flaky, crashtest.Failing, crashtest.Slow, crashtest.Steps}
-	w := crashtest.RunInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
+	w := crashtest.HandlerInput{N: number, Kind: kinds[rnd.IntN(len(kinds))]}
 	var delay time.Duration
 	var opts []scheduler.RunOption
 	if rnd.IntN(3) == 0 {
@@ -281,7 +281,7 @@ func (n *node) enqueueOne(ctx context.Context, rnd *rand.Rand, number int) {
 func (n *node) enqueueMany(ctx context.Context, rnd *rand.Rand, number int) {
 	calls := make([]scheduler.Call, 2+rnd.IntN(6))
 	for i := range calls {
-		calls[i] = job.With(crashtest.RunInput{N: number + i, Kind: crashtest.Plain})
+		calls[i] = job.With(crashtest.HandlerInput{N: number + i, Kind: crashtest.Plain})
 	}
 	ids, err := n.s.EnqueueMany(ctx, calls)
 	if err != nil {
@@ -289,6 +289,6 @@ func (n *node) enqueueMany(ctx context.Context, rnd *rand.Rand, number int) {
 		return
 	}
 	for i, id := range ids {
-		n.reportEnqueue(id, crashtest.RunInput{N: number + i, Kind: crashtest.Plain}, 0, 0)
+		n.reportEnqueue(id, crashtest.HandlerInput{N: number + i, Kind: crashtest.Plain}, 0, 0)
 	}
 }

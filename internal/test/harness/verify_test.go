@@ -162,7 +162,7 @@ func (c *testCluster) history(p *nodeDump) *crashtest.History {
 	})
 	slices.SortStableFunc(h.Events, func(a, b crashtest.HandlerEvent) int { return int(a.Fence) - int(b.Fence) })
 	for id, d := range schedulePeriods {
-		l := crashtest.TickHistory{Schedule: id, Ticks: p.Ledgers[id], Next: func(after time.Time) time.Time { return after.Add(d) }}
+		l := crashtest.ScheduleTickHistory{Schedule: id, Ticks: p.Ledgers[id], Next: func(after time.Time) time.Time { return after.Add(d) }}
 		if last, ok := c.last[id]; ok && len(l.Ticks) > 0 && !l.Ticks[0].Nominal.Equal(last.Add(d)) {
 			c.t.Errorf("schedule %q: the tick after %v is %v", id, last, l.Ticks[0].Nominal)
 		}

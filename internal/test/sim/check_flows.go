@@ -277,7 +277,7 @@ func (m *workflowStepModel) needs(r *store.Run) (all []*store.Run) {
 }
 
 // flowOf returns a run's decoded input and whether the run is a workflow.
-func flowOf(r *store.Run) (w RunInput, is bool) {
+func flowOf(r *store.Run) (w HandlerInput, is bool) {
 	if r == nil || bytes.HasPrefix(r.Input, []byte(`{"$`)) {
 		return w, false
 	}
@@ -285,7 +285,7 @@ func flowOf(r *store.Run) (w RunInput, is bool) {
 	return w, err == nil && w.isWorkflow()
 }
 
-func (w RunInput) isWorkflow() bool { return w.Kind == Flow || w.Kind == Graph }
+func (w HandlerInput) isWorkflow() bool { return w.Kind == Flow || w.Kind == Graph }
 
 func describeStep(r *store.Run) string {
 	if r == nil {

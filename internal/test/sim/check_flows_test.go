@@ -28,7 +28,7 @@ func workflowHistory(t *testing.T) *sim.History {
 // pausedEnd finishes a paused run and then retries it.
 func (a *historyBuilder) pausedEnd(n byte) {
 	id := runID(n)
-	a.enqueue(n, "", sim.RunInput{Kind: sim.AlwaysFails, N: int(n)})
+	a.enqueue(n, "", sim.HandlerInput{Kind: sim.AlwaysFails, N: int(n)})
 	fence := a.lease(id)
 	a.commit(store.Command{Kind: store.KindPauseRun, Run: &store.RunCommand{ID: id}})
 	a.report(id, fence, store.OutcomePermanent)
@@ -39,9 +39,9 @@ func (a *historyBuilder) pausedEnd(n byte) {
 
 // simpleWorkflow finds a workflow of plain steps that has an Undo for its first
 // step and a Finally.
-func simpleWorkflow() sim.RunInput {
+func simpleWorkflow() sim.HandlerInput {
 	for n := 1; ; n++ {
-		w := sim.RunInput{Kind: sim.Graph, N: n}
+		w := sim.HandlerInput{Kind: sim.Graph, N: n}
 		undoes, tidies, needed := false, false, false
 		if !slices.ContainsFunc(w.StepPlans(), func(s sim.WorkflowStepSpec) bool {
 			undoes = undoes || s.When == store.StepUndo && len(s.Needs) > 0 && s.Needs[0] == 0
@@ -55,7 +55,7 @@ func simpleWorkflow() sim.RunInput {
 }
 
 // flow runs a workflow's steps in sequence, using run IDs from n on.
-func (a *historyBuilder) flow(n byte, w sim.RunInput, failing string) {
+func (a *historyBuilder) flow(n byte, w sim.HandlerInput, failing string) {
 	a.enqueue(n, "", w)
 	run := runID(n)
 	fence := a.lease(run)

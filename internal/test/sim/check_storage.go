@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-func (w RunInput) encode() string {
+func (w HandlerInput) encode() string {
 	b, err := json.Marshal(w)
 	if err != nil {
 		panic(err) // unreachable
@@ -17,7 +17,7 @@ func (w RunInput) encode() string {
 	return string(b)
 }
 
-func decodeWork(input []byte) (w RunInput, err error) {
+func decodeWork(input []byte) (w HandlerInput, err error) {
 	if err := json.Unmarshal(input, &w); err != nil {
 		return w, fmt.Errorf("sim: decode run input: %w", err)
 	}

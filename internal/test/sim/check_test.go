@@ -64,12 +64,12 @@ func (a *historyBuilder) commit(cmds ...store.Command) {
 
 func (a *historyBuilder) pass(d time.Duration) { a.now = a.now.Add(d) }
 
-func input(w sim.RunInput) []byte {
+func input(w sim.HandlerInput) []byte {
 	b, _ := json.Marshal(w) // never fails
 	return b
 }
 
-func (a *historyBuilder) enqueue(n byte, key string, work sim.RunInput) {
+func (a *historyBuilder) enqueue(n byte, key string, work sim.HandlerInput) {
 	id := runID(n)
 	a.commit(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
 		Specs: [][]byte{a.spec.Encode()}, Runs: []store.NewRun{{ID: id, Input: input(work), Unique: key}},
@@ -125,12 +125,12 @@ func (a *historyBuilder) tick(n byte) {
 func validHistory(t *testing.T) *sim.History {
 	t.Helper()
 	a := newHistoryBuilder(t)
-	plain := sim.RunInput{Kind: sim.Plain, N: 1}
+	plain := sim.HandlerInput{Kind: sim.Plain, N: 1}
 	a.enqueue(1, "", plain)
 	a.report(runID(1), a.lease(runID(1)), store.OutcomeSucceeded)
 	a.call(sim.ClientCall{Op: sim.OpGet, Runs: []store.RunID{runID(1)}, Outcome: sim.Done, State: store.Succeeded, Linearizable: true})
 	a.enqueue(2, "key", plain)
-	a.enqueue(3, "", sim.RunInput{Kind: sim.Flaky, N: 3})
+	a.enqueue(3, "", sim.HandlerInput{Kind: sim.Flaky, N: 3})
 	a.report(runID(3), a.lease(runID(3)), store.OutcomeFailed)
 	a.pass(5 * time.Second)
 	stale := a.lease(runID(3))
@@ -268,10 +268,10 @@ func mutations() []mutation {
 			changeRun(s, store.EventLeased, 1, func(r *store.Run) { r.Crashes = 3 })
 		}},
 		{"results", "is unfinished", func(s *sim.Trace) {
-			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain})}
+			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.HandlerInput{Kind: sim.Plain})}
 		}},
 		{"results", "unexpected state failed", func(s *sim.Trace) {
-			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.RunInput{Kind: sim.Plain}), State: store.Failed}
+			s.Last()[runID(1)] = &store.Run{ID: runID(1), Input: input(sim.HandlerInput{Kind: sim.Plain}), State: store.Failed}
 		}},
 		{"unique keys", "which run", func(s *sim.Trace) { drop(s, store.EventFinished, 2) }},
 		{"order", "before run", neverFinishFirstRun(store.Queue{Ordered: true})},

@@ -20,8 +20,8 @@ type tickRecord struct {
 	at time.Time
 }
 
-// tickHistory holds one schedule's tick outcomes, rebuilt from the log.
-type tickHistory struct {
+// scheduleTickHistory holds one schedule's tick outcomes, rebuilt from the log.
+type scheduleTickHistory struct {
 	tickHistoryKey
 	decided     []tickRecord         // final outcomes in log order
 	single      map[int64]int        // indexes into decided of single ticks, by time
@@ -34,13 +34,13 @@ type tickHistory struct {
 
 // ledgers builds the tick histories of all schedules, including deleted ones, and
 // reports ticks with two outcomes.
-func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
-	all := make(map[tickHistoryKey]*tickHistory)
-	of := func(sc *store.Schedule) *tickHistory {
+func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*scheduleTickHistory {
+	all := make(map[tickHistoryKey]*scheduleTickHistory)
+	of := func(sc *store.Schedule) *scheduleTickHistory {
 		key := tickHistoryKey{sc.ID, sc.Trigger.TickClock()}
 		l := all[key]
 		if l == nil {
-			l = &tickHistory{tickHistoryKey: key, single: make(map[int64]int), filled: make(map[int64]tickRecord), armed: sc.Next}
+			l = &scheduleTickHistory{tickHistoryKey: key, single: make(map[int64]int), filled: make(map[int64]tickRecord), armed: sc.Next}
 			all[key] = l
 		}
 		return l
@@ -67,7 +67,7 @@ func (s *Trace) ledgers(b *Violations) map[tickHistoryKey]*tickHistory {
 
 // add records a tick's outcome, and adds a violation to b if the tick already has
 // one. As an exception, a tick that did not run may be backfilled once.
-func (l *tickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
+func (l *scheduleTickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
 	if t.Backfill {
 		if t.Outcome != store.TickRan {
 			return // the schedule was deleted first
@@ -101,7 +101,7 @@ func (l *tickHistory) add(a *AppliedEntry, t store.Tick, b *Violations) {
 
 // decidedBefore returns an existing record that already gives a final outcome to
 // part of t's time range, or nil.
-func (l *tickHistory) decidedBefore(t store.Tick) *tickRecord {
+func (l *scheduleTickHistory) decidedBefore(t store.Tick) *tickRecord {
 	for _, i := range l.spans {
 		if d := &l.decided[i]; d.From <= t.To && t.From <= d.To {
 			return d
@@ -157,7 +157,7 @@ const maxScheduleLag = 2 * time.Second
 
 // checkRuns matches ticks to runs one to one and verifies that no run is due before
 // its tick.
-func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*tickHistory, b *Violations) {
+func (s *Trace) checkRuns(ledgers map[tickHistoryKey]*scheduleTickHistory, b *Violations) {
 	type tickKey struct {
 		schedule string
 		nominal  int64
@@ -209,7 +209,7 @@ func waited(a *AppliedEntry, r *store.Run) bool {
 
 // gaps verifies that the history has an outcome for every tick that p expects, and
 // no outcomes at other times. It adds violations to b.
-func (l *tickHistory) gaps(p ExpectedTicks, b *Violations) {
+func (l *scheduleTickHistory) gaps(p ExpectedTicks, b *Violations) {
 	rows := l.rows()
 	if sc := l.schedule; sc != nil {
 		for _, w := range sc.Waiting { // still queued
@@ -246,7 +246,7 @@ func (l *tickHistory) gaps(p ExpectedTicks, b *Violations) {
 	}
 }
 
-func (l *tickHistory) rows() []tickRecord {
+func (l *scheduleTickHistory) rows() []tickRecord {
 	return slices.Concat(l.decided, l.provisional, slices.Collect(maps.Values(l.filled)))
 }
 
@@ -334,7 +334,7 @@ func (s *Trace) dueBeforeStable(id store.RunID) bool {
 
 // tickWindows returns the time windows in which a schedule's runs must start, one per
 // tick. The windows use the simulation's true time, not a node's possibly skewed clock.
-func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (targets []ExpectedStartWindow) {
+func (s *Trace) tickWindows(l *scheduleTickHistory, p ExpectedTicks, b *Violations) (targets []ExpectedStartWindow) {
 	base, ahead := s.tickPhase(l, p)
 	early := make(map[int64]bool) // ticks decided before the stable phase
 	for _, t := range l.decided {
@@ -361,7 +361,7 @@ func (s *Trace) tickWindows(l *tickHistory, p ExpectedTicks, b *Violations) (tar
 //   - base is the time of the first tick, on the cluster's monotonic clock. Later ticks
 //     follow at multiples of the schedule's period.
 //   - ahead is the cluster's monotonic time minus the simulation's true time.
-func (s *Trace) tickPhase(l *tickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
+func (s *Trace) tickPhase(l *scheduleTickHistory, p ExpectedTicks) (base int64, ahead time.Duration) {
 	if p.Wall {
 		return 0, 0
 	}

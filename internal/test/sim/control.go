@@ -62,7 +62,7 @@ func (c *workloadClient) oneOf(ids ...string) string { return ids[c.rng.IntN(len
 
 func (c *workloadClient) edit(ctx context.Context, id string) {
 	c.n++
-	work := RunInput{Kind: Plain, N: c.n}
+	work := HandlerInput{Kind: Plain, N: c.n}
 	var trigger scheduler.Trigger
 	var opts []scheduler.ScheduleOption
 	switch id {
@@ -72,7 +72,7 @@ func (c *workloadClient) edit(ctx context.Context, id string) {
 		trigger = scheduler.Every(time.Duration(500+c.rng.IntN(5)*250) * time.Millisecond)
 	default:
 		trigger = scheduler.Every(time.Duration(2+c.rng.IntN(2)) * 500 * time.Millisecond) // may change while starts are queued
-		work = RunInput{Kind: c.kind(Slow, IgnoresCancel), N: c.n, For: 1500 * time.Millisecond}
+		work = HandlerInput{Kind: c.kind(Slow, IgnoresCancel), N: c.n, For: 1500 * time.Millisecond}
 		opts = append(opts, scheduler.Overlap([]scheduler.OverlapPolicy{
 			scheduler.OverlapSkip, scheduler.OverlapAllow, scheduler.OverlapReplace, scheduler.OverlapQueue(1 + c.rng.IntN(3)),
 		}[c.rng.IntN(4)]))
@@ -117,7 +117,7 @@ func (c *workloadClient) setBlackout(ctx context.Context) {
 	if res.err == nil {
 		c.do(ClientCall{Op: OpSchedule, Target: blackedOut}, func() error {
 			return s.Schedule(ctx, blackedOut, scheduler.Cron("* * * * * *", scheduler.Except(scheduler.NamedCalendar(holidays))),
-				job.With(RunInput{Kind: Plain, N: 10}), scheduler.Overlap(scheduler.OverlapAllow))
+				job.With(HandlerInput{Kind: Plain, N: 10}), scheduler.Overlap(scheduler.OverlapAllow))
 		})
 	}
 }

@@ -29,7 +29,7 @@ func (c *workloadClient) debounce(ctx context.Context, key string) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	c.n++
-	work := RunInput{Kind: []HandlerBehavior{Plain, Slow, Slow, Flaky}[c.rng.IntN(4)], N: c.n, For: time.Duration(c.rng.Int64N(int64(time.Second)))}
+	work := HandlerInput{Kind: []HandlerBehavior{Plain, Slow, Slow, Flaky}[c.rng.IntN(4)], N: c.n, For: time.Duration(c.rng.Int64N(int64(time.Second)))}
 	call := job.With(work, scheduler.Debounce(key, time.Duration(c.rng.IntN(3))*150*time.Millisecond),
 		scheduler.DebounceMaxDelay(500*time.Millisecond), scheduler.Priority(scheduler.PriorityClass(c.rng.IntN(3))))
 

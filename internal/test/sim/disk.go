@@ -256,16 +256,16 @@ func (m DiskHandle) OpenLog() (cluster.LogStore, error) {
 		return nil, fmt.Errorf("sim: open log: %w", d.fault)
 	}
 	d.settleLocked() // resolves any failed write
-	return &diskLog{m}, nil
+	return &diskLogStore{m}, nil
 }
 
 var errDead = errors.New("sim: this process was killed")
 
-type diskLog struct{ DiskHandle }
+type diskLogStore struct{ DiskHandle }
 
-var _ cluster.LogStore = (*diskLog)(nil)
+var _ cluster.LogStore = (*diskLogStore)(nil)
 
-func (l *diskLog) write(op writeOp) error {
+func (l *diskLogStore) write(op writeOp) error {
 	d := l.disk
 	d.mu.Lock()
 	if d.generation != l.generation {
@@ -336,7 +336,7 @@ func (d *Disk) wait(generation int) error {
 	}
 }
 
-func (l *diskLog) StoreLogs(logs []*raft.Log) error {
+func (l *diskLogStore) StoreLogs(logs []*raft.Log) error {
 	last, err := l.LastIndex()
 	if err != nil {
 		return err
@@ -362,21 +362,21 @@ func (l *diskLog) StoreLogs(logs []*raft.Log) error {
 	return l.read(func(*durableLogState) {}) // fails if the process is dead
 }
 
-func (l *diskLog) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
+func (l *diskLogStore) StoreLog(log *raft.Log) error { return l.StoreLogs([]*raft.Log{log}) }
 
-func (l *diskLog) DeleteRange(lo, hi uint64) error { return l.write(writeOp{lo: lo, hi: hi}) }
+func (l *diskLogStore) DeleteRange(lo, hi uint64) error { return l.write(writeOp{lo: lo, hi: hi}) }
 
 // Set implements [raft.StableStore].
-func (l *diskLog) Set(key, value []byte) error {
+func (l *diskLogStore) Set(key, value []byte) error {
 	return l.write(writeOp{key: string(key), value: append([]byte{}, value...)})
 }
 
 // SetUint64 implements [raft.StableStore].
-func (l *diskLog) SetUint64(key []byte, n uint64) error {
+func (l *diskLogStore) SetUint64(key []byte, n uint64) error {
 	return l.write(writeOp{key: string(key), number: n})
 }
 
-func (l *diskLog) read(fn func(m *durableLogState)) error {
+func (l *diskLogStore) read(fn func(m *durableLogState)) error {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
 	if l.disk.generation != l.generation {
@@ -386,7 +386,7 @@ func (l *diskLog) read(fn func(m *durableLogState)) error {
 	return nil
 }
 
-func (l *diskLog) FirstIndex() (first uint64, err error) {
+func (l *diskLogStore) FirstIndex() (first uint64, err error) {
 	err = l.read(func(m *durableLogState) {
 		if len(m.logs) > 0 {
 			first = m.first
@@ -395,12 +395,12 @@ func (l *diskLog) FirstIndex() (first uint64, err error) {
 	return first, err
 }
 
-func (l *diskLog) LastIndex() (last uint64, err error) {
+func (l *diskLogStore) LastIndex() (last uint64, err error) {
 	err = l.read(func(m *durableLogState) { last = m.last() })
 	return last, err
 }
 
-func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
+func (l *diskLogStore) GetLog(index uint64, log *raft.Log) error {
 	found := false
 	err := l.read(func(m *durableLogState) {
 		if found = len(m.logs) > 0 && index >= m.first && index <= m.last(); found {
@@ -414,18 +414,18 @@ func (l *diskLog) GetLog(index uint64, log *raft.Log) error {
 }
 
 // Get implements [raft.StableStore].
-func (l *diskLog) Get(key []byte) (value []byte, err error) {
+func (l *diskLogStore) Get(key []byte) (value []byte, err error) {
 	err = l.read(func(m *durableLogState) { value = m.values[string(key)] })
 	return value, err
 }
 
 // GetUint64 implements [raft.StableStore].
-func (l *diskLog) GetUint64(key []byte) (n uint64, err error) {
+func (l *diskLogStore) GetUint64(key []byte) (n uint64, err error) {
 	err = l.read(func(m *durableLogState) { n = m.numbers[string(key)] })
 	return n, err
 }
 
-func (l *diskLog) Bytes() (size int64) {
+func (l *diskLogStore) Bytes() (size int64) {
 	l.disk.mu.Lock()
 	defer l.disk.mu.Unlock()
 	for i := range l.disk.durable.logs {
@@ -434,7 +434,7 @@ func (l *diskLog) Bytes() (size int64) {
 	return size
 }
 
-func (l *diskLog) Close() error { return nil }
+func (l *diskLogStore) Close() error { return nil }
 
 func (m *durableLogState) last() uint64 {
 	if len(m.logs) == 0 {

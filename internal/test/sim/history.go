@@ -40,7 +40,7 @@ type ClientCall struct {
 	Node         string
 	Op           ClientCallKind
 	Runs         []store.RunID    // chosen by the client or taken from the response
-	Work         RunInput         // OpEnqueue
+	Work         HandlerInput     // OpEnqueue
 	Delay        time.Duration    // OpEnqueue
 	Target       string           // the schedule, queue or calendar
 	N            int              // version (OpRollback), tick count (OpBackfill) or value (OpSignal)
@@ -94,8 +94,8 @@ const (
 	Conflict                    // the run's state does not allow it
 )
 
-// RunInput is a run's input, which selects the handler's behavior.
-type RunInput struct {
+// HandlerInput is a run's input, which selects the handler's behavior.
+type HandlerInput struct {
 	Kind HandlerBehavior `json:"kind"`
 	N    int             `json:"n"`
 	For  time.Duration   `json:"for,omitempty"`
@@ -107,7 +107,7 @@ type HandlerBehavior string
 // The ways in which the simulated task handler can treat a run.
 const (
 	Plain        HandlerBehavior = "plain"  // succeeds immediately
-	Slow         HandlerBehavior = "slow"   // succeeds after RunInput.For
+	Slow         HandlerBehavior = "slow"   // succeeds after HandlerInput.For
 	Flaky        HandlerBehavior = "flaky"  // fails twice, then succeeds
 	AlwaysFails  HandlerBehavior = "doomed" // fails permanently
 	Snooze       HandlerBehavior = "snooze" // snoozes once, then succeeds
@@ -118,7 +118,7 @@ const (
 	Parent        HandlerBehavior = "parent"   // enqueues a child in its own queue and waits for it
 	IgnoresCancel HandlerBehavior = "stubborn" // like Slow, but ignores its context
 
-	Flow  HandlerBehavior = "flow"  // waits for the steps of RunInput.StepPlans
+	Flow  HandlerBehavior = "flow"  // waits for the steps of HandlerInput.StepPlans
 	Graph HandlerBehavior = "graph" // declares the same steps and returns
 )
 

@@ -14,19 +14,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// RunOutput is a handler's result: its input number and its attempt's fencing token.
-type RunOutput struct {
+// HandlerResult is a handler's result: its input number and its attempt's fencing token.
+type HandlerResult struct {
 	N     int    `json:"n"`
 	Fence uint64 `json:"fence"`
 }
 
-var job = scheduler.NewTask[RunInput, RunOutput]("job", scheduler.Retry(scheduler.Backoff{
+var job = scheduler.NewTask[HandlerInput, HandlerResult]("job", scheduler.Retry(scheduler.Backoff{
 	Initial: 100 * time.Millisecond, Max: 5 * time.Second,
 }))
 
-func (l *nodeProcess) handle(ctx context.Context, w RunInput) (RunOutput, error) {
+func (l *nodeProcess) handle(ctx context.Context, w HandlerInput) (HandlerResult, error) {
 	x := scheduler.Current(ctx)
-	return RunOutput{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
+	return HandlerResult{w.N, x.Fence()}, l.attempt(ctx, func() error { return l.work(ctx, x, w) })
 }
 
 // attempt calls do, a handler's body, and records its start and end. If do never
@@ -51,10 +51,10 @@ func (l *nodeProcess) record(f HandlerEvent) {
 	}
 }
 
-func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w RunInput) error {
+func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w HandlerInput) error {
 	switch w.Kind {
 	case Parent:
-		return l.wait(ctx, x, RunInput{Kind: Slow, N: w.N, For: w.For})
+		return l.wait(ctx, x, HandlerInput{Kind: Slow, N: w.N, For: w.For})
 	case Slow:
 		return pause(ctx, w.For)
 	case IgnoresCancel:
@@ -87,7 +87,7 @@ func (l *nodeProcess) work(ctx context.Context, x *scheduler.Execution, w RunInp
 }
 
 // wait enqueues and awaits a child run that has the same concurrency key as x.
-func (l *nodeProcess) wait(ctx context.Context, x *scheduler.Execution, w RunInput) error {
+func (l *nodeProcess) wait(ctx context.Context, x *scheduler.Execution, w HandlerInput) error {
 	child, err := job.Enqueue(ctx, l.s, w, inNarrow(x.Run().Key)...)
 	if err != nil {
 		return err
@@ -172,7 +172,7 @@ func (c *workloadClient) flood(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
 	c.n++
-	call := ClientCall{Op: OpEnqueue, Work: RunInput{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
+	call := ClientCall{Op: OpEnqueue, Work: HandlerInput{Kind: Slow, N: c.n, For: 2 * time.Millisecond}}
 	calls := make([]scheduler.Call, 2*slots)
 	for i := range calls {
 		id := c.newRunID()
@@ -241,10 +241,10 @@ func (c *workloadClient) checkDeadline(deadline time.Time) {
 	}
 }
 
-func (c *workloadClient) work() RunInput {
+func (c *workloadClient) work() HandlerInput {
 	kinds := []HandlerBehavior{Plain, Plain, Plain, Slow, Slow, IgnoresCancel, Flaky, AlwaysFails, Snooze, Checkpointed}
 	c.n++
-	w := RunInput{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
+	w := HandlerInput{Kind: kinds[c.rng.IntN(len(kinds))], N: c.n}
 	if w.Kind == Slow || w.Kind == IgnoresCancel || w.Kind == Snooze || w.Kind == Checkpointed {
 		w.For = time.Duration(c.rng.Int64N(int64(2 * time.Second)))
 	}

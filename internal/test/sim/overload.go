@@ -62,7 +62,7 @@ func (c *workloadClient) overloadCall(ctx context.Context) {
 // burst enqueues n runs that each take up to longest.
 func (c *workloadClient) burst(ctx context.Context, n int, kind HandlerBehavior, longest time.Duration, opts ...scheduler.RunOption) {
 	c.n++
-	call := ClientCall{Op: OpEnqueue, Work: RunInput{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
+	call := ClientCall{Op: OpEnqueue, Work: HandlerInput{Kind: kind, N: c.n, For: longest/2 + time.Duration(c.rng.Int64N(int64(longest/2)))}}
 	calls := make([]scheduler.Call, n)
 	for i := range calls {
 		calls[i] = job.With(call.Work, opts...)
@@ -94,13 +94,13 @@ func (c *workloadClient) changeTenantSchedule(ctx context.Context) {
 		return
 	}
 	c.do(ClientCall{Op: OpSchedule, Target: id}, func() error {
-		return s.Schedule(ctx, id, scheduler.Every(5*time.Second), job.With(RunInput{Kind: Plain, N: 12}, scheduler.ForTenant(bronze)), scheduler.Overlap(scheduler.OverlapAllow))
+		return s.Schedule(ctx, id, scheduler.Every(5*time.Second), job.With(HandlerInput{Kind: Plain, N: 12}, scheduler.ForTenant(bronze)), scheduler.Overlap(scheduler.OverlapAllow))
 	})
 }
 
 // runLong sleeps for w.For, 5 s at a time. If w.N is odd, it saves a checkpoint
 // before each sleep.
-func runLong(ctx context.Context, x *scheduler.Execution, w RunInput) error {
+func runLong(ctx context.Context, x *scheduler.Execution, w HandlerInput) error {
 	const part = 5 * time.Second
 	var done time.Duration
 	x.Resume(&done) //nolint:contextcheck // only reads the attempt's state

@@ -84,9 +84,9 @@ func acmeSettings(limit int) scheduler.Tenant {
 // options returns the handlers, queues and schedules of a process.
 func (l *nodeProcess) options() []scheduler.Option {
 	steady := func(n int) scheduler.Call {
-		return job.With(RunInput{Kind: Plain, N: n}, scheduler.InQueue(steadyQueue))
+		return job.With(HandlerInput{Kind: Plain, N: n}, scheduler.InQueue(steadyQueue))
 	}
-	slow := func(n int, d time.Duration) scheduler.Call { return job.With(RunInput{Kind: Slow, N: n, For: d}) }
+	slow := func(n int, d time.Duration) scheduler.Call { return job.With(HandlerInput{Kind: Slow, N: n, For: d}) }
 	allow := scheduler.Overlap(scheduler.OverlapAllow)
 	none := scheduler.CatchUp{Policy: scheduler.CatchUpNone}
 
@@ -127,14 +127,14 @@ func (l *nodeProcess) options() []scheduler.Option {
 		scheduler.WithSchedule("wall", scheduler.Cron("*/2 * * * * *"), steady(2), allow),
 		scheduler.WithSchedule("none", scheduler.Cron("*/3 * * * * *"), steady(3), allow, none),
 		scheduler.WithSchedule(skipping, scheduler.Every(700*time.Millisecond), slow(4, time.Second)),
-		scheduler.WithSchedule(pausable, scheduler.Every(1500*time.Millisecond), job.With(RunInput{Kind: Flaky, N: 5})),
+		scheduler.WithSchedule(pausable, scheduler.Every(1500*time.Millisecond), job.With(HandlerInput{Kind: Flaky, N: 5})),
 		scheduler.WithSchedule(queued, scheduler.Every(900*time.Millisecond), slow(6, 1200*time.Millisecond),
 			scheduler.Overlap(scheduler.OverlapQueue(queueMax))),
-		scheduler.WithSchedule(rationed, scheduler.Every(600*time.Millisecond), job.With(RunInput{Kind: Slow, N: 11, For: 1500 * time.Millisecond}, scheduler.ForTenant(acme)), allow),
+		scheduler.WithSchedule(rationed, scheduler.Every(600*time.Millisecond), job.With(HandlerInput{Kind: Slow, N: 11, For: 1500 * time.Millisecond}, scheduler.ForTenant(acme)), allow),
 		scheduler.WithSchedule(replaced, scheduler.Every(1100*time.Millisecond), slow(7, 1600*time.Millisecond),
 			scheduler.Overlap(scheduler.OverlapReplace)),
-		scheduler.WithSchedule(catchingUp, scheduler.Cron("* * * * * *"), job.With(RunInput{Kind: Plain, N: 8}), allow,
+		scheduler.WithSchedule(catchingUp, scheduler.Cron("* * * * * *"), job.With(HandlerInput{Kind: Plain, N: 8}), allow,
 			scheduler.CatchUp{Policy: scheduler.CatchUpAll, MaxCount: catchUpMax, Pace: catchUpPace}),
-		scheduler.WithSchedule(backfilled, scheduler.Cron("*/2 * * * * *"), job.With(RunInput{Kind: Plain, N: 9}), allow, none),
+		scheduler.WithSchedule(backfilled, scheduler.Cron("*/2 * * * * *"), job.With(HandlerInput{Kind: Plain, N: 9}), allow, none),
 	)
 }

@@ -13,8 +13,8 @@ import (
 
 // Tasks and the signal that the generated workflows use.
 var (
-	graph      = scheduler.NewTask[RunInput, RunOutput]("graph")
-	relay      = scheduler.NewTask[RunOutput, RunOutput]("relay", scheduler.Retry(scheduler.Backoff{Initial: 100 * time.Millisecond}))
+	graph      = scheduler.NewTask[HandlerInput, HandlerResult]("graph")
+	relay      = scheduler.NewTask[HandlerResult, HandlerResult]("relay", scheduler.Retry(scheduler.Backoff{Initial: 100 * time.Millisecond}))
 	testSignal = scheduler.NewSignal[int](signalName)
 )
 
@@ -27,18 +27,18 @@ type WorkflowStepSpec struct {
 	From     bool  // takes its dependency's result as input
 	When     store.StepWhen
 	Optional bool
-	Work     RunInput
+	Work     HandlerInput
 }
 
 // StepPlans generates a workflow's steps with w.N as the seed. Replays thus declare
 // the same steps, and checkers can compute them without relying on the Raft log.
-func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
+func (w HandlerInput) StepPlans() (all []WorkflowStepSpec) {
 	rng := rand.New(rand.NewPCG(uint64(w.N), 0x666c6f77))
 	kinds := []HandlerBehavior{Plain, Plain, Plain, Slow, Slow, Flaky, Snooze, Checkpointed, IgnoresCancel, AlwaysFails}
 	shape := rng.IntN(3)
 	n := 2 + rng.IntN(5)
 	for i := range n {
-		s := WorkflowStepSpec{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: RunInput{Kind: kinds[rng.IntN(len(kinds))], N: i}}
+		s := WorkflowStepSpec{Name: fmt.Sprint("s", i), Optional: rng.IntN(6) == 0, Work: HandlerInput{Kind: kinds[rng.IntN(len(kinds))], N: i}}
 		s.Work.For = time.Duration(rng.Int64N(int64(time.Second)))
 		for need := range i {
 			chain, fan := need == i-1, need == 0 && i < n-1 || need > 0 && i == n-1
@@ -47,16 +47,16 @@ func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 			}
 		}
 		if s.From = len(s.Needs) == 1 && rng.IntN(2) == 0; s.From {
-			s.Work = RunInput{}
+			s.Work = HandlerInput{}
 		} else if w.For == 0 && rng.IntN(12) == 0 {
-			s.Work = RunInput{Kind: Graph, N: w.N*16 + i, For: 1} // For prevents further nesting
+			s.Work = HandlerInput{Kind: Graph, N: w.N*16 + i, For: 1} // For prevents further nesting
 		}
 		all = append(all, s)
 	}
 
 	for i := range n {
 		if rng.IntN(3) == 0 {
-			undo := WorkflowStepSpec{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: RunInput{Kind: Plain, N: i}}
+			undo := WorkflowStepSpec{Name: fmt.Sprint("undo ", i), Needs: []int{i}, When: store.StepUndo, Work: HandlerInput{Kind: Plain, N: i}}
 			if rng.IntN(4) == 0 { // unconditional
 				undo.Needs = nil
 			}
@@ -64,7 +64,7 @@ func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 		}
 	}
 	if rng.IntN(2) == 0 {
-		tidy := WorkflowStepSpec{Name: "tidy", When: store.StepFinally, Work: RunInput{Kind: Flaky}}
+		tidy := WorkflowStepSpec{Name: "tidy", When: store.StepFinally, Work: HandlerInput{Kind: Flaky}}
 		if rng.IntN(2) == 0 {
 			tidy.Needs = []int{rng.IntN(n)}
 		}
@@ -76,9 +76,9 @@ func (w RunInput) StepPlans() (all []WorkflowStepSpec) {
 // signalNeedsLastStep reports whether this generated workflow accepts its first
 // signal only after its last step. Such workflows test the buffering of signals
 // that arrive early.
-func (w RunInput) signalNeedsLastStep() bool { return w.N%4 == 0 }
+func (w HandlerInput) signalNeedsLastStep() bool { return w.N%4 == 0 }
 
-func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
+func (w HandlerInput) call(opts ...scheduler.RunOption) scheduler.Call {
 	if w.Kind == Graph {
 		return graph.With(w, opts...)
 	}
@@ -87,9 +87,9 @@ func (w RunInput) call(opts ...scheduler.RunOption) scheduler.Call {
 
 // declareSteps declares a workflow's steps. It returns the futures of the regular
 // (non-cleanup) steps, and the specs of all steps.
-func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOutput], stages []WorkflowStepSpec) {
+func declareSteps(ctx context.Context, w HandlerInput) (now []scheduler.Future[HandlerResult], stages []WorkflowStepSpec) {
 	stages = w.StepPlans()
-	all := make([]scheduler.Future[RunOutput], len(stages))
+	all := make([]scheduler.Future[HandlerResult], len(stages))
 	for i, s := range stages {
 		var opts []scheduler.StepOption
 		if scheduler.Current(ctx).Run().Key != "" { // see [Options].Admission
@@ -126,7 +126,7 @@ func declareSteps(ctx context.Context, w RunInput) (now []scheduler.Future[RunOu
 	return now, stages
 }
 
-func (l *nodeProcess) graph(ctx context.Context, w RunInput) (last scheduler.Future[RunOutput], err error) {
+func (l *nodeProcess) graph(ctx context.Context, w HandlerInput) (last scheduler.Future[HandlerResult], err error) {
 	err = l.attempt(ctx, func() error {
 		now, _ := declareSteps(ctx, w)
 		last = now[len(now)-1]
@@ -135,13 +135,13 @@ func (l *nodeProcess) graph(ctx context.Context, w RunInput) (last scheduler.Fut
 	return last, err
 }
 
-func (l *nodeProcess) relay(ctx context.Context, in RunOutput) (RunOutput, error) {
+func (l *nodeProcess) relay(ctx context.Context, in HandlerResult) (HandlerResult, error) {
 	return in, l.attempt(ctx, func() error { return nil })
 }
 
 // flow is a test workflow handler that declares steps and then waits for each one.
 // If w.N is even, it also waits for signals and sleeps.
-func (l *nodeProcess) flow(ctx context.Context, w RunInput) error {
+func (l *nodeProcess) flow(ctx context.Context, w HandlerInput) error {
 	now, stages := declareSteps(ctx, w)
 	if w.N%2 == 0 {
 		if _, err := scheduler.Step(ctx, "once", func(context.Context) (int, error) { return w.N, nil }); err != nil {
@@ -196,7 +196,7 @@ func (c *workloadClient) workflowCall(ctx context.Context) {
 }
 
 func (c *workloadClient) startWorkflow(ctx context.Context) {
-	w := RunInput{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
+	w := HandlerInput{Kind: c.kind(Flow, Graph), N: c.rng.IntN(1 << 20)}
 	id := c.newRunID()
 	opts := []scheduler.RunOption{scheduler.WithID(id)}
 	if c.proc.sim.o.Admission {
