@@ -143,7 +143,7 @@ func WithCalendar(name string, c Calendar) Option {
 		c := Calendars(c)
 		o.addError(cmp.Or(runspec.CheckName("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {
-			o.addError(fmt.Errorf("calendar %q must not contain a named calendar: %w", name, ErrInvalid))
+			o.addError(fmt.Errorf("calendar %q must not use NamedCalendar to refer to another calendar: %w", name, ErrInvalid))
 		}
 		if _, exists := o.calendars[name]; exists {
 			o.addError(fmt.Errorf("calendar %q: %w", name, ErrDuplicate))

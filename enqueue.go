@@ -148,7 +148,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 
 		set := calls[i].settings
 		if fromLocalHandler && caller != nil && !set.id.IsZero() && (set.id == caller.ID() || set.id == caller.First()) { // ErrConflict would look like a successful earlier enqueue
-			return nil, opError(fmt.Errorf("WithID must not reuse the calling run's ID; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
+			return nil, opError(fmt.Errorf("WithID must not reuse the ID of the run whose handler is enqueuing; use NewRunID: %w", ErrInvalid), "enqueue %q", calls[i].Task())
 		}
 		if set != last {
 			var seen bool

@@ -96,7 +96,7 @@ func (s *Scheduler) SetCanary(ctx context.Context, task, version string, c Canar
 		errs = append(errs, fmt.Errorf("Canary.Failures and MaxLatency must not be negative, got %d and %v: %w", c.Failures, c.MaxLatency, ErrInvalid))
 	}
 	if c.Runs != 0 {
-		errs = append(errs, fmt.Errorf("Canary.Runs applies only to schedules, got %d; use EndCanary instead: %w", c.Runs, ErrInvalid))
+		errs = append(errs, fmt.Errorf("Canary.Runs applies only to schedules and must be 0 for a task, got %d; to end a task's canary, call EndCanary: %w", c.Runs, ErrInvalid))
 	}
 	for _, tenant := range c.Tenants {
 		errs = append(errs, runspec.CheckName("tenant", tenant))

@@ -210,7 +210,7 @@ func (r Rate) toStored(label string) (store.Rate, error) {
 	case r == Rate{}:
 		return store.Rate{}, nil
 	case r.N <= 0 || r.N > math.MaxInt32 || r.Per <= 0:
-		return store.Rate{}, fmt.Errorf("%s of %d runs in %v: N and Per must be positive: %w", label, r.N, r.Per, ErrInvalid)
+		return store.Rate{}, fmt.Errorf("%s: N must be between 1 and 2147483647 and Per must be positive, got %d and %v: %w", label, r.N, r.Per, ErrInvalid)
 	case r.Burst < 0 || r.Burst > math.MaxInt32:
 		return store.Rate{}, fmt.Errorf("%s: Burst must be between 0 and 2147483647, got %d: %w", label, r.Burst, ErrInvalid)
 	}
@@ -370,10 +370,10 @@ func (t Tenant) toStored(name string) (store.Queue, error) {
 		return store.Queue{}, fmt.Errorf("weight must be between 0 and 2147483647, got %d: %w", t.Weight, ErrInvalid)
 	}
 	if t.Like == name && name != "" || t.Like == AnyTenant {
-		return store.Queue{}, fmt.Errorf("Tenant.Like must name another tenant, and not AnyTenant, got %q: %w", t.Like, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("Tenant.Like (the tenant to inherit settings from) must not be the tenant itself or AnyTenant, got %q: %w", t.Like, ErrInvalid)
 	}
 	if name == AnyTenant && t.Like != "" { // inheritance stops at AnyTenant
-		return store.Queue{}, fmt.Errorf("AnyTenant cannot inherit from another tenant, got Like %q: %w", t.Like, ErrInvalid)
+		return store.Queue{}, fmt.Errorf("Tenant.Like must be empty for AnyTenant, which cannot inherit settings from another tenant, got %q: %w", t.Like, ErrInvalid)
 	}
 	rate, err := t.Rate.toStored("rate")
 	calls, callsErr := t.Calls.toStored("call rate")
@@ -417,7 +417,7 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 		return err
 	}
 	if name == AnyTenant { // must not look like a successful global pause
-		return fmt.Errorf("AnyTenant is only for configuring default tenant limits; name a specific tenant or queue: %w", ErrInvalid)
+		return fmt.Errorf("AnyTenant cannot be paused or resumed, because it only sets the default tenant limits; pause or resume a specific tenant or queue: %w", ErrInvalid)
 	}
 	rec.Paused = paused
 	return componentsOf(s).node.Replica.PutQueue(ctx, rec, store.QueuePause)

@@ -458,7 +458,7 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	}
 	published, err := worker.Open(ctx, c.Codec(), r, r.Published)
 	if err != nil {
-		return r, fmt.Errorf("scheduler: decode published state of run %v: %w", r.ID, err)
+		return r, fmt.Errorf("scheduler: decode the value that run %v passed to Publish: %w", r.ID, err)
 	}
 	r.Input, r.Published = input, published
 	return r.withDecodedResult(ctx, c)

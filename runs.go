@@ -149,7 +149,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
 	})
 	if err == nil && unresumable > 0 {
-		err = fmt.Errorf("scheduler: retry runs: %d cannot be resumed, including run %v: %w", unresumable, last, lastErr)
+		err = fmt.Errorf("scheduler: retry runs: %d of the matching runs cannot be retried, including run %v: %w", unresumable, last, lastErr)
 	}
 	return n, err
 }

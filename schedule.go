@@ -153,7 +153,7 @@ func WithScheduleFile(path string) Option {
 		case path == "":
 			c.addError(fmt.Errorf("schedule file: empty path: %w", ErrInvalid))
 		case c.scheduleFile != "":
-			c.addError(fmt.Errorf("schedule file: %w", ErrDuplicate))
+			c.addError(fmt.Errorf("WithScheduleFile: %w", ErrDuplicate))
 		}
 		c.scheduleFile = path
 	})
@@ -210,7 +210,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 
 	set := call.mergedSettings()
 	if set.delay != 0 || !set.at.IsZero() || set.unique != "" || !set.id.IsZero() {
-		return &d.def, fmt.Errorf("scheduled runs cannot use In, At, Unique or WithID: %w", ErrInvalid)
+		return &d.def, fmt.Errorf("scheduled runs cannot use the options In, At, Unique or WithID: %w", ErrInvalid)
 	}
 	if set.debounce != nil {
 		return &d.def, debounceConflict("Schedule", "scheduled runs cannot be debounced; use an Overlap policy instead")

@@ -31,7 +31,7 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 	switch {
 	case slices.Contains(runActions, act.Do):
 		if len(act.Runs) == 0 || len(act.Runs) > maxActionRuns || p.Schedule != "" {
-			return fmt.Errorf("%s requires 1 to %d runs and no schedule: %w", act.Do, maxActionRuns, scheduler.ErrInvalid)
+			return fmt.Errorf("action %s must list between 1 and %d runs and must not name a schedule: %w", act.Do, maxActionRuns, scheduler.ErrInvalid)
 		}
 		for _, id := range act.Runs {
 			r, err := pl.sched.Get(ctx, id)
@@ -44,7 +44,7 @@ func (pl *proposalPlanner) planAction(ctx context.Context, p *Proposal) error {
 
 	case slices.Contains(scheduleActions, act.Do):
 		if len(act.Runs) > 0 || act.Do == "backfill" && !act.From.Before(act.To) {
-			return fmt.Errorf("action %s requires a schedule and no runs; a backfill also requires a non-empty time range: %w", act.Do, scheduler.ErrInvalid)
+			return fmt.Errorf("schedule action %s must have no run IDs and, if it is a backfill, a start time before its end time: %w", act.Do, scheduler.ErrInvalid)
 		}
 		if act.Do == "backfill" {
 			p.Evidence = append(p.Evidence, Fact{"from", act.From.Format(time.RFC3339)}, Fact{"to", act.To.Format(time.RFC3339)})

@@ -21,7 +21,7 @@ var (
 	ErrNoModel = errors.New("no model is configured")
 	ErrBudget  = errors.New("the daily token budget is spent, or too many questions are in progress")
 
-	ErrDigest = errors.New("digest does not match the proposal's content; review the proposal again")
+	ErrDigest = errors.New("the digest in the request does not match the proposal's current content; review the proposal again")
 	ErrStale  = errors.New("the proposal is stale because its schedule or queue has changed")
 )
 

@@ -124,7 +124,7 @@ func (as *llmAssistant) spend(ctx context.Context, day string, tokens int) error
 			return err
 		}
 		if tokens > 0 && r.Value+tokens > as.cfg.Budget.Daily {
-			return fmt.Errorf("%d of %d tokens for %s are spent or reserved: %w", r.Value, as.cfg.Budget.Daily, day, ErrBudget)
+			return fmt.Errorf("%d of the %d tokens in the daily budget for %s are spent or reserved for questions in progress: %w", r.Value, as.cfg.Budget.Daily, day, ErrBudget)
 		}
 		_, err = as.spent.Put(ctx, day, max(r.Value+tokens, 0), r.Version)
 		if !errors.Is(err, scheduler.ErrConflict) || ctx.Err() != nil {

@@ -28,7 +28,7 @@ const (
 	reasoningTokens = 25_000
 )
 
-var errTokenLimit = errors.New("the model reached its token limit before answering; increase Config.Window and Budget.Tokens, or reduce its reasoning effort")
+var errTokenLimit = errors.New("the model reached its token limit before answering; increase Config.Window (the context window) and Budget.Tokens, or reduce the model's reasoning effort")
 
 // A conversation is the tool-calling loop for one question.
 type conversation struct {

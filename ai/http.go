@@ -251,7 +251,7 @@ func (h *httpAPI) serveAsk(w http.ResponseWriter, r *http.Request, who func(r *h
 		err = bindRequest(r, &in)
 	}
 	if err == nil && in.Right != "" && in.Right != "read" {
-		err = fmt.Errorf("parameter \"right\" must be \"read\", got %.40q: %w", in.Right, scheduler.ErrInvalid)
+		err = fmt.Errorf("parameter \"right\" (the access level) must be \"read\" or omitted, got %.40q: %w", in.Right, scheduler.ErrInvalid)
 	}
 	if err != nil {
 		h.reply(w, nil, err)

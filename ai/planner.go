@@ -149,7 +149,7 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 	var overlap, from, to string
 	_ = json.Unmarshal(set["overlap"], &overlap) // the scheduler rejects other types
 	if overlap == "allow" || overlap == "replace" {
-		return fmt.Errorf("overlap %q cannot be proposed; use skip or queue(n): %w", overlap, scheduler.ErrInvalid)
+		return fmt.Errorf("a proposal cannot set the overlap policy to %q; use skip or queue(n): %w", overlap, scheduler.ErrInvalid)
 	}
 	if set["cron"] == nil {
 		return nil
@@ -157,7 +157,7 @@ func checkTunable(before, set map[string]json.RawMessage) error {
 	_ = json.Unmarshal(before["cron"], &from)
 	_ = json.Unmarshal(set["cron"], &to)
 	if !sameExceptMinute(from, to) {
-		return fmt.Errorf("only the minute of cron %q can be changed: %w", from, scheduler.ErrInvalid)
+		return fmt.Errorf("a proposal can change only the minute field of cron expression %q: %w", from, scheduler.ErrInvalid)
 	}
 	return nil
 }
@@ -188,7 +188,7 @@ func (pl *proposalPlanner) checkMagnitude(ctx context.Context, p *Proposal, befo
 	}
 	for name := range far {
 		if !bytes.Equal(before[name], baseline[name]) {
-			return fmt.Errorf("%s is %s and can at most be doubled or halved: %w", name, displayValue(before[name]), scheduler.ErrInvalid)
+			return fmt.Errorf("%s is currently %s; a proposal must keep it between half and double that value: %w", name, displayValue(before[name]), scheduler.ErrInvalid)
 		}
 	}
 	return nil
@@ -265,10 +265,10 @@ func (pl *proposalPlanner) replay(ctx context.Context, p *Proposal, prev *schedu
 	}
 	before, after := stat.Replay(week.ticks, policyOf(prev.Definition())), stat.Replay(week.ticks, policyOf(is))
 	if after.Ended > before.Ended {
-		return fmt.Errorf("last week this timeout would have terminated %s that succeeded: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
+		return fmt.Errorf("the proposed timeout is too short: it would have terminated %s that succeeded last week: %w", formatRuns(after.Ended-before.Ended), scheduler.ErrInvalid)
 	}
 	if after.Skipped > before.Skipped {
-		return fmt.Errorf("last week this change would have skipped %s more ticks: %w", formatCount(after.Skipped-before.Skipped), scheduler.ErrInvalid)
+		return fmt.Errorf("in a replay of last week's ticks, this change skips %s more ticks than the current schedule: %w", formatCount(after.Skipped-before.Skipped), scheduler.ErrInvalid)
 	}
 	p.Effect.Before, p.Effect.After = &before, &after
 	return nil

@@ -33,7 +33,7 @@ func (rv *proposalReviewer) approve(ctx context.Context, id, digest, by string, 
 		return r.Value, fmt.Errorf("ai: approve %s: %q is the author and cannot approve it: %w", id, by, scheduler.ErrInvalid)
 	}
 	if try && !r.Value.MayTry {
-		return r.Value, fmt.Errorf("ai: try %s: a canary can change only %s; approve or reject the proposal instead: %w",
+		return r.Value, fmt.Errorf("ai: try %s: the proposal cannot be tested on a share of runs (a canary), because such a test can change only %s; approve or reject it instead: %w",
 			id, strings.Join(canaryFields, ", "), scheduler.ErrInvalid)
 	}
 	if err := rv.checkNoOtherChange(throttle(ctx, rv.budget), &r.Value); err != nil {
@@ -58,7 +58,7 @@ func (rv *proposalReviewer) checkNoOtherChange(ctx context.Context, p *Proposal)
 		opErr := rv.monitor.check(ctx, r, time.Now()) // its monitoring period may have ended since the last cycle
 		is, err := rv.proposals.get(ctx, r.Key)
 		if err == nil && is.State == Watched {
-			err = fmt.Errorf("proposal %s is still being monitored; wait or revert it first: %w", r.Key, scheduler.ErrConflict)
+			err = fmt.Errorf("proposal %s already changed this schedule or queue, and its effect is still being monitored; wait until monitoring ends, or revert that proposal: %w", r.Key, scheduler.ErrConflict)
 		}
 		if err != nil {
 			return errors.Join(err, opErr)
@@ -71,7 +71,7 @@ func (rv *proposalReviewer) checkNoOtherChange(ctx context.Context, p *Proposal)
 	// A change would silently end a canary, which the version check does not detect.
 	sc, err := findSchedule(ctx, rv.sched, p.Schedule)
 	if sc.Trial != 0 {
-		return fmt.Errorf("version %d of schedule %q is a canary; wait or revert it first: %w", sc.Trial, p.Schedule, scheduler.ErrConflict)
+		return fmt.Errorf("a canary rollout of version %d of schedule %q is in progress; wait for it to finish or revert it first: %w", sc.Trial, p.Schedule, scheduler.ErrConflict)
 	}
 	if errors.Is(err, scheduler.ErrNotFound) {
 		return nil // the schedule is new, or the proposal is stale

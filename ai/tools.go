@@ -80,18 +80,18 @@ func (ts *toolset) call(ctx context.Context, c Caller, name string, input json.R
 	}
 	out, err := all[i].call(throttle(ctx, ts.budget), ts, c, input)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
 	}
 
 	data, err := json.Marshal(out)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
 	}
 	var tree any
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.UseNumber()
 	if err := dec.Decode(&tree); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+		return nil, fmt.Errorf("format result of tool %s: %w", name, err)
 	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)

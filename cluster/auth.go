@@ -159,7 +159,7 @@ func (m *connManager) verifyCertificate(conn *tls.Conn, req *handshakeRequest) e
 	}) {
 		return nil
 	}
-	return fmt.Errorf("%w: not valid for the host of node %q; add the new host to Peers, or set Secret or ServerName",
+	return fmt.Errorf("%w: it is not valid for any known host of node %q; if the node moved, add its new host to Peers, or set Secret or ServerName",
 		errCertificate, req.From)
 }
 

@@ -85,7 +85,7 @@ func classifyRaftError(err error) error {
 		errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return ErrNotLeader
 	case err == nil:
-		return outcomeUnknown(errors.New("log entry was applied, but its results were not delivered"))
+		return outcomeUnknown(errors.New("log entry was applied, but its results did not reach the caller"))
 	}
 	return outcomeUnknown(err)
 }

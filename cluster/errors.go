@@ -18,7 +18,7 @@ var (
 	ErrTooLarge = errors.New("command is too large for one log entry")
 
 	// ErrNoSession means that Call was used before OpenSession.
-	ErrNoSession = errors.New("no session is open")
+	ErrNoSession = errors.New("this node has not opened a session with the cluster")
 
 	// ErrStorage is wrapped by [*StorageError].
 	ErrStorage = errors.New("storage failure")

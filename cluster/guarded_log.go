@@ -49,7 +49,7 @@ type failStopLogStore struct {
 var errLogDisabled = errors.New("Raft log is disabled after a failed write")
 
 // errStaleTail disables the log so that Raft restarts and rereads its last index.
-var errStaleTail = errors.New("Raft must restart because an installed snapshot discarded the log's tail")
+var errStaleTail = errors.New("this node must restart Raft: its cached last log index is stale after installing a snapshot")
 
 func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*failStopLogStore, error) {
 	first, last, err := logBounds(inner)

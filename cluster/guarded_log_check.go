@@ -77,7 +77,7 @@ func (s *failStopLogStore) discard(first, last uint64) error {
 		return nil
 	}
 	if err := s.inner.DeleteRange(first, last); err != nil {
-		return fmt.Errorf("discard log: %w", err)
+		return fmt.Errorf("discard Raft log entries replaced by a snapshot: %w", err)
 	}
 	return nil
 }

@@ -142,7 +142,7 @@ func (c *Setup) serveQueries(conn net.Conn) {
 
 func (c *Setup) handleQuery(query []byte) ([]byte, error) {
 	if c.OnAsk == nil {
-		return nil, errors.New("node has no query handler")
+		return nil, errors.New("node cannot serve queries from other nodes: Setup.OnAsk is nil")
 	}
 	return c.OnAsk(query)
 }

@@ -45,7 +45,7 @@ type leadershipAck struct {
 	sent time.Time // when the request was sent
 }
 
-var errRPCNotSent = errors.New("Raft RPC not sent because the local disk or the peer is unavailable")
+var errRPCNotSent = errors.New("Raft RPC not sent: this node's disk writes have failed or stalled, or the peer is unreachable")
 
 func (t *raftTransport) logUnavailable() bool {
 	return t.guard.disabled.Load() || t.guard.stalled(t.lease)
@@ -214,7 +214,7 @@ type loopbackTransport struct {
 	rpcs chan raft.RPC
 }
 
-var errNoPeers = errors.New("a single node has no peers")
+var errNoPeers = errors.New("cannot contact other nodes in single-node mode")
 
 func newLoopback(addr raft.ServerAddress) *loopbackTransport {
 	return &loopbackTransport{addr: addr, rpcs: make(chan raft.RPC, 1)} // buffered so elect does not block

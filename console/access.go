@@ -69,7 +69,7 @@ func hideConflictingRun(q *apiRequest, sched *scheduler.Scheduler, err error) er
 	if e, ok := errors.AsType[*scheduler.UniqueError](err); !ok || canSeeRun(q, sched, e.Holder) {
 		return err
 	}
-	return fmt.Errorf("a run outside your scope holds the unique key: %w", scheduler.ErrConflict)
+	return fmt.Errorf("the unique key is already in use by a run that you do not have permission to view: %w", scheduler.ErrConflict)
 }
 
 func runTarget(r *scheduler.Run) Target {

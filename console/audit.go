@@ -95,7 +95,7 @@ type auditExportQuery struct {
 // export streams a recording of scheduling decisions, which schedulertest.Replay reads.
 func (h *auditHTTPHandler) export(q *apiRequest, in auditExportQuery) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
-		return nil, fmt.Errorf("%w: export requires an unrestricted scope", errForbidden)
+		return nil, fmt.Errorf("%w: exporting the audit log requires access to all tenants and queues", errForbidden)
 	}
 	f, err := os.CreateTemp("", "escapement-export-*") // buffer it, so that errors precede the response
 	if err != nil {

@@ -86,7 +86,7 @@ func checkLocal(r *http.Request) error {
 	for _, name := range []string{"Origin", "Referer"} {
 		for _, value := range r.Header.Values(name) {
 			if u, err := url.Parse(value); err != nil || value != "" && !isLoopback(u.Host) {
-				return fmt.Errorf("the %s header names another site", name)
+				return fmt.Errorf("the %s header is not a URL with a loopback host", name)
 			}
 		}
 	}

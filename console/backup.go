@@ -20,7 +20,7 @@ var errBackupDisabled = fmt.Errorf("%w: backup downloads require AllowBackup in 
 
 func (h *backupHTTPHandler) download(q *apiRequest, _ noContent) (*streamResponse, error) {
 	if !q.scope.unrestricted() {
-		return nil, fmt.Errorf("%w: a backup requires an unrestricted scope", errForbidden)
+		return nil, fmt.Errorf("%w: downloading a backup requires access to all tenants and queues", errForbidden)
 	}
 	for _, action := range []Action{ReadInput, ReadAudit} { // a backup contains both
 		if err := q.authorize(action, Target{}); err != nil {

@@ -173,7 +173,7 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
 	if action == "cancel" && in.Body.First > 0 {
-		return Operation{}, invalid("field \"first\" is allowed only in a bulk retry")
+		return Operation{}, invalid("field \"first\" (the number of runs to retry before the rest) is not allowed in a bulk cancel")
 	}
 	id, err := h.keys.resolve(q)
 	if err != nil {

@@ -28,7 +28,7 @@ func (h *calendarHTTPHandler) get(q *apiRequest, in calendarPathParams) (out cal
 	return out, err
 }
 
-var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires an unrestricted scope", errForbidden)
+var errCalendarScope = fmt.Errorf("%w: calendars are shared, so changing one requires access to all tenants and queues", errForbidden)
 
 func (h *calendarHTTPHandler) set(q *apiRequest, in setCalendarInput) (noContent, error) {
 	if !q.scope.unrestricted() {
@@ -68,6 +68,6 @@ func (e *calendarExclusion) calendar() (scheduler.Calendar, error) {
 	case !e.From.IsZero():
 		return scheduler.Blackout(e.From, e.To), nil
 	default:
-		return scheduler.Calendar{}, invalid("a calendar entry requires days, ics, window and length, or from and to")
+		return scheduler.Calendar{}, invalid("a calendar entry requires one of: \"days\"; \"ics\"; \"window\" with \"length\"; \"from\" with \"to\"")
 	}
 }

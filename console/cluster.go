@@ -12,7 +12,7 @@ type clusterHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
-var errClusterScope = fmt.Errorf("%w: cluster status requires an unrestricted scope", errForbidden)
+var errClusterScope = fmt.Errorf("%w: cluster status requires access to all tenants and queues", errForbidden)
 
 func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Health, error) {
 	if !q.scope.unrestricted() {
@@ -70,7 +70,7 @@ func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler
 
 func (h *clusterHTTPHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {
 	if !q.scope.unrestricted() {
-		return noContent{}, fmt.Errorf("%w: removing a node requires an unrestricted scope", errForbidden)
+		return noContent{}, fmt.Errorf("%w: removing a node requires access to all tenants and queues", errForbidden)
 	}
 	return noContent{}, h.sched.RemoveNode(q.ctx(), in.ID)
 }

@@ -19,7 +19,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 		c.User = credentialUser
 	}
 	if c.localOnly() {
-		log.Warn("console has no authentication and must not be put behind a proxy; set Password, Token or Authorize in console.Config")
+		log.Warn("console has no authentication and serves only local requests; do not expose it through a proxy until Password, Token or Authorize is set in console.Config")
 	}
 
 	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}

@@ -140,7 +140,7 @@ func (req *enqueueRequest) toCall(scope Scope) (scheduler.Call, error) {
 		return scheduler.Call{}, fmt.Errorf("%w: tenant %q or queue %q is outside your scope", errForbidden, target.Tenant, target.Queue)
 	}
 	if target.Task == scheduler.StepsTask { // its steps may be out of scope
-		return scheduler.Call{}, invalid("task %s cannot be enqueued directly; define a schedule with steps", target.Task)
+		return scheduler.Call{}, invalid("task %s is reserved for schedules that list workflow steps and cannot be enqueued directly; define such a schedule instead", target.Task)
 	}
 	opts, err := req.options()
 	if err != nil {

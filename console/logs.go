@@ -48,7 +48,7 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 	if follow {
 		var err error
 		if release, err = h.limiter.acquire(q.user); err != nil {
-			return nil, fmt.Errorf("%w: request the log without as=events", err)
+			return nil, fmt.Errorf("%w: to fetch the log without streaming, omit the query parameter as=events", err)
 		}
 	}
 

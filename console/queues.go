@@ -191,7 +191,7 @@ func (h *queueHTTPHandler) backlog(q *apiRequest) (queues []Queue, unschedulable
 	return queues, unschedulable, h.addStateCounts(q, queues)
 }
 
-var errDemandScope = fmt.Errorf("%w: worker demand requires access to all tenants", errForbidden)
+var errDemandScope = fmt.Errorf("%w: viewing the demand for workers requires access to all tenants", errForbidden)
 
 func (h *queueHTTPHandler) demand(q *apiRequest, in workerDemandQuery) (Demands, error) {
 	if len(q.scope.Tenants) > 0 {

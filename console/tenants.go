@@ -31,7 +31,7 @@ func (h *tenantHTTPHandler) get(q *apiRequest, in tenantPathParams) (scheduler.T
 }
 
 // errTenantScope rejects limit changes by restricted users, who could raise their quota.
-var errTenantScope = fmt.Errorf("%w: changing tenant limits requires an unrestricted scope", errForbidden)
+var errTenantScope = fmt.Errorf("%w: changing tenant limits requires access to all tenants and queues", errForbidden)
 
 func (h *tenantHTTPHandler) set(q *apiRequest, in tenantInput) (scheduler.TenantStats, error) {
 	if !q.scope.unrestricted() {

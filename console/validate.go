@@ -161,7 +161,7 @@ func checkPreconditions(q *apiRequest, v *apiHandlers, in any) error {
 	}
 	_, upsert := in.(*upsertScheduleInput) // its handler evaluates both headers
 	if tag := q.http.Header.Get("If-None-Match"); tag != "" && (!upsert || tag != "*") {
-		return invalid("header If-None-Match is supported only on reads, and as * on POST schedules")
+		return invalid("header If-None-Match is supported only on GET requests, or with the value * when creating a schedule with POST")
 	}
 	if tag := q.http.Header.Get("If-Match"); tag == "" || tag == "*" || upsert {
 		return nil

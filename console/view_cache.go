@@ -78,7 +78,7 @@ func (c *historicalViewCache) fill(ctx context.Context, e *historicalViewCacheEn
 	c.loading.Lock()
 	defer c.loading.Unlock()
 	if !c.contains(e) { // evicted while queued, typically as a user drags the timeline
-		e.err = fmt.Errorf("point-in-time query was dropped in favor of newer queries with a different as_of: %w", errTooManyRequests)
+		e.err = fmt.Errorf("point-in-time query was dropped because too many different as_of times were requested at once: %w", errTooManyRequests)
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)

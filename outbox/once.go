@@ -45,7 +45,7 @@ func transactOnce[T any](ctx context.Context, b *Box, db *sql.DB, name string, f
 	}
 	wrap := func(err error) error { return fmt.Errorf("outbox: once %q: %w", name, err) }
 	if scheduler.CurrentBatch(ctx) != nil {
-		return zero, wrap(fmt.Errorf("outbox.Once is not supported in a batch handler; use WithHandler: %w", scheduler.ErrInvalid))
+		return zero, wrap(fmt.Errorf("outbox.Once is not supported in a batch handler; register the task with WithHandler instead of WithBatch: %w", scheduler.ErrInvalid))
 	}
 
 	tx, err := b.begin(ctx, db, nil)

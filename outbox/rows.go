@@ -294,7 +294,7 @@ func (r *relay) recordRejection(ctx context.Context, retry rowRetryState, rows [
 	first := rows[0]
 	switch {
 	case retry.due == neverDue:
-		r.log.Error("outbox rows could not be enqueued and were set aside; they remain in the table",
+		r.log.Error("gave up enqueuing outbox rows; they remain in the table, but relays no longer poll for them",
 			keyCalls, len(rows), keyRun, first.id, keyTask, first.task, keyError, first.err)
 	case retry.tries == 1:
 		r.log.Warn("outbox rows rejected; retrying",

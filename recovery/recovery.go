@@ -223,7 +223,7 @@ func (o *Options) openLocation(location string) (backup.RestoreSource, error) {
 	case err != nil:
 		return nil, err
 	case info.Name() == node.StateFile || isDataDir(location):
-		return nil, fmt.Errorf("this is a node's data and not a backup; run `escapement recover` on the data directory: %w", store.ErrInvalid)
+		return nil, fmt.Errorf("the restore source is a node's data directory or state file, not a backup; run `escapement recover` on the data directory instead: %w", store.ErrInvalid)
 	case info.IsDir():
 		return backup.DirSource(location), nil
 	case info.Mode().IsRegular() && isCompressed(location): // reading a pipe would consume it

@@ -149,7 +149,7 @@ func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 		return err
 	}
 	if !cluster.LogContains(s.log, img.Meta) {
-		return fmt.Errorf("the backups end at entry %d, which is not in this node's Raft log: they are too old, too new or from another cluster; to restore without the log, run `escapement restore`: %w",
+		return fmt.Errorf("cannot replay this node's Raft log on top of the backups: the backups end at entry %d, which is not in the log (they are too old, too new or from another cluster); to restore from the backups alone, run `escapement restore`: %w",
 			img.Meta.Index, store.ErrConflict)
 	}
 	return nil

@@ -48,7 +48,7 @@ func Call[In, Out any](tb testing.TB, f func(ctx context.Context, in In) (Out, e
 	out, err := run.Wait(tb.Context())
 	err = cmp.Or(handlerErr, err)
 	if errors.Is(err, scheduler.ErrUnknownTask) {
-		err = fmt.Errorf("%w; use Run to test a handler that needs other tasks", err)
+		err = fmt.Errorf("%w; to test a handler that uses other tasks, register them with schedulertest.Run instead of using Call", err)
 	}
 	return out, err
 }

@@ -30,7 +30,7 @@ func (s *Scheduler) checkFailuresInjected() {
 	defer s.mu.Unlock()
 	for task, failures := range s.pendingFailures {
 		if len(failures) > 0 {
-			s.t.Errorf("FailNext: no attempt of %q received the failure; call Advance to let it run", task)
+			s.t.Errorf("FailNext: the injected error for task %q was never used; call Advance so that the task runs", task)
 		}
 	}
 }

@@ -15,7 +15,7 @@ var (
 	ErrNewer = errors.New("stored state was written by a newer build")
 
 	// ErrBehind reports a flush that is older than the stored state.
-	ErrBehind = errors.New("flush is older than the stored state")
+	ErrBehind = errors.New("the state being committed is older than the state already stored")
 
 	// ErrClosed is returned by every method of a closed backend.
 	ErrClosed = errors.New("store is closed")

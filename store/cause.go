@@ -57,7 +57,7 @@ func ParseCause(s string) (Cause, error) {
 	}
 	b, err := hex.DecodeString(s)
 	if err != nil || len(b) != 8 {
-		return 0, fmt.Errorf("cause %.40q must be 16 hexadecimal digits: %w", s, ErrInvalid)
+		return 0, fmt.Errorf("failure cause ID %.40q must be 16 hexadecimal digits: %w", s, ErrInvalid)
 	}
 	return Cause(binary.BigEndian.Uint64(b)), nil
 }

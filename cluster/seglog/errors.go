@@ -24,7 +24,7 @@ var (
 	ErrNotNext = errors.New("entries are not contiguous with the log")
 
 	// ErrMiddle is returned by DeleteRange for a range with entries of the log on both sides.
-	ErrMiddle = errors.New("range is neither the head nor the tail of the log")
+	ErrMiddle = errors.New("only a prefix or a suffix of the log can be deleted")
 
 	// ErrTooLarge means that a StoreLogs call or the stable store exceeds its size limit.
 	ErrTooLarge = errors.New("too large")

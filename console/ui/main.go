@@ -131,7 +131,7 @@ func hashLabelKeys(build api.PluginBuild) {
 			}
 			key := strconv.FormatUint(uint64(hash), 36)
 			if other, collides := labels[key]; collides {
-				err = fmt.Errorf("%q and %q have the same hash: reword one of them", text, other)
+				err = fmt.Errorf("UI labels %q and %q hash to the same lookup key: reword one of them", text, other)
 			}
 			labels[key] = text
 			return "  '" + key + "': '"

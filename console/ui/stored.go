@@ -49,7 +49,7 @@ func generateDisplayForms() ([]byte, error) {
 			display, id = formats[name.Name], "id: '"+name.Name+"', "
 		}
 		if stored == "" || display == "" {
-			return nil, fmt.Errorf("displayForms[%d] must map a string literal to a literal or a message", i)
+			return nil, fmt.Errorf("displayForms[%d]: the first element must be a string literal, and the second a string literal or a message constant", i)
 		}
 
 		pattern := strings.NewReplacer("%s", "(.*?)", "/", `\/`).Replace(regexp.QuoteMeta(stored))
@@ -72,7 +72,7 @@ func parseDisplayForms(path string) ([]ast.Expr, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("%s: displayForms not found", path)
+	return nil, fmt.Errorf("%s does not declare the variable displayForms as a composite literal", path)
 }
 
 func stringValue(expr ast.Expr) string {

@@ -31,7 +31,7 @@ func (sup *workerSupervisor) do(line string) error {
 	case do == "stop" && p != nil:
 		_ = p.stdin.Close()
 	default:
-		return fmt.Errorf("%q: want start for a stopped worker, or kill or stop for a running one", line)
+		return fmt.Errorf("%q: use start if the worker is stopped; use kill or stop if it is running", line)
 	}
 
 	delete(sup.workers, name)

@@ -166,7 +166,7 @@ func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *
 	}
 	delete(a.waits, sc.Number)
 	if res.Code == store.CodeInvalid { // a retry would fail too
-		a.cfg.Logger.Error("start command rejected as invalid; the schedule's queued runs cannot start", keySchedule, sc.ID)
+		a.cfg.Logger.Error("cannot start the schedule's queued runs: the store rejected the start command as invalid", keySchedule, sc.ID)
 		return
 	}
 	a.armWait(sc, st.Meta().Elapsed)

@@ -200,7 +200,7 @@ func (a *timerQueue) tickRejected(st *store.State, t *store.TickCommand, res *st
 		return
 	}
 	if res.Code == store.CodeInvalid { // a retry would fail too
-		a.cfg.Logger.Error("tick command rejected as invalid; schedule is stalled", keySchedule, sc.ID)
+		a.cfg.Logger.Error("schedule is stalled because the state machine rejected its tick as invalid", keySchedule, sc.ID)
 		return
 	}
 	a.armAgain(st, sc)

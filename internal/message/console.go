@@ -12,7 +12,7 @@ const (
 	TitleTooMany            = "Too many requests"
 	TitleGone               = "History no longer available"
 	TitleNoRoute            = "Unknown endpoint"
-	TitleOutcomeUnknown     = "Outcome unknown"
+	TitleOutcomeUnknown     = "Request outcome unknown"
 	TitleQuota              = "Quota exceeded"
 	TitleTooLarge           = "Payload too large"
 	TitleUnknownTask        = "Unknown task"
@@ -49,5 +49,5 @@ const (
 const (
 	BulkStopped      = "stopped by a user"
 	BulkSampleFailed = "bulk retry stopped because its initial batch did not succeed"
-	BulkNodeLost     = "the node running this operation stopped: start it again for the remaining runs"
+	BulkNodeLost     = "the node running this operation stopped: repeat the operation for the remaining runs"
 )

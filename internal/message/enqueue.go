@@ -4,7 +4,7 @@ package message
 const (
 	Debouncing      = "run is debounced: waiting for a pause in enqueue calls with key %q (calls so far: %d)"
 	DebouncedBehind = "waiting for run %v with the same debounce key to finish"
-	Rescheduled     = "run was rescheduled at %v and is not due yet"
+	Rescheduled     = "run was rescheduled (requested at %v) and is not due yet"
 	HoldsTenantKey  = "run holds unique key %q within its tenant"
 	RunsAtMostOnce  = "run will not be repeated if it is interrupted"
 )

@@ -4,5 +4,5 @@ package message
 const (
 	SignalNeverRead = "signal %q was never read"
 	SignalSetAside  = "signal %q could not be decoded and will not be delivered"
-	RunContinued    = "continued as run %v"
+	RunContinued    = "workflow continued as a new run, %v"
 )

@@ -160,7 +160,7 @@ func (a *alertQueue) close(ctx context.Context) error {
 	// Give the current callback time to react to cancellation.
 	a.cancel(worker.ErrShutdown)
 	if !chansync.Wait(a.done, alertGrace) {
-		a.log.Warn("alert callback did not return")
+		a.log.Warn("alert callback is still running after it was canceled; shutting down without waiting for it")
 	}
 	if n := int64(len(a.pending)) + a.dropped.Load(); n > 0 {
 		a.log.Warn("alerts dropped at shutdown", keyDropped, n)

@@ -96,7 +96,7 @@ func (b *backgroundTaskGroup) close(ctx context.Context) error {
 		case err := <-b.results:
 			errs = append(errs, err)
 		case <-graceCtx.Done():
-			b.log.Warn("background function did not return")
+			b.log.Warn("background function did not return before the shutdown deadline")
 			return errors.Join(errs...)
 		}
 	}

@@ -123,7 +123,7 @@ func (d *deadlockDetector) check(ctx context.Context, waits []runWaitEdge) {
 	maps.DeleteFunc(d.waits, func(w *runWaitEdge, fail context.CancelCauseFunc) bool {
 		limit, isVictim := victims[*w]
 		if isVictim {
-			fail(fmt.Errorf("deadlock: the awaited run cannot start because %v is used up by the calling run %v or by runs that it blocks; use a step or another queue instead: %w",
+			fail(fmt.Errorf("deadlock: the awaited run cannot start because %v has been reached, and the calling run %v or runs blocked on it hold the permits; use a workflow step or another queue instead: %w",
 				limit, w.Run, store.ErrInvalid))
 		}
 		return isVictim

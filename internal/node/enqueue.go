@@ -137,7 +137,7 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 			r.replica.View(func(st *store.State) { retained = st.Remembers(n.Tried) })
 		}
 		if !retained {
-			return nil, fmt.Errorf("cannot determine whether the run was already enqueued: history does not reach back to %s: %w",
+			return nil, fmt.Errorf("cannot determine whether the run was already enqueued: the retained run history does not reach back to the first enqueue attempt at %s: %w",
 				time.Unix(0, n.Tried).UTC().Format(time.DateTime+" MST"), store.ErrNotFound)
 		}
 	}

@@ -144,7 +144,7 @@ func ResultError(res store.Result) error {
 	case store.CodeSessionGone, store.CodeRepeated:
 		return cluster.ErrOutcomeUnknown
 	}
-	return fmt.Errorf("command rejected with code %d: %w", res.Code, store.ErrConflict)
+	return fmt.Errorf("the store rejected the command with unexpected result code %d: %w", res.Code, store.ErrConflict)
 }
 
 // StorageError maps database and log errors to this package's sentinels.

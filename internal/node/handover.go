@@ -31,7 +31,7 @@ func (n *Node) handOver(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), handoverTimeout)
 	defer cancel()
 	if err := raft.Remove(cluster.By(ctx, &store.Author{Name: n.Replica.app, Note: "handover"}), id); err != nil {
-		return fmt.Errorf("handover not confirmed by the replacement node; keep this data directory, and restart this node if the replacement is not ready: %w", err)
+		return fmt.Errorf("could not confirm that the replacement node took over the cluster; keep this data directory; if the replacement is not ready, restart this node: %w", err)
 	}
 	n.log.Info("handover complete; this node has left the cluster")
 	return nil

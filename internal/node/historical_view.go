@@ -62,7 +62,7 @@ func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, 
 		return nil, err
 	}
 	if n.cfg.Backups.Dir == "" {
-		return nil, fmt.Errorf("historical views require WithBackups: %w", store.ErrNotFound)
+		return nil, fmt.Errorf("viewing the scheduler's state at a past time requires WithBackups: %w", store.ErrNotFound)
 	}
 	if now := n.Replica.clock.Now(); t.After(now) {
 		return nil, fmt.Errorf("requested time %v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)

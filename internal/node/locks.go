@@ -45,7 +45,7 @@ var errAcquired = errors.New("lock acquired")
 // the cause of ctx; [store.ErrInvalid] if the node has no worker.
 func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, error) {
 	if l.worker.pool == nil {
-		return nil, fmt.Errorf("locks require a worker on this node, see WithConcurrency: %w", store.ErrInvalid)
+		return nil, fmt.Errorf("locks require a worker on this node: register at least one handler and keep WithConcurrency above 0: %w", store.ErrInvalid)
 	}
 	id := l.runs.NewRunID()
 	waiting, endWait := context.WithCancelCause(ctx)
@@ -68,7 +68,7 @@ func (l *LockService) Lock(ctx context.Context, name string) (*DistributedLock, 
 		_ = resume(ctx)
 		l.tryGo(func(ctx context.Context) { _ = l.runs.Cancel(ctx, id) }) // if this fails, holdLock releases the lock at once
 		if err == nil {
-			err = fmt.Errorf("lock request (run %v) ended before the lock was acquired: %w", id, worker.ErrCanceled)
+			err = fmt.Errorf("run %v, which represents this lock request, finished before the lock was acquired: %w", id, worker.ErrCanceled)
 		}
 		return nil, err
 	}

@@ -55,7 +55,7 @@ func (r *RunService) checkResumable(run *store.Run) error {
 		case err != nil:
 			return err
 		case step.State != store.Succeeded:
-			return fmt.Errorf("the failed Undo step %q must be retried first: %w", c.Name, store.ErrConflict)
+			return fmt.Errorf("compensation (Undo) step %q failed; retry it successfully before retrying the workflow: %w", c.Name, store.ErrConflict)
 		}
 	}
 	return nil
@@ -75,7 +75,7 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 			case step.Step != nil && (interrupted || interruptedAtMostOnce(step)):
 				interrupted = true
 			case step.Step == nil || step.Step.When != store.StepNow:
-				return nil, fmt.Errorf("run %v is a cleanup step, or is not a step of this workflow or its children: %w", first, store.ErrInvalid)
+				return nil, fmt.Errorf("cannot retry run %v: it must be a regular (non-cleanup) step of the workflow being retried or of one of its child workflows: %w", first, store.ErrInvalid)
 			case step.State == store.Succeeded:
 				return nil, fmt.Errorf("cannot retry step %q because it has succeeded: %w", step.Step.Name, store.ErrConflict)
 			}

@@ -51,7 +51,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 			continue
 		case answer != nil:
 			at := time.Unix(0, answer.At).UTC().Format(time.RFC3339)
-			return id, fmt.Errorf("the wait for this signal was already answered by %s at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
+			return id, fmt.Errorf("this signal was already received from %s at %s: %w", cmp.Or(answer.By, "somebody"), at, store.ErrConflict)
 		case run.State.Final():
 			return id, fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		}

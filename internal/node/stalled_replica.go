@@ -41,7 +41,7 @@ func (w *localWorker) pauseWhileStalled(ctx context.Context) {
 		case paused && w.replica.raft.Status().Fault == nil: // outlasts the occasional write that a full disk accepts
 			paused = false
 			w.client.SetPaused(false)
-			w.log.Info("worker resumed")
+			w.log.Info("worker resumed because the disk recovered")
 		}
 	}
 }

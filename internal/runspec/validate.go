@@ -56,7 +56,7 @@ func CheckUnreservedName(what, name string) error {
 // canonical form, so that equal requirements have equal encodings.
 func CheckRequirements(spec *store.Spec) (err error) {
 	if spec.Within != 0 && spec.Within != RoundUp(spec.Within) {
-		err = fmt.Errorf("StartWithin %v must be 1, 2 or 5 times a power of ten, in ns: %w", time.Duration(spec.Within), store.ErrInvalid)
+		err = fmt.Errorf("StartWithin %v must be rounded to 1, 2 or 5 times a power of ten nanoseconds, such as 500ms, 2s or 10s: %w", time.Duration(spec.Within), store.ErrInvalid)
 	}
 	for i, l := range spec.Labels {
 		if i > 0 && cmp.Or(cmp.Compare(spec.Labels[i-1].Key, l.Key), cmp.Compare(spec.Labels[i-1].Value, l.Value)) >= 0 {

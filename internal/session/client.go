@@ -155,7 +155,7 @@ func cutoffDelay(ttl time.Duration) time.Duration { return ttl * 7 / 5 }
 func (c *Client) connect(ctx context.Context) (attached bool, err error) {
 	session := c.cfg.Session()
 	if session == 0 {
-		return false, errors.New("no open session")
+		return false, errors.New("cannot connect to the leader: this node has not opened a session with the cluster")
 	}
 
 	dial, cancel := context.WithTimeout(ctx, c.cfg.DialTimeout)

@@ -81,7 +81,7 @@ func (c *WorkerCapacityUpdate) check() error {
 func checkCapacity(capacity, reserved int) error {
 	const limit = 1 << 30
 	if capacity < 0 || reserved < 0 || capacity > limit || reserved > limit {
-		return fmt.Errorf("capacity %d or reserved capacity %d is out of range", capacity, reserved)
+		return fmt.Errorf("worker capacity %d and reserved capacity %d must each be between 0 and 2^30", capacity, reserved)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func checkEnded(list []RevokedLease) error {
 func (a *encodedRunAssignment) check() error {
 	for i := range a.Grants {
 		if g := &a.Grants[i]; g.Run == nil || g.Run.Spec != nil || int(g.Spec) >= len(a.Specs) {
-			return fmt.Errorf("assignment %d lacks a run or its options", i)
+			return fmt.Errorf("entry %d in the list of assigned runs is missing its run or run options", i)
 		}
 	}
 	return nil

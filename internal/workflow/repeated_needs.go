@@ -52,7 +52,7 @@ func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 		}
 		return assumedKey(t.run, step.Name), nil
 	case found.revertedNeed && !found.first.IsZero() && (r.State == store.Succeeded || r.Steps() != nil):
-		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry repeats a step because a step it depends on was cleaned up; see KeepDependents", keyStep, step.Name)
+		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry is redoing a step because a step it depends on was cleaned up and must run again; to keep the earlier result, set KeepDependents on the cleaned-up step", keyStep, step.Name)
 	}
 	return found.first, nil
 }

@@ -13,7 +13,7 @@ type runDecodeBuffer struct {
 	inputs []byte // backs the runs' inputs
 }
 
-var errScanStopped = errors.New("run scan stopped early")
+var errScanStopped = errors.New("scan of stored runs was stopped by its caller")
 
 // scanLiveRuns implements [store.Image].ScanRuns. Decoding dominates a restart with a
 // large backlog, so a goroutine decodes one batch ahead, reusing its buffers.

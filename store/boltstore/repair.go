@@ -30,7 +30,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	if s.header.meta.Index != index {
-		return fmt.Errorf("database is at log index %d, not %d", s.header.meta.Index, index)
+		return fmt.Errorf("database is at log index %d, expected %d", s.header.meta.Index, index)
 	}
 
 	var repair corruptBlockRepairPlan

@@ -136,7 +136,7 @@ func (e Endpoint) compile() (*httpRunner, error) {
 	case len(placeholders(e.Body)) == 0:
 		c.fill = fillForm // nothing to expand
 	default:
-		errs = append(errs, fmt.Errorf("a Body with parameters must be JSON or a form, got %s: %w", kind, scheduler.ErrInvalid))
+		errs = append(errs, fmt.Errorf("a Body with parameter placeholders requires a JSON or URL-encoded form content type, got %s: %w", kind, scheduler.ErrInvalid))
 	}
 
 	c.client = http.Client{Transport: transport(e.Transport, e.Allow), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
@@ -148,7 +148,7 @@ var origin = regexp.MustCompile(`^https?://[^/?#@{}]+(?:[/?#]|$)`)
 
 func checkURL(text string) error {
 	if !origin.MatchString(text) {
-		return fmt.Errorf("URL must start with http:// or https:// and a host without user info or parameters: %w", scheduler.ErrInvalid)
+		return fmt.Errorf("URL must start with http:// or https:// followed by a host, and the host must not contain user info or {placeholders}: %w", scheduler.ErrInvalid)
 	}
 	if _, err := url.Parse(text); err != nil {
 		return fmt.Errorf("parse endpoint URL: %w: %w", scheduler.ErrInvalid, err)

@@ -133,7 +133,7 @@ func (p Program) compile() (Program, error) {
 		errs = append(errs, p.Params.checkPlaceholders(arg))
 	}
 	if code := codeWithParams(p.Path, templates); code != "" {
-		errs = append(errs, fmt.Errorf("parameter in %q would be executed as code; read $ESCAPEMENT_PARAM_NAME instead: %w", code, scheduler.ErrInvalid))
+		errs = append(errs, fmt.Errorf("argument %q is executed as code, so it must not contain a {name} placeholder; read the environment variable ESCAPEMENT_PARAM_<NAME> instead: %w", code, scheduler.ErrInvalid))
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(p.Env)) {
@@ -142,12 +142,12 @@ func (p Program) compile() (Program, error) {
 	for _, name := range slices.Sorted(maps.Keys(p.Secrets)) {
 		errs = append(errs, checkVariable(name))
 		if _, duplicate := p.Env[name]; duplicate || p.Secrets[name] == nil {
-			errs = append(errs, fmt.Errorf("secret %q is nil or also set in Env: %w", name, scheduler.ErrInvalid))
+			errs = append(errs, fmt.Errorf("secret %q must not be nil and must not share its name with a variable in Env: %w", name, scheduler.ErrInvalid))
 		}
 	}
 
 	if l := p.Limits; l.Memory < 0 || l.CPU < 0 || l.Processes < 0 || p.Grace < 0 {
-		errs = append(errs, fmt.Errorf("limits and Grace must not be negative: %w", scheduler.ErrInvalid))
+		errs = append(errs, fmt.Errorf("Limits.Memory, Limits.CPU, Limits.Processes and Grace must not be negative: %w", scheduler.ErrInvalid))
 	}
 
 	p.Params, p.Grace = params, cmp.Or(p.Grace, defaultGrace)

@@ -147,7 +147,7 @@ func (c *Client) send(ctx context.Context, e *store.Enqueue) (existing []*pb.Exi
 	req, res := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent]}, new(pb.EnqueueResponse)
 	uncertain, err = c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Enqueue_FullMethodName, req, res)
 	if tooLarge(err) && !errors.Is(err, scheduler.ErrPayloadTooLarge) {
-		err = fmt.Errorf("%w for the node's gRPC server: split it, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
+		err = fmt.Errorf("%w for the node's gRPC server: enqueue fewer runs per call, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
 	}
 	return res.Existing, uncertain, err
 }

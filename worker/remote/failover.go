@@ -61,7 +61,7 @@ const (
 
 func checkPatience(d time.Duration) error {
 	if d != 0 && (d < minPatience || d > MaxPatience) {
-		return fmt.Errorf("Config.Patience %v must be between %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
+		return fmt.Errorf("Config.Patience (how long a disconnected worker keeps its leases) is %v, but must be between %v and %v: %w", d, minPatience, MaxPatience, scheduler.ErrInvalid)
 	}
 	return nil
 }

@@ -32,7 +32,7 @@ func (c *Client) Logs(ctx context.Context, id scheduler.RunID, f scheduler.LogFi
 	return func(yield func(scheduler.LogLine, error) bool) {
 		err := workflow.Sync(ctx)
 		if f.Attempt < 0 || f.Last < 0 {
-			err = fmt.Errorf("filter Attempt and Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
+			err = fmt.Errorf("LogFilter.Attempt and LogFilter.Last must not be negative, got %d and %d: %w", f.Attempt, f.Last, scheduler.ErrInvalid)
 		}
 		if err != nil {
 			yield(scheduler.LogLine{}, callError(err, "read log of run %v", id))

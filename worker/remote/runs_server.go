@@ -70,7 +70,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 
 	e := entry.Commands[0].Enqueue
 	if e.Signal != nil {
-		return invalid(errors.New("a signal must be sent with the Signal method"))
+		return invalid(errors.New("an enqueue request must not contain a signal; use the Signal method"))
 	}
 	tasks, err := readSpecs(e.Specs)
 	if err != nil {
@@ -195,7 +195,7 @@ func (r runsServer) catchUp(ctx context.Context) error {
 }
 
 // errSearch reports a search that timed out without a match. Retrying cannot help.
-var errSearch = fmt.Errorf("no run found within %v; narrow the filter, for example with Tasks or From: %w", maxLongPoll, scheduler.ErrInvalid)
+var errSearch = fmt.Errorf("search timed out after %v without finding a run; narrow the filter, for example with Tasks or From: %w", maxLongPoll, scheduler.ErrInvalid)
 
 // pageOf returns the first page of a run search, or a partial page on timeout.
 func pageOf(searchCtx context.Context, found iter.Seq2[scheduler.Run, error]) (*pb.ListResponse, error) {

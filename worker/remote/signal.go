@@ -107,7 +107,7 @@ func (r runsServer) readSignal(ctx context.Context, q *pb.SignalRequest) (schedu
 		return req, err
 	}
 	if len(e.Runs) != 1 {
-		return req, fmt.Errorf("signal-with-start requires exactly one run, got %d: %w", len(e.Runs), scheduler.ErrInvalid)
+		return req, fmt.Errorf("a signal request that also starts a run must specify exactly one run, got %d: %w", len(e.Runs), scheduler.ErrInvalid)
 	}
 	spec, err := new(store.Specs).Intern(e.Specs[e.Runs[0].Spec])
 	if err != nil {

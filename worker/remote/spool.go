@@ -60,7 +60,7 @@ func decodeReports(data []byte) (*store.Complete, error) {
 		return nil, err
 	}
 	if len(entry.Commands) != 1 || entry.Commands[0].Complete == nil {
-		return nil, errors.New("saved results file must contain exactly one report command")
+		return nil, errors.New("data must contain exactly one batch of attempt results")
 	}
 	return entry.Commands[0].Complete, nil
 }

@@ -257,7 +257,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	}
 	add := entry.Commands[0].Steps
 	if add.Run != runID(q.Run) || add.Fence != q.Fence {
-		return invalid(errors.New("the command is for another run or attempt"))
+		return invalid(errors.New("the workflow steps in the request belong to a different run or attempt"))
 	}
 
 	if p := add.Publish; p != nil {
@@ -265,7 +265,7 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 			return nil, runspec.PayloadTooLarge("state", len(p.Value), limit)
 		}
 		if !json.Valid(p.Value) || len(add.Steps) > 0 {
-			return invalid(errors.New("a request that publishes workflow state must contain valid JSON and must not add steps"))
+			return invalid(errors.New("the published workflow state must be valid JSON, and the same request must not also add steps"))
 		}
 	}
 

@@ -194,7 +194,7 @@ func (b *binder) set(v reflect.Value, text string) error {
 	}
 	// A handler cannot tell a zero time or ID from an absent one.
 	if z, ok := reflect.TypeAssert[interface{ IsZero() bool }](v); ok && z.IsZero() && !b.allowEmpty {
-		return errors.New("must not be the zero value")
+		return errors.New("must not be a zero time or an all-zero ID")
 	}
 	return nil
 }

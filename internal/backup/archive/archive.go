@@ -113,7 +113,7 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return
 	}
-	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("%s: %w", f.Path, err), next})
+	a.BadSegments = append(a.BadSegments, UnreadableSegment{f, fmt.Errorf("read archive segment %s: %w", f.Path, err), next})
 }
 
 // endBefore sets s.Last and s.To, the index and time of the last log entry in s. It
@@ -182,7 +182,7 @@ func (s *Segment) open() (*frames.Reader, *os.File, error) {
 	}
 	if err != nil {
 		_ = file.Close() // read-only
-		return nil, nil, fmt.Errorf("%s: %w", s.Path, err)
+		return nil, nil, fmt.Errorf("read archive segment %s: %w", s.Path, err)
 	}
 	return f, file, nil
 }
@@ -210,7 +210,7 @@ func (s *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 			err = &store.CorruptError{Reason: fmt.Sprintf("entry %d is corrupt", last+1)}
 		}
 		if err != nil && !errors.Is(err, frames.ErrTorn) {
-			yield(store.Entry{}, fmt.Errorf("%s: %w", s.Path, err))
+			yield(store.Entry{}, fmt.Errorf("read archive segment %s: %w", s.Path, err))
 		}
 	}
 }

@@ -87,7 +87,7 @@ func Resume(dir, node string) (*Writer, error) {
 		return nil, err
 	}
 	if err := w.scan(f); err != nil {
-		return nil, errors.Join(fmt.Errorf("%s: %w", path, err), f.Close())
+		return nil, errors.Join(fmt.Errorf("scan archive segment %s: %w", path, err), f.Close())
 	}
 	w.file, w.torn = f, true
 	if err := w.truncateTorn(); err != nil {

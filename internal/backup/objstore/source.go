@@ -123,9 +123,9 @@ func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	case s != nil && s.restorable:
 		return s, nil
 	case id != "":
-		return nil, fmt.Errorf("backup history %q is not one of %s: %w", id, c.describe(), store.ErrNotFound)
+		return nil, fmt.Errorf("no restorable backup history has the ID %q; the available histories are %s: %w", id, c.describe(), store.ErrNotFound)
 	case len(current) > 1:
-		return nil, fmt.Errorf("several instances wrote backups; run `escapement restore` with --history and one of %s: %w", current.describe(), store.ErrInvalid)
+		return nil, fmt.Errorf("this location has backups from several instances; choose one by passing its ID to `escapement restore --history`; available IDs: %s: %w", current.describe(), store.ErrInvalid)
 	}
 	return current[0], nil
 }

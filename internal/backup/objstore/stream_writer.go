@@ -41,7 +41,7 @@ type encodedChunk struct {
 	data []byte
 }
 
-var errStreamLost = errors.New("uploaded backup objects were deleted from the bucket")
+var errStreamLost = errors.New("previously uploaded backup files are missing from the bucket")
 
 // startStream begins this leader term's backup by uploading its manifest. It
 // returns nil unless the node is the leader of an initialized cluster.

@@ -163,7 +163,7 @@ func parseLocation(rawURL string) (loc bucketLocation, err error) {
 	endpoint, err := url.Parse(query.Get("endpoint"))
 	switch {
 	case err != nil, endpoint.Host == "", endpoint.Scheme != "http" && endpoint.Scheme != "https", strings.Trim(endpoint.Path, "/") != "", endpoint.RawQuery != "":
-		return loc, errors.New("endpoint is missing or is not an HTTP URL without a path")
+		return loc, errors.New("endpoint must be set to an http or https URL with no path or query")
 	case u.User != nil || endpoint.User != nil:
 		return loc, errors.New("URL must not contain credentials")
 	}

@@ -140,7 +140,7 @@ func (r *crontabReader) checkAssumptions(name string, jobs []*ImportedJob) error
 	for _, job := range jobs {
 		m := leadingUser.FindStringSubmatch(job.program.args[1])
 		if r.format == Auto && m != nil && slices.Contains(systemUsers, m[1]) {
-			return fmt.Errorf("%s: %q looks like a user name; pass --format %s, or --format %s if it is a command", job.Source, m[1], SystemCrontab, Crontab)
+			return fmt.Errorf("%s: %q looks like a user name; pass --format %s if it is a user name, or --format %s if it is a command", job.Source, m[1], SystemCrontab, Crontab)
 		}
 		mayHaveUsers = mayHaveUsers && m != nil
 	}

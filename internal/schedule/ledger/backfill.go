@@ -77,7 +77,7 @@ func (r *TickReader) outcomes(from, to int64) (map[int64]store.TickOutcome, erro
 			return nil, err
 		}
 		if outcomes[tick.From] = tick.Outcome; len(outcomes) > maxBackfill {
-			return nil, fmt.Errorf("the range contains more than %d recorded ticks; backfill a shorter range: %w", maxBackfill, store.ErrInvalid)
+			return nil, fmt.Errorf("the schedule has more than %d recorded ticks in this time range; backfill a shorter range: %w", maxBackfill, store.ErrInvalid)
 		}
 	}
 	return outcomes, nil

@@ -102,7 +102,7 @@ func checkCatchUp(sc *store.Schedule) error {
 	case pace < 0:
 		return fmt.Errorf("catch-up pace must not be negative, got %v: %w", pace, store.ErrInvalid)
 	case sc.CatchUp != store.CatchUpAll && (count != 0 || pace != 0):
-		return fmt.Errorf("catch-up count (%d) and pace (%v) require CatchUpAll: %w", count, pace, store.ErrInvalid)
+		return fmt.Errorf("a maximum number of catch-up runs (%d) or a minimum time between them (%v) can be set only with CatchUpAll: %w", count, pace, store.ErrInvalid)
 	}
 	return nil
 }

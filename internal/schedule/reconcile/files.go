@@ -93,7 +93,7 @@ func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsFile
 	case f.Owner == "":
 	case b.owner.File != "" && f.Owner != set.Owner:
 		b.errs = append(b.errs, &schedfile.Error{
-			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from %q at %v; all schedule files must have the same owner: %w", f.Owner, set.Owner, b.owner, store.ErrConflict),
+			Pos: f.OwnerAt, Err: fmt.Errorf("owner %q differs from the owner %q set at %v; all schedule files must have the same owner: %w", f.Owner, set.Owner, b.owner, store.ErrConflict),
 		})
 	default:
 		set.Owner, b.owner = f.Owner, f.OwnerAt

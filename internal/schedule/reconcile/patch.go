@@ -318,7 +318,7 @@ func (p *schedulePatch) convertExclusion(x *schedfile.Exclusion) (out store.Excl
 		return out, fmt.Errorf("calendar filters \"match\" and \"skip\" require an iCalendar file in \"ics\": %w", store.ErrInvalid)
 	}
 	if forms != 1 || x.Length != 0 && x.Window == "" {
-		return out, fmt.Errorf("exactly one of days, calendar, window and length, from and to, or ics is required: %w", store.ErrInvalid)
+		return out, fmt.Errorf("set exactly one of \"days\", \"calendar\", \"ics\", \"window\" (with \"length\") or \"from\" (with \"to\"): %w", store.ErrInvalid)
 	}
 	return out, err
 }

@@ -238,7 +238,7 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 				p.errs = append(p.errs, fmt.Errorf("already declared by app %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {
-				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration, or use the console to override its trigger", store.ErrDuplicate))
+				p.errs = append(p.errs, fmt.Errorf("%w: also declared in code; remove one declaration (to change when it fires without editing the code, use the console)", store.ErrDuplicate))
 			}
 			if err := d.checkTasks(func(task string) bool { return anyTask || c.HasTask(task) || st.KnownTask(task) }); err != nil {
 				p.errs = append(p.errs, err)

@@ -182,10 +182,10 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	switch {
 	case current == nil || current.Stands(&attempt.Schedule):
 	case current.App == d.Schedule.App && current.Gen > d.Schedule.Gen:
-		r.log.Warn("declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it",
+		r.log.Warn("schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number in WithApp",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	case current.Declared == attempt.Declared:
-		r.log.Warn("schedule differs from its declaration: keeping the more recent edit",
+		r.log.Warn("schedule was edited after it was declared; keeping the edit instead of the declared definition",
 			keyScheduleID, d.Schedule.ID, keyVersion, current.Version)
 	}
 	if current != nil && d.Schedule.Paused && !current.Paused {
@@ -201,7 +201,7 @@ func (r *Reconciler) recordDeferred(status *atomic.Pointer[error], err error) {
 	switch {
 	case !swapError(status, err):
 	case err == nil:
-		r.log.Info("declared schedules applied after a retry")
+		r.log.Info("schedules defined in code or files were applied after a retry")
 	default:
 		r.log.Error("cannot apply the declared schedules yet; will retry", keyError, err)
 	}

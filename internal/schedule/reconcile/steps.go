@@ -96,7 +96,7 @@ func addStepDependency(graph *dag.Graph, known map[string]*WorkflowStep, s *sche
 	case other == nil:
 		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which does not exist: %w", s.Name, need, store.ErrInvalid))
 	case other.When != store.StepNow:
-		return s.FieldError(field, fmt.Errorf("step %q needs step %q, which is an undo or finally step: %w", s.Name, need, store.ErrInvalid))
+		return s.FieldError(field, fmt.Errorf("step %q cannot depend on step %q, because that is an undo or finally step: %w", s.Name, need, store.ErrInvalid))
 	}
 	if err := graph.Connect(need, s.Name); err != nil {
 		return s.FieldError(field, fmt.Errorf("steps have a circular dependency: %w: %w", err, store.ErrInvalid))

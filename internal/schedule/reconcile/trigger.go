@@ -98,11 +98,11 @@ func CheckTrigger(t *store.Trigger) error {
 	case t.Kind == store.TriggerEvery && every < time.Millisecond:
 		return fmt.Errorf("every %v: %w: the interval must be at least a millisecond", every, store.ErrInvalid)
 	case t.Kind == store.TriggerDelay && every < time.Millisecond:
-		return fmt.Errorf("after %v: %w: the delay must be at least a millisecond", every, store.ErrInvalid)
+		return fmt.Errorf("After trigger with delay %v: %w: the delay must be at least a millisecond", every, store.ErrInvalid)
 	case t.Kind == store.TriggerAfterAll && (t.Zone != "" || t.DST != 0 || len(t.Except) > 0):
-		return fmt.Errorf("an AfterAll trigger cannot have a zone, DST policy or calendar: %w", store.ErrInvalid)
+		return fmt.Errorf("an AfterAll trigger fires after other schedules succeed, so it cannot have a time zone, DST policy or calendar: %w", store.ErrInvalid)
 	case interval && (t.Zone != "" || t.DST != 0):
-		return fmt.Errorf("every %v: an interval has no zone or DST policy: %w", every, store.ErrInvalid)
+		return fmt.Errorf("every %v: an interval trigger cannot have a time zone or DST policy: %w", every, store.ErrInvalid)
 	case t.Kind == store.TriggerEvery && t.HashKey != "" && t.Jitter == 0:
 		return fmt.Errorf("every %v: HashKey has no effect on an interval without Jitter: %w", every, store.ErrInvalid)
 	case t.Jitter < 0:

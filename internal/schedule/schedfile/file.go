@@ -222,7 +222,7 @@ func (p *parser) parseCanary(n *yaml.Node) *CanaryConfig {
 		"runs":        func(n *yaml.Node) { c.Runs = p.parseCount(n) },
 	}))
 	if c.Share == 0 && n.Kind == yaml.MappingNode {
-		p.fail(n, errors.New("canary share is required"))
+		p.fail(n, errors.New("canary requires \"share\", a fraction between 0.001 and 1"))
 	}
 	return c
 }

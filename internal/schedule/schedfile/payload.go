@@ -56,7 +56,7 @@ func (p *parser) payloadObject(n *yaml.Node) map[string]any {
 	for _, e := range p.mappingEntries(n, duplicate) {
 		switch bare := isBareKey(n, e); {
 		case bare && (e.key.Tag == "!!int" || e.key.Tag == "!!float"): // {amount: 1,50}
-			p.fail(e.key, fmt.Errorf("key %.64q has no value: write numbers without commas", e.key.Value))
+			p.fail(e.key, fmt.Errorf("key %.64q has no value: YAML may have split a number such as 1,500 at the comma; if so, remove the comma", e.key.Value))
 		case bare:
 			p.warn(e.key, "this key has no value: %s", bareKeyHint)
 		case e.key.Style == yaml.DoubleQuotedStyle && e.value.Kind == yaml.ScalarNode && hasJSONComment(e.value):

@@ -122,7 +122,7 @@ func wallToElapsed(limit, shift int64) int64 {
 // is the schedule's ID. It seeds the hashed ("H") fields unless t.HashKey is set.
 func Expr(t *store.Trigger, id string) (*cron.Expr, error) {
 	if t.Kind != store.TriggerCron {
-		return nil, fmt.Errorf("trigger kind %d has no expression", t.Kind)
+		return nil, fmt.Errorf("trigger is not a cron trigger (kind %d), so it has no cron expression", t.Kind)
 	}
 	key := cmp.Or(t.HashKey, id, "schedule") // a standalone trigger has no ID
 	return cron.Options{

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-var errNoWeekdays = errors.New("working days require a cron expression that restricts the day of the week, such as 0 9 * * MON-FRI")
+var errNoWeekdays = errors.New("WorkingDays requires a cron expression that restricts the day of the week, such as 0 9 * * MON-FRI")
 
 // addWorkingDays marks the days in x as extra working days. On those days the cron
 // expression fires regardless of its day-of-week field.
