@@ -14,8 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-// maxReconnectWaits limits how many one-second waits a broadcast makes for workers
-// to reconnect. After that, it includes the disconnected workers among its targets.
+// maxReconnectWaits limits how many one-second waits a [Broadcast] run makes for
+// disconnected workers before it chooses the workers to execute on.
 const maxReconnectWaits = 30
 
 // withBroadcast lets a task's handler h serve broadcasts too. A run created with
@@ -67,7 +67,8 @@ func (c *broadcastCoordinator) selectWorkers(ctx context.Context) error {
 		return err
 	}
 
-	// Just after an election, live workers cannot be told from dead ones.
+	// Just after an election, live workers cannot be told from dead ones. Wait for
+	// them to reconnect. Any still disconnected may be alive, so they are selected too.
 	run := c.flow.attempt.Run()
 	recorded := run.Steps() != nil && run.Steps().Added > 0
 	uncertain := slices.ContainsFunc(targets, func(t runspec.BroadcastTarget) bool { return !t.Connected })
@@ -119,9 +120,6 @@ func (c *broadcastCoordinator) runShards(ctx context.Context) (shards []*store.R
 
 // declareShard declares the workflow step that does one worker's part of a [Broadcast].
 // The step has the broadcast's input and options, and needs a worker with these labels.
-// A broadcast can be a step of an outer workflow, so its input can hold a [Future] of
-// that workflow. [declareStep] is not used here because it would wrongly make the
-// new step depend on that future.
 func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, index int, labels []store.Pair) (store.RunID, error) {
 	run := c.flow.attempt.Run()
 	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}
@@ -129,6 +127,8 @@ func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, in
 	set.spec.Timeout, _ = run.Timeout()
 	set.spec.EndAfter, set.spec.UniqueFor = 0, 0 // they apply to the broadcast as a whole
 
+	// Bypass declareStep, which turns each Future in the input into a dependency.
+	// Any futures here belong to an outer workflow.
 	input, err := c.flow.encodeInput(ctx, name, Call{settings: set, input: c.input})
 	if err != nil {
 		return store.RunID{}, err

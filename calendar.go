@@ -51,11 +51,12 @@ func Except(calendars ...Calendar) TriggerOption {
 	})
 }
 
-// WorkingDays lets a cron trigger fire on extra days, for example to add working
-// weekends to "0 9 * * MON-FRI". If a calendar includes any part of a day, the trigger
-// ignores its day-of-week field for that whole day. The other fields and [Except] still
-// apply. The expression must restrict the day of the week. WorkingDays requires a
-// cluster upgraded to format level 2; see [ErrFormatLevel].
+// WorkingDays adds days to a cron trigger, such as working weekends to
+// "0 9 * * MON-FRI". Any day that a calendar covers, even partly, counts as matching
+// the day-of-week field. The other fields and [Except] still apply.
+//
+// The day-of-week field must exclude some days, so it cannot be "*". WorkingDays
+// requires format level 2; see [ErrFormatLevel].
 func WorkingDays(calendars ...Calendar) TriggerOption {
 	return triggerOption(func(t *Trigger) {
 		c := Calendars(calendars...)

@@ -23,11 +23,12 @@ import (
 //   - With a zero delay, the first call runs immediately and later ones cause
 //     exactly one more run.
 //
-// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID] makes
-// repeating safe: the cluster remembers the ID for its next 250,000 runs and calls.
-// If the original call was merged into an existing run, the repeat returns the key's
-// newest unfinished run. If all have finished, the repeat returns [ErrConflict];
-// [Scheduler.EnqueueEach] instead reports a duplicate of the run that the call joined.
+// After [ErrOutcomeUnknown], repeat the call before sending newer input. [WithID]
+// makes the repeat idempotent, until the cluster has accepted 250,000 more runs and
+// merged calls. If the original call was merged into an existing run:
+//   - The repeat returns the key's newest unfinished run.
+//   - If there is none, it returns [ErrConflict]. [Scheduler.EnqueueEach] instead
+//     reports a duplicate, with the ID of that existing run.
 //
 // Debounce requires format level 2; see [ErrFormatLevel]. Using it with [Unique],
 // [In], [At] or an [ExpireAfter] within the delay returns an [*OptionConflictError].

@@ -123,8 +123,8 @@ var (
 	ErrCorrupt = node.ErrCorrupt
 )
 
-// Cancellation causes of handler contexts, and reasons for which a run can finish
-// without a handler result.
+// Errors that explain why an attempt or run was cut short. They appear as the cause
+// of a handler's canceled context, or wrapped in a [RunError].
 var (
 	ErrLeaseLost = worker.ErrLeaseLost // the run may have been reassigned
 	ErrTimeout   = worker.ErrTimeout   // the attempt timed out

@@ -80,10 +80,8 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 	}
 }
 
-// handlerError prepares a handler's error for storage. An error that means
-// "unreadable input" is retried even for an [AtMostOnce] run, since the handler
-// never started. But a started handler can return that error too. For an AtMostOnce
-// run, the error is then made permanent so that the handler does not run twice.
+// handlerError prepares the error that a handler returned for storage. It ensures
+// that the error cannot make an [AtMostOnce] run execute again.
 func handlerError(x *worker.Execution, err error) error {
 	// Unreadable input is retried because the handler never started. This handler
 	// did start, and failed to decode something else, such as another run's result.
@@ -207,11 +205,11 @@ func (x *Execution) Client() Client { return x.attempt.Host().(Client) }
 func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
 
 // IdempotencyKey returns a key that external services can use to deduplicate the
-// run's side effects. The key is the run's ID, so it is stable across attempts.
+// run's side effects. It is the run's original ID, so it is stable across attempts.
 //
 // Retrying a workflow recreates its failed steps as new runs that keep the old keys. A
 // step gets a new key only if [RepeatWithNeeds] repeats it, or an [Undo] or [Finally]
-// step reverted it. If that step is a child workflow, all its steps get new keys too.
+// step reverted it. When a child workflow gets a new key, so do all of its steps.
 func (x *Execution) IdempotencyKey() RunID { return RunID(x.attempt.First()) }
 
 // Task returns the name of the run's task.
@@ -330,9 +328,8 @@ func (x *Execution) String() string { return x.attempt.String() }
 //
 // A batch occupies one [WithConcurrency] slot, but each run counts toward its queue's
 // limit. Only runs with equal [Timeout] and [Priority] share a batch. ctx is canceled
-// once every run in the batch has been stopped. Runs that allow only one attempt
-// would fail if their worker's machine were lost, so a worker fetches few of them in
-// advance. This limits a batch of such runs to about the worker's concurrency.
+// once every run in the batch has been stopped. If runs allow only one attempt, the
+// batch size is limited to about the worker's concurrency; see [Backoff].
 //
 // Inside f, use [CurrentBatch]; [Current] returns nil. [WithMiddleware] wraps each
 // run rather than the batch.

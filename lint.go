@@ -63,10 +63,10 @@ func (f Finding) String() string {
 //   - runs that outlast the tick interval, based on jitter and the last 10,000 runs
 //   - catch-up policies that would start a burst of runs after a one-day outage
 //
-// Given declarations ([WithSchedule], [WithCron], [WithScheduleFile],
-// [WithScheduleSource]), Lint does a dry run of them and also reports those that
-// would be rejected. A file replaces the configured file, and a source replaces the
-// one with the same name.
+// To check schedules without applying them, pass [WithSchedule], [WithCron],
+// [WithScheduleFile] or [WithScheduleSource] options. Lint also reports those that
+// would be rejected. A file passed here is checked in place of the one passed to
+// [New], and a source in place of the one with the same name.
 //
 // Before Start, Lint checks only declared schedules, which suits CI. Named
 // calendars are then treated as empty, and task names are checked against the
@@ -159,11 +159,9 @@ func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconc
 	return p, started, err
 }
 
-// with builds the configuration for a dry run, such as [Scheduler.Lint]. It applies
-// the schedule options in declared to a copy of c. Before Start, the copy keeps c's
-// own schedules. After Start, it omits them, with one exception. Schedule files and
-// [WithScheduleSource] sources are always applied as one set. So if the options
-// name a file or source, the copy keeps c's other files and sources.
+// with returns the schedule declarations for a dry run, such as [Scheduler.Lint]. It
+// applies the given options to a copy of c. If the scheduler has not started, the
+// result also includes c's own declarations.
 func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Config, error) {
 	all := c.clone()
 	all.scheduleFile, all.sources, all.errs = "", nil, nil
@@ -180,6 +178,8 @@ func (c *schedulerConfig) with(declared []Option, started bool) (*reconcile.Conf
 		}
 		o.applyScheduler(all)
 	}
+	// Files and sources are applied as one set. If the options name any, add the
+	// rest from c, even after Start.
 	if !started || all.scheduleFile != "" || len(all.sources) > 0 {
 		all.scheduleFile = cmp.Or(all.scheduleFile, c.scheduleFile)
 		for _, own := range c.sources {

@@ -72,10 +72,10 @@ func Preemptible() RunOption {
 // the given version, and the rest to other workers. A worker's version is its
 // "version" label ([WithLabel]) or else the release number passed to [WithApp].
 //
-// c.Share is the fraction of tenants whose runs all go to the new version. Tenants in
-// c.Tenants always go there. Runs without a tenant are selected individually, and
-// retried on the same group of workers. If either group has no live workers, the
-// other takes its runs. c.Runs must be zero.
+// The new version gets all runs of c.Tenants, and of the fraction c.Share of other
+// tenants. It also gets that fraction of the runs that have no tenant; a retry stays
+// on the same side of the split. If one side has no live workers, the other takes
+// its runs. c.Runs applies only to schedules and must be zero.
 //
 // An attempt counts against the canary if it fails, exceeds c.MaxLatency or loses
 // its worker, unless the worker was draining or the handler was waiting for another

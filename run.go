@@ -93,8 +93,8 @@ func runIDs(list []store.RunID) []RunID {
 // IsZero reports whether id is the zero RunID, which no run has.
 func (id RunID) IsZero() bool { return id == RunID{} }
 
-// Time returns the run's enqueue time, to the millisecond. For a run created by a
-// schedule, it returns the time of the schedule's tick.
+// Time returns the time in the ID, to the millisecond. That is normally when the ID
+// was created. A schedule's run has its tick's time, and a step has its workflow's.
 func (id RunID) Time() time.Time { return store.RunID(id).Time() }
 
 // Compare orders IDs bytewise, and therefore by time.

@@ -252,9 +252,9 @@ func Priority(class PriorityClass) RunOption {
 	})
 }
 
-// StartWithin raises a waiting run's priority at a steady rate, so that it reaches
-// [Critical] after d. By default, a run moves up one [PriorityClass] every 30 seconds.
-// Priorities order runs only within a tenant.
+// StartWithin sets how long a waiting run takes to reach the highest priority,
+// [Critical]. Its priority rises steadily over d. Without this option, it rises one
+// [PriorityClass] every 30 seconds. Priority has no effect between tenants.
 //
 // d is rounded up to 1, 2 or 5 times a power of ten, so 3s becomes 5s.
 func StartWithin(d time.Duration) RunOption {
@@ -339,9 +339,9 @@ const NoJitter = 1e-300
 // before calling [Scheduler.RetryNow]. With Attempts set to 1, a run still starts
 // again if a graceful shutdown interrupts it. Use [AtMostOnce] to prevent that too.
 //
-// A worker leases some runs before it can start them. Killing its process does not
-// fail those runs. Losing its whole machine can fail those on their last attempt, so
-// a worker leases only a few such runs in advance.
+// Workers prefetch runs. If a process is killed, its prefetched runs do not fail. If
+// the whole machine is lost, there is no record of which started, so they may count
+// as crashed. Workers therefore prefetch few runs that are on their last attempt.
 type Backoff struct {
 	Initial  time.Duration // default 1 s
 	Max      time.Duration // default 1 h

@@ -66,18 +66,18 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // with a new retry budget. If the run is still pending, RetryNow skips its delay or
 // backoff, and the backoff of its steps.
 //
-// A workflow resumes, as does any failed child workflow. It repeats only:
+// A workflow resumes, as does any failed child workflow. Only these steps repeat:
 //   - Interrupted steps, and failed steps whose errors the handler never received.
-//   - Steps whose errors the handler returned or wrapped. If there are none, it repeats
-//     each failed step that the handler did not react to by declaring another step.
-//   - [Finally] steps and the steps they cleaned up.
+//   - Steps whose errors the handler returned or wrapped.
+//   - If it returned no step's error, the steps whose errors it received after
+//     declaring its last step.
+//   - [Finally] steps and the dependencies whose work they cleaned up.
 //
 // A workflow whose [Undo] steps have run cannot resume; use [Scheduler.RunAgain].
 //
-// If cleanup steps (Undo or Finally) failed, as listed in [Run].FailedCleanup:
-//   - A cleanup step's ID retries that step.
-//   - The workflow's ID resumes the workflow if it can resume and no Undo step failed.
-//     Otherwise it retries only the failed cleanup steps.
+// [Run].FailedCleanup lists failed Undo and Finally steps. To retry one, pass its ID.
+// To retry them all, pass the workflow's ID. That also resumes the workflow, if it
+// can resume and no Undo step failed.
 //
 // A retried cleanup step keeps its idempotency key and leaves the workflow's state
 // unchanged. It does not wait for newer runs of the same schedule or key.
@@ -86,8 +86,8 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // even under [OverlapReplace]. Deleting the schedule cancels the waiting run.
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
-// compensated, or if retention may have deleted some of its steps. Repeating an
-// [AtMostOnce] step with an unknown outcome is also rejected; use [Scheduler.RetrySteps].
+// compensated, or if retention may have deleted some of its steps; ErrConflict if an
+// [AtMostOnce] step with an unknown outcome would repeat (use [Scheduler.RetrySteps]).
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "retry run %v", id)
 	if err := s.checkAndSyncRun(ctx, id); err != nil {

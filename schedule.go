@@ -162,8 +162,8 @@ func WithScheduleFile(path string) Option {
 // WithStrictScheduleFiles makes [Scheduler.Start] fail if the schedules of
 // [WithScheduleFile] or [WithScheduleSource] are rejected. By default, the scheduler
 // starts with its stored schedules, if any, and reports the error in the log and in
-// [Scheduler.Health]. A later invalid edit never stops a running scheduler, and a
-// source whose function fails is still retried in the background.
+// [Scheduler.Health]. A later invalid edit never stops a running scheduler. An error
+// from a source's function does not fail Start; the call is retried in the background.
 func WithStrictScheduleFiles() Option {
 	return optionFunc(func(c *schedulerConfig) { c.strictFiles = true })
 }
@@ -410,10 +410,10 @@ func publicSchedule(sc *store.Schedule, wall, elapsed int64) Schedule {
 	return v
 }
 
-// PauseSchedule suspends a schedule's future and queued ticks until
-// [Scheduler.ResumeSchedule]. Existing runs, including those delayed by jitter, and
-// manual runs continue. A tick due within 100 ms may still fire; the call then
-// waits for it, so none fires after it returns. Errors: [ErrNotFound].
+// PauseSchedule stops a schedule's ticks, even queued ones, from creating runs until
+// [Scheduler.ResumeSchedule]. Manual runs and existing runs continue, even if delayed
+// by jitter. No tick fires after the call returns, but one due in the next 100 ms may
+// fire during the call. Errors: [ErrNotFound].
 func (s *Scheduler) PauseSchedule(ctx context.Context, id string) error {
 	return setPaused(ctx, s, "pause", id, true)
 }

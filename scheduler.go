@@ -34,9 +34,8 @@ type schedulerComponents struct {
 	reconciler *reconcile.Reconciler
 }
 
-// componentsOf returns s's internal components. A method would slow users'
-// builds by making the result type reachable from [Scheduler]. Every importing
-// package would then instantiate the generic code that this type refers to.
+// componentsOf returns s's internal components. Do not make it a method: like a typed
+// field, that would slow users' builds; see [schedulerComponents].
 func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
 
 // New creates a scheduler without starting it. It reports all invalid options in one error.

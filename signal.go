@@ -26,8 +26,8 @@ import (
 // that depend on it do not start. If the problem is detected while sending, the sender
 // gets [ErrInvalid]. If it is detected later, UnreadSignals marks the value undecodable.
 //
-// Some values can be decoded only by the run's handler, so the scheduler may call the
-// handler again to check them. In two cases it checks only the value's JSON structure:
+// To check whether a value decodes, the scheduler may replay the run's handler. In
+// two cases, only the value's JSON structure is checked:
 //   - Receive was called inside a [Step] function.
 //   - The handler has already returned; see [ValidateAfterReturn].
 type Signal[T any] struct {
@@ -79,11 +79,10 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 	return Future[T]{client: f.client, id: RunID(id)}
 }
 
-// ValidateAfterReturn makes a [Signal.Receive] step check that its signal
-// decodes, even after the workflow's handler has returned. A handler can declare
-// steps and return before they run, as with [WithWorkflow]. Only the handler can
-// fully decode a signal, so by default a later signal has just its JSON
-// structure checked. A malformed timestamp could then reach the dependent steps.
+// ValidateAfterReturn makes [Signal.Receive] fully decode a signal that arrives after
+// the handler has returned. That happens when a handler declares steps without waiting
+// for them, as [WithWorkflow] does. By default, only the JSON structure of such a
+// signal is checked, so a malformed timestamp could reach the dependent steps.
 //
 // With this option, the handler is called again to decode the signal. It must declare the
 // same steps and have no other side effects. The option has no effect on other kinds of
@@ -126,10 +125,10 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 	return sig
 }
 
-// Send sends value v to a run, which reads it with [Signal.Receive]. To address one
-// particular Receive step, pass that step's ID as run. The signal is buffered until the
-// receiving step's dependencies ([Needs]) have succeeded. If v is an [Approval] that
-// names no approver, Send fills in the author that the [By] function attached to ctx.
+// Send sends v to a run, which reads it with [Signal.Receive]. Steps have run IDs too,
+// so run may instead identify one Receive step. The signal is buffered until the
+// receiving step's dependencies ([Needs]) have succeeded. If v is an [Approval] whose
+// By field is empty, Send fills it with the author set on ctx; see [By].
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or the step already has
 // a signal (the error names that signal's sender and time); [ErrFormatLevel] if the

@@ -75,10 +75,10 @@ func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.ste
 // Compensations start after the workflow's handler and all step handlers have returned
 // or lost their worker. The wait for a canceled handler is limited to ten minutes.
 //
-// A workflow can be canceled while a step is executing. If a compensation depends on
-// that step, the step may finish its attempt, to show whether there is work to revert.
-// A compensation without dependencies might revert any step. If there is one, every
-// executing step gets ten minutes to finish before it is canceled.
+// Canceling a workflow does not immediately cancel steps that may need reverting:
+//   - A compensation's dependency that has started always finishes its attempt.
+//   - If any compensation has no dependencies, the other executing steps get ten
+//     minutes to finish.
 //
 // If a compensation fails, the others still run. See [FailedCleanup].
 func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepUndo }) }
@@ -86,17 +86,19 @@ func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Wh
 // Finally makes a step run at the end of its workflow, whatever the outcome, like a
 // deferred call. Finally and [Undo] steps run one at a time, in a single sequence.
 //
-// A Finally step is assumed to clean up after its dependencies ([Needs]), as by
-// releasing a lock. [Scheduler.RetryNow] therefore repeats those dependencies. It
-// also repeats the steps that depend on them, with the original idempotency keys,
-// and logs a warning for any that had succeeded. A repeated child workflow keeps
-// the failures that it handled, the winners of its races and the results of its
-// [AtMostOnce] steps. If its input is unchanged, it also keeps the signals that it
-// received. [KeepDependents] and [RepeatWithNeeds] change which steps are repeated.
-//
 // Like an Undo step, it waits for running handlers to stop, and is skipped if a
-// dependency has not succeeded. When the workflow fails or is canceled, a dependency
-// that has started gets ten minutes to finish before it is canceled too.
+// dependency ([Needs]) has not succeeded. When the workflow fails or is canceled, a
+// dependency that has started gets ten minutes to finish before it is canceled too.
+//
+// A Finally step is assumed to revert its dependencies, as by releasing a lock that
+// one acquired. If the workflow is retried ([Scheduler.RetryNow]):
+//   - Those dependencies run again, for example to reacquire the lock.
+//   - Steps that depend on them run again too, with their original idempotency keys.
+//     A warning is logged for any that had succeeded.
+//   - A child workflow that runs again keeps its handled failures, race winners and
+//     [AtMostOnce] results. If its input is unchanged, it also keeps its signals.
+//
+// [KeepDependents] and [RepeatWithNeeds] change which steps run again.
 func Finally() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
@@ -149,9 +151,9 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // calls f again. If f succeeds and the child's input is unchanged, Step still returns
 // the first result.
 //
-// If f fails and the handler returns an error before its next step or wait, the
-// next attempt calls f again. Otherwise f's error is recorded, and a replay gets
-// a reconstructed error with the same message:
+// An error from f is recorded too, and a replay gets a copy with the same message.
+// The exception is a handler that returns an error before its next step or wait: its
+// next attempt calls f again. The copy has these limits:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
 //     message. A custom Is method is called on a copy that has the original's
@@ -159,16 +161,16 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 //     json:"-" and pointers to anything but errors are not recorded.
 //   - [errors.As] matches concrete types. It restores exported fields that hold
 //     booleans, numbers, strings, lists of those, or the wrapped error.
-//   - Comparison with ==, type assertions and interfaces do not match.
+//   - ==, type assertions and errors.As with an interface type do not match.
 //
 // If f succeeds after the run was canceled, Step still records and returns the
 // result, so that the handler can declare an [Undo] step for it. No further step
 // starts. A canceled run that has called Step therefore finishes only once its
 // handler has returned, or after ten minutes.
 //
-// If f fails after the handler's context is done, as in a shutdown, Step does
-// not return. The attempt ends as if the handler had returned the error, so the
-// run is retried unless the error is [Permanent].
+// If f fails after the handler's context is done, as in a shutdown, Step exits the
+// handler instead of returning. The attempt ends with f's error, so the run is
+// retried unless the error is [Permanent].
 func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (T, error)) (T, error) {
 	fl, err := currentWorkflow(ctx)
 	if errors.Is(err, errNoHandler) {

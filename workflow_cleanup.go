@@ -24,11 +24,11 @@ func UndoWithParent() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.UndoWithParent = true })
 }
 
-// KeepDependents avoids redoing work when a workflow is retried. Suppose one step
-// acquires a lock and a [Finally] step releases it. [Scheduler.RetryNow] normally
-// repeats the locking step and all steps that depend on it, directly or not. With
-// this option on the locking step, those dependents keep their results, and the
-// remaining work waits until the lock is acquired again.
+// KeepDependents lets the steps that depend on this one keep their results when
+// [Scheduler.RetryNow] repeats it. Suppose this step acquires a lock and a [Finally]
+// step releases it. By default, a retry reacquires the lock and redoes all the work
+// that depended on it, directly or not. With this option, finished steps are not
+// redone, and those still to run wait until the lock is reacquired.
 //
 // Unlike most options, adding it to your code also affects steps that already exist.
 func KeepDependents() StepOption {

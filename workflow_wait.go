@@ -18,16 +18,15 @@ import (
 // result. If the run did not succeed, the error is a [*RunError]. If the run was
 // replaced by [Task.ContinueAsNew], Wait waits for the replacement.
 //
-// In a workflow, what Wait returned is recorded once the handler starts another step
-// or wait. When the handler is later replayed, Wait returns the same outcome, even a
-// timeout of ctx. So test the returned error rather than ctx.Err. If the scheduler
-// itself fails during a wait for a step, the attempt ends and Wait does not return.
+// In a workflow, the outcome of Wait becomes permanent when the handler reaches its
+// next step or wait. Every replay then gets that outcome, even a timeout of ctx, so
+// test the returned error rather than ctx.Err. If the scheduler itself fails during
+// a wait for a step, the attempt ends and Wait does not return.
 //
-// A waiting handler does not count against the concurrency limit of its worker or
-// queue, so it may wait for runs in its own full queue. Before Wait returns, the
-// worker and the queue must each have capacity for the handler again. The handler takes
-// priority over runs that have not started. Even so, Wait can block for a while after
-// ctx is done. To limit the delay, set a [Timeout] on the awaited run.
+// A waiting handler gives up its concurrency slot in its worker and queue, so it may
+// wait for runs in its own full queue. Wait returns only after regaining both slots,
+// ahead of runs that have not started. That can take a while even after ctx is done,
+// as the awaited run may hold the slot. A [Timeout] on that run limits the delay.
 func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	switch {
 	case f.value != nil:

@@ -29,12 +29,11 @@ func (p *Proposal) withCanary() json.RawMessage {
 	return set.json()
 }
 
-// allowedFailures returns how many runs may fail while a schedule change is on trial.
-// Any more would be significantly worse than the old failure rate, given as the
-// argument. The result is 0 if there were too few old runs to compare with.
+// allowedFailures returns how many of a canary's runs may fail before its failure
+// rate is significantly worse than the schedule's rate before the change.
 func allowedFailures(before stat.Share) (n int) {
 	if before.Of < canaryRuns {
-		return 0
+		return 0 // too few earlier runs to compare with
 	}
 	for n < canaryRuns && !stat.Worse(before, stat.Share{Bad: n + 1, Of: canaryRuns}) {
 		n++

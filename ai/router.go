@@ -83,11 +83,11 @@ type workerSpeed struct {
 }
 
 // update folds a worker's recent results, c, into its measured speed and success
-// rate. total counts the recent attempts on all workers. If only other workers have
-// run the task for a long time, update clears s so that the router retries this one.
+// rate. total counts the recent attempts on all workers.
 func (s *workerSpeed) update(c *scheduler.RouteCandidate, total int) {
 	n := float64(c.Succeeded + c.Failed)
 	if n == 0 {
+		// Discard stale measurements, so that the router tries this worker again.
 		if s.elsewhere += total; s.elsewhere >= remeasureAfterAttempts && time.Since(s.measured) >= remeasureAfter {
 			*s = workerSpeed{}
 		}

@@ -9,11 +9,11 @@ import (
 	"github.com/escapement-go/scheduler/ai/internal/cpubudget"
 )
 
-// newCPUBudget returns the CPU limit that all of the advisor's analysis shares. Analysis
-// pauses regularly to average 0.5% of a core; over 1% affects the p99 latency of runs.
-// At that rate, 20 ms of work needs four seconds of pauses. To keep occasional work
-// fast, up to four seconds of earlier idle time count as pauses already taken.
+// newCPUBudget returns the CPU limit that all of the advisor's analysis shares. It
+// allows 0.5% of a core, because over 1% affects the p99 latency of runs.
 func newCPUBudget() *cpubudget.Budget {
+	// Idle time counts as pauses already taken, up to MaxCredit. An occasional 20 ms
+	// burst of work then takes about 250 ms instead of four seconds.
 	return &cpubudget.Budget{PauseRatio: 200, MaxCredit: 4 * time.Second}
 }
 

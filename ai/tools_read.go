@@ -28,7 +28,8 @@ var readTools = []Tool{
 	tool("proposals", Read, "List proposals and their status.", (*toolset).listProposals),
 }
 
-// allTenants marks a tool that is unavailable to callers restricted to a tenant.
+// allTenants marks t as exposing every tenant's data. Callers restricted to one
+// tenant cannot use it.
 func allTenants(t Tool) Tool {
 	t.allTenants = true
 	return t

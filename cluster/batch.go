@@ -175,12 +175,11 @@ func (b *commandBatcher) release(p *pendingProposal) {
 	b.pool.Put(p)
 }
 
-// addsWork reports whether a kind of command is treated as new work. New work must
-// wait when writes to [Storage] fall behind. Three kinds are exempt:
-//   - KindComplete reports a handler's result, which reduces the backlog.
-//   - KindYield frees or reclaims a run's concurrency slot, and blocks its handler.
-//   - KindStopSession comes from a stopping worker, which may soon be killed.
+// addsWork reports whether a kind of command is treated as new work, which must wait
+// when writes to [Storage] fall behind.
 func addsWork(kind store.Kind) bool {
+	// KindComplete reduces the backlog. Delaying KindYield would stall the running
+	// handler that sent it. KindStopSession comes from a worker that may soon be killed.
 	return kind != store.KindComplete && kind != store.KindYield && kind != store.KindStopSession
 }
 

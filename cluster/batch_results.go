@@ -117,12 +117,11 @@ func (b *commandBatcher) reject(err error) {
 }
 
 // rejectThrottled fails the queued commands that add work, such as enqueues, with err.
-// It is called when Storage fails, since those commands may be waiting for Storage to
-// catch up. A follower connected to the leader keeps them, since it can forward them.
+// Call it when Storage fails, or they would wait for as long as the failure lasts.
 func (b *commandBatcher) rejectThrottled(err error) {
 	b.mu.Lock()
 	var throttled []*pendingProposal
-	if b.raft != nil || b.remote == nil {
+	if b.raft != nil || b.remote == nil { // otherwise they are forwarded to the leader
 		throttled = b.intake.drain()
 	}
 	b.mu.Unlock()

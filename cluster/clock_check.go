@@ -94,14 +94,14 @@ func (c *clockSkewChecker) settleLeap(term uint64) {
 	}
 }
 
-// downtimeBaseline returns a copy of the metadata, for measuring how long the cluster
-// was down. Downtime is measured from Known, a saved clock reading, or else from the
-// last log entry's timestamp. With several Raft voters, the copy omits Known, because
-// peers have verified the log's timestamp and it may be more recent.
+// downtimeBaseline returns a copy of the metadata, whose timestamps are the starting
+// point for measuring how long the cluster was down.
 func (c *clockSkewChecker) downtimeBaseline() *store.Meta {
 	n := c.node
 	meta := n.replica.meta()
 	if n.conns != nil && !isSoleVoter(c.inst.members(), n.cfg.ID) {
+		// Measure from the last log entry instead. Peers have verified its timestamp,
+		// and the saved clock reading in Known may be older.
 		meta.Known = nil
 	}
 	return meta

@@ -65,12 +65,7 @@ func (c *clusterClock) observe(node string, elapsed, wall, roundTrip int64) {
 const maxUnverifiedLeap = int64(time.Second)
 
 // start initializes the cluster's monotonic clock on a new leader that has applied
-// all entries. Normally the clock continues from the previous leader's reading.
-//
-// After a full cluster restart, no node has that reading, so start adds the downtime to
-// the last logged value. The downtime is the wall time since the last log entry, whose
-// timestamp may be wrong. m.Known, if set, is a reliable reading from before the outage.
-// start measures from it instead, provided that the local wall clock is verified too.
+// all entries. verified means that the local wall clock is known to be correct.
 func (c *clusterClock) start(m store.Meta, verified bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -80,9 +75,12 @@ func (c *clusterClock) start(m store.Meta, verified bool) {
 	next := &clusterClockReading{wall: c.wall.Now().UnixNano(), node: c.id, at: time.Now()}
 
 	switch anchor := c.anchor.Load(); {
-	case anchor != nil:
+	case anchor != nil: // continue from the previous leader's reading
 		next.elapsed = anchor.elapsedAt(next.at)
 	case m.Elapsed != 0 || m.Wall != 0:
+		// The whole cluster restarted, so add the downtime, measured in wall time. The
+		// last entry's timestamp may be wrong. m.Known is a trusted reading, but helps
+		// only if the local clock is correct too.
 		since := store.Moment{Wall: m.Wall, Elapsed: m.Elapsed}
 		if verified && m.Known != nil {
 			since = *m.Known
@@ -134,9 +132,11 @@ func (c *clusterClock) needsSyncPoint(b *store.Batch, m store.Meta) bool {
 	return abs(drift) > maxUnverifiedLeap/10
 }
 
-// synchronized reports whether the wall clock is synchronized, for example by NTP. To
-// avoid a system call per log entry, it caches false for a second, timed by b.Elapsed.
+// synchronized reports whether the wall clock is synchronized, for example by NTP.
+// b is the new log entry, which supplies the current time.
 func (c *clusterClock) synchronized(b *store.Batch) bool {
+	// While the result is false, every log entry checks again. Cache it for a second
+	// to avoid a system call per entry.
 	if age := b.Elapsed - c.unsyncedAt.Load(); age >= 0 && age < int64(time.Second) {
 		return false
 	}
@@ -147,14 +147,14 @@ func (c *clusterClock) synchronized(b *store.Batch) bool {
 	return synced
 }
 
-// stamp writes the current wall and monotonic times into b, a new log entry. It sets
-// b.Known if nodes should save those times as a reference for measuring future downtime.
-// After a full cluster restart, the length of the outage is only an estimate. b.Leap then
-// marks that estimate as unverified, verified or being corrected; see [store.Leap].
+// stamp sets the timestamps and clock flags of b, a new log entry, given the current
+// metadata m.
 func (c *clusterClock) stamp(b *store.Batch, m store.Meta) {
 	b.Wall, b.Elapsed = c.now()
+	// Known makes nodes save these times, to measure future downtime from.
 	b.Known = c.needsSyncPoint(b, m) && c.synchronized(b)
 
+	// Log the status of the downtime estimated after a full restart; see store.LeapNews.
 	if leapEnd := c.leapEnd.Load(); leapEnd != 0 && (m.Leap == nil || m.Leap.To() < leapEnd) {
 		b.Leap = store.LeapInDoubt
 	} else if m.Correction != nil {

@@ -76,9 +76,8 @@ func run(ctx context.Context, p *program.BenchmarkConfig) error {
 	return nil
 }
 
-// gonum times edge insertion in the gonum graph library, for comparison with package
-// dag. It inserts every edge but times only the final ones; the parameter last gives
-// their number. Each returned duration covers one cycle check and one insertion.
+// gonum inserts all edges into a gonum graph, as a baseline for package dag. For each
+// edge in all[len(all)-last:], it returns the time to check for a cycle and insert it.
 func gonum(ctx context.Context, all []graphEdge, last int) ([]time.Duration, error) {
 	g := simple.NewDirectedGraph()
 	took := make([]time.Duration, 0, last)

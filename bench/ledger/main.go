@@ -26,8 +26,8 @@ var (
 	rounds = flag.Int("rounds", 0, "passes per build (default 5)")
 )
 
-// These constants patch the scheduler's source so that it records no tick history.
-// Tick deduplication is unaffected.
+// These constants patch the scheduler's source so that it records no tick history:
+// in file, the rows snippet is replaced by none. Tick deduplication is unaffected.
 const (
 	file = "store/apply_tick_outcome.go"
 	rows = `	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))

@@ -71,7 +71,7 @@ func (c *cpuLimitedContext) Err() error {
 }
 
 // charge deducts the time worked since the last pause from the CPU budget and
-// returns how long to pause. It returns zero until the work has lasted c.slice.
+// returns how long to pause, or zero if the current time slice is not used up.
 func (c *cpuLimitedContext) charge() time.Duration {
 	b, now := c.budget, time.Now()
 	b.mu.Lock()
