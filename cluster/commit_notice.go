@@ -11,13 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
-// followerCommitNotifier tells followers as soon as an entry commits. Raft alone would
-// wait for the next entry or up to 100 ms, which delays reads on followers.
-//
-// The notice is an empty AppendEntries request. It carries the committed entry's term,
-// which this node led, so it stays valid however late it arrives. Raft's current term
-// would be unsafe, because another node may have been elected by then. That new leader
-// would receive a request in its own term and step down.
+// followerCommitNotifier notifies followers as soon as an entry commits, with an
+// empty AppendEntries request. Raft alone would wait for the next entry or up to
+// 100 ms, which delays reads on followers.
 type followerCommitNotifier struct {
 	node      *Node
 	committed atomic.Pointer[logPosition] // last applied entry that this node proposed
@@ -105,6 +101,9 @@ const (
 func (r *commitIndexSender) sendTo(s raft.Server, pos *logPosition) {
 	self := []byte(r.node.cfg.ID)
 	for range maxNoticeAttempts {
+		// Send the entry's term, which is valid however late the request arrives.
+		// Raft's current term may already belong to a new leader, and a request in
+		// that term would make the new leader step down.
 		accepted, err := r.inst.transport.sendNotice(s.ID, s.Address, &raft.AppendEntriesRequest{
 			RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: self, Addr: self},
 			Term:      pos.term, PrevLogEntry: pos.index, PrevLogTerm: pos.term, LeaderCommitIndex: pos.index,

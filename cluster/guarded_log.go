@@ -127,10 +127,10 @@ func (s *failStopLogStore) beginInstall(index uint64) error {
 	return s.SetUint64(installedKey, index)
 }
 
-// finishInstall is called after a snapshot at index is installed. Raft then empties
-// the log but still caches the position of the old last entry. If that entry is at or
-// after index, Raft would keep using it, so finishInstall arranges a Raft restart.
+// finishInstall schedules a Raft restart if the log reaches index, the index of a
+// snapshot that was just installed.
 func (s *failStopLogStore) finishInstall(index uint64) {
+	// Raft is about to empty the log, but keeps using its cached last entry.
 	last, err := s.inner.LastIndex()
 	switch {
 	case err != nil:
@@ -199,10 +199,9 @@ func (s *failStopLogStore) suppressIdleWakeups() (end func()) {
 
 func (s *failStopLogStore) LastIndex() (uint64, error) { return s.inner.LastIndex() }
 
-// GetLog implements [raft.LogStore]. Once Raft is running, it panics if it cannot read
-// a committed entry. So if an entry is corrupt or lost, GetLog hides the error and
-// returns a no-op entry instead. It also disables the log: all later writes fail and
-// all later reads return no-ops, so nothing is applied past the bad entry.
+// GetLog implements [raft.LogStore]. If an entry that should exist is missing or
+// corrupt, GetLog returns an error only during startup. After that it disables the
+// log, and returns a no-op entry for this read and all later ones.
 func (s *failStopLogStore) GetLog(index uint64, log *raft.Log) error {
 	if released := s.idleReadsBlocked.Load(); released != nil && !s.awaitsApply(index) {
 		<-*released

@@ -85,10 +85,9 @@ func (m *connManager) claimID(meta *store.Meta, req *handshakeRequest) bool {
 	return true
 }
 
-// idInUse reports whether another live process already has the node ID that a connecting
-// peer claims. It probes the ID's other known addresses. incarnation identifies the data
-// directory registered for the ID, and recorded is true if the peer has that directory.
-// Such a peer has priority: a rival then counts only if it reports the same directory.
+// idInUse reports whether another live process has the node ID that a connecting
+// peer claims. incarnation identifies the data directory registered for that ID.
+// recorded is true if the connecting peer has that directory.
 func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorded bool) bool {
 	ctx, cancel := context.WithTimeout(m.ctx, probeTimeout)
 	defer cancel()
@@ -103,6 +102,7 @@ func (m *connManager) idInUse(req *handshakeRequest, incarnation string, recorde
 		}
 		_ = conn.Close()
 
+		// A peer with the registered directory outranks a process without it.
 		if resp.Process != req.Process && (!recorded || resp.Incarnation == incarnation) {
 			return true
 		}

@@ -64,11 +64,11 @@ func (t *raftTransport) hasEntriesThrough(index, term uint64) bool {
 	return index <= t.applied() || t.guard.hasEntry(index, term)
 }
 
-// skipSnapshot discards a snapshot that this node does not need. The leader still expects
-// a reply, so skipSnapshot gives the local Raft a fake heartbeat and relays the response.
-// The leader treats that reply as proof that this node still follows it. This could
-// change during a long transfer, so skipSnapshot reads the whole snapshot first.
+// skipSnapshot discards a snapshot that this node does not need. It passes the
+// local Raft a heartbeat instead, and relays the response to the leader.
 func (t *raftTransport) skipSnapshot(rpc raft.RPC, snapshot *raft.InstallSnapshotRequest, out chan<- raft.RPC) {
+	// The leader takes the response as proof that it still leads. Finish the slow
+	// transfer before the heartbeat, so that the proof is fresh.
 	if _, err := io.Copy(io.Discard, rpc.Reader); err != nil {
 		rpc.Respond(nil, err)
 		return

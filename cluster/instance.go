@@ -38,8 +38,8 @@ func (n *Node) latestMembers() raft.Configuration {
 
 // await calls start to begin a Raft operation, and waits for the result. It gives up if
 // ctx is done or a disk fault disables the Raft log, but the operation continues.
-// [raftInstance.stop] waits for the operation, which would hang if Raft shut down first.
 func (inst *raftInstance) await(ctx context.Context, start func() raft.Future) error {
+	// Make stop wait: Raft never completes an operation after shutting down.
 	if !inst.pending.begin() {
 		return raft.ErrRaftShutdown
 	}

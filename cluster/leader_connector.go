@@ -133,8 +133,8 @@ type nodeUnavailableReason struct {
 }
 
 // recordResult updates the node's availability after it tried to reach the leader. The
-// node is marked unavailable if a reason is given, and available if not. A transient
-// error changes nothing. If err shows that the node can never rejoin, the node halts.
+// node is marked unavailable if a reason is given, and available if not. ErrNotLeader
+// changes nothing. If err shows that the node can never rejoin, the node halts.
 func (c *leaderConnector) recordResult(err error, unavailable nodeUnavailableReason) {
 	n := c.node
 	switch {

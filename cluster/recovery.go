@@ -82,10 +82,9 @@ func readReplacedClusters(dir string) ([]string, error) {
 	return strings.Fields(string(ids)), err
 }
 
-// loadFences loads the files that keep an obsolete cluster from running again. Disaster
-// recovery builds a new cluster from one node, and shuts out ("fences") the others. If
-// this node was fenced, loadFences returns [ErrNotMember]. Otherwise it reads the IDs of
-// obsolete clusters, so that this node can reject their connections.
+// loadFences returns [ErrNotMember] if disaster recovery replaced this node's
+// cluster with a new one. Otherwise it loads the IDs of the clusters that this
+// node's cluster replaced, so that their connections can be rejected.
 func (n *Node) loadFences() (err error) {
 	if n.cfg.Dir == "" {
 		return nil

@@ -131,7 +131,7 @@ const sharedBatchFactor = 4
 // a batch. Workers' results go in first. remaining is the space left, possibly negative.
 //
 // A bulk enqueue may not fit in that space, and sending it separately would cost a
-// second fsync. So if no more results are waiting, the batch may grow to fit it.
+// second fsync. So if no more results are waiting, the batch may grow by one command.
 func (b *commandBatcher) intakeCapacityLocked(remaining int) int {
 	if len(b.reports.waiters) > 0 || len(b.intake.waiters) == 0 {
 		return remaining

@@ -63,8 +63,8 @@ func groupByCause(ctx context.Context, sched *scheduler.Scheduler, f runMatcher,
 	return list, nil
 }
 
-// refineCause adds details to a failure cause that was built from hourly counts:
-// its newest run and, if the cause is recent, the exact time it first occurred.
+// refineCause scans runs to complete c, a group of failures whose times are known
+// only to the hour. It adds the newest run and, if c is recent, its exact start time.
 func refineCause(ctx context.Context, sched *scheduler.Scheduler, c *Cause, filters ...scheduler.RunFilter) error {
 	scanHour := func(hour time.Time, limit int) error {
 		for _, f := range filters {

@@ -66,15 +66,14 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Ru
 }
 
 // batchKey turns the request's idempotency key into a base ID for [batchRunID].
-//
-// A UUIDv7 key normally serves as the base ID itself, and expires after [keyLifetime].
-// For compatibility, batches still accept an expired key. If the batch's first run
-// exists, that key remains the base ID. Otherwise batchKey stores a new ID for the key.
+// For compatibility, it accepts even a UUIDv7 key older than [keyLifetime].
 func (h *enqueueHTTPHandler) batchKey(q *apiRequest) (scheduler.RunID, error) {
 	key, err := scheduler.ParseRunID(q.idempotencyKey())
 	if err != nil || !keyExpired(key) {
 		return h.keys.resolve(q)
 	}
+	// The key is too old for resolve. Use it as is if it already created runs.
+	// Otherwise map it to a new ID, like a key that is not a UUID.
 	if _, err := h.sched.Get(scheduler.Linearizable(q.ctx()), batchRunID(key, 0)); !errors.Is(err, scheduler.ErrNotFound) {
 		return key, err
 	}
@@ -108,10 +107,10 @@ func (h *enqueueHTTPHandler) findOriginalBatch(q *apiRequest, key scheduler.RunI
 	return out, nil
 }
 
-// enqueueEach enqueues a batch of runs and reports an outcome for each. It skips a
-// duplicate run instead of failing the whole batch. key is the base ID from which
-// [batchRunID] computes each run's ID. If a run with the computed ID already exists,
-// the request is a retry, and that run is reported as created.
+// enqueueEach enqueues a batch of runs and reports an outcome for each. A run whose
+// ID or unique key is in use is skipped without failing the rest. key is the base ID
+// from which [batchRunID] computes each run's ID. If a matching run with that ID
+// exists, the request is a retry, and that run is reported as created.
 func (h *enqueueHTTPHandler) enqueueEach(q *apiRequest, key scheduler.RunID, batch []enqueueRequest, calls []scheduler.Call) (Runs, error) {
 	results, err := h.sched.EnqueueEach(q.ctx(), calls)
 	if err != nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 )
 
-// tableOptions lists the extra run options accepted in an [enqueueRequest]'s JSON:
-// those in [runspec.AllFields] that the struct does not declare. The struct's own
-// fields are parsed separately, to stay compatible with earlier releases.
+// tableOptions lists the run options that are parsed generically, using the table
+// [runspec.AllFields]. It excludes options that have a field in [enqueueRequest],
+// which are parsed separately to stay compatible with earlier releases.
 var tableOptions = slices.DeleteFunc(slices.Clone(runspec.AllFields), func(option runspec.RunOptionField) bool {
 	return slices.ContainsFunc(reflect.VisibleFields(reflect.TypeFor[enqueueRequest]()), func(f reflect.StructField) bool {
 		return strings.HasPrefix(f.Tag.Get("json")+",", option.Name+",")

@@ -11,9 +11,9 @@ type tenantHTTPHandler struct {
 	sched *scheduler.Scheduler
 }
 
-// target returns the tenant as the resource to authorize. Users restricted to certain
-// queues get ErrNotFound for every tenant, because a tenant's runs can be in any queue.
+// target returns the [Target] for the permission check: the tenant in the URL path.
 func (p *tenantPathParams) target(_ *apiHandlers, q *apiRequest) (Target, error) {
+	// A tenant's runs can be in any queue, so a queue restriction hides all tenants.
 	if len(q.scope.Queues) > 0 || !matchesAny(q.scope.Tenants, p.Name) {
 		return Target{Tenant: p.Name}, scheduler.ErrNotFound
 	}

@@ -56,7 +56,7 @@ type workflowTaskCache struct {
 	refreshed  time.Time
 }
 
-// list returns one entry per workflow, whether a task's handler or a schedule file
+// list returns one entry per workflow, whether a task's handler or a schedule
 // defines its steps.
 func (idx *workflowTaskCache) list(ctx context.Context) (list []WorkflowTask, err error) {
 	names, err := idx.names(ctx)

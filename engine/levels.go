@@ -151,12 +151,12 @@ func (lv *timingWheelLevels) updateCascadedUntil() {
 }
 
 // cascade moves timers that are nearly due down to wheel levels with narrower slots.
-// tick is the current time. On each level, an ahead of 1 empties the slots up to and
-// including the current one, and 2 also empties the next. cascade moves at most steps
-// timers (no limit if negative) and reports whether it finished.
+// tick is the current time. It moves at most steps timers (no limit if negative)
+// and reports whether it finished.
 func (w *Wheel[P]) cascade(tick, ahead uint64, steps int) bool {
 	defer w.updateCascadedUntil()
 	for l := range levelCount {
+		// Empty the slots through the current one (ahead == 1) or the next (2).
 		goal := slotNumber(l, tick) + ahead
 		for {
 			if w.draining[l] {

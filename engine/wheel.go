@@ -78,7 +78,7 @@ func (w *Wheel[P]) Cancel(h Handle) bool {
 // Timers due within 0.2 seconds are kept in a heap, and Pop is O(log n) in its size.
 // If now jumps forward, the cost is proportional to the timers that became due.
 // now may also move backward, say from 10:05 to 10:00. Setting a timer that is due
-// between those times then costs O(log n), until [Wheel.Reset] is called.
+// before 10:05 then costs O(log n), until [Wheel.Reset] is called.
 func (w *Wheel[P]) Pop(now int64) (p P, due int64, ok bool) {
 	if t := tickOf(now); t > w.tick {
 		w.tick, w.cascadePending = t, true

@@ -147,9 +147,7 @@ func (l *Log) loadSegments() error {
 	return l.recoverTail(tail, torn)
 }
 
-// openListedSegment opens a segment file that the manifest lists. The file has not
-// been scanned yet, so it joins the queue of empty files kept for future appends.
-// If the scan finds entries in it, [Log.appendSegment] moves it into the log.
+// openListedSegment opens a segment file that the manifest lists.
 func (l *Log) openListedSegment(id uint64) (*segment, error) {
 	s, err := openSegment(l.dir, id)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -159,6 +157,8 @@ func (l *Log) openListedSegment(id uint64) (*segment, error) {
 		return nil, err
 	}
 
+	// Treat the file as an empty spare for now. If the caller's scan finds entries
+	// in it, appendSegment moves it from this queue into the log.
 	l.prealloc.queue = append(l.prealloc.queue, s)
 	l.prealloc.lastSize = s.size
 	return s, nil

@@ -173,9 +173,8 @@ func (p *segmentPreallocator) create(size int64) (*segment, error) {
 	return s, nil
 }
 
-// Syncing a new segment file delays appends, so zeros are written in small steps with
-// pauses. Once an append needs the file, the rest is allocated without being written.
-// If that allocation fails, zeros are written in larger steps without pauses.
+// These settings pace the preallocation of a segment file, which fills it with
+// zeros. Syncing those writes delays appends, so it takes small steps with pauses.
 const (
 	fillStep        = 256 << 10
 	urgentFillStep  = 1 << 20
@@ -206,6 +205,7 @@ func (p *segmentPreallocator) fill(s *segment) error {
 
 		step := int64(fillStep)
 		if len(p.urgent) > 0 {
+			// An append is waiting. Only reserve the rest, or else fill it faster.
 			if off > 0 && s.f.Allocate(off, s.size-off) == nil { // the first step writes the header
 				p.outpaced = true
 				s.unwritten = s.size - off

@@ -74,7 +74,8 @@ func (d Dialect) Version() int { return int(d >> versionShift) }
 // Has reports whether all flags of f are set in d.
 func (d Dialect) Has(f Dialect) bool { return d&f&flagMask == f&flagMask }
 
-// Pinned replaces a zero version with the latest. Call it before persisting d.
+// Pinned returns d with an explicit syntax version: the latest, if d has none.
+// Persist the result, so that an upgrade does not change the dialect.
 func (d Dialect) Pinned() Dialect {
 	if d.Version() == 0 {
 		d |= DialectVersion << versionShift
@@ -102,7 +103,7 @@ func (d Dialect) fieldCounts() (minCount, maxCount int) {
 	return minCount, maxCount
 }
 
-// flagNames are the names of the flags in messages and in configuration, in order.
+// flagNames[i] is the name of the [Dialect] flag 1<<i in messages and configuration.
 var flagNames = [...]string{
 	"seconds", "seconds?", "year", "year?", "n/step", "wrap", "ext", "hash", "every", "tz", "and", "quartz",
 }

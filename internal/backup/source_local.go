@@ -16,8 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A DirSource is a backup directory, or one cluster's subdirectory of it. Each cluster
-// is a [RestoreTimeline].
+// A DirSource is a backup directory, or one cluster's subdirectory of it. Each
+// cluster's backups and archived log form one [RestoreTimeline].
 type DirSource string
 
 func (d DirSource) String() string { return string(d) }
@@ -141,7 +141,7 @@ type FileSource string
 
 func (f FileSource) String() string { return string(f) }
 
-// Histories implements [RestoreSource]. The only restorable time is the file's mtime.
+// Histories implements [RestoreSource]. It lists one snapshot, dated by the file's mtime.
 func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
 	info, err := os.Stat(string(f))
 	if err != nil {

@@ -175,12 +175,11 @@ func skippedSpans(rule CompiledTrigger, sc *store.Schedule, last int64, like sto
 	return spans
 }
 
-// lastUndecided returns the time of the newest due tick that was neither run nor
-// skipped. Clock changes can leave an older tick unhandled after newer ones were
-// handled. If 1:00, 2:00 and 3:00 are due but 3:00 already ran, the result is 2:00.
+// lastUndecided returns the time of the newest due tick that has no outcome yet.
 func lastUndecided(rule CompiledTrigger, sc *store.Schedule, now int64) int64 {
 	last := rule.Last(sc.Next, now)
 	for {
+		// Step over ticks that were run or skipped before the clock was set back.
 		d, inside := sc.DecidedAt(last)
 		if !inside || d.From <= sc.Next {
 			return last

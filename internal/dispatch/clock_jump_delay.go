@@ -29,8 +29,8 @@ func newClockSyncGracePeriod(m store.Meta, now clockReading) *clockSyncGracePeri
 	return &clockSyncGracePeriod{leap: m.Leap, until: m.Leap.To() + maxClockHold, wall: now.wall}
 }
 
-// covers reports whether run r must wait out the grace period because a wrong clock
-// may have made r due. If h is nil, there is no grace period and no run waits.
+// covers reports whether run r must wait for the clock to synchronize, because it
+// seems to have become due during the downtime. If h is nil, no run waits.
 func (h *clockSyncGracePeriod) covers(r *store.Run) bool {
 	switch {
 	case h == nil || r.Created > h.leap.Wall: // enqueued after the restart

@@ -217,9 +217,9 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 	}
 }
 
-// takeUnstarted removes and returns up to maxOrphans leases whose runs never reached
-// a worker. A revoked lease stays on record until its worker reports that the attempt
-// stopped. No report will come for these, so the caller must propose EndLease for each.
+// takeUnstarted removes and returns up to maxOrphans leases that were revoked before
+// the run reached its worker. A revoked lease normally ends when its worker reports.
+// No report will come for these, so the caller must propose EndLease for each.
 // Until then, they block workflow cleanup or runs with the same concurrency key.
 func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
 	n := min(len(q.unstarted), maxOrphans)

@@ -117,20 +117,19 @@ func (t *tenantState) unblock() {
 	}
 }
 
-// usageWindow limits how much one tenant can catch up on the others, in seconds.
-// With 10 worker slots, the allowed gap in usage is 10*60 slot-seconds. Without a
+// usageWindow limits the usage gap between tenants, in seconds per worker slot. The
+// gap can reach twice this before [fairShareScheduler.served] narrows it. Without a
 // limit, a tenant that was throttled for a day could get every slot the next day.
 const usageWindow = 60
 
 // maxLead returns how far one tenant's usage may exceed another's, in slot-seconds.
 func (f *fairShareScheduler) maxLead() float64 { return usageWindow * float64(f.index.workerSlots) }
 
-// served updates the fair-share accounting when a run of tenant t is leased. A tenant
-// with far less usage than the others could later monopolize the workers. Every tenant
-// is therefore charged at least f.floor, which served raises as the highest usage grows.
-// It does so only occasionally, or all light users would stay tied at the floor.
+// served updates the fair-share accounting when a run of tenant t is leased.
 func (f *fairShareScheduler) served(t *tenantState) {
 	f.accrue(t)
+	// Raise the floor so that light users cannot build up unlimited credit. Do it
+	// in large steps, because a continuous rise would leave them all tied.
 	if f.level = max(f.level, t.used); f.level > f.floor+2*f.maxLead() {
 		f.floor = f.level - f.maxLead()
 	}
@@ -149,13 +148,8 @@ func (f *fairShareScheduler) reorder(t *tenantState) {
 	t.reorder(f.elapsed)
 }
 
-// minUsage returns the lowest usage (see [tenantState]) among tenants with pending
-// runs, including runs in blocked queues. It returns +Inf if there is no such tenant.
-// A tenant that becomes active starts from this value.
-//
-// The result is plain usage, without the surcharge for occupied slots that
-// [tenantState.orderAt] adds. That surcharge fluctuates as short runs start and
-// finish, so including it would penalize the newly active tenant.
+// minUsage returns the least weighted worker time used by any tenant with pending
+// runs, or +Inf if there is none. Runs held back by a queue limit count as pending.
 func (f *fairShareScheduler) minUsage() float64 {
 	least := math.Inf(1)
 	for tier := range f.index.tiers() {
@@ -165,6 +159,8 @@ func (f *fairShareScheduler) minUsage() float64 {
 			}
 			if t := f.firstServed(*groups, 0, nil); t != nil {
 				f.accrue(t)
+				// Use t.used, not orderAt, whose extra second per occupied slot
+				// fluctuates and would penalize a new tenant that starts from here.
 				least = min(least, t.used)
 			}
 		}
@@ -172,12 +168,9 @@ func (f *fairShareScheduler) minUsage() float64 {
 	return least
 }
 
-// firstServed finds the tenant that has used the least of its fair share. It skips
-// tenants whose runs cannot start, as in a paused queue, since their usage never grows.
-//
-// It searches the heap recursively, starting at groups[at]. The argument best is the
-// best tenant found so far, and is returned if the subtree has no better one. To
-// search the whole heap, pass 0 and nil. A nil result means that no tenant qualifies.
+// firstServed returns the tenant that is first in line for a worker slot, among those
+// with runs in groups, or nil. It searches that heap recursively: at is the subtree's
+// root and best is the best tenant so far. Start with 0 and nil.
 func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns], at int, best *tenantState) *tenantState {
 	if at >= len(groups) {
 		return best
@@ -190,6 +183,7 @@ func (f *fairShareScheduler) firstServed(groups fairShareHeap[*perQueueReadyRuns
 		return best
 	}
 
+	// Skip runs that cannot start, because their tenant's usage never grows.
 	if !stopped(&l.queue.Queue) && (best == nil || l.tenant.orderAt(f.elapsed) < best.orderAt(f.elapsed)) {
 		best = l.tenant
 	}
@@ -230,7 +224,7 @@ func (f *fairShareScheduler) joinAll(q *queueState) {
 
 func (f *fairShareScheduler) contested() bool { return len(f.tenants) > 1 }
 
-// orderOf returns a tenant's fair-share sort key, or 0 if it is the only one.
+// orderOf returns t's fair-share sort key, or 0 if there are no other tenants.
 func (f *fairShareScheduler) orderOf(t *tenantState) float64 {
 	switch {
 	case !f.contested():

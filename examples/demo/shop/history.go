@@ -33,7 +33,8 @@ func seedHistory(ctx context.Context, s *scheduler.Scheduler) error {
 	return nil
 }
 
-// inPastOutage reports whether a backdated order's first payment should fail.
+// inPastOutage reports whether an order created by [seedHistory] falls within a
+// simulated payment outage. The first payment attempt of such an order fails.
 func inPastOutage(order int) bool { return order > firstLiveOrder-950 && order < firstLiveOrder-750 }
 
 // idAt gives a run a new ID with the timestamp at.

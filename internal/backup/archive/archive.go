@@ -418,10 +418,10 @@ func (a *Archive) Predecessor() *Archive {
 	return predecessor
 }
 
-// Covering returns the archive that contains time t, and the last log index that this
-// archive shares with the receiver. Normally it returns the receiver and math.MaxUint64.
-// But if t is before the cluster was restored from a backup, Covering may return the
-// original cluster's archive.
+// Covering returns the archive to read for time t. Normally that is a itself, and
+// common is math.MaxUint64. If a begins after t and its cluster was restored from a
+// backup, it is the earlier cluster's archive, provided that one reaches back to t.
+// common is then the last log index that the restore kept.
 func (a *Archive) Covering(t time.Time) (at *Archive, common uint64) {
 	common = math.MaxUint64
 	for at = a; at != nil && len(at.Segments) > 0; at = at.Predecessor() {

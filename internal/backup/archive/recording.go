@@ -130,7 +130,7 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 }
 
 // redactSnapshot wraps a state snapshot so that personal data is redacted as it is read.
-// It omits the audit log, and every [store.Record] outside [store.KeyBreakerSpace].
+// It omits replicated documents and the audit log, but keeps circuit breaker state.
 func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
 	rd.redact(&c.Meta)

@@ -37,16 +37,15 @@ func (a *Archive) Spans() (list []ArchivedTimeRange) {
 }
 
 // ResolveEnds keeps a gap in the given node's archived log from looking restorable.
-// Another node's log files may hold the missing entries. However, [Open] assumes that
-// each node's newest file is still growing and holds all later entries. A dead node's
-// last file would thus seem to fill any later gap. So if there is a gap, ResolveEnds
-// reads the other nodes' newest files to find where they really end.
+// If there is a gap, it reads the other nodes' newest segments to find their real ends.
 func (a *Archive) ResolveEnds(node string) {
 	if !slices.ContainsFunc(a.Segments, func(segment Segment) bool {
 		return segment.Node == node && segment.Last != math.MaxUint64 && a.next(&segment) == nil
 	}) {
 		return
 	}
+	// Open assumes that each node's newest segment is still growing. A dead node's
+	// last segment would thus appear to cover any later gap.
 	for i := range a.Segments {
 		if segment := &a.Segments[i]; segment.Node != node && segment.Last == math.MaxUint64 {
 			_ = segment.scanEnd() // a corrupt segment ends at the corruption
@@ -233,11 +232,10 @@ func (a *Archive) indexAt(t time.Time) (uint64, error) {
 }
 
 // indexBeyondLog returns the log index to restore to when the archived log ends before
-// time t. index and last are the final archived entry's index and time. Normally the
-// result is index. But if log archiving failed, a backup started by time t may be newer
-// than that entry, and the newest such backup's index is returned. It fails if an
-// unreadable archive file may hold later changes made before t.
+// the target time t. index and last are the final archived entry's index and time.
+// It fails if an unreadable archive file may hold further changes made before t.
 func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
+	// If log archiving failed, a backup may be ahead of the archived log.
 	for _, backup := range a.Backups {
 		if backup.Index > index && !backup.Started.After(t) {
 			index, last = backup.Index, backup.Started

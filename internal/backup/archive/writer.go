@@ -46,7 +46,7 @@ func (h segmentHeader) write(w io.Writer) (int, error) {
 	return w.Write(data)
 }
 
-// SegmentBytes is how many bytes of log entries an archive file needs to count as full.
+// SegmentBytes is the minimum size of the log entries in a full archive file.
 const SegmentBytes = 8 << 20
 
 // A Writer archives one node's Raft log in segment files. Appends are durable on

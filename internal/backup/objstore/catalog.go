@@ -125,14 +125,11 @@ func (s *leaderTermBackup) lastWrite() int64 {
 	return max(s.started, s.head.Wall)
 }
 
-// takeoverTime returns when backup s took over from the scheduler's other backups, in
-// Unix ns. A backup last written before that time counts as superseded.
-//
-// Another instance might still be writing its own backup. But even an idle instance
-// takes snapshots, so silence for a whole snapshot interval means that it has stopped.
-// The result is therefore the start of the last whole interval, which is the time of
-// the second-newest snapshot in s. Without two snapshots, it is the time s started.
+// takeoverTime returns a cutoff in Unix ns. Any other backup of the same scheduler
+// that was last written before the cutoff counts as abandoned and replaced by s.
 func (s *leaderTermBackup) takeoverTime() int64 {
+	// Even an idle instance takes snapshots. So another instance must have stopped
+	// if it wrote nothing in the time that s needed for its last two snapshots.
 	if n := len(s.snapshots); n > 1 {
 		return min(max(s.started, s.snapshots[n-2].created), s.lastWrite()) // the clock may have been set back
 	}
@@ -205,7 +202,7 @@ func (c backupCatalog) ofLineage(lineage string) backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.lineage != lineage })
 }
 
-// current returns the restorable backup streams that no later one supersedes.
+// current returns the restorable backups that no newer backup has replaced.
 func (c backupCatalog) current() backupCatalog {
 	return slices.DeleteFunc(slices.Clone(c), func(s *leaderTermBackup) bool { return s.superseded || !s.restorable })
 }

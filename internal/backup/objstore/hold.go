@@ -18,10 +18,9 @@ const holdText = "Delete this object to let the backup history of the same name 
 // directory, not inside it, so listing the bucket's top level finds all the markers.
 func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams keeps pruning from deleting changes that this node lacks. That can
-// happen when the node starts from an outdated data directory. lineage lists this
-// scheduler's backups, one stream of uploads per leader term. Each stream with such
-// changes gets a protective marker object, unless a later stream has replaced it.
+// holdDivergedStreams protects a backup from pruning if it has log entries that are
+// missing from this node, as after a start from an outdated data directory. lineage
+// lists this scheduler's backups. Only those in lineage.current() are checked.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
 	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
 		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })

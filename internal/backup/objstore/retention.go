@@ -7,9 +7,7 @@ import (
 )
 
 // prune deletes expired backup objects, keeping enough to restore to any time since
-// cutoff (Unix ns). A backup that ended before cutoff keeps its final state if:
-//   - no newer backup of the same scheduler has taken over from it, or
-//   - [Uploader.holdDivergedStreams] has put it on hold.
+// cutoff (Unix ns).
 func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error {
 	if err := c.checkVersion(); err != nil {
 		return err
@@ -40,6 +38,8 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshotObject {
 	needed := make(map[*leaderTermBackup]snapshotObject)
 	for _, s := range c {
+		// However old a backup is, its latest state is kept unless a newer backup
+		// has replaced it and no hold marker protects it.
 		if s.superseded && !s.held && s.lastWrite() < cutoff {
 			continue
 		}

@@ -113,8 +113,8 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
 
-// choose returns the backup to restore. An empty id selects the latest backup, and
-// is an error if several independent backups qualify.
+// choose returns the backup with the given id. An empty id selects the backup that no
+// newer one has replaced, and is an error if there is more than one such backup.
 func (c backupCatalog) choose(id string) (*leaderTermBackup, error) {
 	current := c.current()
 	switch s := c.find(id); {

@@ -71,8 +71,8 @@ func (p *TracePlayer) Mint(schedule string, nominal int64) store.RunID {
 	return id
 }
 
-// Override lets a replay use new definitions of schedules and queues. For each one
-// that a command in b defines, the replay ignores the definitions in the trace.
+// Override marks the schedules and queues declared in b as overridden. The player
+// then skips their recorded declarations, so that the new ones stay in effect.
 func (p *TracePlayer) Override(b *store.Batch) {
 	for i := range b.Commands {
 		if name := declaredName(&b.Commands[i]); name != "" {

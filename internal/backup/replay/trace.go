@@ -44,8 +44,9 @@ type recordedCommandFromWorker struct {
 }
 
 // NewTrace applies the log entries to state and returns their commands and run outcomes
-// as a [Trace] that ends at time "to". lostAfter is how long a disconnected worker keeps
-// its leases by default. check is called after each entry; an error from it aborts.
+// as a [Trace] that ends at time "to". lostAfter is the worker timeout for sessions
+// that set none; it is used to estimate when a lost worker disconnected. check is
+// called after each entry, and aborts by returning an error.
 func NewTrace(state *store.State, entries iter.Seq2[store.Entry, error], to time.Time, lostAfter time.Duration, check func(*store.State) error) (*Trace, error) {
 	m := state.Meta()
 	s := &Trace{
