@@ -50,12 +50,10 @@ const (
 
 // prefetchPolicyOf returns how early a run of queue q and tenant t may be sent to a
 // worker. lastChance means that losing the worker would fail the run permanently.
-//
-// Runs under the same rate limit get the same policy, however many tokens each costs.
-// If only the cheap runs could be sent early, they would already be waiting on the
-// worker whenever a slot became free. The expensive runs would never get a slot.
 func prefetchPolicyOf(q *queueState, t *tenantState, lastChance bool) prefetchPolicy {
 	switch {
+	// The run's rate limit cost is ignored on purpose. If cheap runs were sent early,
+	// they would take every slot that frees up and starve the costly ones.
 	case q.Rate.Slow() || q.KeyRate.Slow() || t.Rate.Slow():
 		return prefetchNone
 	case lastChance:
@@ -355,9 +353,9 @@ func (l *runStartCandidate) busy() string {
 	return fmt.Sprintf(message.AllSlotsBusy, slots, l.at.task)
 }
 
-// soleTenant returns the other tenant that is monopolizing this run's eligible
-// workers. It returns nil unless all their occupied slots belong to a single named
-// tenant, different from the run's own.
+// soleTenant returns the tenant that holds every busy slot on the workers that could
+// execute this run. It returns nil if there is none, or if that tenant is unnamed or
+// is the run's own.
 func (l *runStartCandidate) soleTenant() (t *tenantState) {
 	for _, has := range l.leases {
 		if has.place == store.PlaceYielded || has.queue.Name == store.Locks || !slices.ContainsFunc(l.group.workers, func(w *workerState) bool { return w.session == has.session }) {

@@ -152,9 +152,8 @@ func (g *schedulingPass) grantNew(r *store.NewRun, encoded [][]byte, specs []*st
 // grantFresh tries to lease run r, which the log entry being built creates or unblocks.
 // It first leases any queued runs that are more urgent. It skips r if a limit blocks r.
 //
-// If r.flows is set, grantFresh does not check the queue's Ordered and MaxActive
-// settings. The caller must therefore pass a workflow step, or a workflow that is
-// resuming, only if that run is exempt from those settings.
+// The caller may pass a workflow step or a resuming workflow (r.flows) only if it is
+// exempt from the queue's Ordered and MaxActive settings, which are not checked for it.
 func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	if r.spec == g.held {
 		return
@@ -213,18 +212,18 @@ func (g *schedulingPass) lease(l *runStartCandidate, run store.RunID) {
 	g.left--
 }
 
-// A leaseCandidate is a queued run that is considered for the next lease. Most runs
-// can be sent to a busy worker to wait there for a slot, but a [prefetchPolicy] can
-// forbid that. Such a run is still a candidate, so less urgent runs do not overtake it.
+// A leaseCandidate is a queued run that is considered for the next lease.
 type leaseCandidate struct {
 	heap  *runHeap
 	input runStartCandidate
 	runSortKey
 
-	prefetching []*workerState // not empty if the run must wait for a slot on one of these
+	// prefetching is set if the run's [prefetchPolicy] makes it wait for a free slot on
+	// one of these workers. It stays a candidate so that less urgent runs do not pass it.
+	prefetching []*workerState
 }
 
-// grantWaiting leases the ready runs that sort before the given key, in that order.
+// grantWaiting leases queued runs that are more urgent than bound, most urgent first.
 func (g *schedulingPass) grantWaiting(bound runSortKey) {
 	for g.left > 0 && g.waiting.before(&bound) {
 		reservations := g.ready.limits.reservations
@@ -269,15 +268,11 @@ func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCandidate, *r
 	}
 }
 
-// take acts on the candidate that [schedulingPass.pick] chose. There are two cases:
-//   - The run may not be sent to a busy worker, and no slot is free. The run stays
-//     queued. take restricts sending other runs to those workers in advance, since
-//     less urgent runs would otherwise get every slot that frees up.
-//   - The run can be sent now. take dequeues and leases it. A run that was canceled,
-//     rescheduled or paused, or may have expired, is dequeued without a lease. A
-//     paused run is queued again when it resumes.
+// take dequeues candidate c and leases it if it is still eligible. A candidate that
+// must wait for a free worker slot stays queued.
 func (g *schedulingPass) take(c *leaseCandidate) {
 	if len(c.prefetching) > 0 {
+		// Restrict prefetching, or less urgent runs would take every slot that frees up.
 		for _, w := range c.prefetching {
 			w.prefetch = c.input.prefetch
 		}
@@ -286,6 +281,8 @@ func (g *schedulingPass) take(c *leaseCandidate) {
 
 	e, key := g.ready.pop(c.heap)
 	r := g.st.LiveRun(e.id)
+	// Drop a run that was canceled, rescheduled or paused, or may have expired. A paused
+	// run is queued again when it resumes.
 	if !c.heap.isCurrent(&e, r) || g.timers.inDoubt(r) || g.st.PausedBy(r) != nil {
 		return
 	}

@@ -58,8 +58,8 @@ func (lim *rateAndConcurrencyLimiter) setKeyBreaker(k *concurrencyKeyUsage, next
 }
 
 // expireKeyBreakers resets the circuit breakers of abandoned concurrency keys. A
-// tripped breaker normally resets after a trial run succeeds. An unused key gets no
-// trial run, so its breaker is reset after keyBreakerTTL instead.
+// tripped breaker normally resets after a probe run succeeds. An unused key gets no
+// probe run, so its breaker is reset after keyBreakerTTL instead.
 func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 	var expired []store.KeyID
 	for name := range lim.queues {

@@ -141,15 +141,15 @@ func (a *queuedRun) rank(class store.Priority, within, elapsed int64) int64 {
 // ofWorkflow reports whether r is a workflow step or a resuming workflow.
 func ofWorkflow(r *store.Run) bool { return r.Step != nil || r.Steps() != nil }
 
-// queuedSince returns the time (elapsed ns) that determines a workflow run's place
-// in the ready queue. It is the due time, moved back toward the workflow's start so
-// that started workflows finish before new ones begin. To avoid starving other
-// runs, the shift is at most 15 seconds and at most half of [agingInterval].
+// queuedSince returns the time by which a workflow's run is sorted in the ready queue.
+// It can be earlier than due, so that started workflows finish before new ones begin.
+// Both times are in ns on the monotonic clock.
 func queuedSince(id store.RunID, spec *store.Spec, due int64, now clockReading) int64 {
 	if due > now.elapsed {
 		return due // a head that is not due blocks its heap, so it must sort last
 	}
 	began := now.elapsed - (now.wall - id.Time().UnixNano()) // step IDs carry the root run's timestamp
+	// Use the workflow's start time, but limit the head start so other runs do not starve.
 	return min(due, max(began, due-min(agingInterval(spec.Priority, spec.Within), agingStep)/2))
 }
 
@@ -232,8 +232,8 @@ func (w *runHeap) headChanged() {
 	w.reposition()
 }
 
-// block stops leasing runs from this heap, because its first run is not due yet.
-// The parameter is unused and exists only to implement [runStartBlocker].
+// block implements [runStartBlocker]. It suspends dispatch from w until w's first run
+// is due.
 func (w *runHeap) block(*runHeap) {
 	w.blockedBy = w
 	w.reposition()

@@ -74,9 +74,9 @@ func (d *Dispatcher) stamp(e *logEntryBuilder, c *store.Command) {
 	}
 }
 
-// addUnblocked lets a workflow advance with only one Raft log entry per step. The
-// commands in calls may report finished attempts, which unblock workflows or steps.
-// Those runs are added to e.fresh, so that the same entry can also lease them.
+// addUnblocked finds the workflows and steps that are unblocked by the attempt results
+// in calls. It adds them to e.fresh, the new runs that this log entry may lease, so
+// that a workflow needs only one entry per step.
 func (e *logEntryBuilder) addUnblocked(calls []store.Command) {
 	for r := range e.st.SetFree(reports(calls)) {
 		switch {

@@ -2,9 +2,9 @@ package dispatch
 
 import "container/heap"
 
-// A priorityTier holds pending runs that have the same priority and compete for the same
-// workers. Runs of the tenant with the lowest worker usage come first, then the earliest
-// due. Blocked runs are left out; see [runStartBlocker].
+// A priorityTier holds pending runs with the same priority, eligible workers and
+// [prefetchPolicy]. Runs of the tenant with the lowest worker usage come first, then
+// the earliest due. Blocked runs are left out; see [runStartBlocker].
 type priorityTier struct {
 	groups fairShareHeap[*perQueueReadyRuns]
 	held   fairShareHeap[*perQueueReadyRuns] // blocked by their queue

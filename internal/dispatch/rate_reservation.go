@@ -35,11 +35,11 @@ func (lim *rateAndConcurrencyLimiter) reserveRate(w *runHeap, u *rateAndConcurre
 	lim.reservations++
 }
 
-// cancelReservations clears the rate limit reservations of run r's queue and concurrency
-// key. A [rateLimitReservation] holds other runs back to save tokens for a run that needs
-// several, which may have been r. Any run that still needs one makes a new one.
+// cancelReservations stops saving up rate limit tokens for r, and unblocks the runs
+// that were held back; see [rateLimitReservation].
 func (lim *rateAndConcurrencyLimiter) cancelReservations(r *store.Run) {
 	q := lim.queue(r.Spec.Queue)
+	// This also drops other runs' reservations. Those runs reserve again.
 	q.reserved = nil
 	q.unblock()
 	if k := lim.keyOf(r); k != nil {

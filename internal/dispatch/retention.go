@@ -59,9 +59,9 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 }
 
 // segmentsOver returns the segments (chunks of run or tick history) to delete to
-// meet the retention limits, oldest first. Row and byte limits are approximate: a
-// segment stays if deleting it would take the history below the limit. If doubt is
-// set, the clock may be wrong and MaxAge is ignored.
+// meet the retention limits, oldest first. Row and byte limits are approximate:
+// neither deletes a segment if that would take the history below that limit. If doubt
+// is set, the clock may be wrong and MaxAge is ignored.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
 	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
 	bytes := e.st.HistoryBytes()

@@ -26,11 +26,10 @@ func (l *runStartCandidate) choose() *workerState {
 	return best
 }
 
-// prefetchingWorkers returns the workers that could take this run if it were allowed
-// to wait in their buffers. Buffering a run until a slot is free is called prefetching,
-// and some runs, such as rate-limited ones, do not allow it. The caller must limit
-// prefetching on the returned workers, or less urgent runs would take every freed slot.
-// The closed parameter is the condition that kept the run from starting.
+// prefetchingWorkers returns the busy workers on which the run is waiting for a free
+// slot, because its [prefetchPolicy] forbids buffering it there. The caller must stop
+// them from buffering less urgent runs, which would take every slot that frees up.
+// closed is the start condition that the run failed.
 func (l *runStartCandidate) prefetchingWorkers(closed *runStartCondition) (workers []*workerState) {
 	if l.prefetch == prefetchFull || closed == nil || closed.name != "worker" {
 		return nil
@@ -101,8 +100,8 @@ func (c *workerGroup) loadLimit() int {
 	return (5*all + 4*n) / (4 * n)
 }
 
-// turn returns w's position in the queue's round-robin order; the worker with the
-// lowest gets the next run. It is at least the queue's current position, so a
+// turn returns worker w's round-robin counter. The worker with the lowest counter gets
+// the queue's next run. No counter is below q.last, that of the latest turn, so a
 // worker that missed turns while busy does not get a burst of runs.
 func (q *queueState) turn(w *workerState) float64 { return max(q.turns[w.session], q.last) }
 

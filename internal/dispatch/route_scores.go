@@ -15,7 +15,8 @@ type AttemptStats struct {
 	Duration          time.Duration // total of the successful attempts
 }
 
-// TaskRoutingScores is the result of calling the application's router for one task.
+// TaskRoutingScores rates how well each worker suits one task. The scores come from
+// the router, an application callback that influences which worker gets a run.
 type TaskRoutingScores struct {
 	BySession map[uint64]float64 // higher is better
 	Error     string             // why there are no scores, if the router failed

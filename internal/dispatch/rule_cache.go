@@ -7,7 +7,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A triggerCache caches compiled triggers by schedule. It omits custom triggers.
+// A triggerCache caches compiled triggers by schedule. Custom triggers are evaluated
+// through a [TriggerEvalRequest] instead.
 type triggerCache struct {
 	cfg   *Config
 	rules map[uint64]triggerCacheEntry // by schedule number
@@ -107,15 +108,13 @@ const (
 	fallbackTimeout   = int64(24 * time.Hour)
 )
 
-// limit returns the default attempt timeout (ns) for a run of schedule sc. The timeout
-// keeps a hung handler from blocking the schedule forever. It is normally the time until
-// the third tick from now, or 0 (no timeout) if fewer ticks remain.
-//
-// tick is the run's scheduled time, or 0 for a manual run. For a scheduled run, limit
-// returns 0 if the schedule has its own timeout. For a manual run, it computes the
-// default anyway. Another command in the same Raft log entry could remove the
-// schedule's own timeout before the run is created.
+// limit returns the default attempt timeout (ns) for a run of schedule sc, or 0 for
+// none. The timeout keeps a hung handler from blocking the schedule forever. It is
+// normally the time until the third tick from now. tick is the run's scheduled time,
+// or 0 for a manual run.
 func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64) int64 {
+	// A schedule with its own timeout needs no default. A manual run may still need it,
+	// because an earlier command in the same log entry could remove that timeout.
 	if tick != 0 && sc.Spec.Timeout != 0 && (sc.Canary == nil || sc.Canary.Spec.Timeout != 0) {
 		return 0
 	}
@@ -139,7 +138,6 @@ func (t *triggerCache) limit(e *logEntryBuilder, sc *store.Schedule, tick int64)
 
 // excluded reports whether a calendar forbids the next tick of schedule sc. The tick is
 // computed in advance, so its date may since have been added to a holiday calendar.
-// If a calendar was edited after the tick became due, that whole calendar is ignored.
 func (t *triggerCache) excluded(st *store.State, sc *store.Schedule) bool {
 	if st.CalendarsOf(sc) == 0 {
 		return false
@@ -151,7 +149,8 @@ func (t *triggerCache) excluded(st *store.State, sc *store.Schedule) bool {
 		}
 	}
 
-	// Check again using only the calendars that were in effect at the time.
+	// An edit must not exclude a tick that was already due, so check again without
+	// the calendars that have changed since then.
 	then := *sc
 	then.Trigger.Except = slices.DeleteFunc(slices.Clone(sc.Trigger.Except), func(x store.Exclusion) bool {
 		c := st.Calendar(x.Calendar)

@@ -96,9 +96,9 @@ func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 	return sleep
 }
 
-// BroadcastTargets returns the workers to broadcast run id to, sorted by name. It omits
-// those that have stopped or stayed disconnected for their lease timeout. The result is
-// nil on a follower and non-nil on the leader. The caller holds st's read lock.
+// BroadcastTargets returns the workers that match broadcast run id, sorted by name. It
+// omits those that have stopped or stayed disconnected for their lease timeout. The
+// result is nil only on a follower. The caller holds st's read lock.
 func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec.BroadcastTarget {
 	now := d.cfg.now()
 	d.mu.Lock()

@@ -89,11 +89,9 @@ func (a *timerQueue) start(e *logEntryBuilder, number uint64, due int64) {
 	e.add(store.Command{Kind: store.KindStart, Start: a.startCommand(e, rule, sc)})
 }
 
-// startRule returns a trigger for listing the ticks in sc.Waiting[0], the first item in
-// the schedule's backlog. That item stores only its first and last tick times.
-//
-// queried is true if the times come asynchronously from application code. In that case a
-// nil rule means that they have not arrived. Otherwise it means that compilation failed.
+// startRule returns the trigger that yields the tick times of sc.Waiting[0], the oldest
+// range of ticks in the schedule's backlog. rule is nil if the trigger is unavailable.
+// queried is true for a custom trigger, which is evaluated asynchronously.
 func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule CompiledTrigger, queried bool) {
 	w := &sc.Waiting[0]
 	if w.From == w.To { // a run, or a single tick
@@ -120,7 +118,7 @@ func (a *timerQueue) startRule(e *logEntryBuilder, sc *store.Schedule) (rule Com
 	}
 	result := a.await(e.st, &then, QueryStarts)
 	if result == nil {
-		return nil, true
+		return nil, true // the result has not arrived yet
 	}
 	return fixedTimesTrigger(result.Ticks), true
 }
@@ -158,7 +156,8 @@ func (a *timerQueue) startCommand(e *logEntryBuilder, rule CompiledTrigger, sc *
 	return c
 }
 
-// startRejected resets a schedule's timer after its queued run failed to start.
+// startRejected handles the rejection of c, a command to start runs from a schedule's
+// backlog. It sets a timer to retry, unless c was invalid.
 func (a *timerQueue) startRejected(st *store.State, c *store.StartCommand, res *store.Result) {
 	sc := st.Schedule(c.Schedule)
 	if sc == nil || a.waits[sc.Number] != deciding {

@@ -123,8 +123,8 @@ func (b *readyQueue) heldBy(w *runHeap, now clockReading) string {
 	return "worker"
 }
 
-// demandAhead is how far ahead (ns) to look when counting the pending runs that rate
-// limits will let start. Counting only those allowed now would make an autoscaler flap.
+// demandAhead is the window (ns) for estimating demand: a rate-limited run counts if it
+// could start within this time. An instantaneous count would make an autoscaler flap.
 const demandAhead = int64(time.Minute)
 
 // spareCapacity is the unused concurrency and rate budget of a queue or tenant.
@@ -159,9 +159,9 @@ func (l *pendingRunPartition) queues() [2]*queueState {
 	return [2]*queueState{l.queue, &l.tenant.queueState}
 }
 
-// demand estimates how many of this group's pending runs could start in the next
-// [demandAhead]. It considers only the limits of their concurrency key, not those of
-// their queue or tenant. The elapsed parameter is the current monotonic time, in ns.
+// demand estimates how many of the partition's runs could start within demandAhead ns
+// of elapsed, the current monotonic time. It considers only the limits of their
+// concurrency key, not those of their queue or tenant.
 func (l *pendingRunPartition) demand(elapsed int64) (n int) {
 	for c := range l.heaps {
 		n += len(l.heaps[c].entries)
@@ -195,10 +195,9 @@ func (l *pendingRunPartition) runsFor(rate store.Rate, units int) int {
 	return max(units/l.cost(rate), min(units, 1))
 }
 
-// addDemand adds this group's pending runs to the totals of rate limit tokens needed.
-// The open map holds one total per queue and one per tenant (a tenant embeds a
-// queueState). Nothing is added if the runs' queue or tenant cannot start any more runs.
-// elapsed is the current monotonic time (ns), and slots is the total of all worker slots.
+// addDemand adds the rate limit tokens that the partition's runs need to the entries
+// for their queue and tenant in open, creating the entries if necessary. elapsed is the
+// current monotonic time (ns), and slots is the total number of worker slots.
 func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*queueState]*spareCapacity) {
 	none := false
 	for _, q := range l.queues() {
@@ -207,7 +206,7 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 		}
 		none = none || open[q].permits == 0
 	}
-	if none {
+	if none { // the queue or tenant cannot start any more runs
 		return
 	}
 	n := l.demand(elapsed)
@@ -215,14 +214,10 @@ func (l *pendingRunPartition) addDemand(elapsed int64, slots uint64, open map[*q
 	open[&l.tenant.queueState].demand += n
 }
 
-// startable estimates how many of this group's runs could start given enough workers.
-// The first result counts runs that could start now, and the second those that could
-// start within [demandAhead]. The open map holds the unused capacity of each queue and
-// tenant. The caller must first fill it by calling addDemand on every group.
-//
-// Groups are visited in random order, which must not affect a queue's total. So each
-// group gets rate limit tokens in proportion to its need. Likewise, queues do not compete
-// for a tenant's unused concurrency: each queue is estimated as if it could use it all.
+// startable estimates how many of the partition's runs could start given enough workers:
+// at counts immediate starts, and follow counts starts within demandAhead ns. open
+// holds the spare capacity of each queue and tenant. The caller must first fill it by
+// calling addDemand on every partition.
 func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spareCapacity) (at int, follow float64) {
 	own, tenant := open[l.queue], open[&l.tenant.queueState]
 	if own.permits == 0 || tenant.permits == 0 {
@@ -234,6 +229,9 @@ func (l *pendingRunPartition) startable(elapsed int64, open map[*queueState]*spa
 		own.active -= n
 	}
 	permits := min(own.permits, l.runsFor(l.queue.Rate, own.starts))
+	// A queue's totals must not depend on the order in which partitions are visited. So
+	// each queue may count all of its tenant's free permits, and partitions share rate
+	// limit tokens in proportion to their demand.
 	at = min(n, max(permits-own.taken[l.queue], 0), tenant.permits-tenant.taken[l.queue])
 	own.taken[l.queue] += at
 	tenant.taken[l.queue] += at

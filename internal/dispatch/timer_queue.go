@@ -62,13 +62,13 @@ func scheduleTimer(number uint64, kind timerKind) timerEntry {
 
 func (t timerEntry) schedule() uint64 { return binary.BigEndian.Uint64(t.id[:]) }
 
-// Timers fire early, so that a run can reach its worker by its due time. releaseAhead
-// is the most that a timer may be early. Once the first timer is allowed to fire, the
-// dispatcher sleeps a little longer, so that nearby timers share one Raft log entry.
-// The constant gather is the length of that extra sleep. Both values are in ns.
+// Timers fire early, so that a run can reach its worker by its due time.
 const (
+	// releaseAhead is the most (ns) that a timer may be early.
 	releaseAhead = int64(100 * time.Millisecond)
-	gather       = int64(25 * time.Millisecond)
+	// gather is how much (ns) of that head start the dispatcher spends waiting for more
+	// timers, so that nearby ones share a Raft log entry.
+	gather = int64(25 * time.Millisecond)
 )
 
 func (a *timerQueue) reset() {
@@ -109,12 +109,12 @@ func (a *timerQueue) next(now clockReading, sleep int64) int64 {
 	return min(sleep, a.queries.retryAt-now.elapsed)
 }
 
-// inDoubt reports whether run r must wait because the cluster's clock may be wrong.
-// After a full outage, the clock skips ahead by an estimate of the downtime, which may
-// be too long. A run that seems to have expired in that gap waits until the estimate is
-// verified. A run that seems to have become due in the gap waits while NTP may still
-// correct the clock ([clockSyncGracePeriod]). The run's timers are set again afterward.
+// inDoubt reports whether run r must wait because it may only seem expired or due.
+// After a full outage, the clock jumps by an estimate of the downtime, which may be too
+// long. r's timers are set again when the wait ends.
 func (a *timerQueue) inDoubt(r *store.Run) bool {
+	// If the jump passed r's expiry time, wait until the jump is verified. If it passed
+	// r's due time, wait only for the [clockSyncGracePeriod].
 	return r.More != nil && a.leap.Passed(r.More.ExpireAt) || a.hold.covers(r)
 }
 
@@ -192,8 +192,8 @@ type queuedTickStartTimer struct {
 	due    int64
 }
 
-// decide adds commands for due ticks, queued schedule runs and expired runs to the
-// log entry, and moves due runs to the ready queue.
+// decide handles the timers that are due. It moves due runs to the ready queue, and adds
+// commands to e that fire ticks, start runs from schedule backlogs and expire runs.
 func (a *timerQueue) decide(e *logEntryBuilder) {
 	starts, expired := a.popTimers(e)
 	a.decideHeld(e)
@@ -207,9 +207,9 @@ func (a *timerQueue) decide(e *logEntryBuilder) {
 	}
 }
 
-// popTimers removes the timers that are due or nearly due. It handles those for delayed
-// runs and schedule ticks itself. The caller must handle the two results: the timers of
-// schedules that may start a run from their backlog, and the runs past their deadline.
+// popTimers removes the timers that are due within releaseAhead, and handles those for
+// delayed runs and schedule ticks. It leaves the rest to the caller: starts lists the
+// schedule backlogs to process, and expired lists the runs past their deadline.
 func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTimer, expired []store.RunID) {
 	expiredBytes := 0
 	for clock, wheel := range a.wheels {

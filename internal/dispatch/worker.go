@@ -37,8 +37,8 @@ type workerState struct {
 	scores map[string]float64 // from the application's router, by task
 }
 
-// expireEarly updates w.early, the due times of runs leased ahead of time, by
-// removing those that have passed. These runs now count toward w's capacity.
+// expireEarly removes the due times that have passed from w.early. A run that was leased
+// ahead of time counts toward w's capacity only once its entry is removed.
 func (w *workerState) expireEarly(elapsed int64) {
 	n := 0
 	for _, due := range w.early {

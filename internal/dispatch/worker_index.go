@@ -104,9 +104,9 @@ func (x *workerIndex) eligible(task string, n *workerRequirements, byRelease boo
 	return workers
 }
 
-// A workerGroup is the set of workers eligible for a kind of run, along with the
-// runs waiting for them. Runs with the same eligible workers and [sizeClass]
-// share a group. Groups are rebuilt when a worker attaches or detaches.
+// A workerGroup is a set of workers and the pending runs that they can execute. Runs
+// share a group if they have the same eligible workers and similar resource needs (see
+// [sizeClass]). Groups are rebuilt when a worker attaches or detaches.
 type workerGroup struct {
 	workers   []*workerState // by session
 	sizeClass []store.Use    // nil if the runs need only a slot
@@ -259,8 +259,8 @@ func (n *workerRequirements) unmatchedReason(task string) string {
 	return fmt.Sprintf(message.NoMatchingWorker, labelText(own.labels))
 }
 
-// lacks returns a predicate that reports whether no worker meets the named
-// requirement: "handler", "labels" or "resources".
+// lacks returns a function that reports whether a run has no eligible worker for the
+// reason that gate names: a missing "handler", "labels" or "resources".
 func lacks(gate string) func(*runStartCandidate) bool {
 	return func(l *runStartCandidate) bool {
 		if len(l.group.workers) > 0 { // nearly always

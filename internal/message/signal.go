@@ -1,6 +1,6 @@
 package message
 
-// Notes in a workflow run's description: unused signals, or the run that replaced it.
+// Messages that are appended to the explanation of a workflow run's state.
 const (
 	SignalNeverRead = "signal %q was never read"
 	SignalSetAside  = "signal %q could not be decoded and will not be delivered"

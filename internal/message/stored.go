@@ -1,6 +1,6 @@
 package message
 
-// Display text for the stored reasons why a schedule's tick ran or did not run.
+// Messages that tell users why a schedule's tick ran or did not run.
 const (
 	TickBackfilledAfter  = "backfilled, originally %s: %s"
 	TickBackfilledWas    = "backfilled, originally %v"

@@ -194,8 +194,8 @@ func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedErro
 	return rejected
 }
 
-// check returns an error if the node is too overloaded to accept all of e's runs.
-// A nil sample accepts every run.
+// check returns an error if the load measured in r is too high to accept all of e's
+// runs. r is nil when the node is not overloaded, and then every run is accepted.
 func (r *overloadSample) check(e *store.Enqueue) *cluster.OverloadedError {
 	if r == nil {
 		return nil

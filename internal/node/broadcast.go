@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// WorkerLabels returns c.Labels plus [runspec.BroadcastLabel]. A worker needs that label
-// to be given a broadcast run, which fans a task out to all matching workers.
+// WorkerLabels returns c.Labels plus [runspec.BroadcastLabel]. That label marks a worker
+// as able to coordinate broadcast runs, which older and non-Go workers cannot do.
 func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }

@@ -34,12 +34,11 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 const canceledHandlerWait = 2 * time.Second
 
 // awaitCanceledHandler waits briefly for a canceled run to finish, because callers
-// of Cancel expect the run to be finished and its unique key to be free.
-//
-// Only some runs stay unfinished until their handler returns: debounced runs, keyed
-// runs in an ordered queue, and some workflows (see [store.Run.AwaitsHandler]). It does
-// not wait for a workflow that has cleanup steps.
+// of Cancel expect the run to be finished and its unique key to be free. It does not
+// wait for a workflow that has cleanup steps.
 func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
+	// Only some runs stay unfinished until their handler returns: debounced runs, keyed
+	// runs in an ordered queue, and some workflows (see [store.Run.AwaitsHandler]).
 	stopping := false
 	r.replica.View(func(st *store.State) {
 		run := st.LiveRun(id)

@@ -10,11 +10,9 @@ import (
 )
 
 // retryCleanup retries a workflow's failed cleanup steps: compensations, which undo
-// earlier steps, and Finally steps. The workflow itself may be retried only after its
-// compensations have succeeded, so the caller must stop if handled is true.
-//
-// If handled is false, nothing was done. Either there is no failed cleanup to retry, or
-// only Finally steps failed and retrying the workflow will execute them again.
+// earlier steps, and Finally steps. handled is false if it had nothing to do. If handled
+// is true, the caller must not retry the workflow itself, because a workflow may resume
+// only after its compensations have succeeded.
 func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {
@@ -35,6 +33,7 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 			}
 		}
 	}
+	// If only Finally steps failed, resuming the workflow executes them again.
 	resumable := run.State.Final() && run.State != store.Succeeded && !st.Undone
 	if len(failed) == 0 || resumable && !slices.ContainsFunc(failed, func(c store.FailedCleanup) bool { return c.Undo }) {
 		return false, nil

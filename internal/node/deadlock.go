@@ -11,7 +11,7 @@ import (
 type waitingRunContextKey struct{}
 
 // WithWaiter records in ctx which run's handler is calling from a remote worker, so that
-// [RunService.Await] can detect a deadlock. fence is its fencing token ([BlockedFence]).
+// [RunService.Await] can detect a deadlock. fence must come from [BlockedFence].
 func WithWaiter(ctx context.Context, run store.RunID, fence uint64) context.Context {
 	return context.WithValue(ctx, waitingRunContextKey{}, runWaitEdge{Run: run, Fence: fence})
 }

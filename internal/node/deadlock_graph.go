@@ -44,10 +44,10 @@ func reachedLimits(st *store.State, run *store.Run) (limits []contendedResource)
 	return limits
 }
 
-// blockingLimits returns the MaxActive and KeyMaxActive limits that keep run (which
-// may be nil) from starting. It returns nil for a workflow step or a run with a
-// deadline. Those can end without starting, so waiting for them cannot deadlock.
+// blockingLimits returns the MaxActive and KeyMaxActive limits that could keep run from
+// ever starting, and so deadlock a handler that awaits it. run may be nil.
 func blockingLimits(st *store.State, run *store.Run) []contendedResource {
+	// A workflow step or a run with a deadline can end without ever starting.
 	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
 		return nil
 	}
@@ -95,10 +95,8 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
 }
 
-// addHolder adds to h.holds the resources that run cannot release while h's handler
-// waits. They are the run itself, which others may await, and its concurrency permits.
-// The first call passes that handler's own run. If the run's parent workflow waits for
-// nothing else, the parent is stuck too, so addHolder recurses on the parent.
+// addHolder records that the given run is stuck for as long as handler h waits. It adds
+// that run, and the active run limits that it counts toward, to h.holds.
 func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
 	if !run.NeedsAdmission() {
@@ -114,6 +112,7 @@ func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 		return
 	}
 
+	// A parent workflow that waits for nothing else is stuck too.
 	if parent := st.LiveRun(run.Step.Owner()); parent != nil && waitsOnlyFor(st, parent, run) {
 		h.addHolder(st, parent)
 	} else {

@@ -60,8 +60,8 @@ func (d *diagnosticsCollector) describeStalls() []string {
 		summarize(incompatible, message.MoreIncompatibleRuns), summarize(undecodable, message.MoreUndecodableTasks))
 }
 
-// describeBlockedTicks describes the schedules whose queued ticks wait for a quota. It
-// returns nil on a follower.
+// describeBlockedTicks describes the schedules that cannot enqueue a run because their
+// queue or tenant has reached MaxWaiting. It returns nil on a follower.
 func (d *diagnosticsCollector) describeBlockedTicks() (reasons []string) {
 	for _, t := range d.dispatch.BlockedTicks() {
 		format := message.TickAwaitsQueue

@@ -41,8 +41,8 @@ func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.
 // look the runs up even if the call's outcome is unknown. task names the first run's
 // task in traces.
 //
-// A call forwarded from another node may set e.AsOf to the Raft log index at which the
-// original call began. Enqueue then detects whether its run IDs were used in between.
+// A run ID that is already in use is a [store.ErrConflict], unless e.SkipDuplicates
+// is set.
 func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue) error {
 	_, err := r.Submit(ctx, task, e)
 	return err

@@ -79,7 +79,7 @@ func checkViewSize(st *store.State) error {
 }
 
 // newThrottle returns a budget of about a tenth of a CPU for work on the log archive.
-// On machines with more than four CPUs it returns nil, for no limit.
+// If GOMAXPROCS is greater than four, it returns nil, for no limit.
 func newThrottle() *throttle.CPUBudget {
 	if runtime.GOMAXPROCS(0) > 4 {
 		return nil

@@ -73,7 +73,8 @@ func (p *PeerClient) tryRequest(ctx context.Context, node string, q peerRequest)
 	return a
 }
 
-// progress returns the progress of a session's handlers, or nil if unavailable.
+// progress returns the progress of the handlers on the worker with the given session ID,
+// or nil if unavailable. A nonzero id selects one run, but remote workers report all.
 func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunID) []worker.Running {
 	if p.replica.historical || p.replica.lifecycle.Check() != nil { // progress is not stored
 		return nil

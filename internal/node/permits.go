@@ -75,9 +75,7 @@ func (p *concurrencyPermitTracker) wakeAllLocked() {
 const yieldRetryDelay = 100 * time.Millisecond
 
 // longWait is how long a handler waits for another run before the wait is recorded in
-// the Raft log. Shorter waits cost no log entry. A crash during a recorded wait does not
-// count toward the number of crashes that a run is allowed. A run under a concurrency
-// limit records its wait immediately, because that is what frees its permit.
+// the Raft log. From then on, a crash does not count toward the run's crash limit.
 const longWait = time.Second
 
 // yield releases a run's concurrency permit, waits for resume to be closed, and
@@ -100,6 +98,8 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 			return worker.ErrLeaseLost
 		case resuming && permit == store.PlaceHeld:
 			return nil
+		// Most waits are too short to be worth a log entry. Under a concurrency limit,
+		// the wait is recorded at once, because that is what frees the permit.
 		case !resuming && permit == store.PlaceHeld && !limited && untilLongWait > 0:
 			timer.Reset(untilLongWait)
 			timerC = timer.C

@@ -119,12 +119,11 @@ func (r *archivedLogReplayer) loadTrace() error {
 	return err
 }
 
-// onApply is called after each log entry of a replay. A replay first declares the queues
-// and schedules in the [Config] passed to [Replay]. In that phase, onApply marks them as
-// overriding the recorded ones. Then the recording plays, and onApply collects the
-// outcomes for comparison with the recorded outcomes.
+// onApply is called after each log entry is applied during a replay. It collects run
+// outcomes, to compare them with those in the archived log.
 func (r *archivedLogReplayer) onApply(st *store.State, b *store.Batch, events []store.Event) {
 	if r.declaring {
+		// The replaying program's own queues and schedules replace the archived ones.
 		r.player.Override(b)
 		return
 	}

@@ -45,8 +45,8 @@ type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
 
 // CreateDataDir creates the data directory of a new single-node cluster and returns
 // the node's ID. dir must be empty or absent. fill writes the initial state, for example
-// from a backup. If id is empty, a backup of a single node keeps that node's ID, and
-// any other state gets a new ID.
+// from a backup. If id is empty, state that came from a single node keeps that node's
+// ID, and any other state gets a new ID.
 //
 // After an error or crash, no node can open dir, but CreateDataDir can be retried.
 func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {

@@ -22,8 +22,8 @@ func unknownOutcomeError(step *store.Run, remedy string) error {
 
 // checkAtMostOnce returns [ErrNotResumable] if retrying a finished workflow could
 // repeat an at-most-once step that was interrupted. It also checks child workflows.
-// allowed lists the steps that the user has explicitly allowed to repeat. restarts is
-// true if the workflow may start over instead of resuming.
+// allowed lists the steps that the user has explicitly allowed to repeat. If restarts
+// is true, the workflow may start over, so every step is assumed to repeat.
 func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, allowed []store.RunID, restarts bool) error {
 	st, waits := run.Steps(), run.Waits()
 	switch {

@@ -44,7 +44,8 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 	}
 }
 
-// checkResumable rejects a run that is unfinished or has a failed compensation step.
+// checkResumable returns an error unless a workflow's steps may be retried. The workflow
+// must have finished, and none of its compensation (Undo) steps may be left failed.
 func (r *RunService) checkResumable(run *store.Run) error {
 	if !run.State.Final() {
 		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)

@@ -59,8 +59,9 @@ func failAllTasks(tasks map[string][]CandidateWorker, err error) workerScoringRe
 	return round
 }
 
-// RunRouter scores the workers periodically until ctx is done. It calls newRouter
-// once per round. The node must have started.
+// RunRouter periodically scores the workers, so that the dispatcher can send runs to the
+// best ones. Each time, it gets a scoring function from newRouter. It blocks until ctx
+// is done. The node must have started.
 func (n *Node) RunRouter(ctx context.Context, newRouter func() WorkerScoreFunc) {
 	l := &workerScoringLoop{newRouter: newRouter, peers: n.Peers, dispatch: n.dispatch, log: n.log}
 	ticker := time.NewTicker(routerInterval)

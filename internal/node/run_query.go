@@ -93,9 +93,9 @@ func Relaxed(ctx context.Context) context.Context {
 // runsToMerge returns the runs whose latest changes are not on disk yet, newest ID
 // first. A query merges them into the results that it reads from disk.
 //
-// Merging is costly, so if the runs exceed limit, runsToMerge tries to flush them
-// instead. A successful flush leaves nothing to return. With a [Relaxed] ctx, it returns
-// nil without flushing, so the query may miss recent changes.
+// Merging more than limit runs is costly, so runsToMerge then flushes them and returns
+// nil, unless the flush fails. A [Relaxed] ctx skips that flush and still gets nil, so
+// the query may miss recent changes.
 func runsToMerge(ctx context.Context, n *cluster.Node, limit int) []store.Unflushed {
 	if n.Status().Unflushed > limit {
 		if ctx.Value(staleReadContextKey{}) != nil {
