@@ -14,8 +14,8 @@ import (
 
 // replicaCheckInterval is how often a node checks whether a disk fault has stopped it
 // from applying the Raft log. A workflow handler that waits for a log entry is then
-// stuck. It must be interrupted well before its writes time out, because a timeout would
-// cost the run an attempt.
+// stuck. It must be interrupted well before its final writes time out, because a
+// timeout would cost the run an attempt.
 const replicaCheckInterval = 500 * time.Millisecond
 
 // errReplicaStalled interrupts a handler. Like any preemption, it consumes no attempt.

@@ -127,10 +127,8 @@ func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.Add
 	return add, nil
 }
 
-// withWorkflowRecord returns a copy of add for a workflow that was canceled or timed out.
-// Its handler has lost the lease, but may still add steps that clean up its work. The
-// run may have finished and moved to disk by then. The state machine cannot read the
-// disk, so the copy carries the finished run's record.
+// withWorkflowRecord returns a copy of the command that is valid without a lease. It
+// lets the handler of a canceled or timed-out workflow still add cleanup steps.
 func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: s.run}
 	run, err := s.runs.Get(Linearizable(ctx), s.run)
@@ -143,6 +141,7 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 		if run.MayBlockOthers() && !run.AwaitsHandler() {
 			return nil, worker.ErrLeaseLost
 		}
+		// Attach the finished run's record: the state machine cannot read the disk.
 		late, err = s.runs.finishedRunCommand(ctx, s.run)
 	}
 	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention
@@ -155,7 +154,7 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 // withChildRecords returns a copy of add with the data needed to resume child workflows.
 // When a workflow is retried, its unsuccessful children continue where they stopped.
 // Their records are on disk, which the state machine cannot read, so the copy carries
-// them. Children that have already resumed are omitted.
+// them. If the command is being resent, children that already resumed are omitted.
 func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	parent, err := s.runs.Get(Linearizable(ctx), s.run)
 	if err != nil {

@@ -42,7 +42,8 @@ type ActiveProblems[T any] struct {
 	KeepOpen func(key string, problem T) bool
 }
 
-// MaxIncidents limits the stored incidents. At the limit, no new incident is opened.
+// MaxIncidents limits the stored incidents. At the limit, a new problem gets no
+// incident until another incident is deleted.
 const MaxIncidents = 200
 
 // An IncidentTracker opens, resolves and delivers incidents. It is not safe for
@@ -114,6 +115,8 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 			err = t.deliver(ctx, &r)
 		}
 		if errors.Is(err, ErrRejected) {
+			// An incident that the webhook always rejects must expire, or it would count
+			// toward MaxIncidents forever and block new incidents for the same problem.
 			rejected, err = err, t.dropIfExpired(ctx, r)
 		}
 		if err != nil {
@@ -128,9 +131,6 @@ func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
 const rejectionTimeout = time.Hour
 
 // dropIfExpired deletes incident r if it was resolved at least rejectionTimeout ago.
-// It is called when a notification about r is rejected. Endless rejections would
-// otherwise keep r forever. It would count toward [MaxIncidents] and prevent new
-// incidents for the same problem.
 func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
 	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
 		return nil

@@ -109,10 +109,8 @@ func removeAll(r kvTable, keys [][]byte) error {
 	return nil
 }
 
-// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of that
-// limit. It also saves a cutoff: the creation time (Unix ms) of the newest affected run.
-// [Store.Read] reports that logs may be missing for any run created up to the cutoff.
-// The cutoff is stored with r.SetSequence, although it is not a sequence number.
+// evict deletes the oldest logs once the store exceeds maxBytes, down to 15/16 of
+// that limit.
 func (s *Store) evict(r kvTable, used int64) error {
 	if used <= s.maxBytes {
 		return nil
@@ -127,6 +125,8 @@ func (s *Store) evict(r kvTable, used int64) error {
 	if len(keys) == 0 {
 		return nil
 	}
+	// The table's sequence counter holds the creation time (Unix ms) of the newest run
+	// that has lost logs. Read sets Page.Evicted for runs created up to that time.
 	last := store.RunID(keys[len(keys)-1][:runSize])
 	if err := r.SetSequence(max(r.Sequence(), uint64(last.Time().UnixMilli()))); err != nil {
 		return err

@@ -11,10 +11,7 @@ import (
 
 // BroadcastLabel marks the workers that support broadcasts, which run a task on every
 // matching worker. Older and non-Go workers lack the label, so they get no broadcasts.
-//
-// A run's labels may repeat a key, and [SetBroadcast] adds two entries with this key.
-// The entry with the value "" requires a worker that has the label. The other entry
-// stores what to do if a worker is lost during the broadcast, such as [FailIfLost].
+// [SetBroadcast] makes a run require the label.
 const BroadcastLabel = store.BroadcastLabel
 
 // Policies for a broadcast that loses one of its workers. The values are persisted.
@@ -57,6 +54,8 @@ func SetBroadcast(spec *store.Spec, policy string) error {
 	if !slices.Contains(broadcastPolicies, policy) {
 		return fmt.Errorf("broadcast policy %q: want %s, %s or %s: %w", policy, FailIfLost, SkipIfLost, ReassignIfLost, store.ErrInvalid)
 	}
+	// Add the label twice. The value "" matches any worker that has the label, and
+	// the second value stores the policy.
 	spec.Labels = ReplaceLabel(spec.Labels, BroadcastLabel, "", policy)
 	return nil
 }

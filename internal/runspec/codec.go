@@ -87,7 +87,8 @@ func durationCodec(field func(*RunTemplate) *int64) runOptionCodec {
 	return withTaskDefault(delayCodec(field), field)
 }
 
-// countCodec returns a codec for a non-negative integer. Zero selects the task's default.
+// countCodec returns the codec for a run option that is a non-negative integer. If
+// the value is 0, the task's default for the option applies.
 func countCodec(field func(*RunTemplate) *uint32) runOptionCodec {
 	c := scalarCodec("integer", field, func(d OptionValueDecoder) uint32 { return uint32(d.Count()) })
 	c.schema["minimum"] = 0

@@ -99,13 +99,13 @@ func NewClient(cfg ClientConfig) *Client {
 	return &Client{cfg: cfg, wake: make(chan struct{}, 1), retired: make(chan struct{})}
 }
 
-// Run keeps the worker pool connected to the leader until ctx is done. So that a
-// disconnected pool does not start reassigned runs, Run sets a deadline for starting
-// attempts. The deadline is cfg.TTL from now, and each acknowledged ping extends it.
+// Run keeps the worker pool connected to the leader until ctx is done. The pool may
+// start attempts only until a deadline. That deadline is cfg.TTL from now, and each
+// acknowledged ping extends it.
 //
-// A node calls Run as soon as it loses leadership, to connect to the new leader. On
-// becoming leader again, the node waits for Run to return and clears the deadline
-// with [worker.Pool.StartUntil]. Calls must not overlap.
+// Only followers need this connection, so a node calls Run as soon as it loses
+// leadership. On becoming leader again, the node waits for Run to return and clears
+// the deadline with [worker.Pool.StartUntil]. Calls must not overlap.
 func (c *Client) Run(ctx context.Context) {
 	c.cfg.Pool.StartUntil(time.Now().Add(c.cfg.TTL))
 	c.cutoff = time.AfterFunc(cutoffDelay(c.cfg.TTL), c.cfg.Pool.CutOff)

@@ -15,7 +15,7 @@ type monotonicClock struct {
 
 func newMonotonicClock() monotonicClock { return monotonicClock{time.Now(), clock.Asleep()} }
 
-// now returns nanoseconds since the clock was created, even while the machine slept.
+// now returns nanoseconds since the clock was created, including system sleep.
 func (s monotonicClock) now() int64 { return int64(time.Since(s.epoch) + clock.Asleep() - s.suspended) }
 
 // A clockOffset is a lower bound on the leader's monotonic clock minus the worker's,
@@ -42,8 +42,8 @@ func (a *clockOffset) observe(written, now int64) {
 	*a = clockOffset{least, now, true}
 }
 
-// at returns the least that the leader's clock can be ahead of the worker's, in ns, at
-// worker time now. It assumes the worst drift since the last measurement.
+// at returns a lower bound on the clock offset (leader minus worker, in ns) at worker
+// time now. It assumes the worst drift since the last measurement.
 func (a *clockOffset) at(now int64) int64 { return a.bound - (now-a.observedAt+maxDrift-1)/maxDrift }
 
 // until returns how long the worker must wait to be sure that the leader's clock

@@ -33,8 +33,8 @@ type IdleTimeoutExtension struct{ pause atomic.Int64 }
 // worker announces that its next ping will be late. See [IdleTimeoutExtension].
 const maxIdleGrace = 10 * time.Second
 
-// Observe records how late an idle worker's next ping will be. Each [*Ping] announces
-// that delay, which is capped at maxIdleGrace. Other frames are ignored.
+// Observe sets the time that Extend adds to the read timeout. If f is a [*Ping], that
+// time becomes its Pause field, capped at maxIdleGrace. Other frames are ignored.
 func (c *IdleTimeoutExtension) Observe(f Frame) {
 	if p, ok := f.(*Ping); ok {
 		c.pause.Store(min(max(p.Pause, 0), int64(maxIdleGrace)))

@@ -77,7 +77,7 @@ func (m *metricRegistry) reportWorker(o metric.Observer) {
 	}
 }
 
-// ObserveScheduleFiles sets the callback for the schedule_files.rejected gauge. The
+// ObserveScheduleFiles sets the callback for the schedule_files.rejected metric. The
 // callback should return true while this node is rejecting its schedule files. It runs
 // under the same concurrency rules as the callback of [Telemetry.ObserveQueues].
 func (t *Telemetry) ObserveScheduleFiles(rejected func() bool) {

@@ -51,9 +51,10 @@ func SyncFor(ctx context.Context, ids ...store.RunID) error {
 	return f.flushBeforeBlocking(ctx)
 }
 
-// Cancel cancels run id using the given function. If the run is a step of the
-// calling workflow, the cancellation is also recorded in that workflow. A retry
-// then does not restart the step, and a replayed call returns the same result.
+// Cancel cancels run id using the given function. If the run is a step of the calling
+// workflow, the cancellation is also recorded in that workflow. Retrying the workflow
+// then does not restart the step. When the handler is replayed and reaches this call
+// again, Cancel returns the same result.
 func Cancel(ctx context.Context, id store.RunID, cancel func(context.Context, store.RunID) error) error {
 	f := currentTracker(ctx)
 	if f == nil || !f.Has(id) {

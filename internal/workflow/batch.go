@@ -136,8 +136,8 @@ func variableSize(n *store.NewStep) int {
 }
 
 // inheritOptions returns a copy of a step's options in which an unset tenant or
-// priority is taken from the parent workflow. It also clears the concurrency key.
-// One stored copy of the options can serve many steps, whose keys may differ.
+// priority is taken from the parent workflow. It clears the concurrency key, which
+// is stored with each step so that many steps can share one copy of the options.
 func inheritOptions(spec store.Spec, parent *store.Spec) *store.Spec {
 	spec.Key = ""
 	if spec.Tenant == "" {

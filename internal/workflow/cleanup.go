@@ -6,14 +6,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// declareCleanupLocked declares a cleanup (Undo or Finally) step. New steps normally
-// wait in a buffer, which a crash loses. It stores the step at once in two cases:
-//
-//   - This is the attempt's first cleanup step. When a run has a stored cleanup
-//     step, cancellation waits for the handler to return. The early write happens
-//     only if the buffer was empty, since a write would let buffered steps start.
-//   - The handler was canceled. It will not run again after a crash, so nothing
-//     would declare the step a second time.
+// declareCleanupLocked declares a cleanup (Undo or Finally) step. Unlike other steps,
+// it may be stored immediately rather than buffered.
 func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep, spec *store.Spec) (store.RunID, error) {
 	if t.attempt.Ended() {
 		var cancel context.CancelFunc
@@ -21,8 +15,13 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 		defer cancel()
 	}
 
+	// Store the attempt's first cleanup step at once, so that it survives a crash and
+	// makes a canceled run wait for its handler to return. Do so only if nothing else
+	// is buffered: a flush stores all buffered steps, and stored steps may start.
 	bufferWasEmpty := !t.hasBufferedLocked() && !t.outcomes.dirty
 	found, err := t.declareLocked(ctx, n, spec, sequential)
+	// Also store the step at once if the handler was canceled. That handler is not
+	// replayed after a crash, so a buffered step would be lost.
 	stopping := (t.attempt.Ended() || t.interruption != nil) && store.SurvivesCancel(t.batch.steps)
 	if err != nil || found.record != nil || !stopping && (!bufferWasEmpty || t.wroteCleanup) {
 		return found.id, err
@@ -35,8 +34,7 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 }
 
 // markUsesInlineLocked records that the workflow runs steps inside its own handler.
-// Call it before the first such step. It makes cancellation wait for the handler to
-// return, since the handler may still add an Undo step to revert the step in progress.
+// Call it before the first such step.
 func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	if t.usesInline || t.attempt.Ended() {
 		return nil
@@ -44,6 +42,8 @@ func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {
 	if ok, err := t.atLevel2Locked(ctx); !ok {
 		return err
 	}
+	// With this flag, a canceled run waits for its handler to return. The handler may
+	// still need to declare an Undo step for the work in progress.
 	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Inline: true})
 	t.usesInline = err == nil
 	return err
@@ -56,9 +56,9 @@ func (t *StepTracker) inlineDone() {
 	t.inlineReturned.Broadcast()
 }
 
-// Exit ends step tracking for an attempt. Call it on the handler's goroutine when the
-// handler returns, panics or is suspended. If the attempt was interrupted, Exit waits
-// for steps that the handler runs on other goroutines, so cleanup cannot overlap them.
+// Exit must be called on the handler's goroutine when the handler returns, panics or
+// is suspended. If the attempt was interrupted, Exit waits for steps that the handler
+// runs on other goroutines, so that cleanup steps cannot overlap them.
 func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
 	defer t.validator.Wait()
 	t.mu.Lock()

@@ -19,15 +19,15 @@ type delegate struct {
 	As    bool             `json:"as,omitempty"`
 }
 
-// recordDelegates saves in r the inner errors that err exposes only by forwarding Is
-// or As calls to them, as error lists often do. v is err, dereferenced. To find them,
-// it copies v and replaces each inner error with a [probeError]. It then calls
-// Is and As on the copy, and checks which detectors were called.
+// recordDelegates saves in r the inner errors that err's Is or As method consults but
+// Unwrap does not return, as is common for error lists. v is err, dereferenced.
 func (r *serializedError) recordDelegates(err error, v reflect.Value, budget *int) {
 	_, matches := err.(errorMatcher)
 	if _, converts := err.(errorWithAsMethod); !matches && !converts {
 		return
 	}
+	// Replace the inner errors of a copy with probes, call Is and As on the copy, and
+	// see which probes those calls reach.
 	probed := reflect.New(v.Type())
 	probed.Elem().Set(v)
 	probes := insertProbes(probed.Elem())
@@ -61,10 +61,8 @@ func (r *serializedError) delegateAs(target any) bool {
 	return slices.ContainsFunc(r.Delegates, func(d delegate) bool { return d.As && errors.As(d.Error, target) })
 }
 
-// insertProbes swaps the errors nested in v for probes, and returns the probes. A
-// probe is a [probeError], which records calls to its Is and As methods.
-// v is a shallow copy of an error, and the original must not change. insertProbes
-// therefore skips fields behind pointers, and clones an []error before editing it.
+// insertProbes replaces the errors in v's error and []error fields with probes, which
+// reveal whether v's Is and As methods consult those errors. It returns the probes.
 func insertProbes(v reflect.Value) (probes []*probeError) {
 	replace := func(slot reflect.Value) {
 		if held, ok := reflect.TypeAssert[error](slot); ok {
@@ -73,6 +71,8 @@ func insertProbes(v reflect.Value) (probes []*probeError) {
 			probes = append(probes, p)
 		}
 	}
+	// v is a shallow copy, and the original must not change. So skip fields behind
+	// pointers, and clone a slice before editing it.
 	visitFields(v, "", maxMatcherDepth, func(path string, field reflect.Value) {
 		switch t := field.Type(); {
 		case strings.Contains(path, "*"): // behind a pointer
@@ -108,9 +108,8 @@ func (p *probeError) As(target any) bool {
 	return false
 }
 
-// A probeTargetError is a dummy target for an error's Is and As methods. No real
-// error matches it, so those methods go on to try their inner errors. A
-// [probeError] planted among the inner errors records that the call arrived.
+// A probeTargetError is the target passed to an error's Is and As methods to find out
+// which inner errors they consult. No real error matches it, so they try every one.
 type probeTargetError struct{}
 
 func (probeTargetError) Error() string { return "probe target" }

@@ -69,13 +69,13 @@ func (t *StepTracker) resendLocked(ctx context.Context) error {
 }
 
 // updateWaitsLocked stores the bookkeeping update u right away, such as a note that
-// a signal could not be decoded. It leaves new steps in the buffer. Storing them
-// would let them start early, while a failure of the handler could still discard them.
+// a signal could not be decoded. Steps not yet sent stay in t.batch.
 func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate) error {
 	if err := t.resendLocked(ctx); err != nil {
 		return err
 	}
 	u.Causes = t.outcomes.savedCauses
+	// Send u alone, because storing the buffered steps would start them early.
 	_, err := t.sendLocked(ctx, &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: t.batch.written, Waits: &u})
 	return err
 }

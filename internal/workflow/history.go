@@ -141,12 +141,12 @@ func (h *stepHistory) repeats(r *store.Run) bool {
 	}
 }
 
-// cleanedUp reports whether a retried workflow must run step r from scratch. A cleanup
+// cleanedUp reports whether a retried workflow must run step r from scratch. A Finally
 // step ([store.StepFinally]) runs when a workflow ends, and may undo earlier work, such
 // as by deleting a machine. The result is true if:
 //
-//   - r is itself a cleanup step;
-//   - a cleanup step has undone the work of r; or
+//   - r is itself a Finally step;
+//   - a Finally step has undone the work of r; or
 //   - a dependency of r was undone or rerun, and r has [StepRerunPolicy].WithNeeds set.
 func (h *stepHistory) cleanedUp(r *store.Run) bool {
 	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
@@ -177,11 +177,11 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 	return err
 }
 
-// resumable reports whether a retry should resume the step rather than restart it.
-// That applies to a child workflow whose completed steps have not been undone, since
-// a restart would repeat their side effects.
+// resumable reports whether a retried workflow should resume this step where it
+// stopped rather than restart it. Only a child workflow can be resumed.
 func (l *stepLookupResult) resumable(spec *store.Spec) bool {
 	r := l.previous
+	// A restart would repeat the child's completed steps, unless cleanup reverted them.
 	return !l.first.IsZero() && !l.revertedNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
 }
 

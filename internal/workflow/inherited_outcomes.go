@@ -127,7 +127,8 @@ func FindUnreadSignals(find RunLookupFunc, id store.RunID) (unread []store.Signa
 }
 
 // latestOutcome searches earlier runs of a restarted workflow, given newest first, for
-// the named step. It returns the latest match and its owner, or [store.ErrNotFound].
+// the named step. It returns the run that owns the step's latest outcome and the record
+// of that outcome, or [store.ErrNotFound].
 func latestOutcome(find RunLookupFunc, executions []*store.Run, name string) (owner, step *store.Run, _ error) {
 	for _, owner := range executions {
 		records, err := stepRecords(find, owner, name)
@@ -248,15 +249,15 @@ func (t *StepTracker) inheritOutcomeLocked(ctx context.Context, step *store.Step
 	return nil
 }
 
-// valueRecordLocked returns the stored record of a step that only holds a value, such
-// as a result of [StepTracker.Inline]. It returns nil if there is no record. A restarted
-// child workflow can also reuse a record from before the restart, if its State equals
-// the state argument. That record is copied into the current run and returned.
+// valueRecordLocked returns the stored record of a [StepTracker.Inline] call or other
+// value saved for replay, or nil. state is the outcome that the caller is looking for.
 func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found stepLookupResult, state store.RunState) (*store.Run, error) {
 	if found.record != nil {
 		return found.record, nil
 	}
 	if !t.history.inherited[found.id] {
+		// A restarted child workflow may have a record with that outcome from before the
+		// restart. Copy it into this run.
 		r, err := t.findInheritedLocked(ctx, name, found)
 		if r == nil || r.Step.Kind != store.StepValue || r.State != state || state == store.Succeeded && !isMarker(r.Step) {
 			return nil, err

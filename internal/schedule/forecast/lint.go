@@ -34,7 +34,7 @@ type LintFinding struct {
 	cron.Finding
 }
 
-// LintRuntimeData is optional runtime data for [Lint].
+// LintRuntimeData gives [Lint] run durations and undeclared schedules. Both are optional.
 type LintRuntimeData struct {
 	Durations  map[string]time.Duration // longest recent run, by schedule ID
 	Undeclared []string                 // IDs of schedules that are no longer declared

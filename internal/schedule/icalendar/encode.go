@@ -116,8 +116,8 @@ func encodeEnd(p eventOccurrence) (line string, isDuration bool) {
 	return fmt.Sprintf("DURATION:PT%dS\n", p.length()/time.Second), true
 }
 
-// encodeWorkday returns a SUMMARY line that marks a weekend day as worked in exchange
-// for a holiday, or "" if workday is false. See [Calendar.HasWorkdays].
+// encodeWorkday returns a SUMMARY line that marks a weekend day as probably worked in
+// exchange for a holiday, or "" if workday is false. See [Calendar.HasWorkdays].
 func encodeWorkday(workday bool) string {
 	if workday {
 		return "SUMMARY:" + appleWorkday + "\n"

@@ -68,11 +68,12 @@ func (s propertySubstringFilter) search(c *component) (map[string]bool, *Error) 
 	return found, nil
 }
 
-// matches reports whether any property of an event matches the filter. Both arguments
-// come from [propertySubstringFilter.search]: the first for the event itself, the second
-// for its recurring series. The event inherits from the series any property it lacks.
+// matches reports whether any property of an event matches the filter. own maps each
+// of the event's filtered properties, by name, to whether it matches. series is the
+// same map for the event's recurring series.
 func (s propertySubstringFilter) matches(own, series map[string]bool) bool {
 	for name := range s {
+		// An event inherits from its series any property that it lacks.
 		if found, present := own[name]; found || !present && series[name] {
 			return true
 		}

@@ -22,7 +22,7 @@ const (
 	Kubernetes    = "kubernetes"
 )
 
-// How a [ConversionIssue] affected the import of the job that it concerns.
+// These values specify what happened to a job that has a [ConversionIssue].
 const (
 	Note    = "note"    // the job was imported
 	Paused  = "paused"  // the job was imported paused, because it needs manual changes

@@ -25,13 +25,13 @@ type tickRangeExpander struct {
 	backfill []*store.Tick // buffered backfill rows, in order
 }
 
-// addRow buffers a tick history entry. Unless it is a backfill entry, addRow first yields
-// the ticks of the range buffered before it. It returns false if iteration has stopped.
+// addRow consumes the next tick history entry. It returns false if iteration has stopped.
 func (e *tickRangeExpander) addRow(row *store.Tick) bool {
 	if row.Backfill {
 		e.backfill = append(e.backfill, row)
 		return true
 	}
+	// All backfills of the previous range have now arrived, so yield its ticks.
 	ok := e.pending == nil || e.flush(e.pending.To)
 	e.pending = row
 	return ok

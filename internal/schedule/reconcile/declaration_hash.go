@@ -11,11 +11,11 @@ import (
 )
 
 // declarationSum hashes the declared schedule sc to detect changes to it. stored is the
-// existing schedule, or nil. If stored has the old-format hash of sc ([legacySum]), the
-// result is that old hash. This keeps a library upgrade from looking like a schedule
-// change, which would undo manual edits and restart rolled-back canary rollouts.
+// existing schedule, or nil.
 func declarationSum(stored, sc *store.Schedule, canary *store.Canary) uint64 {
 	sum := store.Sum(sc, canary)
+	// Keep a matching hash from an earlier release. Otherwise a library upgrade would look
+	// like a schedule change, undoing manual edits and restarting reverted canaries.
 	if stored != nil && stored.Declared != sum && stored.Declared == legacySum(sc, canary) {
 		return stored.Declared
 	}

@@ -69,10 +69,9 @@ func inlineICS(x *schedfile.Exclusion) (ICSFile, error) {
 	return ImportICS([]byte(x.ICS), icalendar.EventFilter{Match: x.Match, Skip: x.Skip})
 }
 
-// inlineICSWithSource is like [inlineICS], but also keeps the original iCalendar text,
-// so that API callers can read back what they sent. old is the existing schedule, or
-// nil. If old has the same calendar without its text, the text is left out again.
-// Otherwise, resubmitting an unchanged calendar would look like an edit.
+// inlineICSWithSource returns a function that imports an inline iCalendar file and
+// keeps its original text, so that API callers can read back what they sent. old is
+// the existing schedule, or nil.
 func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	var stored []store.Exclusion
 	if old != nil {
@@ -80,6 +79,7 @@ func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	}
 	return func(x *schedfile.Exclusion) (ICSFile, error) {
 		f, err := inlineICS(x)
+		// If old has these times without the text, adding it would change the trigger.
 		sameTimes := func(x store.Exclusion) bool { return bytes.Equal(x.ICS, f.Data) }
 		if err == nil && !bytes.Equal(f.Data, f.verbatim) && !slices.ContainsFunc(stored, sameTimes) {
 			f.Data = icalendar.AttachSource(f.Data, f.verbatim)
@@ -88,23 +88,21 @@ func inlineICSWithSource(old *store.Schedule) icsFileImportFunc {
 	}
 }
 
-// scheduleToStore returns the schedule to save, which is normally d.Schedule.
-// stored is the schedule being replaced, or nil.
-//
-// Earlier releases saved iCalendar files as raw text, but d holds only their event
-// times. After an upgrade, an unchanged schedule would thus look new, and saving it
-// would overwrite manual edits. To prevent that, the result keeps the raw text.
-// The exception is a file whose raw text is misread, such as one with a canceled
-// event. Replacing that text changes the trigger, so it is done only if d has no
-// [store.Canary]: a canary must use the existing trigger.
+// scheduleToStore returns d.Schedule in the form to save. stored is the schedule being
+// replaced, or nil.
 func (d *ScheduleDefinition) scheduleToStore(stored *store.Schedule) store.Schedule {
 	if len(d.ICSFiles) == 0 || stored == nil || store.SameTrigger(&stored.Trigger, &d.Schedule.Trigger) {
 		return d.Schedule
 	}
+	// Earlier releases stored iCalendar files as raw text. Rebuild that form, and keep it
+	// if nothing changed: converting it would count as a new definition and overwrite
+	// manual edits.
 	old := d.Schedule
 	old.Trigger.Except = slices.Clone(old.Trigger.Except)
 	for _, f := range d.ICSFiles {
 		i := slices.IndexFunc(old.Trigger.Except, func(x store.Exclusion) bool { return bytes.Equal(x.ICS, f.Data) })
+		// A Corrected file gives wrong times when loaded as raw text, so convert it
+		// anyway, unless d is a canary. A canary must not change the trigger.
 		if i < 0 || f.verbatim == nil || f.Corrected && d.Canary == nil {
 			return d.Schedule
 		}

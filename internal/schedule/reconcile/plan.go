@@ -115,19 +115,15 @@ func (p *Plan) records() iter.Seq[*store.Schedule] {
 	}
 }
 
-// accept reports whether the proposed schedule next belongs in the plan. It returns
-// false when the stored schedule must not be overwritten:
-//   - A newer version of the application owns the stored schedule.
-//   - Someone edited the stored schedule, and the application's own copy is unchanged.
-//
-// accept records these cases, and any validation errors, in p.Rejected. An invalid
-// schedule can still be part of the plan, so that the lint checks cover it.
+// accept reports whether a proposed schedule should replace the stored one in the
+// plan. It adds any problems to p.Rejected.
 func (p *Plan) accept(next *proposedSchedule) bool {
 	report := func(severity cron.Severity, text string) {
 		f := forecast.LintFinding{Schedule: next.sc.ID, Where: next.position()}
 		f.Severity, f.Rule, f.Text = severity, forecast.RuleRefused, text
 		p.Rejected = append(p.Rejected, f)
 	}
+	// Validation errors do not exclude the schedule, so that it is still linted.
 	for _, err := range next.errs {
 		report(cron.Fault, fmt.Sprintf(message.LintRejected, err))
 	}
@@ -135,10 +131,12 @@ func (p *Plan) accept(next *proposedSchedule) bool {
 		return true // a manual edit
 	}
 
+	// A newer version of the application owns the stored schedule.
 	if old := next.old; old != nil && old.App == next.sc.App && old.Gen > next.sc.Gen {
 		report(cron.Warning, fmt.Sprintf(message.LintOldGeneration, next.sc.Gen, old.App, old.Gen))
 		return false
 	}
+	// An unchanged declaration must not overwrite a later manual edit.
 	if next.unchanged() && !next.old.Stands(&next.sc) {
 		report(cron.Warning, fmt.Sprintf(message.LintUnchanged, next.old.Version))
 		return false
@@ -183,7 +181,8 @@ type proposedSchedule struct {
 	errs []error         // validation errors, excluding those of the trigger
 }
 
-// unchanged reports whether the application last declared this same definition.
+// unchanged reports whether the schedule's definition in code or a file is the same
+// as when it was last stored. Manual edits since then are ignored.
 func (u *proposedSchedule) unchanged() bool {
 	return u.old != nil && u.old.Declared == declarationSum(u.old, &u.sc, u.def.Canary)
 }

@@ -17,8 +17,9 @@ import (
 // defaultCronDialect accepts five cron fields, or six with leading seconds.
 const defaultCronDialect = cron.Standard&^cron.Every | cron.OptionalSeconds | cron.DialectVersion<<24
 
-// Cron returns a cron trigger, or an interval trigger for "@every". It validates only
-// "@every" expressions. For others, call [CheckTrigger] after any [SetDialect].
+// Cron returns a cron trigger, or an interval trigger for "@every". Only "@every"
+// expressions are validated here. To validate any other expression, set its dialect
+// if needed ([SetDialect]) and then call [CheckTrigger].
 func Cron(expr string) (store.Trigger, error) {
 	if strings.HasPrefix(strings.TrimSpace(expr), "@every") {
 		e, err := cron.Parse(expr)

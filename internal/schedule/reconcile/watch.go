@@ -190,10 +190,10 @@ func onlyRunsDiffer(current *store.Schedule, desired store.Schedule) bool {
 }
 
 // checkFires returns an error if the trigger of proposed schedule p never fires or
-// cannot be evaluated. Checking a custom trigger means calling application code, so
-// that is done only if saving p would require computing the next tick again.
+// cannot be evaluated.
 func (r *Reconciler) checkFires(ctx context.Context, p *proposedSchedule, timeout time.Duration) error {
 	if p.sc.Trigger.Kind == store.TriggerCustom {
+		// Avoid calling application code if the stored next tick remains valid.
 		if p.def.Canary != nil || p.unchanged() || p.old != nil && store.KeepsTick(p.old, &p.sc) {
 			return nil
 		}

@@ -170,7 +170,7 @@ func (ct *CompiledTrigger) Excluded(at int64) int64 {
 	return ct.exclusionEnd(at)
 }
 
-// maxSkips is how many excluded ranges [CompiledTrigger.Next] skips before it gives up.
+// maxSkips is how many excluded ranges [CompiledTrigger.Next] skips before returning 0.
 const maxSkips = 10_000
 
 // Next returns the first tick strictly after the given time, 0 if there is none.

@@ -125,8 +125,8 @@ func (c *inFlightEvaluations) remove(key triggerCallKey, call *triggerEvaluation
 	}
 }
 
-// busy reports whether request q must wait its turn to evaluate a custom trigger. It
-// must if a call for the same key is still running and cannot also answer q.
+// busy reports whether the custom trigger of the schedule in key is still being
+// evaluated for another request, whose result cannot be reused for q.
 func (c *inFlightEvaluations) busy(key triggerCallKey, q *dispatch.TriggerEvalRequest) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -56,9 +56,9 @@ type runAdmissionModel struct {
 	exempts map[store.RunID]bool // runs whose steps are exempt
 }
 
-// followAdmissions calls leased for each lease in the trace whose run is subject to
-// queue ordering or to a limit on active runs. The model m reflects all events up to
-// and including that lease.
+// followAdmissions replays the trace and invokes the callback each time a run is
+// leased, if the run is subject to queue ordering or to a limit on active runs. The
+// callback's m holds the state of those queues just after the lease.
 func followAdmissions(s *Trace, leased func(m *runAdmissionModel, index uint64, r *store.Run)) {
 	m := &runAdmissionModel{
 		queues: make(queueAndTenantSettings), queued: make(map[store.RunID]*store.Run), active: make(map[store.RunID]*store.Run),

@@ -11,8 +11,8 @@ import (
 
 // checkSteps verifies that workflow steps run in order and have unique names. A step
 // may start, or receive a signal, only after its dependencies succeed. A retried
-// workflow must not repeat a successful step, with one exception. Steps that a Finally
-// (cleanup) step has cleaned up after may run again, as may their dependents.
+// workflow may repeat a successful step only if a Finally (cleanup) step has undone
+// the work of that step or of a dependency.
 func checkSteps(s *Trace) (b Violations) {
 	cleanedUp := make(map[store.RunID]bool) // Finally steps and their dependencies
 	s.walkSteps(func(m *workflowStepModel, a *AppliedEntry, e *store.Event) {

@@ -9,8 +9,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// queueAndTenantSettings holds settings by queue name or [store.TenantQueue] name. It
-// computes what tenants inherit from each other without using the code under test.
+// queueAndTenantSettings holds the settings of queues and tenants by name. A tenant's
+// key is store.TenantQueue(tenant).
 type queueAndTenantSettings map[string]store.Queue
 
 func (b queueAndTenantSettings) follow(e *store.Event) {
@@ -19,7 +19,8 @@ func (b queueAndTenantSettings) follow(e *store.Event) {
 	}
 }
 
-// of returns the effective settings of a queue or tenant.
+// of returns the effective settings of a queue or tenant. It fills in a tenant's unset
+// limits from its Like tenant and the defaults, without using the code under test.
 func (b queueAndTenantSettings) of(name string) store.Queue {
 	q := b[name]
 	if name == "" || name[0] != 0 || name == store.TenantQueue(store.Locks) {

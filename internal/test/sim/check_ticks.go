@@ -385,12 +385,12 @@ func later(a, b time.Time) time.Time {
 const releaseAhead = time.Second
 
 // stableWindows returns the time window in which a run must start, for each tick due
-// after faults end. Rather than trust the log, it computes the ticks as base plus
-// multiples of p.Every. Subtracting the clock offset (ahead) gives simulation time. It
-// skips the ticks in the set early, which were handled before faults ended.
+// after faults end. base and ahead come from [Trace.tickPhase]. early holds the times
+// of ticks to omit because they were handled before faults ended.
 func (s *Trace) stableWindows(p ExpectedTicks, base int64, ahead time.Duration, early map[int64]bool) (targets []ExpectedStartWindow) {
 	every := int64(p.Every)
 	stable := s.Stable.Add(ahead).UnixNano()
+	// Compute the ticks independently of the log, which is under test.
 	for nominal := stable - mod(stable-base, every) + every; ; nominal += every {
 		due := time.Unix(0, nominal).Add(-ahead)
 		if due.Add(p.Window).After(s.End) {

@@ -27,11 +27,10 @@ func (p *logSink) hang(hangs bool) {
 }
 
 // awaitLogSink blocks while the node's log output is hung, or until the node stops.
-//
-// Scheduler and Raft code must log in the background, through package telemetry. A
-// direct call could block while holding a mutex, which would freeze virtual time.
-// awaitLogSink reports such a call as a test failure, without blocking.
 func (l *nodeProcess) awaitLogSink() {
+	// Scheduler and Raft code must log in the background, through package telemetry.
+	// Fail the test instead of blocking a direct call, which might hold a mutex and
+	// freeze virtual time.
 	if caller := blockingCaller(); caller != "" {
 		l.sim.rec.failf(l.node.id, "%s calls the logger synchronously", caller)
 		return
