@@ -106,11 +106,10 @@ func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.R
 // that the run will have. A relay creates the run after tx commits, so no scheduler
 // needs to be reachable now. A [scheduler.In] delay starts now, by the local clock.
 //
-// If another run holds the row's [scheduler.Unique] key, the relay drops, logs and
-// counts the row. That other run may have read the database before tx committed, and
-// so missed the changes. If a run must follow every commit, use [scheduler.Debounce]
-// instead. If the row is dropped, or Debounce merges it into another run, no run ever
-// has the returned ID.
+// A call with [scheduler.Unique] is dropped if another run holds its key when it is
+// relayed, even a run that started before tx committed. The relay logs and counts
+// dropped calls. If a run must follow every commit, use [scheduler.Debounce] instead.
+// If a call is dropped or merged into another run, no run ever has the returned ID.
 //
 // Errors: [scheduler.ErrInvalid], [scheduler.ErrPayloadTooLarge] and database
 // errors. Others, such as an unknown task, surface in [Box.Relay].

@@ -26,8 +26,8 @@ type idempotencyKey struct {
 	name string
 }
 
-// record counts successful [Once] calls to detect a name used twice in one attempt. It
-// logs a warning on the second use, because Once does not run that call's function.
+// record counts a [Once] call that returned no error. It logs a warning the second
+// time that an attempt uses the same name with db.
 func (t *idempotencyKeyTracker) record(ctx context.Context, db *sql.DB, name string) {
 	if x := worker.Current(ctx); x != nil && t.increment(x, idempotencyKey{db, name}) == 2 {
 		x.Logger().WarnContext(ctx, "outbox.Once name reused within an attempt; returning the first result without repeating the writes", keyName, name)

@@ -236,9 +236,8 @@ func (h *attemptCommandHandler) requeue(r, n *Run, outcome Outcome) {
 	}
 }
 
-// maxFreeInterrupts stops a run from restarting forever. Losing a worker counts toward
-// a run's crash limit, [Spec.CrashBudget], but normally not if the handler was only
-// waiting for another run. That exemption ends after this many interruptions.
+// maxFreeInterrupts limits how often a run may lose its worker while waiting for another
+// run without being charged a crash ([Spec.CrashBudget]). It prevents endless restarts.
 const maxFreeInterrupts = 100
 
 // endLease ends the attempt of a lost worker.
@@ -285,8 +284,8 @@ func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 	return Result{}
 }
 
-// yield frees a run's slot under its queue's concurrency limit while the handler waits.
-// If y.Back is set, the wait is over and the run requests a slot again.
+// yield stops counting a run against its queue's concurrency limit while its handler
+// waits for another run. If y.Back is set, that wait is over and the run asks to resume.
 func (h *attemptCommandHandler) yield(y *Yield) Result {
 	r := h.runs.leasedRun(y.Run, y.Fence)
 	if r == nil {

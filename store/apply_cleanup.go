@@ -39,8 +39,8 @@ func (r *Run) retryableCleanup() bool {
 	return r.cleanupFailed() || r.Step.When != StepNow && r.State == Canceled && r.hasStarted()
 }
 
-// hasCleanup reports whether a run or any descendant has unfinished cleanup steps,
-// or a handler that could still add some.
+// hasCleanup reports whether a run or any descendant has unfinished Undo or Finally
+// steps, or may still declare some because its handler has not returned.
 func (s *stepIndex) hasCleanup(id RunID) bool {
 	for r := range s.Tree(id) {
 		if s.LateSteps(r.ID) > 0 || s.mayDeclareCleanup(r) {
@@ -221,9 +221,9 @@ func (f *runFinalizer) startNextCleanupRetry(owner RunID) {
 	f.unblock(next)
 }
 
-// HoldsKey reports whether a workflow run keeps its concurrency key while its cleanup
-// (Undo or Finally) steps execute. If so, the run still counts against its queue's
-// per-key limit, and the next run with that key must wait.
+// HoldsKey reports whether a workflow that is ending still counts against its queue's
+// concurrency limit for r.Key. If so, the next run with that key must wait for the
+// workflow's cleanup steps ([StepUndo] and [StepFinally]).
 func (r *Run) HoldsKey() bool { return r.Key != "" && r.Steps() != nil && r.Steps().HoldsKey }
 
 // mayHoldKey reports whether workflow r should keep counting against its per-key

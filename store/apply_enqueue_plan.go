@@ -17,12 +17,10 @@ func (e *Enqueue) debounces() bool {
 
 // plan validates all of e.Runs before any is added, so no rollback is needed. On
 // success, [Result].Runs gives the existing run for each duplicate or debounced item.
-//
-// The sender of e guarantees that the new run IDs were unused at log index e.AsOf.
-// Another command could have taken one of them since. Generated IDs never collide with
-// each other, so that can only happen when a user chose an ID. plan therefore searches
-// the recently added runs only if e, or a command after e.AsOf, has user-chosen IDs.
 func (h *enqueueCommandHandler) plan(e *Enqueue, specs []*Spec) (res Result) {
+	// The IDs were unused at log index e.AsOf, and generated IDs never collide. So
+	// search the runs added since then only if a user chose an ID, either in e or in
+	// a command applied after e.AsOf.
 	named := e.Named || e.AsOf < h.meta.Named
 	if named && e.AsOf < h.meta.Forgotten {
 		return Result{Code: CodeOutdated}

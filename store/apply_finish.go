@@ -67,8 +67,8 @@ func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
 	return Result{}
 }
 
-// expire handles each listed run whose start deadline, total timeout or
-// [StopTimeout] has passed. Expiry is also how a sleep step succeeds.
+// expire enforces the deadlines that have passed for the runs in e: [StopTimeout], the
+// total timeout and the start deadline.
 func (f *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := f.runs.LiveRun(id)
@@ -91,6 +91,7 @@ func (f *runFinalizer) expire(e *Expire) Result {
 		n.State = Expired
 		n.More.Error = "expired before it started"
 		switch {
+		// A sleep step's start deadline is its wake-up time.
 		case r.Step != nil && r.Step.Kind == StepSleep:
 			n.State, n.More.Error = Succeeded, ""
 		case r.Step != nil && r.Step.Kind == StepSignal:
@@ -275,9 +276,9 @@ func (f *runFinalizer) cancelUnusedWaits(steps []RunID) {
 // cancelSteps cancels up to limit steps of a failed or canceled workflow. It returns
 // limit minus the number canceled.
 //
-// A step that has started is left to finish if a cleanup step (undo or finally) depends
-// on its result. An undo step that lists no dependencies might read any result. If there
-// is such an undo step, every Running step is left to finish.
+// A started step, even a suspended or retrying one, is left to finish if a cleanup step
+// depends on its result. Every Running step is left to finish if an undo step might
+// read any result; see [stepIndex.hasBlanketUndo].
 func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining int) {
 	blanketUndo := f.stepIndex.hasBlanketUndo(group)
 	for _, id := range group.steps {

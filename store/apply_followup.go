@@ -85,9 +85,8 @@ func (f *runFinalizer) unblock(r *Run) {
 	}
 }
 
-// makeDue sets when step r may start and when it times out, modifying r. Call it only
-// after r's dependencies have succeeded. A step that sleeps or waits for a signal never
-// goes to a worker, so only its timeouts are set.
+// makeDue sets the due time and deadlines of step r, modifying r. Call it only after
+// r's dependencies have succeeded.
 func (f *runFinalizer) makeDue(r *Run) {
 	due := f.after(r.Step.Delay)
 	timed := r.Step.At != 0 && r.Step.At > f.meta.Wall
@@ -95,6 +94,7 @@ func (f *runFinalizer) makeDue(r *Run) {
 		due = f.after(r.Step.At - f.meta.Wall)
 	}
 
+	// Sleeps and signal waits never go to a worker, so they need no due time.
 	if r.Step.Kind == StepTask {
 		if r.Due = due; timed {
 			r.Clock, r.Due = Wall, r.Step.At

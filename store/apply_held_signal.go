@@ -17,8 +17,8 @@ func (s *Step) Guard() SignalGuard {
 	return s.More.Guard
 }
 
-// needsVerdict reports whether step r, which waits for a signal, must hold message back
-// until the workflow's handler confirms that it is decodable; see [SignalGuard].
+// needsVerdict reports whether the workflow's handler must confirm that it can decode
+// a signal before the waiting step r accepts that signal; see [SignalGuard].
 func (r *Run) needsVerdict(message *Signal) bool {
 	switch guard := r.Step.Guard(); {
 	case guard == GuardNone, r.Step.Nested: // a replay may skip a nested wait
@@ -32,10 +32,10 @@ func (r *Run) needsVerdict(message *Signal) bool {
 	}
 }
 
-// canGetVerdict reports whether a workflow's handler can still be asked to validate a
-// signal. The argument is the step that waits for the signal. A handler that has already
-// returned successfully is called again only if that step allows it with [GuardReplay].
+// canGetVerdict reports whether a workflow's handler can still validate a signal for
+// the given waiting step.
 func (f *runFinalizer) canGetVerdict(wait *Run) bool {
+	// GuardReplay reruns even a handler that has returned, just to decode the signal.
 	return wait.Step.Guard() == GuardReplay || f.runs.LiveRun(wait.Step.Parent).Steps().Ending != Succeeded
 }
 

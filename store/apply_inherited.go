@@ -14,23 +14,21 @@ func (s *Step) Inherited() *InheritedOutcome {
 func (s *Step) skipsExecution() bool { return s.Kind != StepValue && s.Inherited() != nil }
 
 // validInheritance reports whether the step's [InheritedOutcome], if any, is allowed.
-// A restarted workflow can reuse a step's unsuccessful outcome instead of executing the
-// step again. Unfinished or successful outcomes are invalid, as are cleanup steps.
+// The inherited state must be final, and a cleanup step cannot inherit an outcome.
 func (s *Step) validInheritance() bool {
 	return !s.skipsExecution() || s.When == StepNow && s.Inherited().State.Final()
 }
 
-// finishInheritedSteps finishes the new steps that inherit an outcome. It runs after
-// all steps of a command exist, so that the outcomes reach their dependents.
-//
-// A step succeeds, fails or expires only after its dependencies have succeeded, and the handler
-// may rely on that, so such a step still waits for them.
+// finishInheritedSteps finishes the new steps that have an [InheritedOutcome]. Call it
+// after all steps of a command exist, so that the outcomes reach their dependents.
 func (h *workflowStepCommandHandler) finishInheritedSteps(steps []NewStep) {
 	for i := range steps {
 		if !steps[i].Step.skipsExecution() {
 			continue
 		}
 		state := steps[i].Step.Inherited().State
+		// Unless canceled or skipped, a step gets its outcome only once its
+		// dependencies have succeeded. The handler may rely on that order.
 		if r := h.runs.LiveRun(steps[i].Run.ID); r != nil && (r.Step.node.unmet == 0 || state == Canceled || state == Skipped) {
 			h.finalizer.finishInherited(r)
 		}

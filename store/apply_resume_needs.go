@@ -2,10 +2,9 @@ package store
 
 import "slices"
 
-// validateResumeAfter validates the dependencies in u.ResumeAfter. When the workflow
-// identified by run is retried, its child workflows may wait for other steps before
-// resuming. Each dependency must be an unfinished, non-cleanup step of that workflow.
-// Steps that the same command creates or retries also count; the map added lists them.
+// validateResumeAfter checks that every unmet dependency in u.ResumeAfter is an
+// unfinished, non-cleanup step of the workflow run. The map added holds the steps that
+// the same command creates or retries, which also qualify.
 func (h *workflowStepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdate, added map[RunID]StepWhen) Result {
 	for i := range u.ResumeAfter {
 		for _, need := range u.ResumeAfter[i].Open() {
@@ -24,9 +23,9 @@ func (h *workflowStepCommandHandler) validateResumeAfter(run RunID, u *WaitUpdat
 	return Result{}
 }
 
-// blockResumed makes a child workflow wait for its dependencies when its parent is
-// retried. The run argument is the parent, after.Run.ID is the child, and
-// after.Step.Needs lists the dependencies. If one has failed, the child is skipped.
+// blockResumed makes a retried step of the workflow run wait for new dependencies, or
+// skips the step if one of them has failed. The step is itself a workflow. The last
+// argument is its entry in [WaitUpdate].ResumeAfter.
 func (h *workflowStepCommandHandler) blockResumed(run RunID, after *NewStep) {
 	r := h.runs.LiveRun(after.Run.ID)
 	if !r.isStepOf(run) || r.State != Scheduled || r.Due == Never {

@@ -137,10 +137,8 @@ func (f *runFinalizer) awaitStop(id RunID, st *Steps, leases []RevokedLease) {
 	f.stepIndex.indexRevoked(id, leases...)
 }
 
-// transferRevoked makes a parent workflow wait for the canceled handlers that its
-// finishing step r leaves behind. Their leases were revoked, but they may still be
-// executing, so the parent's cleanup must not start yet. If r has no parent, the leases
-// are forgotten. Either way, they are removed from n, the finished copy of r.
+// transferRevoked passes the revoked leases of the finishing run r to its parent
+// workflow, if any, and removes them from n, the finished copy of r.
 func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 	var leases []RevokedLease
 	if st := n.Steps(); st != nil && (st.StopBy != 0 || st.HoldsKey) {
@@ -154,14 +152,16 @@ func (f *runFinalizer) transferRevoked(r, n *Run, outcome Outcome) {
 		return
 	}
 
+	// The handlers that held these leases may still be executing, so the parent
+	// must wait for them before it starts its cleanup.
 	if leases = append(leases, f.revokedBy(r, outcome)...); len(leases) > 0 {
 		f.stepIndex.indexRevoked(r.ID, leases...)
 		f.stepIndex.leasesForOwner[r.ID] = leases
 	}
 }
 
-// handlerStopped ends the wait, if any, for the canceled or timed-out handler that held
-// lease l. It is called when the handler returns or its worker is lost.
+// handlerStopped records that the handler with revoked lease l has returned or was
+// lost, so that it no longer delays a workflow's cleanup. Other leases are ignored.
 func (f *runFinalizer) handlerStopped(l RevokedLease) {
 	if !f.stepIndex.Revoked(l) {
 		return
@@ -193,15 +193,12 @@ func (r *Run) stopDeadline() int64 {
 }
 
 // stopWaiting forces workflow r to move on to its cleanup steps once [StopTimeout] has
-// passed. The workflow no longer waits for canceled handlers to return. Unless it
-// succeeded, its started steps are canceled, except those that an undo step depends on.
-//
-// A workflow may keep its concurrency key during cleanup; see [runFinalizer.mayHoldKey].
-// If the timeout passed with no handler or ordinary step to wait for, the cleanup may
-// be deadlocked on that key. In that case the workflow releases the key.
+// passed. The workflow no longer waits for canceled handlers to return.
 func (f *runFinalizer) stopWaiting(r *Run) {
 	f.stepIndex.forgetRevoked(r.Steps().Revoked...)
 	f.updateSteps(r, func(st *Steps) {
+		// If no handler or step caused the delay, the cleanup itself is stuck. It may
+		// be waiting for a run that needs r's concurrency key, so release the key.
 		st.HoldsKey = st.HoldsKey && (len(st.Revoked) > 0 || f.stepIndex.hasWork(r.ID))
 		if st.Revoked, st.StopBy = nil, 0; st.HoldsKey {
 			st.StopBy = f.after(int64(StopTimeout))
@@ -212,6 +209,7 @@ func (f *runFinalizer) stopWaiting(r *Run) {
 		return
 	}
 
+	// r failed or was canceled, so stop the steps that were left to finish.
 	for step := range f.stepIndex.LiveSteps(r.ID) {
 		if step.hasStarted() && !f.stepIndex.neededBy(step, StepUndo) {
 			f.cancel(step, canceledWithParent)
@@ -219,7 +217,7 @@ func (f *runFinalizer) stopWaiting(r *Run) {
 	}
 }
 
-// hasWork reports whether a workflow has a non-cleanup step with no outcome yet.
+// hasWork reports whether a workflow step, other than Undo or Finally, has no outcome.
 func (s *stepIndex) hasWork(id RunID) bool {
 	for step := range s.LiveSteps(id) {
 		if !step.Becomes().Final() {

@@ -108,8 +108,8 @@ func (h *scheduleCommandHandler) validate(n *Schedule) Result {
 
 // create initializes the new schedule n, whose first tick is at time next. The before
 // argument is the start of the period that the first run processes; 0 means now.
-// If a deleted schedule had the same ID, the new one continues its version numbers and
-// tick history, so that no tick fires twice.
+// If a deleted schedule had the same ID, before is ignored. n then inherits its internal
+// number, versions, last success and tick history, so that no tick fires twice.
 func (h *scheduleCommandHandler) create(n *Schedule, next, before int64) {
 	n.CreatedAt, n.Next = h.meta.Wall, next
 	if n.Paused {
@@ -203,9 +203,9 @@ func (h *scheduleCommandHandler) redefine(n, old *Schedule, next int64) {
 	}
 }
 
-// catchesUpAll reports whether all overdue ticks may still run after a schedule update.
-// old is the schedule before the update, and sc is the schedule after it. The result is
-// true only if sc's limits on missed ticks (MaxAge, MaxCount) certainly exclude none.
+// catchesUpAll reports whether the updated schedule sc may run every tick that is
+// overdue under its previous version, old. The ticks must all be within the catch-up
+// limits of sc (MaxAge, MaxCount). When in doubt, it returns false.
 func (sc *Schedule) catchesUpAll(old *Schedule, now int64) bool {
 	overdue := old.undecidedSpans(old.Next, now)
 	return (old.Trigger.Kind == TriggerCron || old.Trigger.Kind == TriggerEvery || old.Trigger.Kind == TriggerTimes) &&
@@ -408,10 +408,8 @@ func (h *scheduleCommandHandler) setFailureStreak(r *Run) {
 	}
 }
 
-// removeFinishedRun removes the finished run r from its schedule's active runs.
-// A schedule with a fixed delay between runs may then get its next tick. If the run
-// succeeded, schedules that depend on this schedule may get a tick too. If the run
-// tested a new schedule version ([Canary]), that version may be promoted or reverted.
+// removeFinishedRun removes the finished run r from its schedule and applies r's
+// outcome to that schedule, its [Canary] and the schedules that depend on it.
 func (h *scheduleCommandHandler) removeFinishedRun(r *Run) {
 	old := h.schedules.scheduleOf(r)
 	if old == nil {

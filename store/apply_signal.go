@@ -86,21 +86,21 @@ func (h *workflowStepCommandHandler) deliver(r *Run, message Signal) Result {
 	return h.buffer(r, message)
 }
 
-// bypassesHandler reports whether the store must check a signal's type on arrival. The
-// arguments are the workflow and its step that waits for the signal. Normally the handler
-// checks the type, because a deploy may change the type that it expects. That fails if
-// the handler has returned, or if the signal would start other steps without the handler.
+// bypassesHandler reports whether a signal for the step wait could take effect before
+// the handler of its workflow, run, reads it, for example by starting other steps.
 func (h *workflowStepCommandHandler) bypassesHandler(run, wait *Run) bool {
 	return run.Steps().Ending != 0 || wait.Step.Guard() != GuardNone || h.stepIndex.hasDependents(wait)
 }
 
-// CheckSignal checks that a signal's value has the type that run id is waiting for,
-// without changing the state. [State.Apply] cannot check a value that a payload codec
-// has encoded, so call CheckSignal with the plain value first. On success, copy
-// [Result].Run to [Signal].CheckedFor, which shows Apply that the check was done.
+// CheckSignal checks a signal's value against the type that the receiving run expects.
+// It does not change the state. [State.Apply] cannot check a value encoded by a payload
+// codec, so call CheckSignal with the plain value first. On success, set
+// [Signal].CheckedFor to the returned [Result].Run, so that Apply can rely on the check.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
 	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {
+		// Leave the check to the handler where possible, because a deploy may change
+		// the type that it expects.
 		if wait = s.steps.findWait(id, name); wait != nil && !s.steps.bypassesHandler(run, wait) {
 			return Result{}
 		}

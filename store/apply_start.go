@@ -286,8 +286,8 @@ func (s *scheduledRunCreator) deleteSchedule(d *DeleteSchedule) Result {
 const catchUpThreshold = int64(10e9)
 
 // cancelCatchUp cancels the unstarted catch-up runs of a schedule that is being deleted.
-// After an outage, the scheduler creates runs for the ticks that it missed. This can
-// happen before the application has had a chance to delete a schedule it no longer wants.
+// Such runs exist when a restart catches up on missed ticks before the application
+// deletes the schedule.
 func (s *scheduledRunCreator) cancelCatchUp(sc *Schedule, reason string) {
 	for _, id := range sc.Live {
 		r := s.runs.LiveRun(id)

@@ -100,9 +100,7 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 
 // prepareInlineLocked commits buffered changes before [StepTracker.Inline] calls its
 // function. A crash then loses no cleanup steps, and no results that the handler has
-// acted on. A failure from a concurrent Inline call does not trigger a commit, since
-// the handler may not have seen it yet. If that failure were stored, the next attempt
-// would replay it instead of retrying the step.
+// acted on.
 func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	if t.interruption != nil {
 		return t.interruption
@@ -113,6 +111,8 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 	b := &t.batch
 	required := t.outcomes.dirty || b.hasCleanup() ||
 		slices.ContainsFunc(b.steps, func(n store.NewStep) bool { return n.Step.Marker }) ||
+		// A stored failure counts as handled and is not retried. Do not commit
+		// just for a concurrent step's failure, which may yet fail the handler.
 		len(b.failedOn) > 0 && (b.failedOn[goroutineName()] || b.failedOnHandler || t.attempt.OnOwnGoroutine())
 	if !required && !b.hasRunnable() {
 		return nil

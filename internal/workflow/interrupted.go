@@ -47,10 +47,10 @@ func (t *StepTracker) flushFinalLocked(ctx context.Context) error {
 }
 
 // flushWithoutLeaseLocked saves what it can after a flush failed because the lease was
-// lost. The store still accepts cleanup steps and [StepTracker.Inline] results from
-// the last attempt of a canceled or timed-out run. This method writes those, and
-// returns nil on success. It returns flushErr, the error of the failed flush, if the
-// lease was not the cause or there is nothing to write.
+// lost. From [store.Level2] on, the store still accepts cleanup steps and successful
+// [StepTracker.Inline] results from the last attempt of a canceled or timed-out run.
+// This method writes those, and returns nil on success. It returns flushErr, the error
+// of the failed flush, if the lease was not the cause or there is nothing to write.
 func (t *StepTracker) flushWithoutLeaseLocked(ctx context.Context, flushErr error) error {
 	if !errors.Is(flushErr, worker.ErrLeaseLost) || t.level < store.Level2 {
 		return flushErr

@@ -25,8 +25,8 @@ func internalName(kind, subject string) string {
 	return "$" + kind + " " + subject
 }
 
-// addMarkerLocked buffers a marker: an internal step that stores a value for replay.
-// If the handler fails before the next flush, the marker is discarded.
+// addMarkerLocked saves result for later attempts, in a new step that executes nothing,
+// and returns its ID. The step is lost if the handler fails before the next write.
 func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
 	n := store.NewStep{
 		Run:    store.NewRun{ID: t.history.id(name)},
@@ -93,8 +93,8 @@ func (e *failedWaitError) Unwrap() error { return e.error }
 
 // failedWaitCounter returns the key under which failed waits for a step or run (the
 // subject) are counted. A handler may wait for one step several times, for example
-// timing out twice. Each failure is stored with its number, so that a replay of the
-// handler sees the same failures in the same order.
+// timing out twice. The failures are numbered so that a replay sees them in the same
+// order. Successful waits need no number: once one succeeds, all later ones do too.
 func failedWaitCounter(subject string) string { return internalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {

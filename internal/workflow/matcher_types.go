@@ -19,7 +19,7 @@ func toType(descriptor unsafe.Pointer) reflect.Type
 
 type qualifiedTypeName struct{ pkg, name string }
 
-// matcherTypes returns this binary's error types that have an Is method, keyed by name.
+// matcherTypes returns this binary's types T for which *T has an Is method, by name.
 // A workflow replay uses the table to rebuild a stored error and call that method.
 var matcherTypes = sync.OnceValue(func() map[qualifiedTypeName]reflect.Type {
 	types := make(map[qualifiedTypeName]reflect.Type)

@@ -10,9 +10,8 @@ import (
 )
 
 // maxCauses caps the list of steps blamed for a workflow's failure, so that the list
-// fits in a log entry. A retry of the workflow runs the listed steps again. A step
-// that does not fit is treated as if the handler had recovered from its failure.
-// The next retry does not run that step again, though a later retry may.
+// fits in a log entry. Each retry reruns only the listed steps, so any beyond the cap
+// need a further retry.
 const maxCauses = 50_000
 
 // A stepFailureTracker decides which failed steps run again when a workflow is retried.
@@ -74,13 +73,13 @@ func (t *stepFailureTracker) markHandled(steps ...stepRef) {
 // step failures are then no longer presumed to be the cause if the workflow fails.
 func (t *stepFailureTracker) markProgress() { t.passed = len(t.failures) }
 
-// newlyHandled returns the sequence numbers of the steps that the next write must mark
-// as handled. A step is handled if it failed and the handler kept going. The argument
-// is the command for that write, and any failed steps that it stores are included.
+// newlyHandled returns the sequence numbers of the failed steps that the command add
+// must mark as handled, meaning that the handler continued despite their failure.
 func (t *stepFailureTracker) newlyHandled(add *store.AddSteps) (numbers []uint32) {
 	if len(t.unsaved) > 0 {
 		numbers = slices.Sorted(maps.Keys(t.unsaved))
 	}
+	// Failed inline steps are marked by the same command that stores them.
 	for i := range add.Steps {
 		if add.Steps[i].Error != "" {
 			numbers = append(numbers, add.Before+uint32(i)+1)
@@ -129,16 +128,13 @@ func (t *stepFailureTracker) quotedBy(text string) (indexes []int) {
 	return indexes
 }
 
-// selectCauses decides which failed steps to blame for the handler's failure, so that
-// a retry runs them again. It always blames the failures that the handler's error
-// wraps; returned holds their indexes in t.failures. It blames other failures too,
-// unless the handler evidently recovered from them:
-//
-//   - The handler went on to another step, or to the first failure in returned.
-//   - An earlier attempt got further (replaying is true, or the step is in inherited).
-//
-// dropped holds the steps that were discarded without being stored.
+// selectCauses sets t.causes to the failed steps to blame for the handler's failure, so
+// that a retry runs them again. returned holds the sorted indexes in t.failures of the
+// errors that the handler's error wraps. dropped holds the steps that were never
+// stored, and inherited those whose outcome was copied from an earlier run.
 func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited lazySet[store.RunID], replaying bool) {
+	// Besides the returned failures, blame only recent ones: those seen after both
+	// the handler's last step and the first returned failure.
 	from := t.passed
 	if len(returned) > 0 {
 		from = max(from, returned[0])
@@ -152,6 +148,8 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 		}
 		for _, s := range f.steps {
 			delete(t.unsaved, s.number)
+			// A step not stored as handled is retried anyway. During a replay, an
+			// earlier attempt got further, so it recovered from the other failures.
 			stored := t.handled.Has(s.number) || inherited[s.id] || s.number == 0 && !dropped[s.id]
 			if stored && (isCause || !replaying) && len(t.causes) < maxCauses {
 				t.causes = append(t.causes, s.id)

@@ -40,8 +40,6 @@ func (t *StepTracker) SetRerunPolicy(name string, p StepRerunPolicy) {
 
 // idempotencyKeyLocked returns the idempotency key that a step reuses when its workflow
 // is retried, or zero if there is none. The key is the ID of an earlier run of the step.
-// A retry may repeat even a completed step, if cleanup undid work that the step relied
-// on. In that case this method also logs a warning.
 func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step, found stepLookupResult) (store.RunID, error) {
 	switch r := found.previous; {
 	case step.Kind != store.StepTask || step.When != store.StepNow:
@@ -57,9 +55,8 @@ func (t *StepTracker) idempotencyKeyLocked(ctx context.Context, step *store.Step
 	return found.first, nil
 }
 
-// noteRepeatedNeedsLocked saves in t.repeatedNeeds the dependencies of step r that have
-// been rerun. A workflow retry can rerun a dependency yet keep the old result of r.
-// Later steps that need r must then wait for that dependency too.
+// noteRepeatedNeedsLocked records which of needs, the dependencies of the finished step
+// r, were rerun after r. [StepTracker.withRepeatedNeedsLocked] uses the record.
 func (t *StepTracker) noteRepeatedNeedsLocked(r *store.Run, needs []store.RunID) {
 	if t.history.generation == 0 || len(needs) == 0 || !r.State.Final() || r.State == store.Skipped {
 		return

@@ -84,12 +84,12 @@ func (r *replayedRun) wasForced(id store.RunID) bool {
 	return r.forced[id]
 }
 
-// claimRestart records a determinism test's restart of the handler after step id, and
-// returns true. It returns false instead if a step from an earlier attempt is missing
-// from declared. Restarting such a nondeterministic handler could loop forever.
+// claimRestart reports whether a [Replayer] may restart the handler after step id, and
+// if so records the restart. declared holds the current attempt's step names by ID.
 func (r *replayedRun) claimRestart(id store.RunID, declared map[store.RunID]string) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	// Restarting a handler that left out earlier steps could loop forever.
 	if len(r.missingLocked(declared)) > 0 {
 		return false
 	}

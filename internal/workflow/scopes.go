@@ -19,11 +19,11 @@ type workflowWaitSequencer struct {
 	positions map[string]uint32 // by sequence
 }
 
-// An inlineStepScope counts the waits, such as for a signal, made during one call
-// of a step's function. A replay of the workflow does not call that function again.
-// It skips that many wait numbers instead, so that later waits keep their numbers.
+// An inlineStepScope represents one call of a function passed to [StepTracker.Inline].
 type inlineStepScope struct {
-	parent    *inlineStepScope
+	parent *inlineStepScope
+	// positions counts the waits made during the call. A replay skips the call,
+	// so it adds these counts to [workflowWaitSequencer] to number later waits.
 	positions []store.Position
 }
 
@@ -39,8 +39,8 @@ func (s *workflowWaitSequencer) exit(scope *inlineStepScope) {
 	s.active = slices.DeleteFunc(s.active, func(other *inlineStepScope) bool { return other == scope })
 }
 
-// current returns the scope of the innermost step function on whose behalf it is
-// called. It returns nil if the workflow's handler is calling from outside any step.
+// current returns the innermost [StepTracker.Inline] call that the caller is running
+// in, or nil if there is none.
 func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	if len(s.active) == 0 {
 		return nil
@@ -54,10 +54,10 @@ func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	return nil
 }
 
-// advance adds n to the counter named sequence and returns the new value. A workflow
-// numbers its waits with these counters. If the caller is inside a step's function,
-// scope and the scopes around it also count n; [inlineStepScope] explains why.
+// advance adds n to the wait counter named sequence and returns the new value. scope is
+// the [StepTracker.Inline] call that contains the waits, or nil.
 func (s *workflowWaitSequencer) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {
+	// A replay may skip any enclosing call, so each keeps its own count.
 	for ; scope != nil; scope = scope.parent {
 		i := slices.IndexFunc(scope.positions, func(p store.Position) bool { return p.Sequence == sequence })
 		if i < 0 {

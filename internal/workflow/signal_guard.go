@@ -50,10 +50,8 @@ func (t *StepTracker) enableValidationLocked(ctx context.Context, id store.RunID
 	}
 }
 
-// enableStoredValidationLocked turns on payload checks for step r, which waits for a
-// signal. The checks are off until another step depends on r. Since r is already
-// stored, turning them on takes a write to the log. A signal may arrive before that
-// write, so the method returns a fresh copy of r.
+// enableStoredValidationLocked makes the stored step r, which waits for a signal,
+// accept only payloads that w can decode. It returns r's current record.
 func (t *StepTracker) enableStoredValidationLocked(ctx context.Context, w *signalWaiter, r *store.Run) (*store.Run, error) {
 	guard := store.WaitGuard{Step: r.ID, Guard: w.decoder.Guard}
 	if r.Step.More == nil || r.Step.More.Shape != w.template.Step.More.Shape { // declared by another release
@@ -62,6 +60,7 @@ func (t *StepTracker) enableStoredValidationLocked(ctx context.Context, w *signa
 	if err := t.updateWaitsLocked(ctx, store.WaitUpdate{Guard: &guard}); err != nil {
 		return nil, err
 	}
+	// A signal may have completed the step before the update was committed.
 	return t.log.Step(ctx, r.ID)
 }
 
@@ -98,9 +97,9 @@ func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 	}
 }
 
-// startValidatorLocked starts a goroutine that checks whether incoming signals can be
-// decoded. Steps that depend on a signal may need that check before they start, and the
-// handler may be too busy or blocked to do it. [StepTracker.Exit] stops the goroutine.
+// startValidatorLocked starts a goroutine that accepts incoming signals if they can be
+// decoded and rejects them otherwise. It keeps signals from being held up while the
+// handler is busy or blocked. [StepTracker.Exit] stops the goroutine.
 func (t *StepTracker) startValidatorLocked(ctx context.Context) {
 	if t.stopValidator != nil || t.exited {
 		return

@@ -65,9 +65,8 @@ func (s *signalWaiterSet) withdrawAbandoned(match func(*signalWaiter) bool) {
 	})
 }
 
-// commit empties the lists of signal waits to cancel, after a write to the log has
-// stored those cancellations. The update u is the part of that write that concerns
-// waits, or nil. The waits in u.Withdraw are remembered as canceled.
+// commit records that the queued cancellations of signal waits have been stored. u is
+// the update that was written, or nil if there was none.
 func (s *signalWaiterSet) commit(u *store.WaitUpdate) {
 	s.withdrawing, s.rejecting = nil, nil
 	if u != nil {
@@ -271,9 +270,7 @@ func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run)
 }
 
 // withdrawalsLocked lists the signal waits to cancel in the next write to the log.
-// These waits are no longer needed, or received an undecodable signal. Canceling an
-// unneeded wait frees its signal for reuse. Such a wait is therefore left out if the
-// handler already read the signal, or the sender addressed it to that one step.
+// These waits are no longer needed, or received an undecodable signal.
 func (t *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal, error) {
 	list := slices.Clone(t.signals.rejecting)
 	for _, w := range t.signals.withdrawing {
@@ -285,6 +282,8 @@ func (t *StepTracker) withdrawalsLocked(ctx context.Context) ([]store.Withdrawal
 		switch answer := r.Answer(); {
 		case t.signals.withdrawn.Has(r.Step.Number):
 			w.withdrawn = r
+		// Canceling passes the wait's signal on to a later wait. That must not happen if
+		// the handler has read the signal, or the sender addressed it to this step's ID.
 		case t.outcomes.handled.Has(r.Step.Number), answer != nil && (answer.Direct || r.State != store.Succeeded):
 		case r.State == store.Succeeded, !r.State.Final():
 			w.withdrawn, list = r, append(list, newWithdrawal(r))

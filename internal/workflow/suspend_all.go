@@ -9,7 +9,7 @@ import (
 
 // SuspendUntilFinished returns the records of the given steps once all have finished,
 // successfully or not. If a step is unfinished, the behavior depends on the goroutine:
-//   - On the handler's, the call ends the attempt immediately and never returns.
+//   - On the handler's, the call suspends the run immediately and never returns.
 //   - On any other, the call blocks, because it cannot suspend the run from there.
 //
 // Unlike [StepTracker.Wait], it does not mark a failed step as seen by the handler.

@@ -314,8 +314,8 @@ func (t *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout t
 	return context.Cause(racing)
 }
 
-// observeFailedWaitLocked records that the handler stopped waiting for the steps in runs.
-// waitErr is the error that ended the wait. If it is nil, nothing is recorded.
+// observeFailedWaitLocked records in t.outcomes that a wait ended early with waitErr,
+// unless waitErr is nil. runs holds the records of the steps that were awaited.
 func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs []*store.Run) {
 	if waitErr != nil {
 		waitErr.steps = append(waitErr.steps, t.abandonLocked(runs)...)
