@@ -217,13 +217,12 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 	}
 }
 
-// suspend ends the lease of workflow r so that it can wait for the steps in rep.Awaits.
-// It stores the change in n, a copy of r. The workflow resumes when all those steps have
-// finished, which may be at once. With rep.AwaitsAny, one finished step is enough.
-// Cleanup steps and other workflows' steps cannot be awaited, and count as finished.
+// suspend ends workflow r's lease until the steps in rep.Awaits have finished, or
+// any one of them if rep.AwaitsAny is set. It modifies and stores n, a copy of r.
 func (h *workflowStepCommandHandler) suspend(r, n *Run, rep *Report) {
 	n.More = r.cloneMore()
 	st := n.editSteps()
+	// Only r's own unfinished, non-cleanup steps can wake it. Treat the rest as done.
 	st.Awaits = slices.DeleteFunc(slices.Clone(rep.Awaits), func(id RunID) bool {
 		step := h.runs.LiveRun(id)
 		return !step.isStepOf(r.ID) || step.Step.When != StepNow

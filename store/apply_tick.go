@@ -159,12 +159,10 @@ func (s *scheduledRunCreator) checkQuota(spec *Spec, n *Schedule, decision overl
 	return nil
 }
 
-// expedite keeps a long retry backoff from stalling a schedule. live lists the runs that
-// block the schedule's new tick. If none is executing, expedite makes the first one due
-// within delay ns. It returns that run and a status message for the tick history.
-// The due time is kept if the handler chose it, or if the run's input cannot be decoded.
-//
-// If a run is executing, expedite only returns that run and an empty status.
+// expedite keeps a long retry backoff from stalling a schedule. live lists the runs
+// that block a new tick. If one is executing, expedite returns it with an empty
+// status. Otherwise it tries to bring the first run forward to at most delay ns from
+// now, and returns that run with a status message for the tick history.
 func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (blocker RunID, status string) {
 	var r *Run
 	for _, id := range live {
@@ -181,7 +179,7 @@ func (s *scheduledRunCreator) expedite(live []RunID, delay int64) (blocker RunID
 		return RunID{}, ""
 	case r.Asked && r.Attempt > 0:
 		return r.ID, "tries again when its handler has asked for"
-	case r.incompatibility() == OutcomeUnreadable:
+	case r.incompatibility() == OutcomeUnreadable: // needs a deploy, not an earlier retry
 		return r.ID, "waits for a worker that can read its input"
 	case !r.Asked && r.State == Scheduled && r.Due > s.after(delay):
 		n := *r

@@ -57,11 +57,9 @@ func (r *tickOutcomeRecorder) writeRow(t Tick) {
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 
-// splitProvisional returns the history rows that record t, the outcome of a range of
-// ticks. A tick recorded as missed can still fire if the clock is set back, so its
-// outcome is provisional. n.Loose lists such outcomes, and this method removes those that
-// t replaces. Rows are keyed by end time, so to overwrite a provisional row, t is split
-// where that row ends.
+// splitProvisional returns the history rows to write for outcome t. If any of t's
+// ticks were recorded earlier as missed or merged, t replaces that provisional
+// outcome, and those ticks are removed from n.Loose.
 func (r *tickOutcomeRecorder) splitProvisional(n *Schedule, t Tick) (rows []Tick) {
 	var loose []Tick
 	for _, l := range n.Loose {
@@ -84,6 +82,7 @@ func (r *tickOutcomeRecorder) splitProvisional(n *Schedule, t Tick) (rows []Tick
 			r.writeRow(l)
 			loose = append(loose, l)
 		case l.To < t.To:
+			// Rows are keyed by end time, so split t here to overwrite l's row.
 			part := t
 			part.To = l.To
 			rows = append(rows, part)

@@ -15,8 +15,8 @@ func (r *Run) CanceledWithParent() bool {
 	return r.State == Canceled && r.More != nil && strings.HasPrefix(r.More.Error, canceledWithParent)
 }
 
-// usesWaits reports whether command c records details of a workflow's wait for a step
-// or signal, such as a [WaitUpdate]. Storing those details requires format [Level2].
+// usesWaits reports whether c has a [WaitUpdate], or a step with More, Marker or
+// Nested set. These fields were added in data format [Level2].
 func usesWaits(c *Command) bool {
 	return c.Steps != nil && (c.Steps.Waits != nil || slices.ContainsFunc(c.Steps.Steps, func(n NewStep) bool {
 		return n.Step.More != nil || n.Step.Marker || n.Step.Nested
@@ -27,18 +27,14 @@ func usesWaitAny(c *Command) bool {
 	return c.Complete != nil && slices.ContainsFunc(c.Complete.Reports, func(r Report) bool { return r.AwaitsAny })
 }
 
-// onlyRecordsWaits reports whether the command adds no work, and only records which
-// steps and signals a workflow's handler waited for.
+// onlyRecordsWaits reports whether a is pure bookkeeping: it has a [WaitUpdate] or
+// marker steps ([Step].Marker), and no other steps.
 func (a *AddSteps) onlyRecordsWaits() bool {
 	return (a.Waits != nil || len(a.Steps) > 0) && !slices.ContainsFunc(a.Steps, func(n NewStep) bool { return !n.Step.Marker })
 }
 
-// validateWaitUpdate validates the [WaitUpdate], if any, that the command carries for
-// workflow r. If the workflow is no longer running, most checks are skipped, because
-// only the update's Handled field will be applied.
-//
-// The update may resume child workflows, and new steps in the same command may depend
-// on them. Those children are therefore added to needable, the allowed dependencies.
+// validateWaitUpdate validates a.Waits, if set, for workflow r. needable is the set
+// of steps that a's new steps may depend on, and validateWaitUpdate may add to it.
 func (h *workflowStepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, needable map[RunID]StepWhen) Result {
 	u := a.Waits
 	if u == nil {
@@ -51,6 +47,7 @@ func (h *workflowStepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, nee
 	if u.Verdict != nil && len(a.Steps) > 0 { // it would finish a step that they may list as open
 		return invalid
 	}
+	// Once the lease is lost, only u.Handled and u.Unread are applied.
 	if r.State != Running {
 		return Result{}
 	}
@@ -80,6 +77,7 @@ func (h *workflowStepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, nee
 		if res := h.enqueuer.checkRetry(&c); res.Code != OK {
 			return res
 		}
+		// This child workflow will run again, so new steps may depend on it.
 		needable[c.ID] = StepNow
 	}
 	return Result{}
@@ -179,8 +177,8 @@ func (s *stepIndex) awaitSteps(r *Run) {
 	}
 }
 
-// stopAwaiting unregisters r from the remaining steps of a completed WaitAny, so
-// that they cannot wake the handler during a later wait.
+// stopAwaiting unregisters workflow r from the steps that it was waiting for. Call it
+// when r resumes before they have all finished, so that they cannot end a later wait.
 func (s *stepIndex) stopAwaiting(r *Run) {
 	for _, id := range r.Steps().Awaits {
 		if step := s.liveStep(id); step != nil {
@@ -257,6 +255,6 @@ func (t *runTable) countSuccessor(r *Run, delta int) {
 	}
 }
 
-// LiveSuccessor returns the current run of the continue-as-new chain that began
-// with origin, or nil.
+// LiveSuccessor returns the unfinished run that now carries on the work of run origin,
+// after one or more ContinueAsNew handovers. It returns nil if there is none.
 func (t *runTable) LiveSuccessor(origin RunID) *Run { return t.LiveRun(t.successors[origin]) }

@@ -30,8 +30,7 @@ func (l *Leap) outageIndex(t int64) int {
 	return slices.IndexFunc(l.Over, func(s Span) bool { return s.From < t && t <= s.To })
 }
 
-// To returns the monotonic time at which the cluster's latest outage ended. A [Leap]
-// covers several outages if the cluster stopped again before its downtime was verified.
+// To returns the monotonic time, in ns, to which the clock last jumped.
 func (l *Leap) To() int64 { return l.Over[len(l.Over)-1].To }
 
 // A Moment is a simultaneous reading of the wall and monotonic clocks, in ns.
@@ -65,13 +64,13 @@ type clockJumpAdjuster struct {
 	shifts []int64 // shift in ns for each span of the leap
 }
 
-// newAdjuster returns an adjuster for a clock that jumped too far after the outages in
-// l. The clock cannot go back, so the adjuster moves stored times forward to match. The
-// argument excess is the total error in ns. It is attributed to the latest outage, up to
-// that outage's length, then to the outage before, and so on.
+// newAdjuster returns an adjuster that corrects stored times, given that l
+// overestimated the cluster's downtime by excess ns in total.
 func (l *Leap) newAdjuster(excess int64) *clockJumpAdjuster {
 	c := &clockJumpAdjuster{l, make([]int64, len(l.Over))}
 	sum := int64(0)
+	// Assign the excess to the outages, latest first, each up to its length. A time
+	// within an outage is postponed by that outage's share plus all later shares.
 	for i, s := range slices.Backward(l.Over) {
 		part := min(excess, s.To-s.From)
 		excess -= part
@@ -225,13 +224,13 @@ func (t *historySegmentTable) correctLeap(c *clockJumpAdjuster) {
 	t.sortByLastWrite()
 }
 
-// adjustRun postpones run r's due time and deadlines after the clock jumped too far
-// ahead. It returns a corrected copy, or nil if nothing changes. A retry that is due
-// after the time the clock jumped to keeps its due time. That time may have been
-// computed from the new clock, and would then be right already.
+// adjustRun returns a copy of r with its due time and deadlines postponed to make up
+// for the clock jump, or nil if none of them changes.
 func (c *clockJumpAdjuster) adjustRun(r *Run, now int64, runs *runTable) *Run {
 	n := *r
 	if r.State == Scheduled && r.Clock == Elapsed {
+		// A retry due after the jump is not moved: its backoff may have been computed
+		// from the new clock, and would then be correct already.
 		n.Due = c.shift(r.Due, r.Attempt == 0 && r.Due > now && c.predatesLeap(r, r.Due, 0))
 	}
 	if m := r.More; m != nil {
@@ -283,10 +282,10 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 }
 
 // predatesLeap reports whether run r's deadline t was certainly set before the clock
-// jumped. Usually r's creation time decides this, but a step, manual run or rescheduled
-// run can get its deadline later. For these, t minus offset shows when the countdown
-// began, where offset is the length of the timeout in ns.
+// jumped. offset is the timeout, in ns, from which t was computed.
 func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
+	// A step, manual run or rescheduled run can get its deadline after its creation.
+	// For those, compare the start of the timeout, t-offset, with the jump.
 	switch m := r.More; {
 	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step
 		return t-offset < c.Over[0].To

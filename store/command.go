@@ -275,8 +275,8 @@ type Yield struct {
 	Back  bool   `msg:"b,omitempty"`
 }
 
-// RunCommand identifies a run to cancel, retry, pause or resume. If the run has
-// finished, Row holds a copy of it, because [State.Apply] never reads the disk.
+// RunCommand identifies a run to cancel, retry, pause or resume. Finished runs are on
+// disk, which [State.Apply] never reads, so the sender must supply such a run in Row.
 type RunCommand struct {
 	ID      RunID      `msg:"i"`
 	Row     *Run       `msg:"r,omitempty"`
@@ -327,8 +327,8 @@ type PutCalendar struct {
 	Delete   bool     `msg:"d,omitempty"`
 }
 
-// PauseSchedule pauses or resumes a schedule. Ticks that come due during the pause get
-// no run. They are recorded as [TickPaused] when the schedule resumes.
+// PauseSchedule pauses or resumes a schedule. On resume, its [CatchUp] policy decides
+// which ticks from the pause still run. The others are recorded as [TickPaused].
 //
 // Runs are sent to workers slightly early, so one may still start just after a pause.
 // The command's [Result] reports, in its N field, for how many ns that can happen.
@@ -337,13 +337,13 @@ type PauseSchedule struct {
 	Paused bool   `msg:"p,omitempty"`
 }
 
-// DeleteSchedule removes a schedule. It cancels the runs that are waiting their turn
-// because the schedule forbids overlap. Other runs continue, and one already sent to a
-// worker may still start. The N field of the [Result] gives that window, in ns.
+// DeleteSchedule removes a schedule and cancels the runs queued by its overlap policy.
+// Other runs continue. A run that was sent to a worker early may still start, for up
+// to [Result].N ns.
 //
-// App and Gen optionally give the requesting application's name and release number. If
-// App is set, unstarted runs for overdue ticks are canceled too. The command is then
-// rejected if another application, or a later release, last declared the schedule.
+// App and Gen optionally give the caller's application name and release number. If
+// App is set, the command also cancels unstarted catch-up runs. It is then rejected
+// unless App equals [Schedule].App and Gen is at least [Schedule].Gen.
 type DeleteSchedule struct {
 	ID  string `msg:"i"`
 	App string `msg:"y,omitempty"`
@@ -371,10 +371,10 @@ type TickCommand struct {
 	Calendars uint64 `msg:"c,omitempty"`
 }
 
-// StartCommand starts work that a schedule had postponed, for example because its
-// previous run was still active. It applies to the first [Wait] in the backlog,
-// [Schedule].Waiting. If that Wait is an existing run, the run is unblocked. Otherwise a
-// run is created for each element of Ticks, until the overlap policy allows no more.
+// StartCommand starts the first item in a schedule's backlog, [Schedule].Waiting. If
+// the item refers to an existing run, that run is unblocked. If it is a range of
+// ticks, the command creates a run for each element of its Ticks field, as far as the
+// overlap policy, quotas and MaxRuns allow.
 type StartCommand struct {
 	Schedule string   `msg:"s"`
 	Wait     Wait     `msg:"w"` // must equal Schedule.Waiting[0]
@@ -402,7 +402,7 @@ type Backfill struct {
 	Pace     int64  `msg:"c,omitempty"` // ns between starts
 }
 
-// DecidedSpan is a range of schedule ticks whose outcome the leader has determined.
+// DecidedSpan is a range of ticks that get no run, and why, such as [TickMissed].
 type DecidedSpan struct {
 	From    int64       `msg:"f"`
 	To      int64       `msg:"t"`
@@ -416,7 +416,7 @@ type Rearm struct {
 	Ticks []RearmTick `msg:"t"`
 }
 
-// RearmTick is the new next tick of one schedule in a [Rearm] command.
+// A RearmTick changes the time of one schedule's next tick from Armed to Next.
 type RearmTick struct {
 	Schedule string `msg:"s"`
 	Version  uint64 `msg:"v"`

@@ -125,11 +125,10 @@ func (t *runTable) Evict(f *Flush) (more bool) {
 	return false
 }
 
-// Spill frees memory while a log is replayed into a [State] that is never flushed to
-// disk. When memory use is high, it evicts pending runs. It first saves their large
-// payloads through the callback in [Eviction], so that they can be read back. Evicted
-// runs may be missing from [State.UnflushedRuns], although they were never flushed. Call
-// Spill after each log entry, before the state is shared.
+// Spill limits the memory of a [State] that has no backend to flush to, such as one
+// that replays an archived log. When memory use is high, it saves pending runs' large
+// payloads through [Eviction].Spill and evicts the runs. [State.UnflushedRuns] may
+// omit them afterward. Call Spill after each log entry, before the state is shared.
 func (t *runTable) Spill() error {
 	// The last term amortizes the pass over the finished runs, which accumulate.
 	if t.eviction == nil || t.cachedBytes/2 <= t.eviction.CacheBytes+8*len(t.dirty.Runs) {

@@ -146,9 +146,10 @@ type Unique struct {
 	Until  int64  `msg:"u"` // ns elapsed
 }
 
-// TakeFlush returns the state changes since the last call, or nil if there are
-// none. They stay readable from the state until [State.Flushed]. The caller must
-// retry a failed flush before taking another. Cost: O(sessions + queues).
+// TakeFlush returns the changes since the last call, for the caller to write to disk,
+// or nil if there are none. The state keeps them in memory for queries until the
+// caller calls [State.Flushed]. A failed write must be retried before taking another
+// Flush. Cost: O(sessions + queues).
 func (s *State) TakeFlush() *Flush {
 	if s.flushing != nil {
 		panic("store: TakeFlush called with a flush in progress")

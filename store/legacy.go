@@ -7,8 +7,8 @@ import (
 // Legacy marks a state that is still being migrated from the first release (commit
 // a39920b), and holds the metadata that only that release uses.
 //
-// Migration has two phases, because each node has saved its state up to a different
-// log entry. The last entries may be neither saved nor known to be committed.
+// An upgraded node may still have to apply log entries from the first release, and
+// how many differs between nodes. To keep replicas identical, migration has two phases:
 //
 //  1. The backend converts the encoding of every row and sets [Meta].Legacy.
 //     While it is set, [State.Apply] follows the first release's rules, so the

@@ -90,8 +90,8 @@ func (h legacyCommandHandler) withZone(spec *Spec, t *Trigger) *Spec {
 	return h.specs.internSpec(spec)
 }
 
-// createManualRuns creates the manually requested runs that are waiting to start in
-// schedule n. The first release reserved an ID for such a run but did not create it.
+// createManualRuns creates a run for each manual start queued in schedule n.
+// Escapement's first version only reserved a run ID for a queued start.
 func (h legacyCommandHandler) createManualRuns(n *Schedule) {
 	var waiting []Wait
 	for _, w := range n.Waiting {

@@ -61,7 +61,7 @@ func (a *Author) Check() error {
 	return nil
 }
 
-// maxNoteBytes limits a note, in bytes. Every schedule version stores one.
+// maxNoteBytes limits [Author].Note, which is stored with every schedule version.
 const maxNoteBytes = 1 << 10
 
 // A Change is an audit log entry. It records who performed, or was denied, an action.

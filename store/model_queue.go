@@ -51,8 +51,7 @@ type Queue struct {
 
 // Locks is the reserved task, queue and tenant name for distributed locks. Each lock
 // request is a run whose concurrency key is the lock name, and the queue allows one run
-// per key. Default tenant limits ([AnyTenant]) do not apply. If they delayed a handler's
-// lock request, they could also block every run that is waiting for that handler.
+// per key. Default tenant limits ([AnyTenant]) do not apply to lock requests.
 const Locks = "scheduler.locks"
 
 // NewQueue returns a queue with the default configuration.
@@ -81,6 +80,7 @@ func (q *Queue) OfTenant() (tenant string, ok bool) { return strings.CutPrefix(q
 // nothing and becomes zero. In the result, zero always means no limit.
 func (q Queue) As(others ...*Queue) Queue {
 	for _, o := range others {
+		// Locks inherit no limits: delaying one would stall the handler that needs it.
 		if o == nil || q.Name == TenantQueue(Locks) {
 			continue
 		}
@@ -174,8 +174,8 @@ func divCeil(a, b int64) int64 {
 // further apart than this, its runs are not sent to workers in advance.
 const slowInterval = int64(10e6)
 
-// Slow reports whether the rate spaces starts more than 10 ms apart. Runs under
-// such a limit are not sent to workers in advance, since they could then start in a burst.
+// Slow reports whether the interval between run starts exceeds 10 ms. Runs under such
+// a limit are not sent to workers in advance, since they could then start in a burst.
 func (r Rate) Slow() bool { return r.N > 0 && r.interval() > slowInterval }
 
 // Opens returns the earliest monotonic time, in ns, at which the rate limit lets a run
@@ -242,9 +242,9 @@ type Breaker struct {
 // IsZero reports whether there is no breaker.
 func (b Breaker) IsZero() bool { return b == Breaker{} }
 
-// Shut is the state of a circuit breaker ([Breaker]) that has tripped and shut its queue.
-// No run starts before the time Until. After that, trial runs (probes) start one by one
-// until the breaker resets. Pause is the time between two probes.
+// Shut is the state of a tripped circuit breaker ([Breaker]) of a queue or concurrency
+// key. No run starts before the time Until. After that, one trial run (a probe) starts
+// every Pause ns until the breaker resets.
 type Shut struct {
 	Until  int64  `msg:"u,omitempty"` // ns elapsed
 	Pause  int64  `msg:"p,omitempty"` // ns between probes; 0 if not tripped

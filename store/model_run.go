@@ -188,7 +188,7 @@ type Attempt struct {
 // Outcome is the result of an attempt.
 type Outcome uint8
 
-// The outcomes. The zero value is no outcome.
+// The ways in which an attempt can end. The zero value is no outcome.
 const (
 	_                  Outcome = iota
 	OutcomeSucceeded           // the handler returned nil
@@ -232,10 +232,9 @@ func (r *Run) OutcomeUnknown() bool {
 	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
 }
 
-// Timeout returns how long one attempt of r may take, in ns. Both 0 and [NoTimeout] mean
-// no limit. Normally it returns r.Spec.Timeout and true. If that is 0 and r.More is not
-// nil, it returns r.More.Limit and false. Limit is the default timeout that a schedule
-// gave the run, if any.
+// Timeout returns how long one attempt of r may take, in ns. Both 0 and [NoTimeout]
+// mean no limit. set is false if the run has no [Spec].Timeout and the result is its
+// schedule's default, [RunMore].Limit, which may be 0.
 func (r *Run) Timeout() (ns int64, set bool) {
 	if r.Spec.Timeout == 0 && r.More != nil {
 		return r.More.Limit, false
@@ -315,8 +314,8 @@ func (r *Run) storedSize() int64 {
 // run that is due is Ready. A run leased to a worker before it is due is Assigned.
 func (r *Run) Phase(wall, elapsed int64) RunState { return r.Brief().Phase(wall, elapsed) }
 
-// setDeadline sets run r's deadline to finish, which is Spec.EndAfter after its due
-// time. The argument is that due time, on the monotonic clock. It modifies r in place.
+// setDeadline sets r's completion deadline to due + Spec.EndAfter, where due is a
+// monotonic time. It modifies r in place.
 func (r *Run) setDeadline(due int64) {
 	if r.Spec.EndAfter == 0 && (r.More == nil || r.More.EndBy == 0) {
 		return

@@ -289,8 +289,8 @@ const (
 	WaitBackfill                 // backfilled ticks
 )
 
-// OfRun reports whether a [Wait] of kind k refers to an existing run: a manual start or
-// a retry. The other kinds refer to ticks whose runs have not been created yet.
+// OfRun reports whether a [Wait] of kind k refers to an existing run, such as a manual
+// start or a retry. The other kinds refer to ticks whose runs do not exist yet.
 func (k WaitKind) OfRun() bool { return k <= WaitRetried }
 
 // OfTrigger reports whether a queued start came from the schedule's trigger, not a caller.
@@ -338,9 +338,8 @@ func (sc *Schedule) usesCalendar(calendar string) bool {
 const MaxMadeUp = 64
 
 // Room returns how many runs the schedule may start now from its backlog, sc.Waiting.
-// With overlap allowed, it may have up to [MaxMadeUp] active runs, and otherwise one. A
-// paused schedule gets 0, but the pause is ignored if the first item in the backlog is a
-// manual start or a retry.
+// The backlog stalls while sc.Live holds a run, or [MaxMadeUp] runs if overlap is
+// allowed. A pause blocks ticks, but not existing runs such as manual starts or retries.
 func (sc *Schedule) Room() int {
 	switch {
 	case len(sc.Waiting) == 0, sc.Paused && !sc.Waiting[0].Kind.OfRun():
@@ -359,8 +358,8 @@ func (sc *Schedule) Contended() bool {
 	return sc.Overlap != OverlapAllow && (len(sc.Live) > 0 || sc.queuedStarts() > 0)
 }
 
-// queuedStarts counts the manual starts and ticks that are waiting for an earlier run to
-// finish. sc.QueueMax limits this count. It omits retries, catch-up ticks and backfills.
+// queuedStarts returns how many backlog items count against sc.QueueMax: manual starts
+// and on-time ticks that are waiting for an earlier run to finish.
 func (sc *Schedule) queuedStarts() (n int) {
 	for i := range sc.Waiting {
 		switch sc.Waiting[i].Kind {
@@ -374,8 +373,8 @@ func (sc *Schedule) queuedStarts() (n int) {
 	return n
 }
 
-// WaitsFor reports whether run is queued by the schedule's overlap policy. If so, blocker
-// is the run that must finish first. If no run is in the way, blocker equals run.
+// WaitsFor reports whether run is in the schedule's backlog. If so, blocker is the
+// schedule's oldest live run, or run itself if there is no live run left to wait for.
 func (sc *Schedule) WaitsFor(run RunID) (blocker RunID, ok bool) {
 	if !slices.ContainsFunc(sc.Waiting, func(w Wait) bool { return w.Run == run }) {
 		return RunID{}, false
@@ -429,10 +428,9 @@ type Tick struct {
 	Late     int64       `msg:"l,omitempty"` // ns from the scheduled time until the run was created
 }
 
-// LetGo reports whether the ticks that t records were given up without a run. It returns
-// true if they were missed, or merged into a later tick. It returns false for any other
-// outcome, including a merge into an existing run. Ticks that were given up can come
-// due again if the clock is set back.
+// LetGo reports whether t's ticks were dropped without a run: they were missed, or
+// superseded by a later tick ([TickMerged] with a zero Run). Such ticks can still fire
+// if the clock is set back.
 func (t *Tick) LetGo() bool {
 	return t.Outcome == TickMissed || t.Outcome == TickMerged && t.Run.IsZero()
 }

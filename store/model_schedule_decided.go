@@ -143,10 +143,8 @@ func extendLastSpan(decided []Span, from, to int64) []Span {
 	return spans
 }
 
-// markPastDecided marks the ticks in [from, to] as processed, so that they never fire
-// again. It adds that range to sc.Decided. The last range there grows with new ticks, so
-// it stays last. If the list gets too long, the two other ranges nearest to each other
-// are merged. The ticks between them then count as processed too.
+// markPastDecided marks the past ticks in [from, to] as processed, so that they never
+// fire again. If sc.Decided is full, it may also mark ticks between two older ranges.
 func (sc *Schedule) markPastDecided(from, to int64) {
 	last := len(sc.Decided) - 1
 	if cur := sc.Decided[last]; from <= cur.To && cur.From <= to {
@@ -159,13 +157,13 @@ func (sc *Schedule) markPastDecided(from, to int64) {
 	if len(past) >= maxDecided {
 		past = mergeNearest(past, len(past))
 	}
+	// The current range stays last, because new ticks extend the last range.
 	sc.Decided = append(past, sc.Decided[last])
 }
 
-// resumeDecidedSpan prepares the schedule to record new ticks, starting at time now.
-// Each processed tick stretches the last time range in sc.Decided. Stretching a distant
-// range would wrongly mark every tick in between as processed. So the range that
-// contains now is moved to the end of the list, or a new one is added there.
+// resumeDecidedSpan ensures that the last range in sc.Decided, the list of processed
+// tick ranges, contains now. New ticks extend the last range, so one that ended
+// earlier would wrongly mark the ticks in between as processed.
 func (sc *Schedule) resumeDecidedSpan(now int64) {
 	for i, d := range sc.Decided {
 		if d.From <= now && now <= d.To {

@@ -243,8 +243,8 @@ func (r *Run) Becomes() RunState {
 // steps no longer affect the run.
 func (st *Steps) hasOwnResult() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
-// suspended reports whether a workflow is waiting for its steps with no handler
-// executing. The handler has either returned or will resume when awaited steps finish.
+// suspended reports whether workflow r is idle until some of its steps finish. It then
+// either resumes its handler or, if the handler has already returned, finishes.
 func (r *Run) suspended() bool {
 	st := r.Steps()
 	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)

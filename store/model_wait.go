@@ -104,13 +104,12 @@ type SignalVerdict struct {
 	Rejected bool   `msg:"x,omitempty"`
 }
 
-// A Withdrawal records that a workflow's handler has stopped waiting for a signal.
-// The effect depends on whether a signal had already reached the waiting step:
-//   - No signal arrived: Signal is nil, and the step is canceled. If a signal did
-//     reach the step in the meantime, the withdrawal fails.
-//   - A signal arrived but was never read: Signal is buffered for a later step.
-//   - A signal arrived but the handler could not decode it: Rejected is true, and
-//     Signal is added to [Waits].Rejected instead of being buffered.
+// A Withdrawal abandons a workflow step that waits for a signal.
+//
+// If the Signal field is nil, the step is canceled. The command fails with
+// [CodeOutdated] if the step is no longer waiting. Otherwise the field holds a signal
+// that the step received but the handler did not consume. That signal is buffered for
+// a later step or, if Rejected is true, recorded in [Waits].Rejected.
 type Withdrawal struct {
 	Step     RunID   `msg:"i"`
 	Number   uint32  `msg:"#"`
@@ -154,10 +153,10 @@ type StepMore struct {
 	Inherited *InheritedOutcome `msg:"i,omitempty"`
 }
 
-// An InheritedOutcome is a step's outcome, copied from an earlier run of its workflow.
-// Retrying a parent workflow can restart a child workflow. If the child had already
-// handled a failed step, that step gets the same outcome without executing again. All
-// fields are empty for an inline step ([StepValue]), which is created finished.
+// An InheritedOutcome is how a step ended before its child workflow was restarted by a
+// retry of the parent. The new step ends the same way, whether in success or failure,
+// without executing. For an inline step ([StepValue]) it is only an empty marker,
+// because [NewStep] carries the result or error.
 type InheritedOutcome struct {
 	State    RunState `msg:"s,omitempty"` // final
 	Error    string   `msg:"e,omitempty"`
@@ -176,10 +175,10 @@ func (m *StepMore) Clone() *StepMore {
 	return new(*m)
 }
 
-// A Position counts the waits of one kind inside an inline step ([StepValue]), such as
-// the waits for a given signal. A workflow numbers its waits in call order to find
-// their recorded results on replay. A replay skips the inline step's code, so it
-// advances the numbering by Count instead.
+// A Position records how far an inline step ([StepValue]) advanced a sequence of
+// unnamed waits, such as repeated waits for one signal. Such waits are numbered in call
+// order, so that on replay the nth wait gets the nth recorded result. A replay skips
+// the inline step's code, and advances the sequence by Count instead.
 type Position struct {
 	Sequence string `msg:"s"`
 	Count    uint32 `msg:"n"`

@@ -13,9 +13,9 @@ type unblockedRunPredictor struct {
 	stopped bool                     // yield returned false
 }
 
-// SetFree predicts which waiting workflows and steps will be unblocked once the given
-// attempt results are applied. It does not change the state. It yields the runs in the
-// order of reports. Its cost is linear in the reports and the runs that depend on them.
+// SetFree yields the waiting workflows and steps that applying the given attempt
+// reports would unblock, in report order. Despite its name, it changes nothing. Its
+// cost is linear in the reports and the runs that depend on them.
 func (s *stepIndex) SetFree(reports iter.Seq[*Report]) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		if len(s.byParent) == 0 {

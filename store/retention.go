@@ -7,13 +7,12 @@ import "slices"
 // steps of live workflows to a new part. Each node derives those rows from its
 // state, so the log does not carry them.
 
-// A Keep lists workflows whose finished steps must survive the deletion of old history.
-// History is deleted one [Segment] at a time, but an unfinished workflow may still need
-// its steps' results. Those steps are moved to another segment instead. Parents holds
-// the IDs of the workflows, and To identifies the destination segment.
+// Keep specifies which rows survive when a [Segment] of old history is deleted. An
+// unfinished workflow may still need the results of its finished steps, so those steps
+// are moved instead of deleted.
 type Keep struct {
-	To      SegmentKey
-	Parents map[RunID]struct{}
+	To      SegmentKey         // the segment that the steps move to
+	Parents map[RunID]struct{} // the workflows whose steps are moved
 }
 
 // Has reports whether r is a step of a workflow listed in k, and so must survive when
@@ -26,8 +25,8 @@ func (k *Keep) Has(r *Run) bool {
 	return kept
 }
 
-// Pinned reports whether a history segment is exempt from pruning because at least
-// half of its runs are steps of unfinished workflows. It may scan all such workflows.
+// Pinned reports whether retention must not delete a [Segment] of finished runs, because
+// at least half are steps of unfinished workflows. It may scan all such workflows.
 func (s *State) Pinned(key SegmentKey) bool {
 	seg := s.historySegmentTable.segments[key]
 	if key.Kind != RunSegment || seg == nil || 2*seg.Steps < seg.Rows {
@@ -38,16 +37,15 @@ func (s *State) Pinned(key SegmentKey) bool {
 	return steps > 0 && 2*steps >= seg.Rows
 }
 
-// dropSegment prevents f from recreating a deleted part of the history, the [Segment]
-// with the given key. f holds changes not yet on disk, and dropSegment discards those
-// for that segment. Steps of the workflows listed in keep are still needed, so they are
-// redirected to another segment.
+// dropSegment discards the pending writes to a deleted history [Segment], because they
+// would recreate it.
 func (f *Flush) dropSegment(key SegmentKey, keep *Keep) {
 	for i := range f.Runs {
 		c := &f.Runs[i]
 		switch {
 		case !c.Final || c.Segment != key:
 		case keep.Has(c.Run):
+			// An unfinished workflow still needs this step, so move it instead.
 			c.Segment = keep.To
 		default:
 			*c = ChangedRun{ID: c.ID, Gone: c.Gone} // still delete the live row

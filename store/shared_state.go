@@ -91,10 +91,8 @@ func (s *stateMachineContext) passed(t int64) bool {
 	return t <= s.meta.Elapsed && !s.meta.Leap.Passed(t) && (c == nil || !c.Leap.Passed(t))
 }
 
-// expired reports whether a run's start deadline has certainly passed. After an
-// outage, the clock skips ahead by an estimate of the downtime, which may be too
-// long. Unlike [RunMore.expiredBy], expired does not count a skipped deadline until
-// the leader has checked that estimate against a trusted clock; see [Leap].
+// expired reports whether a run's start deadline has certainly passed. Unlike
+// [RunMore.expiredBy], it allows for clock errors; see [stateMachineContext.passed].
 func (s *stateMachineContext) expired(m *RunMore) bool {
 	return m.ExpireAt != 0 && s.passed(m.ExpireAt)
 }

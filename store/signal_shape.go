@@ -26,6 +26,7 @@ func shapeCheckSuffices(value []byte) bool {
 	if bytes.HasPrefix(value, []byte(encodedPrefix)) {
 		return false
 	}
+	// Parsing keeps only the last duplicate key, so the others would go unchecked.
 	deduplicated, _ := json.Marshal(parseJSON(value)) // parsed values always encode
 	before, inRange := scanTokens(value)
 	after, _ := scanTokens(deduplicated)

@@ -57,8 +57,8 @@ func (q *Queue) SameAdmission(o *Queue) bool {
 	return q.Ordered == o.Ordered && (q.MaxActive > 0) == (o.MaxActive > 0) && (q.KeyMaxActive > 0) == (o.KeyMaxActive > 0)
 }
 
-// NeedsAdmission reports whether the pending run must still pass its queue's
-// Ordered, MaxActive and KeyMaxActive checks, if any, before it is leased.
+// NeedsAdmission reports whether the pending run is still subject to the limits that a
+// [Queue] checks only before a run first starts: Ordered, MaxActive and KeyMaxActive.
 func (r *Run) NeedsAdmission() bool { return !r.admissionExempt() && !r.active() }
 
 // admissionExempt reports whether r is a workflow step that ignores its queue's Ordered,
@@ -264,10 +264,9 @@ func (t *runTable) AwaitsTurn(r *Run) bool {
 		r.hasQueuePosition() && r.NeedsAdmission() && !t.admission.keys.isNext(r.KeyID(), r.ID)
 }
 
-// OrderedBehind returns the run that blocks r in an ordered queue, and the number
-// of runs that must finish before r starts. [State.AwaitsTurn] must be true for r.
-// Cost: O(log n) for n runs with r's concurrency key, or O(n) if the run that has
-// started is not first in line.
+// OrderedBehind returns the run that blocks r in an ordered queue, and the number of
+// runs that must finish before r starts. r must be blocked; see [State.AwaitsTurn].
+// Cost: usually O(log n), at worst O(n), for n runs with r's concurrency key.
 func (t *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 	k, own := t.admission.keys.get(r.KeyID()), sortKeyOf(r)
 	rest := t.admission.keys.rest[k.hash]
@@ -279,7 +278,8 @@ func (t *runTable) OrderedBehind(r *Run) (blocker RunID, ahead int) {
 		return k.first.id, ahead
 	}
 
-	// It continued as new, or started before the queue was ordered.
+	// The active run is not first in line: it continued as new, or started before the
+	// queue was ordered.
 	active := rest[slices.IndexFunc(rest, func(e runSortKey) bool { return t.LiveRun(e.id).active() })]
 	if active.compare(own) > 0 {
 		ahead++
@@ -298,8 +298,8 @@ func (t *runTable) KeyActive(key KeyID) int { return int(t.admission.keys.get(ke
 // caused by reconfiguring a queue. The slice is valid until the next entry is applied.
 func (t *runTable) AdmissionChanges() []AdmissionChange { return t.admission.changes }
 
-// Admission returns how many of a queue's runs are started or waiting for an earlier run
-// with the same key. It counts only runs limited by Ordered, MaxActive or KeyMaxActive.
+// Admission returns two counts for a queue: its started but unfinished runs, and its runs
+// that wait their turn. Only runs subject to Ordered, MaxActive or KeyMaxActive count.
 func (t *queueTable) Admission(queue string) AdmissionCounts { return t.peek(queue).admission }
 
 // configureAdmission prepares for a change to a queue's Ordered, MaxActive and

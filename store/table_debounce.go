@@ -84,10 +84,10 @@ func (x *debounceIndex) remove(r *Run, successor RunID) (followUp RunID) {
 	return runs.followUp
 }
 
-// These constants, in ns, limit watermarks, which protect debounced runs from stale
-// input. A debounced enqueue replaces the input of a pending run with the same key.
-// Enqueues relayed from a database outbox table can arrive out of order. Each key
-// therefore has a watermark: a record of its newest enqueue, kept until it expires.
+// A watermark records the newest enqueue request for a debounce key. Requests relayed
+// from a database outbox table can arrive out of order, and the watermark keeps an
+// older one from overwriting newer input. These durations, in ns, set how long a
+// watermark is kept and how far in the future it may be.
 const (
 	watermarkLifetime = int64(24 * time.Hour) // minimum, since the key's last call
 	watermarkSlack    = int64(time.Hour)      // added so that few calls have to move the expiry
@@ -96,23 +96,19 @@ const (
 	maxCallSkew = int64(time.Minute)
 )
 
-// relayRank returns a value that sorts debounced enqueue requests from oldest to
-// newest. A database outbox can deliver them out of order. Requests sort by their
-// timestamp micros (Unix microseconds), then by id.
-//
-// The rank has type RunID only so that [uniqueKeyTable] can store it in place of a
-// run's ID. That table never expires an entry that names an unfinished run. To avoid
-// naming a real run by accident, the rank leaves the UUID version bits zero.
+// relayRank returns a sort key that orders debounced enqueue requests from a database
+// outbox by their timestamp micros (Unix microseconds), then by id. The key has type
+// RunID only so that [uniqueKeyTable] can store it.
 func relayRank(micros int64, id RunID) (rank RunID) {
+	// Leave the UUID version bits zero, so that the key never equals a real run's ID.
+	// The table does not expire an entry while the run with that ID is unfinished.
 	binary.BigEndian.PutUint64(rank[:8], uint64(micros)>>12<<16|uint64(micros)&0xfff)
 	copy(rank[8:], id[:8])
 	return rank
 }
 
-// watermark returns the [relayRank] of the newest enqueue request that a database
-// outbox has delivered for a debounce key, or zero. The result is not a real run ID. A
-// request with a lower rank arrived late and must not overwrite the pending run's
-// input.
+// watermark returns the sort key ([relayRank]) of the newest enqueue request recorded
+// by raiseWatermark for a debounce key, or zero if there is none.
 func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	if u := t.byKey[string(appendDebounceKey(nil, spec, key))]; u != nil {
 		return u.Holder
@@ -120,10 +116,9 @@ func (t *uniqueKeyTable) watermark(spec *Spec, key string) RunID {
 	return RunID{}
 }
 
-// raiseWatermark records that n is the newest enqueue request for its debounce key. A
-// database outbox can deliver requests out of order, and this record reveals late ones.
-// It ignores n if a newer request is recorded, or if n's timestamp is more than
-// [maxCallSkew] in the future.
+// raiseWatermark records enqueue request n as the newest for its debounce key, so that
+// older requests that arrive later cannot overwrite its input. It does nothing if a
+// newer one is recorded, or if n is dated more than [maxCallSkew] in the future.
 func (t *uniqueKeyTable) raiseWatermark(spec *Spec, n *NewRun) {
 	d := n.Debounce
 	rank := relayRank(d.Written, n.ID)

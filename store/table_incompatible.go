@@ -74,7 +74,7 @@ func (t *runTable) Misfits() iter.Seq[*Run] {
 	}
 }
 
-// An Unread counts a task's pending runs whose input could not be decoded.
+// Unread summarizes one task's pending runs whose input a worker failed to decode.
 type Unread struct {
 	Task  string
 	Runs  int
