@@ -33,10 +33,8 @@ type rateAndConcurrencyUsage struct {
 	stored     bool   // may have a stored row
 }
 
-// refilledAt returns the monotonic time at which past run starts stop counting against
-// the rate limit. Normally that is when the token bucket is full. It can be later if
-// the limit's Burst was lowered, because raising Burst would make older starts count
-// again.
+// refilledAt returns the monotonic time by which all spent tokens are refilled,
+// including those spent under an earlier, higher Burst (see [Rated].Excess).
 func (u *rateAndConcurrencyUsage) refilledAt() int64 { return saturatingAdd(u.next, u.excess) }
 
 func (u *rateAndConcurrencyUsage) row() *Rated { return &Rated{u.Name(), u.next, u.excess} }
@@ -64,15 +62,14 @@ func (t *rateAndConcurrencyTable) release(r *Run) {
 	}
 }
 
-// idle reports whether u can be deleted: no run holds a concurrency permit in u, and
-// its token bucket is full. After an outage, the clock skips ahead by the estimated
-// downtime. That time counts toward the refill only once the leader confirms it; see
-// [Leap].
+// idle reports whether u can be deleted: it has no concurrency permits in use, and
+// all its spent tokens are refilled.
 func (t *rateAndConcurrencyTable) idle(u *rateAndConcurrencyUsage) bool {
 	return u.permits == 0 && t.rateExpired(u)
 }
 
 func (t *rateAndConcurrencyTable) rateExpired(u *rateAndConcurrencyUsage) bool {
+	// Unverified downtime (see [Leap]) does not count toward the refill.
 	return t.passed(u.next) && (u.excess == 0 || t.passed(u.refilledAt()))
 }
 
@@ -125,8 +122,7 @@ func (t *rateAndConcurrencyTable) load(r *Rated) {
 	u.next, u.excess, u.stored = r.Next, r.Excess, true
 }
 
-// addToFlush adds the changed rate limiters to f. It deletes a fully refilled one from
-// disk instead: if the clock were later set back, its saved state would throttle runs.
+// addToFlush adds the changed rate limiters to f, the next write to disk.
 func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
 	for _, u := range t.changed {
 		u.changedPos = 0
@@ -135,6 +131,8 @@ func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
 			row := u.row()
 			u.stored, f.Paces[row.Key] = true, row
 		case u.stored:
+			// Delete a refilled limiter's row. Otherwise the row could throttle runs
+			// again after a clock correction.
 			u.stored = false
 			f.Paces[u.Name()] = nil
 		}

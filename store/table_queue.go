@@ -97,6 +97,7 @@ func (t *queueTable) limits(q *queueState) *Queue {
 
 // hasCapacity reports whether q's concurrency limit allows leasing another run of
 // the given priority.
+//
 // The limit is ignored when the workers could not exceed it anyway. For example,
 // workers with 8 slots in total cannot exceed a limit of 10. They may then lease
 // extra runs in advance. Critical runs can use additional slots, so the limit always
@@ -162,8 +163,8 @@ func (t *queueTable) refundStart(r *Run) { t.eachRate(r, t.usage.refund) }
 // its tenant. A tenant is always charged one, because its queues may use different units.
 func costsOf(r *Run) [2]uint32 { return [2]uint32{r.Spec.Cost, 1} }
 
-// eachRate calls f with each queue, tenant and key rate limit that applies to r,
-// scaled to r's cost in tokens, and with that limiter's state.
+// eachRate calls f with the rate limit and limiter state of r's queue, tenant and
+// concurrency key, where set. Each limit is adjusted for r's cost by [Rate.Scaled].
 func (t *queueTable) eachRate(r *Run, f func(Rate, *rateAndConcurrencyUsage)) {
 	queues := t.queuesFor(r.Spec)
 	for i, q := range queues {
@@ -377,8 +378,8 @@ func (t *queueTable) count(r *Run, n int) {
 	}
 }
 
-// countPermit tracks the runs in q that do not count against concurrency limits while
-// their handlers wait, and those queued to resume. n is 1 to add r, or -1 to remove it.
+// countPermit updates q's record of runs that released their concurrency permit (see
+// [Yield]) or are waiting to reclaim it. n is 1 to add r, or -1 to remove it.
 func (t *queueTable) countPermit(q *queueState, r *Run, n int) {
 	if r.Place != PlaceHeld {
 		q.yielded += n
@@ -470,8 +471,8 @@ func sortedByName(all iter.Seq[QueueStats]) []QueueStats {
 	return slices.SortedFunc(all, func(a, b QueueStats) int { return cmp.Compare(a.Name, b.Name) })
 }
 
-// Bounds returns the effective configuration of a queue or tenant, including
-// inherited limits.
+// Bounds returns a queue's effective limits and settings, including inherited ones.
+// Tenants are stored as queues too; pass [TenantQueue] of a tenant's name.
 func (t *queueTable) Bounds(name string) Queue {
 	return t.limits(t.peek(name)).As() // maps Unlimited to 0
 }

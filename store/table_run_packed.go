@@ -27,13 +27,13 @@ type packedRunPage struct {
 // packedPageRuns is the number of runs per page, chosen to fill a Go allocator size class.
 const packedPageRuns = 256
 
-// A packedRun is a pending run stored compactly. It holds only the fields that every
-// pending run has. The rest are serialized into [packedRunPage.extra], a buffer shared
-// with neighboring runs, as one MessagePack (msgp) binary value:
+// A packedRun is a pending run stored compactly. Its variable-length and optional
+// fields are in [packedRunPage.extra], as one MessagePack (msgp) binary value that
+// holds, in order:
 //
 //	input                     msgp binary, omitted if evicted from memory
 //	key                       msgp string
-//	checkpoint's [payloadRef] 8 bytes   ┐ omitted if
+//	checkpoint's payloadRef   8 bytes   ┐ omitted if
 //	remaining fields          msgp Run  ┘ all are zero
 type packedRun struct {
 	id           RunID

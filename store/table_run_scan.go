@@ -27,12 +27,9 @@ func (t *runTable) runsAfter(id RunID) iter.Seq[*Run] {
 	return t.sortedRuns(id, RunID.Compare, t.packed.appendAfter)
 }
 
-// sortedRuns yields the unfinished runs that follow the ID start, ordered by compare.
-// Runs are held as full structs (t.decoded) or compact encodings (t.packed), and it
-// merges the two. nextPage must return the next batch of IDs from t.packed.
-//
-// A run that changes form during the iteration is not missed. The IDs in t.decoded are
-// collected up front, and an ID stays in t.packed until its run finishes.
+// sortedRuns yields the unfinished runs that follow the ID start, ordered by
+// compare. It merges t.decoded and t.packed, and does not miss a run that moves
+// between them meanwhile. nextPage must return the next batch of IDs from t.packed.
 func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPage func([]RunID, RunID) []RunID) iter.Seq[*Run] {
 	return func(yield func(*Run) bool) {
 		visit := func(id RunID) bool {
@@ -40,6 +37,9 @@ func (t *runTable) sortedRuns(start RunID, compare func(a, b RunID) int, nextPag
 			return r == nil || yield(r)
 		}
 
+		// Collect these IDs first, in case their runs are packed meanwhile.
+		// Unpacking is harmless: it only shadows the entry in t.packed until the run
+		// finishes.
 		decoded := slices.Collect(maps.Keys(t.decoded))
 		if !start.IsZero() {
 			decoded = slices.DeleteFunc(decoded, func(id RunID) bool { return compare(id, start) <= 0 })

@@ -139,9 +139,9 @@ type Armed struct {
 	Clock  Clock
 }
 
-// Armed yields, in no order, the next tick of each unpaused schedule that is held in
-// serialized form. Schedules with no work now or soon are serialized to save memory.
-// [State.Awake] yields the schedules that are not serialized.
+// Armed yields, in no order, the next tick of each unpaused schedule that was
+// serialized for being idle. It avoids decoding them. Use [State.Awake] for the
+// schedules that are already decoded.
 func (t *scheduleTable) Armed() iter.Seq[Armed] {
 	return func(yield func(Armed) bool) {
 		var buf []byte

@@ -169,11 +169,8 @@ func (t *historySegmentTable) markIncomplete(pruned *Segment) {
 }
 
 // retainSteps creates a history segment for the workflow steps that must survive the
-// deletion of seg. It returns the new segment's key.
-//
-// The steps argument becomes the new segment's row count and must not exceed seg's. It
-// may be too high, because it can include steps stored in other segments. The table's
-// row and byte totals then stay too high until the new segment is deleted.
+// deletion of seg, and returns its key. The steps argument estimates their number
+// and must not exceed seg.Steps.
 func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
 	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
 	t.parts[bucket]++
@@ -183,6 +180,8 @@ func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	}
 	t.segments[retained.Key()] = retained
 	t.elements[retained.Key()] = t.order.InsertBefore(retained, t.elements[seg.Key()])
+	// The estimate may include steps stored in other segments of the hour. The
+	// totals are then too high until the new segment is deleted.
 	t.count(retained, retained.Rows, retained.Bytes)
 	t.dirtySegments[retained.Key()] = struct{}{}
 	return retained.Key()

@@ -257,7 +257,8 @@ func (s *stepIndex) stepsToRetain(hour uint32) (parents map[RunID]struct{}, step
 // log entry cancels one batch of its steps, so the leader must append another entry.
 func (s *stepIndex) Cutting() bool { return len(s.canceling) > 0 }
 
-// Asks reports whether any of the run's steps is waiting for a signal.
+// Asks reports whether a workflow is asking for outside input, meaning that one of
+// its steps is waiting for a signal.
 func (s *stepIndex) Asks(id RunID) bool {
 	group := s.byParent[id]
 	return group != nil && group.signals > 0

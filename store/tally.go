@@ -118,8 +118,8 @@ func (c *Counted) Add(n int64, duration int64) {
 	}
 }
 
-// AddRun counts r, its duration and its failed attempts n times. A negative n
-// removes them.
+// AddRun adds n copies of r to c's run count, duration histogram and failure counts.
+// A negative n removes them.
 func (c *Counted) AddRun(n int64, r *Run) {
 	c.Add(n, r.Took())
 	if failed := r.FailedAttempts(); failed > 0 {

@@ -83,8 +83,8 @@ func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	return err
 }
 
-// Seal encodes a payload with the pool's [Codec], if any. So that finished work is not
-// lost, encoding may continue after the handler is canceled; see [Execution.Lasting].
+// Seal encodes a payload with the pool's [Codec], if any. The codec gets the context
+// from [Execution.Lasting], so that a stopping handler can still save its work.
 func (x *Execution) Seal(ctx context.Context, plain []byte) ([]byte, error) {
 	if x.pool.cfg.Codec == nil {
 		return plain, nil

@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
-// handlerContext is an Execution viewed as its handler's context. Most handlers
-// never use the Done channel, so the underlying standard context and its timer are
-// created lazily.
+// handlerContext implements the [context.Context] passed to an Execution's handler.
+// Most handlers never use the Done channel, so the underlying standard context and
+// its timer are created lazily.
 type handlerContext Execution
 
 type cancelableContext struct {

@@ -64,8 +64,9 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	return rep
 }
 
-// classify maps the handler's error and its context's cancellation cause (verdict) to
-// an outcome, or 0 if the lease was lost. delay is the ns set by Snooze or RetryAfter.
+// classify returns an attempt's outcome, or 0 if its lease was lost. err is the
+// handler's error, and verdict is the cancellation cause of its context. delay is
+// the wait, in ns, that the handler requested with Snooze or RetryAfter.
 func classify(err, verdict error) (outcome store.Outcome, delay int64) {
 	switch {
 	case rank(verdict) == rank(ErrLeaseLost):

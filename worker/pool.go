@@ -194,7 +194,8 @@ func (p *Pool) Assign(as []Assignment) {
 	}
 }
 
-// lockChunk caps the attempts handled while holding a lock, so starts are not delayed.
+// lockChunk is the most runs that a bulk operation processes each time it locks the
+// pool. A longer critical section would delay handlers that are about to start.
 const lockChunk = 128
 
 func (p *Pool) assign(as []Assignment, now clockReading) {

@@ -47,13 +47,12 @@ func (f *prefetchEstimator) want() int {
 	return int(min(int64(f.slots)*work/f.typical, maxPrefetch))
 }
 
-// Capacity returns how many attempts the pool can hold at once, not counting attempts
-// whose start time is still in the future. A finished attempt counts until its result
-// is committed. Capacity is zero while the pool is draining.
+// Capacity returns how many due attempts the pool accepts at once: queued, running,
+// or finished with an uncommitted result. It is zero while the pool is draining.
 //
-// Capacity is [Pool.Slots] plus room for runs fetched in advance, so that slots do not
-// sit idle. The work fetched per slot is 5 ms plus twice the time needed to commit a
-// result, up to 50 ms. At most 8,192 runs are fetched in advance.
+// Capacity is [Pool.Slots], plus room to fill open batches, plus up to 8,192
+// prefetched runs. The pool prefetches enough to keep each slot busy for 5 ms plus
+// twice the commit latency, but for no more than 50 ms.
 func (p *Pool) Capacity() int {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -90,10 +89,9 @@ func (p *Pool) capacityLocked() int {
 	return max(0, p.cfg.Slots+p.slots.yielded-p.slots.lost+p.slots.batchDemand(p.epoch)+p.prefetch.want())
 }
 
-// batchFillPause is how long (ns) the pool stops requesting extra runs to fill a [Batch].
-// The pool requests them by raising its capacity, so the scheduler may send runs of
-// unbatched tasks instead. Such a run needs a slot of its own. If it waits too long for
-// one, the pool returns it to the scheduler and starts this pause.
+// batchFillPause is how long (ns) the pool stops requesting extra runs to fill a
+// [Batch]. The pause starts when an unbatched run is returned for lack of a slot, a
+// sign that the scheduler is using the extra capacity for other tasks.
 const batchFillPause = int64(10 * time.Second)
 
 // openSeatsLocked lets up to n more attempts of a task join a batch, a group of attempts

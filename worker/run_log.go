@@ -57,7 +57,8 @@ func (x *Execution) Say(source, line string) {
 }
 
 // Logger returns the handler logger with the attributes run_id, task, attempt and
-// fence. Records at Info or above also go to the run log.
+// fence (the lease's fencing token). Records at Info or above also go to the run
+// log.
 func (x *Execution) Logger() *slog.Logger {
 	to := x.named(x.pool.cfg.HandlerLogger)
 	if x.pool.cfg.Log == nil {

@@ -60,10 +60,10 @@ func (x *Execution) LeaveForAny(awaits ...store.RunID) {
 // Context returns the context that the pool passed to the handler.
 func (x *Execution) Context() context.Context { return (*handlerContext)(x) }
 
-// Follow makes a workflow's run use the result of step id as its own result. Pass true
-// for followed if the step has already succeeded. The handler must then return the
-// step's result itself. Call Follow on the handler's goroutine, after [Execution.Flow]
-// has created the attempt's workflow state.
+// Follow delegates a workflow's result to its step id. If followed is false, the run
+// takes the result once the step finishes. Pass true if the step has already
+// succeeded and the handler will return its result. Call Follow on the handler's
+// goroutine, after [Execution.Flow].
 func (x *Execution) Follow(id store.RunID, followed bool) {
 	x.steps.follow, x.steps.followed = id, followed
 }

@@ -46,7 +46,7 @@ type encodedRun struct {
 	decodedSpec *store.Spec // decoded spec, set by decodeSpecs
 }
 
-// size estimates the run's stored size in bytes, excluding its shared options.
+// size estimates the bytes that r takes in a block, not counting r.spec.
 func (r *encodedRun) size() int { return len(r.body) + 10 }
 
 // Bit fields of the first byte of an encoded run summary ([store.Brief]).

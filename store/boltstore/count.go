@@ -43,13 +43,11 @@ type runCounter struct {
 	groups map[runCountGroupKey]*store.Counted // caches lookups in tally, whose string keys are slow
 }
 
-// runCountGroupKey is a key in [runCounter]'s cache of counters. Runs with the same
-// options, state and creation period increment the same counter. The key holds no
-// failure details, so a run bypasses the cache when the count needs those details.
+// A runCountGroupKey identifies runs that a [runCounter] counts together.
 type runCountGroupKey struct {
 	spec  *store.Spec
 	state store.RunState
-	time  int64
+	time  int64 // creation time, rounded down as [store.Field.Time] does
 }
 
 // excludes reports whether a run is excluded from the count. Pass IDs in descending order.
@@ -66,11 +64,12 @@ func (c *runCounter) excludes(id []byte) bool {
 	return false
 }
 
-// add adds run r to c.tally using only its summary (r.brief), which avoids decoding it.
-// The summary is not always enough: for example, it lacks the cause of a failure. In
-// that case add counts nothing and returns false, and the caller must decode the run.
+// add counts r in c.tally from its summary (r.brief), without decoding it. If the
+// summary is not enough, add counts nothing and returns false, and the caller must
+// decode the run.
 func (c *runCounter) add(r *encodedRun) bool {
 	spec := r.decodedSpec
+	// The summary has neither the number of failed attempts nor their cause.
 	if spec == nil || c.q.Records() || r.brief.EverFailed || r.brief.Failed && (c.by&store.ByCause != 0 || c.q.Cause != 0) {
 		return false
 	}

@@ -9,15 +9,16 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// chunkRows and chunkBytes limit how much a listing reads in one transaction.
+// chunkRows and chunkBytes limit how much a database scan reads per transaction.
 const (
 	chunkRows  = 1024
 	chunkBytes = 1 << 20
 )
 
-// Image returns the last committed state without its history. Its Meta is zero if nothing
-// was committed. Its iterators read lazily, verify every row and bucket, and fail after
-// a later commit. Image and the iterators can return [ErrCorrupt] and [ErrClosed].
+// Image returns the last committed state, without finished runs, past ticks or
+// events. Meta is zero if nothing was committed. The iterators read lazily, verify
+// every row and bucket, and fail after a later commit. Both Image and the iterators
+// can return [ErrCorrupt] and [ErrClosed].
 func (s *Store) Image() (*store.Image, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -40,8 +40,9 @@ func scanLiveRuns(s *Store, index uint64) func(func(*store.Run) error) error {
 	}
 }
 
-// decodeRuns sends the live runs to the unbuffered channel out, one batch per
-// transaction, until stop is closed. A batch is valid until the next is received.
+// decodeRuns sends the unfinished runs in batches to out, which must be unbuffered,
+// until stop is closed. A batch is valid until the next is received. decodeRuns
+// fails if the database is no longer at the given log index.
 func decodeRuns(s *Store, index uint64, out chan<- *runDecodeBuffer, stop <-chan struct{}) error {
 	var reader runReader
 	var block []encodedRun

@@ -124,8 +124,8 @@ func segmentKey(k store.SegmentKey) []byte {
 	return binary.BigEndian.AppendUint32(b, k.Part)
 }
 
-// tickKey returns the database key for the record of a schedule's tick due at time "to".
-// Keys sort by schedule, then by time. On a tie, a backfilled tick sorts last.
+// tickKey returns the database key of a schedule's tick record whose last tick is at
+// time to. Keys sort by schedule, then by time. On a tie, a backfill sorts last.
 func tickKey(schedule uint64, to int64, backfill bool) (key [17]byte) {
 	binary.BigEndian.PutUint64(key[:], schedule)
 	binary.BigEndian.PutUint64(key[8:], uint64(to)^1<<63)

@@ -247,15 +247,14 @@ func (c *blockCursor) position() []byte {
 	return id
 }
 
-// addCursor adds bucket b to the scan and returns its cursor. Runs are stored in blocks
-// keyed by run ID. If corruption raises a block's key above the requested ID range, the
-// scan would silently miss those runs. To detect this, the scan's first transaction also
-// verifies the first block above the range.
+// addCursor adds the runs in bucket b to the scan and returns their cursor.
 func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *blockCursor {
 	p := &blockCursor{path: path, c: b.Cursor(), bound: bound}
 	if p.key, p.row = p.c.Seek(s.before); p.key == nil {
 		p.key, p.row = p.c.Last()
 	} else {
+		// This block is past the requested range, unless its key is corrupt. Verify
+		// it once per scan, so that no runs are silently missed.
 		if !s.started {
 			if _, err := verifyRow(displayPath(path), p.key, p.row); err != nil {
 				s.found = append(s.found, runScanResult{err: err})
@@ -307,8 +306,8 @@ func (s *runScanner) newestCursor() (best *blockCursor) {
 	return best
 }
 
-// step consumes the cursor's next run, adding it to the counts or, if it matches the
-// query, to s.found. If the cursor has no buffered run, step loads more instead.
+// step consumes the next run of p, or loads a block if p has no run buffered. It
+// adds a matching run to s.found, unless s.counter can count it without decoding.
 func (s *runScanner) step(p *blockCursor) {
 	n := len(p.runs) - 1
 	if n < 0 {

@@ -14,12 +14,12 @@ type runCountsBuilder struct {
 	specs   map[*store.Spec]*runCountersByState
 }
 
-// runCountersByState saves map lookups when counting finished runs with the same
-// options. counts[i][state] points to the counter for that run state in the tally for
-// baseGroupings[i]. Runs that have ever failed are counted without this cache.
+// runCountersByState saves map lookups by pointing directly to the counters of
+// finished runs that share a [store.Spec] and have never failed.
 type runCountersByState struct {
-	minute int64
-	counts [len(baseGroupings)][briefStates + 1]*store.Counted // per-minute groupings refer to minute
+	minute int64 // the creation minute that the per-minute counters belong to
+	// counts[i][state] points into runCountsBuilder.tallies[i].
+	counts [len(baseGroupings)][briefStates + 1]*store.Counted
 }
 
 func newRunCountsBuilder() *runCountsBuilder {

@@ -37,8 +37,8 @@ var baseGroupings = [...]store.Field{
 	store.ByMinute | store.ByState | store.ByQueue,
 }
 
-// baseGroupingIndex returns the index of the first cached grouping of run counts
-// (baseGroupings) that includes all the fields in by, or -1.
+// baseGroupingIndex returns the index of the first entry in [baseGroupings] that has
+// all the fields in by, or -1.
 func baseGroupingIndex(by store.Field) int {
 	return slices.IndexFunc(baseGroupings[:], func(base store.Field) bool { return by&^base == 0 })
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// unfinishedRunCounts counts the unfinished runs created in one hour, by state. It keeps
-// their due times, so that a later query can tell which runs have become due since.
+// unfinishedRunCounts counts the unfinished runs created in one hour. It keeps the
+// due times that are still in the future, because a run's state changes when it
+// becomes due.
 type unfinishedRunCounts struct {
 	tx            int                                                                 // transaction that built it
 	wall, elapsed int64                                                               // clocks when it was built
@@ -29,9 +30,8 @@ type unfinishedRunCounter struct {
 	dueTimes []int64 // sorted due times of the others
 }
 
-// tallyAt returns the run counts at a given time, since a run's state can change once
-// it is due. wall and elapsed give that time on the wall and monotonic clocks. base is
-// an index into [baseGroupings], and selects the fields to group by, such as task.
+// tallyAt returns the run counts, grouped by the fields in baseGroupings[base]. wall
+// and elapsed are the current time on the wall and monotonic clocks.
 func (c *unfinishedRunCounts) tallyAt(base int, wall, elapsed int64) store.Tally {
 	all := make(store.Tally)
 	add := func(g unfinishedRunGroupKey, when int64, n int) {
@@ -47,6 +47,7 @@ func (c *unfinishedRunCounts) tallyAt(base int, wall, elapsed int64) store.Tally
 		if g.clock == store.Wall {
 			now = wall
 		}
+		// Runs that are due by now are counted under a different state.
 		due, _ := slices.BinarySearch(n.dueTimes, now+1)
 		add(g, math.MinInt64, int(n.due)+due)
 		add(g, math.MaxInt64, len(n.dueTimes)-due)

@@ -20,17 +20,15 @@ var bucketIdleTime = 10 * time.Minute // lowered by tests
 // the most bbolt buckets that one commit checks for run counts that need saving.
 const maxTallyChecks = 16
 
-// persistTallies saves run counts and Bloom filters so that queries after a restart
-// can avoid scans. It covers the bbolt buckets of finished runs with no recent writes.
-//
-// The work is spread over commits: each call continues where the previous call
-// stopped. written, the number of runs in this commit, is the call's budget. The call
-// stops once the buckets it has processed hold more than that many runs in total.
+// persistTallies saves the run counts and Bloom filters of history buckets with no
+// recent writes, so that queries after a restart need not scan them. Each call
+// continues where the last stopped. written is the number of runs in this commit.
 //
 // The saved values are only a cache, and each records its bucket's checksum. If a
 // value is stale, missing or corrupt, readers scan the bucket instead.
 func (s *Store) persistTallies(w *stateWriteTransaction, written int) error {
 	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
+	// Keep the extra work proportional to the commit's size, to limit the slowdown.
 	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
 		c := history.Cursor()
 		name, _ := c.Seek(s.tallyCursor)
@@ -130,6 +128,13 @@ func rollUp(all store.Tally, by store.Field) store.Tally {
 	return t
 }
 
+// appendTally appends the encoding of t to b. All integers are uvarints:
+//
+//	names      count, then the length and bytes of each
+//	groups     count, then for each: time; name indexes of task, queue and tenant;
+//	           state; cause; runs; bin count; per bin, delta and runs
+//	failures   to the end, for each group with failed attempts: group index;
+//	           failed attempts; runs that ever failed (since [store.Level2])
 func appendTally(b []byte, t store.Tally) []byte {
 	numbers := make(map[string]uint64)
 	var names, groups, failures []byte

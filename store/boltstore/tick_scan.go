@@ -16,12 +16,11 @@ const nsPerDay = 86_400_000_000_000
 
 func dayOf(ns int64) uint32 { return uint32(max(ns, 0) / nsPerDay) }
 
-// Ticks yields the recorded outcomes of a schedule's ticks. One record covers one tick
-// or several consecutive ticks. Ticks yields the records that overlap the time range
-// [from, to), in ns, ordered by the last tick that each record covers.
+// Ticks yields a schedule's tick records that overlap the time range [from, to), in
+// ns. A record holds the outcome of one or more consecutive ticks, and records are
+// ordered by their last tick.
 //
-// The scan ends only at a record that is past the range and not from a backfill. So
-// backfill records that start at or after to may also be yielded. A corrupt record
+// Backfill records that lie after the range may also be yielded. A corrupt record
 // yields an error, and the listing continues. Cost: O(records yielded).
 func (s *Store) Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error] {
 	return func(yield func(*store.Tick, error) bool) {
@@ -130,6 +129,7 @@ func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	bytesRead := 0
 	mergeCursors(parts, low, high, s.reverse, func(p *historyBucketCursor) bool {
 		t, err := decodeRow[store.Tick](displayPath(p.path), p.k, p.row)
+		// Only a regular record past the range ends the scan; a backfill does not.
 		if err == nil && t.From >= s.to && !t.Backfill && !s.reverse {
 			s.done = true
 			s.checkUnread(parts)
@@ -144,12 +144,12 @@ func (s *tickScanner) readPeriod(parts []*historyBucketCursor) (full bool) {
 	return full
 }
 
-// beginPeriod prepares to scan one day's tick records. A corrupt key could push a record
-// just outside the scanned key range. So beginPeriod verifies the last record before
-// the range and the first record after it, and adds any errors to s.found.
+// beginPeriod starts the scan of one day's tick records. It reports corruption by
+// adding error results to s.found.
 func (s *tickScanner) beginPeriod(parts []*historyBucketCursor) {
 	s.begun = true
 	for _, p := range parts {
+		// A record that belongs in the range may have a corrupt key outside it.
 		if err := checkNeighbors(p.b, p.path, s.low, s.high); err != nil {
 			s.found = append(s.found, tickScanResult{err: err})
 		}

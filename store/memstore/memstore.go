@@ -178,9 +178,8 @@ func (db *database) putHistory(f *store.Flush) {
 	}
 }
 
-// retainSteps rescues finished steps that their workflows still need. key identifies
-// a [store.Segment] of run history that is about to be deleted. The steps in it whose
-// workflows are listed in keep are copied to another segment, keep.To.
+// retainSteps copies the steps of the workflows in keep.Parents from the history
+// segment key, which is about to be deleted, to the segment keep.To.
 func (db *database) retainSteps(key store.SegmentKey, keep *store.Keep) {
 	seg := db.history.segments[key]
 	if seg == nil || keep == nil {

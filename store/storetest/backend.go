@@ -37,7 +37,8 @@ type Place interface {
 	Open(tb testing.TB, b Bounds) Backend
 }
 
-// Test runs the backend conformance suite. Each subtest calls place for empty storage.
+// Test runs the backend conformance suite as subtests of t. The place function is
+// called once per subtest and must return a new, empty [Place].
 func Test(t *testing.T, place func(tb testing.TB) Place) {
 	t.Helper()
 	for _, test := range []struct {

@@ -225,7 +225,7 @@ func (g *Generator) checkpoint(s *store.State) store.Command {
 	return store.Command{Kind: store.KindCheckpoint, Checkpoint: c}
 }
 
-// yield generates a [store.Yield] command, usually for a run that is executing.
+// yield generates a command that releases or reclaims a run's concurrency permit.
 func (g *Generator) yield(s *store.State) store.Command {
 	y := &store.Yield{Back: g.oneIn(2)}
 	id, r := g.pickRunInState(s, store.Running)

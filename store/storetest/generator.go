@@ -123,17 +123,17 @@ func (g *Generator) Observe(index uint64, events []store.Event) {
 	}
 }
 
-// simulateOutage occasionally simulates cluster downtime, in two stages. First it
-// advances the clocks by up to 20 days, and marks the jump in b as an estimate. A later
-// call to simulateOutage writes a random correction of the estimate into its own b.
+// simulateOutage occasionally simulates cluster downtime (see [store.Leap]).
 func (g *Generator) simulateOutage(b *store.Batch) {
 	switch {
 	case g.unverifiedDowntime == 0 && g.oneIn(60):
+		// Advance the clocks by an unverified estimate of the downtime.
 		g.unverifiedDowntime = 1 + g.rng.Int64N(int64(20*24*time.Hour))
 		g.wall += g.unverifiedDowntime
 		g.elapsed += g.unverifiedDowntime
 		b.Leap = store.LeapInDoubt
 	case g.unverifiedDowntime != 0 && g.oneIn(10):
+		// In a later batch, settle the estimate with a random correction.
 		b.Leap, b.False = store.LeapSettled, g.rng.Int64N(2*g.unverifiedDowntime)
 		g.unverifiedDowntime = 0
 	}

@@ -28,8 +28,9 @@ type processTree struct {
 	group  *cgroup // nil if unavailable
 }
 
-// execute starts the program and waits for it to exit. It then gives descendant
-// processes a grace period and kills any that remain. It does not wait for daemons.
+// execute starts the program and waits for it to exit. It then kills all remaining
+// descendants, including daemons, after a grace period for those that are not
+// daemons.
 func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end terminationCause, err error) {
 	if err := processSweeper.clear(ctx, clearProcesses); err != nil {
 		return terminationCause{}, err

@@ -75,15 +75,16 @@ func (l workflowStepClient) Step(ctx context.Context, id store.RunID) (*store.Ru
 	return stepOf(res)
 }
 
-// Dependency returns the run that a workflow step depends on. Holding the workflow's
-// lease lets the worker read that workflow's steps, but no other runs. So if id is not
-// one of those steps, Dependency uses the Runs service, where [Authorize] applies.
+// Dependency returns run id, which a step of this workflow depends on. If that run
+// is not itself one of the workflow's steps, only its ID and State are set.
 func (l workflowStepClient) Dependency(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if step, err := l.Step(ctx, id); !errors.Is(err, scheduler.ErrNotFound) {
 		return step, err
 	}
 
-	// Client.Get would flush the steps that the caller is flushing.
+	// The lease gives access only to the workflow's own steps, so read other runs
+	// through the Runs service, where [Authorize] applies. Client.Get would flush
+	// the steps that the caller is flushing.
 	res := new(pb.RunResponse)
 	if _, err := l.w.client.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Get_FullMethodName, &pb.RunRequest{Run: id[:]}, res); err != nil {
 		return nil, err
@@ -308,9 +309,8 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 	return add, w.checkWaits(add.Waits)
 }
 
-// withoutShardPins returns the encoded step options in add.Specs, ready for validation.
-// If the parent run is a broadcast, it removes the reserved label that pins each step
-// to a worker, because validation would reject that label.
+// withoutShardPins returns a copy of add.Specs, the steps' encoded options, for
+// validation.
 func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 	var specs store.Specs
 	encoded := slices.Clone(add.Specs)
@@ -320,6 +320,8 @@ func (w workersServer) withoutShardPins(add *store.AddSteps) [][]byte {
 		}
 		var parent *store.Run
 		w.node.Replica.View(func(st *store.State) { parent = st.LiveRun(add.Run) })
+		// A broadcast runs one step per worker, and pins each to its worker with a
+		// reserved label. Remove that label, which validation would reject.
 		if spec, err := specs.Intern(raw); err == nil && parent != nil && runspec.BroadcastPolicy(parent.Spec) != "" {
 			spec = spec.Copy()
 			spec.Labels = runspec.ReplaceLabel(spec.Labels, store.SessionLabel)

@@ -138,7 +138,8 @@ func (w *Worker) Client() *Client { return w.client }
 // [scheduler.ErrLeaseLost].
 //
 // Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
-// says that a node rejected the worker, or lists stuck handlers and unreported results.
+// reports a node's rejection of the worker, or lists stuck handlers and unreported
+// results.
 func (w *Worker) Run(ctx context.Context) (err error) {
 	if w.started.Swap(true) {
 		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)
