@@ -148,8 +148,8 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 // Step just calls f.
 //
 // A child workflow that restarts because a dependency was cleaned up (see [Finally])
-// calls f again. If f succeeds and the child's input is unchanged, Step still returns
-// the first result.
+// calls f again and gets the new result. A value that must survive the restart, such
+// as a payment ID, should be derived from [Execution.IdempotencyKey].
 //
 // An error from f is recorded too, and a replay gets a copy with the same message.
 // The exception is a handler that returns an error before its next step or wait: its

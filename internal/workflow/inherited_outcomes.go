@@ -20,7 +20,7 @@ import (
 
 // FindInherited returns the record of the named step in an earlier execution of the
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
-// if its outcome no longer stands. upgrade adds the handled failures to the record
+// if the step must be executed again. upgrade adds the handled failures to the record
 // of a workflow that ran at format level 1.
 func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, error), id store.RunID, name string) (*store.Run, error) {
 	run, err := find(id)
@@ -71,7 +71,7 @@ func keepsSuccess(find RunLookupFunc, owner, r *store.Run) (bool, error) {
 	tidied := owner.Steps().Tidied
 	switch {
 	case r.Step.Kind == store.StepValue:
-		return true, nil
+		return isMarker(r.Step), nil
 	case r.Step.Kind == store.StepTask:
 		return r.Spec.AtMostOnce && !slices.Contains(tidied, r.ID), nil
 	case r.Step.Kind != store.StepSignal:
@@ -259,7 +259,7 @@ func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found 
 		// A restarted child workflow may have a record with that outcome from before the
 		// restart. Copy it into this run.
 		r, err := t.findInheritedLocked(ctx, name, found)
-		if r == nil || r.Step.Kind != store.StepValue || r.State != state || state == store.Succeeded && !isMarker(r.Step) {
+		if r == nil || r.Step.Kind != store.StepValue || r.State != state {
 			return nil, err
 		}
 		n := store.NewStep{Run: store.NewRun{ID: found.id}}
@@ -277,23 +277,6 @@ func (t *StepTracker) valueRecordLocked(ctx context.Context, name string, found 
 		return nil, err
 	}
 	return t.log.Step(ctx, found.id)
-}
-
-// inheritedResultLocked returns the result that the named inline step had before the
-// workflow restarted, or nil if the step is to use its new result.
-//
-// The step's function is called again either way, because its effect may have been
-// lost with the cleaned-up dependency. But the handler has acted on the first result,
-// which may be a generated payment ID or a reading that chose a branch.
-func (t *StepTracker) inheritedResultLocked(ctx context.Context, name string, found stepLookupResult) ([]byte, error) {
-	r, err := t.findInheritedLocked(ctx, name, found)
-	if r == nil || r.Step.Kind != store.StepValue || r.State != store.Succeeded || isMarker(r.Step) {
-		return nil, err
-	}
-	if same, err := t.sameInputLocked(ctx, r.Step.Parent); !same {
-		return nil, err
-	}
-	return t.host.Result(ctx, r)
 }
 
 // inheritedWinnerLocked returns the index in ids of the step that won the named race

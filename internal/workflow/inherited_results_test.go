@@ -198,63 +198,21 @@ func TestRestartedChild_ReportsInheritedFailureOnce(t *testing.T) {
 	}
 }
 
-// The child repeats an inline step's effect, which may have been lost with the cleaned-up
-// dependency, but must not pay again under a new transfer ID.
-func TestRestartedChild_KeepsInlineResultForSameInput(t *testing.T) {
-	for _, input := range []string{"same", "same result", "new", "new result"} {
-		t.Run(input, func(t *testing.T) {
-			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
-				var machines, ids atomic.Int32
-				f.codec = saltedCodec{new(atomic.Int32)}
-				f.failSteps("ship")
-				f.run(func(ctx context.Context, _ string) (string, error) {
-					created := bank.Step(ctx, "create", "")
-					effect.From(ctx, "delete", created, scheduler.Finally())
-					machine, _ := created.Wait(ctx)
-					var paid scheduler.Future[string]
-					if strings.HasSuffix(input, "result") {
-						paid = child.From(ctx, "payment", created)
-					} else {
-						paid = child.Step(ctx, "payment", machine, scheduler.Needs(created))
-					}
-					return effect.Step(ctx, "ship", "ship", scheduler.Needs(paid)).Wait(ctx)
-				}, scheduler.WithHandler(bank, func(context.Context, string) (string, error) {
-					if strings.HasPrefix(input, "new") {
-						machines.Add(1)
-					}
-					return fmt.Sprint("machine", machines.Load()), nil
-				}), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
-					id, err := scheduler.Step(ctx, "prepare", func(ctx context.Context) (string, error) {
-						_, err := f.do(ctx, "prepare")
-						return fmt.Sprint("id", ids.Add(1)), err
-					})
-					if err != nil {
-						return "", err
-					}
-					_, _ = effect.Step(ctx, "pay", id).Wait(ctx)
-					_ = scheduler.Sleep(ctx, "pause", long) // forces a replay
-					return effect.Step(ctx, "book", id).Wait(ctx)
-				}))
-				f.retry(scheduler.Failed)
-				f.wantState(scheduler.Succeeded)
-				f.ignoreEffects("machine0", "machine1", "machine2")
-				if strings.HasPrefix(input, "new") {
-					f.wantEffects(strings.Fields("prepare id1 id1 prepare id2 id2 ship")...)
-				} else {
-					f.wantEffects(strings.Fields("prepare id1 id1 prepare id1 id1 ship")...)
-				}
+// Each execution of the child creates a machine in an inline step, and deletes it.
+func TestRestartedChild_GetsNewInlineResult(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var machines atomic.Int32
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			machine, _ := scheduler.Step(ctx, "create", func(context.Context) (string, error) {
+				return fmt.Sprint(machines.Add(1)), nil
 			})
+			effect.Step(ctx, "delete", "delete"+machine, scheduler.Finally())
+			return effect.Step(ctx, "use", "use"+machine).Wait(ctx)
 		})
-	}
-}
-
-// saltedCodec encodes equal payloads differently, as encryption does.
-type saltedCodec struct{ calls *atomic.Int32 }
-
-func (c saltedCodec) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
-	return append([]byte{byte(c.calls.Add(1))}, plain...), nil
-}
-
-func (saltedCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
-	return data[1:], nil
+		f.retry(scheduler.Failed)
+		f.wantResult("use2")
+		f.ignoreEffects("lock", "unlock")
+		f.wantEffects("use1", "delete1", "use2", "delete2", "ship")
+	})
 }

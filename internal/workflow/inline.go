@@ -17,7 +17,7 @@ type InlineStepFunc func(ctx context.Context) ([]byte, error)
 
 // An InlineStepResult holds the return values of an [InlineStepFunc].
 type InlineStepResult struct {
-	Replayed bool   // the outcome is that of an earlier call of the function
+	Replayed bool   // the function was not called
 	Value    []byte // if Replayed
 	Err      error
 }
@@ -30,7 +30,6 @@ type InlineStepResult struct {
 // that write, the error is discarded and a retry calls fn again.
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var scope *inlineStepScope
-	var inherited []byte
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
@@ -44,9 +43,6 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		}
 		if record != nil {
 			out, err = t.replayInlineLocked(logCtx, t.scopes.current(ctx), record)
-			return err
-		}
-		if inherited, err = t.inheritedResultLocked(logCtx, name, found); err != nil {
 			return err
 		}
 		if err := t.prepareInlineLocked(logCtx); err != nil {
@@ -63,22 +59,17 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		return out, err
 	}
 
-	if out, err = t.executeInline(ctx, scope, n, fn, inherited); err == nil && out.Err == nil {
+	if out, err = t.executeInline(ctx, scope, n, fn); err == nil && out.Err == nil {
 		t.forceReplay(ctx, n.Run.ID)
 	}
 	return out, err
 }
 
-// executeInline calls fn and records its outcome. If inherited is not nil, it replaces
-// a successful result.
-func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc, inherited []byte) (out InlineStepResult, err error) {
+func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer t.inlineDone()
 	name := n.Step.Name
 	value, stepErr := callInScope(ctx, scope, fn)
 	if stepErr == nil {
-		if inherited != nil {
-			value, out = inherited, InlineStepResult{Replayed: true, Value: inherited}
-		}
 		if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
 			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
 		}

@@ -41,7 +41,7 @@ type execution struct {
 	inDoubt    sync.Map // keyed by idempotency key
 	usedKeys   sync.Map // idempotency keys that have had an effect
 	confirmed  sync.Map // idempotency keys whose signal was sent
-	results    sync.Map // of inline steps, by the workflow's idempotency key and the step's name
+	results    sync.Map // of inline steps, by the workflow's run ID and the step's name
 	lastResult atomic.Int64
 	sent       int // messages accepted
 

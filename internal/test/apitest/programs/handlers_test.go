@@ -151,7 +151,7 @@ func (x *execution) inline(ctx context.Context, o *op) error {
 	if err != nil {
 		return err
 	}
-	if first, _ := x.results.LoadOrStore(scheduler.Current(ctx).IdempotencyKey().String()+o.name(), result); first != result {
+	if first, _ := x.results.LoadOrStore(scheduler.Current(ctx).ID().String()+o.name(), result); first != result {
 		x.emit(o.name() + " changed its result")
 	}
 	return nil
