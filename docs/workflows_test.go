@@ -15,9 +15,12 @@ import (
 
 type Order struct{ Card, Goods string }
 
+type CardCharge struct{ Card, Key string }
+
 // Tasks used as steps.
 var (
 	Pay     = scheduler.NewTask[string, string]("pay")
+	Debit   = scheduler.NewTask[CardCharge, string]("debit")
 	Refund  = scheduler.NewTask[string, string]("refund")
 	Wallet  = scheduler.NewTask[Order, string]("wallet")
 	Ship    = scheduler.NewTask[Order, string]("ship")
@@ -148,8 +151,9 @@ func TestRelease_RemindsThenDeploys(t *testing.T) {
 }
 
 func payment(ctx context.Context, card string) (string, error) {
-	paid := Pay.Step(ctx, "pay", card)
-	Refund.Step(ctx, "refund", paid.ID().String(), scheduler.Undo()) // by idempotency key
+	key := scheduler.Current(ctx).IdempotencyKey().String() // identifies the charge at the bank
+	paid := Debit.Step(ctx, "pay", CardCharge{Card: card, Key: key})
+	Refund.Step(ctx, "refund", key, scheduler.Undo())
 	return paid.Wait(ctx)
 }
 
@@ -159,7 +163,7 @@ func purchase(ctx context.Context, o Order) (string, error) {
 }
 
 func TestPurchase_RefundsAfterAnyFailure(t *testing.T) {
-	for failing, want := range map[string]string{"none": "pay ship", "pay": "pay refund", "ship": "pay ship refund"} {
+	for failing, want := range map[string]string{"none": "debit ship", "debit": "debit refund", "ship": "debit ship refund"} {
 		t.Run(failing, func(t *testing.T) {
 			runShop(t, func(t *testing.T, shop *fakeShop) {
 				shop.fail(failing)
@@ -168,6 +172,39 @@ func TestPurchase_RefundsAfterAnyFailure(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The retry restarts the payment, because its lock was released. This time the debit
+// fails, and the refund must name the charge that the first execution made.
+func TestPayment_RefundsAfterRestart(t *testing.T) {
+	var keys []string
+	record := func(key string, succeeds bool) (string, error) {
+		if keys = append(keys, key); !succeeds {
+			return "", scheduler.Permanent(errors.New("injected failure"))
+		}
+		return "", nil
+	}
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		id, err := s.Enqueue(t.Context(), Purchase.With(Order{}))
+		if s.Advance(time.Minute); err == nil {
+			err = s.RetryNow(t.Context(), id)
+		}
+		s.Advance(time.Minute)
+		if err != nil || len(keys) != 3 || len(slices.Compact(slices.Clone(keys))) != 1 {
+			t.Errorf("got keys %q and error %v, want two debits and a refund with one key", keys, err)
+		}
+	},
+		scheduler.WithHandler(Purchase, func(ctx context.Context, o Order) (string, error) {
+			locked := scheduler.Needs(Load.Step(ctx, "lock", ""))
+			Load.Step(ctx, "unlock", "", locked, scheduler.Finally())
+			_, err := Payment.Step(ctx, "payment", o.Card, locked).Wait(ctx)
+			return "", scheduler.Permanent(errors.Join(err, errors.New("out of stock")))
+		}),
+		scheduler.WithHandler(Payment, payment),
+		scheduler.WithHandler(Load, func(context.Context, string) (string, error) { return "", nil }),
+		scheduler.WithHandler(Debit, func(_ context.Context, in CardCharge) (string, error) { return record(in.Key, len(keys) == 0) }),
+		scheduler.WithHandler(Refund, func(_ context.Context, key string) (string, error) { return record(key, true) }),
+	)
 }
 
 var Deposit = scheduler.NewSignal[int]("deposit")
@@ -274,7 +311,7 @@ func (f *fakeShop) options() []scheduler.Option {
 		scheduler.WithHandler(Dispatch, dispatch),
 		scheduler.WithWorkflow(Nightly, nightly),
 	}
-	for _, task := range []interface{ Name() string }{Pay, Refund, Wallet, Ship, Courier, Remind, Deploy, Load, Export, Clean, Archive, Summary} {
+	for _, task := range []interface{ Name() string }{Pay, Debit, Refund, Wallet, Ship, Courier, Remind, Deploy, Load, Export, Clean, Archive, Summary} {
 		opts = append(opts, scheduler.WithHandler(scheduler.NewTask[any, string](task.Name()), f.handle))
 	}
 	return opts

@@ -48,7 +48,7 @@ func CorrectInheritedKeys(find RunLookupFunc, add *store.AddSteps) (*store.AddSt
 	corrected.Steps = slices.Clone(add.Steps)
 	for i := range corrected.Steps {
 		if step := &corrected.Steps[i].Step; step.First == assumedKey(run, step.Name) {
-			if step.First, err = inheritedKey(find, earlier, step); err != nil {
+			if step.First, err = inheritedKey(find, earlier, step.Name); err != nil {
 				return nil, err
 			}
 		}
@@ -56,12 +56,12 @@ func CorrectInheritedKeys(find RunLookupFunc, add *store.AddSteps) (*store.AddSt
 	return &corrected, nil
 }
 
-// inheritedKey returns the idempotency key that step should reuse after its workflow
-// has restarted. executions lists the workflow's earlier runs, newest first. The
-// result is zero if the step's work was undone, since redoing it needs a new key.
-func inheritedKey(find RunLookupFunc, executions []*store.Run, step *store.Step) (store.RunID, error) {
+// inheritedKey returns the idempotency key that the named step should reuse after its
+// workflow has restarted. executions lists the workflow's earlier runs, newest first.
+// The result is zero if the step is new or its work was undone, and so needs a new key.
+func inheritedKey(find RunLookupFunc, executions []*store.Run, name string) (store.RunID, error) {
 	for _, owner := range executions {
-		records, err := stepRecords(find, owner, step.Name)
+		records, err := stepRecords(find, owner, name)
 		if err != nil {
 			return store.RunID{}, err
 		}
@@ -74,7 +74,7 @@ func inheritedKey(find RunLookupFunc, executions []*store.Run, step *store.Step)
 		}
 		return cmp.Or(r.Step.First, r.ID), nil
 	}
-	return step.First, nil
+	return store.RunID{}, nil
 }
 
 // earlierExecutions returns, newest first, the runs that executed the same step as r with

@@ -216,3 +216,26 @@ func TestRestartedChild_GetsNewInlineResult(t *testing.T) {
 		f.wantEffects("use1", "delete1", "use2", "delete2", "ship")
 	})
 }
+
+// An Undo may refer to a charge by the step's ID, as in earlier releases.
+func TestRestartedChild_UsesIDAsKeyOfNewStep(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("check")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			locked := scheduler.Needs(effect.Step(ctx, "lock", "lock"))
+			effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+			return child.Step(ctx, "payment", "", locked).Wait(ctx)
+		}, scheduler.WithHandler(bank, func(ctx context.Context, _ string) (string, error) {
+			return scheduler.Current(ctx).IdempotencyKey().String(), nil
+		}), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			if _, err := step(ctx, "check"); err != nil {
+				return "", err
+			}
+			paid := bank.Step(ctx, "pay", "")
+			key, err := paid.Wait(ctx)
+			return fmt.Sprint(key == paid.ID().String()), err
+		}))
+		f.retry(scheduler.Failed)
+		f.wantResult("true")
+	})
+}
