@@ -96,7 +96,8 @@ func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Wh
 //   - Steps that depend on them run again too, with their original idempotency keys.
 //     A warning is logged for any that had succeeded.
 //   - A child workflow that runs again keeps its handled failures, race winners and
-//     [AtMostOnce] results. If its input is unchanged, it also keeps its signals.
+//     [AtMostOnce] results. If its input is unchanged, it also keeps the signals that
+//     it received, except those received after a step that it cleaned up itself.
 //
 // [KeepDependents] and [RepeatWithNeeds] change which steps run again.
 func Finally() StepOption {

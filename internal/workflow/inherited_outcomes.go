@@ -1,7 +1,6 @@
 package workflow
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -22,6 +21,8 @@ import (
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
 // if the step must be executed again. upgrade adds the handled failures to the record
 // of a workflow that ran at format level 1.
+//
+// The dependencies of a successful signal wait are replaced; see [withCleanedUpNeeds].
 func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, error), id store.RunID, name string) (*store.Run, error) {
 	run, err := find(id)
 	if err != nil {
@@ -38,8 +39,13 @@ func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, err
 
 	switch {
 	case r.State == store.Succeeded:
-		if kept, err := keepsSuccess(find, owner, r); !kept {
-			return nil, cmp.Or(err, store.ErrNotFound)
+		if !keepsSuccess(owner, r) {
+			return nil, store.ErrNotFound
+		}
+		if r.Step.Kind == store.StepSignal {
+			if r, err = withCleanedUpNeeds(find, run, owner, r); err != nil {
+				return nil, err
+			}
 		}
 	case r.Step.Inherited() == nil:
 		if owner, err = upgrade(owner); err != nil {
@@ -65,40 +71,35 @@ func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, err
 	return r, nil
 }
 
-// keepsSuccess reports whether the result of owner's successful step r still stands
+// keepsSuccess reports whether the result of owner's successful step r can still stand
 // when that workflow restarts.
-func keepsSuccess(find RunLookupFunc, owner, r *store.Run) (bool, error) {
-	tidied := owner.Steps().Tidied
-	switch {
-	case r.Step.Kind == store.StepValue:
-		return isMarker(r.Step), nil
-	case r.Step.Kind == store.StepTask:
-		return r.Spec.AtMostOnce && !slices.Contains(tidied, r.ID), nil
-	case r.Step.Kind != store.StepSignal:
-		return false, nil
+func keepsSuccess(owner, r *store.Run) bool {
+	if r.Step.Kind == store.StepValue {
+		return isMarker(r.Step)
 	}
+	return r.Step.Kind == store.StepSignal || r.Spec.AtMostOnce && !slices.Contains(owner.Steps().Tidied, r.ID)
+}
 
-	// A signal that follows cleaned-up work is sent again when that work is redone.
-	var seen lazySet[store.RunID]
-	for queue := []store.RunID{r.ID}; len(tidied) > 0 && len(queue) > 0; queue = queue[1:] {
-		if slices.Contains(tidied, queue[0]) {
-			return false, nil
-		}
-		step, err := find(queue[0])
-		if errors.Is(err, store.ErrNotFound) || err == nil && (step.Step == nil || step.Step.Parent != owner.ID) {
-			continue // a run outside the workflow
-		}
-		if err != nil {
-			return false, err
-		}
-		for _, need := range step.Step.Needs {
-			if !seen[need] {
-				seen.add(need)
-				queue = append(queue, need)
-			}
+// withCleanedUpNeeds returns a copy of owner's signal wait r that needs the steps which
+// owner declared earlier and then cleaned up. They have the IDs that they get in run.
+//
+// The signal may describe such a step's work, such as the address of a deleted machine,
+// even if the handler waited for that step instead of declaring a dependency.
+func withCleanedUpNeeds(find RunLookupFunc, run, owner, r *store.Run) (*store.Run, error) {
+	r = new(*r)
+	r.Step = new(*r.Step)
+	r.Step.Needs = nil
+	history := newHistory(run, nil)
+	for _, id := range owner.Steps().Tidied {
+		switch step, err := find(id); {
+		case errors.Is(err, store.ErrNotFound): // a run outside the workflow
+		case err != nil:
+			return nil, err
+		case step.Step != nil && step.Step.Parent == owner.ID && step.Step.Number <= r.Step.Number:
+			r.Step.Needs = append(r.Step.Needs, history.id(step.Step.Name))
 		}
 	}
-	return true, nil
+	return r, nil
 }
 
 // isMarker reports whether a [store.StepValue] is a marker rather than an inline step.
@@ -234,6 +235,9 @@ func (t *StepTracker) inheritOutcomeLocked(ctx context.Context, step *store.Step
 		}
 		t.history.inherited.add(found.id)
 	case r.Answer() != nil:
+		if slices.ContainsFunc(r.Step.Needs, func(id store.RunID) bool { return !t.history.policies[t.declared[id]].KeepDependents }) {
+			return nil // redoing the cleaned-up work sends the signal again
+		}
 		if same, err := t.sameInputLocked(ctx, r.Step.Parent); !same {
 			return err
 		}

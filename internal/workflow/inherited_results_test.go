@@ -239,3 +239,36 @@ func TestRestartedChild_UsesIDAsKeyOfNewStep(t *testing.T) {
 		f.wantResult("true")
 	})
 }
+
+// Each execution of the child creates a machine and waits until it reports its name.
+func TestRestartedChild_AwaitsSignalOfNewResource(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var machines atomic.Int32
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			created := effect.Step(ctx, "create", "create")
+			effect.Step(ctx, "delete", "delete", scheduler.Needs(created), scheduler.Finally())
+			_, _ = created.Wait(ctx)
+			f.must(reply.Send(ctx, f.s, scheduler.Current(ctx).ID(), fmt.Sprint("machine", machines.Add(1))))
+			return reply.Next(ctx).Wait(ctx)
+		})
+		f.retry(scheduler.Failed)
+		f.wantResult("machine2")
+	})
+}
+
+func TestRestartedChild_KeepsSignalUnderOwnLock(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			locked := scheduler.Needs(effect.Step(ctx, "lock", "lock", scheduler.KeepDependents()))
+			effect.Step(ctx, "unlock", "unlock", locked, scheduler.Finally())
+			status, err := reply.Receive(ctx, "confirm", scheduler.Needs(bank.Step(ctx, "transfer", "", locked))).Wait(ctx)
+			effect.Step(ctx, "delete", "delete", scheduler.Needs(effect.Step(ctx, "create", "create")), scheduler.Finally())
+			return status, err
+		})
+		f.retry(scheduler.Failed, "ship")
+		f.retry(scheduler.Failed)
+		f.wantResult("confirmed")
+	})
+}

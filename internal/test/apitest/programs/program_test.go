@@ -3,6 +3,7 @@ package programs_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 )
@@ -105,6 +106,7 @@ func generate(seed uint64, f features) *program {
 	} else {
 		g.body = g.block(2+g.rng.IntN(4), 0)
 	}
+	keepConfirmations(g.body)
 	markRedone(g.body, false)
 
 	switch {
@@ -117,6 +119,20 @@ func generate(seed uint64, f features) *program {
 		g.signalGaps = append(g.signalGaps, 0)
 	}
 	return g.program
+}
+
+// keepConfirmations sets KeepDependents on the cleaned-up tasks of each workflow that
+// has an [opConfirm]. After a restart, it would otherwise wait for a second signal.
+func keepConfirmations(body []*op) {
+	ops := slices.Clone(body)
+	for i := 0; i < len(ops); i++ {
+		ops = append(ops, ops[i].fallback...)
+	}
+	confirms := slices.ContainsFunc(ops, func(o *op) bool { return o.kind == opConfirm })
+	for _, o := range ops {
+		o.keepDependents = o.keepDependents || confirms && o.kind == opTask && o.cleanup == finally
+		keepConfirmations(o.body)
+	}
 }
 
 func markRedone(ops []*op, enclosed bool) {
