@@ -85,16 +85,15 @@ func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 }
 
 //nolint:contextcheck // detached is canceled with ctx
-func (f *workflowAttempt) SameInput(ctx context.Context, execution store.RunID) (bool, error) {
+func (f *workflowAttempt) SameInput(ctx context.Context, execution *store.Run) (bool, error) {
 	// With the handler's context, the client would call back into the locked tracker.
 	detached, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 
 	var earlier, current []byte
-	run, err := f.client.Get(Linearizable(detached), RunID(execution))
-	switch {
-	case err != nil:
+	var err error
+	switch run := publicFinishedRun(execution); {
 	case bytes.Equal(run.Input, f.attempt.Run().Input):
 		return true, nil
 	case bytes.HasPrefix(run.Input, []byte(resultRefPrefix)):
@@ -107,7 +106,7 @@ func (f *workflowAttempt) SameInput(ctx context.Context, execution store.RunID) 
 	}
 	if err != nil {
 		// The cause is not wrapped, so that it always aborts the attempt.
-		return false, fmt.Errorf("scheduler: read input of earlier execution %v: %v", execution, err)
+		return false, fmt.Errorf("scheduler: read input of earlier execution %v: %v", execution.ID, err)
 	}
 	return bytes.Equal(earlier, current), nil
 }

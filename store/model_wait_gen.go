@@ -925,8 +925,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(12)
+	var zb0001Mask uint16 /* 12 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -964,9 +964,17 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Unread == nil {
+	if z.InheritUnread == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.UnreadOffset == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x800
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1097,6 +1105,11 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Inline)
 		}
 		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "q"
+			o = append(o, 0xa1, 0x71)
+			o = msgp.AppendBool(o, z.InheritUnread)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -1107,6 +1120,11 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "o"
+			o = append(o, 0xa1, 0x6f)
+			o = msgp.AppendUint32(o, z.UnreadOffset)
 		}
 	}
 	return
@@ -1344,6 +1362,12 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
+		case "q":
+			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "InheritUnread")
+				return
+			}
 		case "u":
 			var zb0010 uint32
 			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
@@ -1362,6 +1386,12 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					err = msgp.WrapError(err, "Unread", za0006)
 					return
 				}
+			}
+		case "o":
+			z.UnreadOffset, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "UnreadOffset")
+				return
 			}
 		default:
 			bts, err = msgp.Skip(bts)
@@ -1411,10 +1441,11 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
 	}
-	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0006 := range z.Unread {
 		s += z.Unread[za0006].Msgsize()
 	}
+	s += 2 + msgp.Uint32Size
 	return
 }
 
@@ -1422,8 +1453,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1473,20 +1504,24 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Origin.IsZero() {
+	if z.InheritedSignals == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1619,6 +1654,11 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Inline)
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendUint32(o, z.InheritedSignals)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -1627,7 +1667,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -1640,7 +1680,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -1882,6 +1922,12 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
+		case "p":
+			z.InheritedSignals, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "InheritedSignals")
+				return
+			}
 		case "o":
 			bts, err = z.Origin.UnmarshalMsg(bts)
 			if err != nil {
@@ -1925,7 +1971,7 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Waits) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1945,7 +1991,7 @@ func (z *Waits) Msgsize() (s int) {
 	for za0008 := range z.Held {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {

@@ -39,6 +39,7 @@ type fixture struct {
 	t      *testing.T
 	remote bool
 	node   []scheduler.Option
+	server []remote.ServerOption
 	codec  scheduler.Codec
 
 	s      *scheduler.Scheduler
@@ -82,7 +83,7 @@ func (f *fixture) start() {
 	listener, err := network.Host("node").Listen("node:rpc")
 	f.must(err)
 	server := grpc.NewServer()
-	remote.Register(server, f.s)
+	remote.Register(server, f.s, f.server...)
 	cfg := remote.Config{Addresses: []string{"passthrough:///node:rpc"}, Dial: []grpc.DialOption{grpc.WithContextDialer(network.Host("worker").Dial)}}
 	cfg.Codec = f.codec
 	w, err := remote.NewWorker(cfg, append(f.opts, apitest.Quiet)...)

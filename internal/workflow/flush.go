@@ -122,6 +122,9 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	}
 	update.Withdraw, err = t.withdrawalsLocked(ctx)
 	first := b.written == 0 && len(add.Steps) > 0 // a non-nil Waits shows that the run records its handled failures
+	if first && err == nil {
+		update.InheritUnread, err = t.inheritsUnreadLocked(ctx)
+	}
 	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
 		!slices.Equal(update.Causes, t.outcomes.savedCauses) {
 		add.Waits = new(update)

@@ -77,6 +77,17 @@ func inheritedKey(find RunLookupFunc, executions []*store.Run, name string) (sto
 	return store.RunID{}, nil
 }
 
+// IsEarlierExecution reports whether other is an execution of the child workflow id from
+// before it restarted.
+func IsEarlierExecution(find RunLookupFunc, id, other store.RunID) (bool, error) {
+	run, err := find(id)
+	if err != nil {
+		return false, err
+	}
+	executions, err := earlierExecutions(find, run)
+	return slices.ContainsFunc(executions, func(r *store.Run) bool { return r.ID == other }), err
+}
+
 // earlierExecutions returns, newest first, the runs that executed the same step as r with
 // the same idempotency key, before r's workflow or one of its ancestors was retried.
 func earlierExecutions(find RunLookupFunc, r *store.Run) (earlier []*store.Run, err error) {

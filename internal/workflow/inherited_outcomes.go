@@ -17,6 +17,10 @@ import (
 // Each becomes a step of the new execution, where replays find it. So does the result
 // of an at-most-once step, which must not be repeated.
 
+// unreadName is the step name for which [FindInherited] returns the ID of the earlier
+// execution that left signals unread. No step has this name.
+const unreadName = ""
+
 // FindInherited returns the record of the named step in an earlier execution of the
 // restarted child workflow id. It returns [store.ErrNotFound] if there is none, or
 // if the step must be executed again. upgrade adds the handled failures to the record
@@ -31,6 +35,12 @@ func FindInherited(find RunLookupFunc, upgrade func(*store.Run) (*store.Run, err
 	executions, err := earlierExecutions(find, run)
 	if err != nil {
 		return nil, err
+	}
+	if name == unreadName {
+		if _, recipient := unreadSignals(executions); recipient != nil {
+			return &store.Run{ID: recipient.ID, Spec: recipient.Spec}, nil
+		}
+		return nil, store.ErrNotFound
 	}
 	owner, r, err := latestOutcome(find, executions, name)
 	if err != nil {
@@ -117,14 +127,40 @@ func FindUnreadSignals(find RunLookupFunc, id store.RunID) (unread []store.Signa
 		return nil, err
 	}
 	executions, err := earlierExecutions(find, run)
+	unread, _ = unreadSignals(executions)
+	return unread, err
+}
+
+// unreadSignals returns the signals that the given executions of a workflow left unread,
+// and the execution that received the oldest one.
+func unreadSignals(executions []*store.Run) (unread []store.Signal, recipient *store.Run) {
 	for _, earlier := range executions {
-		if st := earlier.Steps(); st != nil {
-			if unread = slices.Concat(st.Signals, unread); st.Added > 0 {
-				break // it took over the older signals with its first steps
-			}
+		st := earlier.Steps()
+		if st == nil {
+			continue
+		}
+		signals := st.Signals
+		if st.Added == 0 { // any inherited ones are also in an older execution
+			signals = signals[min(int(earlier.Waits().InheritedSignals), len(signals)):]
+		}
+		if len(signals) > 0 {
+			unread, recipient = slices.Concat(signals, unread), earlier
+		}
+		if st.Added > 0 {
+			break // it took over the older signals with its first steps
 		}
 	}
-	return unread, err
+	return unread, recipient
+}
+
+// inheritsUnreadLocked reports whether the run has restarted, and has unread signals
+// from an earlier execution with the same input.
+func (t *StepTracker) inheritsUnreadLocked(ctx context.Context) (bool, error) {
+	recipient, err := t.findInheritedLocked(ctx, unreadName, stepLookupResult{})
+	if recipient == nil {
+		return false, err
+	}
+	return t.sameInputLocked(ctx, recipient.ID)
 }
 
 // latestOutcome searches earlier runs of a restarted workflow, given newest first, for
@@ -204,7 +240,11 @@ func (t *StepTracker) sameInputLocked(ctx context.Context, execution store.RunID
 	if same, known := t.history.sameInput[execution]; known {
 		return same, nil
 	}
-	same, err := t.host.SameInput(ctx, execution)
+	earlier, err := t.log.Step(ctx, execution)
+	if err != nil {
+		return false, err
+	}
+	same, err := t.host.SameInput(ctx, earlier)
 	if err != nil {
 		return false, err
 	}

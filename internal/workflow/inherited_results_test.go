@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/worker/remote"
 )
 
 // bankHandler makes the task bank send its workflow one signal per idempotency
@@ -271,4 +272,127 @@ func TestRestartedChild_KeepsSignalUnderOwnLock(t *testing.T) {
 		f.retry(scheduler.Failed)
 		f.wantResult("confirmed")
 	})
+}
+
+// The signals exceed the size of a log entry.
+func TestRestartedChild_KeepsLargeUnreadSignals(t *testing.T) {
+	const signals = 24
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var sent atomic.Int32
+		f.failSteps("book")
+		f.runUnderLock(1, func(ctx context.Context) (order string, _ error) {
+			for sent.Load() < signals {
+				f.must(reply.Send(ctx, f.s, scheduler.Current(ctx).ID(), string('a'+sent.Add(1)-1)+strings.Repeat(".", 200<<10)))
+			}
+			if _, err := step(ctx, "book"); err != nil {
+				return "", err
+			}
+			for {
+				value, err := reply.Next(ctx, scheduler.ExpireAfter(time.Second)).Wait(ctx)
+				if err != nil {
+					return order, nil
+				}
+				order += value[:1]
+			}
+		})
+		f.retry(scheduler.Failed, "book")
+		f.retry(scheduler.Failed)
+		f.wantResult("abcdefghijklmnopqrstuvwx")
+	})
+}
+
+// The first machine reported that it was ready, but the child failed before reading that.
+func TestRestartedChild_DropsUnreadSignalsForNewInput(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		var machines atomic.Int32
+		f.failSteps("install")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			created := bank.Step(ctx, "create", "")
+			effect.From(ctx, "delete", created, scheduler.Finally())
+			return child.From(ctx, "setup", created).Wait(ctx)
+		}, scheduler.WithHandler(bank, func(context.Context, string) (string, error) {
+			return fmt.Sprint("machine", machines.Add(1)), nil
+		}), scheduler.WithHandler(child, func(ctx context.Context, machine string) (string, error) {
+			f.must(reply.Send(ctx, f.s, scheduler.Current(ctx).ID(), machine))
+			if _, err := step(ctx, "install"); err != nil {
+				return "", err
+			}
+			return reply.Next(ctx).Wait(ctx)
+		}))
+		f.retry(scheduler.Failed)
+		f.wantResult("machine2")
+	})
+}
+
+func TestRestartedChild_KeepsSignalWithoutAccessToRuns(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.server = append(f.server, remote.Authorize(func(_ context.Context, a remote.Access) error {
+			if a.Method == "Get" {
+				return errBroken
+			}
+			return nil
+		}))
+		f.failSteps("ship")
+		f.runUnderLock(1, func(ctx context.Context) (string, error) {
+			return reply.Receive(ctx, "confirm", scheduler.Needs(bank.Step(ctx, "transfer", ""))).Wait(ctx)
+		})
+		f.retry(scheduler.Failed)
+		f.wantResult("confirmed")
+	})
+}
+
+func TestRestartedChild_KeepsSignalForSameInput(t *testing.T) {
+	for _, input := range []string{"same", "same result", "new", "new result"} {
+		t.Run(input, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				var machines, signals atomic.Int32
+				f.onDisk()
+				f.codec = saltedCodec{new(atomic.Int32)}
+				f.failSteps("ship")
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					created := bank.Step(ctx, "create", "")
+					effect.From(ctx, "delete", created, scheduler.Finally())
+					machine, _ := created.Wait(ctx)
+					var ready scheduler.Future[string]
+					if strings.HasSuffix(input, "result") {
+						ready = child.From(ctx, "setup", created)
+					} else {
+						ready = child.Step(ctx, "setup", machine, scheduler.Needs(created))
+					}
+					if _, err := effect.Step(ctx, "ship", "ship", scheduler.Needs(ready)).Wait(ctx); err != nil {
+						return "", err
+					}
+					return ready.Wait(ctx)
+				}, scheduler.WithHandler(bank, func(context.Context, string) (string, error) {
+					if strings.HasPrefix(input, "new") {
+						machines.Add(1)
+					}
+					return fmt.Sprint("machine", machines.Load()), nil
+				}), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+					x := scheduler.Current(ctx)
+					f.must(reply.Send(ctx, x.Client(), x.ID(), fmt.Sprint("signal", signals.Add(1))))
+					return reply.Next(ctx).Wait(ctx)
+				}))
+				f.wantState(scheduler.Failed)
+				f.restart()
+				f.retry(scheduler.Failed)
+				if strings.HasPrefix(input, "new") {
+					f.wantResult("signal2")
+				} else {
+					f.wantResult("signal1")
+				}
+			})
+		})
+	}
+}
+
+// saltedCodec encodes equal payloads differently, as encryption does.
+type saltedCodec struct{ calls *atomic.Int32 }
+
+func (c saltedCodec) Encode(_ context.Context, _ scheduler.Run, plain []byte) ([]byte, error) {
+	return append([]byte{byte(c.calls.Add(1))}, plain...), nil
+}
+
+func (saltedCodec) Decode(_ context.Context, _ scheduler.Run, data []byte) ([]byte, error) {
+	return data[1:], nil
 }

@@ -16,7 +16,8 @@ type StepLog interface {
 	CatchUp(ctx context.Context) error
 	// Level returns the cluster's active data format version.
 	Level(ctx context.Context) (uint16, error)
-	// Step returns the latest record of a step, or [store.ErrNotFound].
+	// Step returns the latest record of a step or of an earlier execution of the
+	// restarted run, or [store.ErrNotFound].
 	Step(ctx context.Context, id store.RunID) (*store.Run, error)
 	// Dependency is like Step, but also finds runs outside the workflow. Their
 	// records may hold only the ID and state.
@@ -55,7 +56,7 @@ type PublicAPIAdapter interface {
 	FailureWithCause(step *store.Run, cause error) error
 	// SameInput reports whether an earlier execution of the restarted child workflow
 	// had the same input as this one.
-	SameInput(ctx context.Context, execution store.RunID) (bool, error)
+	SameInput(ctx context.Context, execution *store.Run) (bool, error)
 	// AttemptError converts err to the attempt's result; overload becomes a snooze.
 	AttemptError(err error) error
 	// ValueSpec returns the run options of steps that only store a value, such as inline

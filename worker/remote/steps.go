@@ -2,6 +2,7 @@ package remote
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -233,8 +234,13 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 		return nil, err
 	case step.ID == run && q.GetGet() != nil: // the handler polls for held signals
 		step = &store.Run{ID: run, Spec: step.Spec, More: &store.RunMore{Steps: &store.Steps{Waits: &store.Waits{Held: step.Waits().Held}}}}
-	case step.Step == nil || step.Step.Parent != run: // not a step of this run
+	case step.Step == nil:
 		return nil, scheduler.ErrNotFound
+	case step.Step.Parent != run:
+		// A restarted child workflow may read its earlier executions, to compare inputs.
+		if earlier, err := workflow.IsEarlierExecution(w.node.Runs.Find, run, step.ID); !earlier || q.GetGet() == nil {
+			return nil, cmp.Or(err, scheduler.ErrNotFound)
+		}
 	}
 	if ask, ok := q.Ask.(*pb.StepsRequest_Cancel); ok {
 		return res, log.Cancel(ctx, runID(ask.Cancel))
