@@ -485,8 +485,8 @@ func typeError(t reflect.Type) error {
 // escapes matches one JSON escape sequence and captures an unpaired surrogate.
 var escapes = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]..|(\\ud[89a-f]..)|\\.`)
 
-// hasLoneSurrogate reports whether data has a \u escape that is half of a UTF-16
-// surrogate pair. encoding/json would replace it with U+FFFD.
+// hasLoneSurrogate reports whether data has a \u escape for an unpaired UTF-16
+// surrogate. encoding/json would replace it with U+FFFD.
 func hasLoneSurrogate(data []byte) bool {
 	for {
 		match := escapes.FindSubmatchIndex(data)

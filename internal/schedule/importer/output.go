@@ -129,7 +129,7 @@ return p
 `
 
 const secretFromEnvSource = `
-// secretFromEnv returns a function that reads a secret from an environment variable.
+// secretFromEnv reads a secret from the worker's environment.
 func secretFromEnv(name string) exec.Secret {
 return func(context.Context) (string, error) {
 value, ok := os.LookupEnv(name)
