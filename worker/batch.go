@@ -115,7 +115,7 @@ func (b *Batch[In, Out]) join(m *batchItem[In, Out]) *batchHandlerCall[In, Out] 
 		if !alone {
 			b.open[like] = g
 		} else if b.open[like] != nil && !g.call.hasSlot { // make room in the open group
-			p.openSeatsLocked(x.Task(), p.slots.seats[x.Task()]+1)
+			p.setBatchVacanciesLocked(x.Task(), p.slots.batchVacancies[x.Task()]+1)
 		}
 		go b.execute(g) // the group's members wait for it
 	}
@@ -137,9 +137,9 @@ func (x *Execution) lastTry() bool {
 }
 
 func (b *Batch[In, Out]) closeLocked(g *batchHandlerCall[In, Out]) {
-	if b.open[g.like] == g { // otherwise slots.seats describes another group
+	if b.open[g.like] == g { // otherwise slots.batchVacancies describes another group
 		delete(b.open, g.like)
-		g.call.pool.slots.seats[g.call.Task()] = 0
+		g.call.pool.slots.batchVacancies[g.call.Task()] = 0
 	}
 
 	if !chansync.IsClosed(g.full) {
@@ -204,7 +204,7 @@ func (b *Batch[In, Out]) takeSlot(g *batchHandlerCall[In, Out]) {
 		p.mu.Lock()
 	}
 	if b.open[g.like] == g {
-		p.openSeatsLocked(g.call.Task(), b.size-len(g.members))
+		p.setBatchVacanciesLocked(g.call.Task(), b.size-len(g.members))
 	}
 }
 

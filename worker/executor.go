@@ -192,8 +192,8 @@ func (p *Pool) readyLocked(x *Execution) {
 		p.joining.push(x)
 		return
 	}
-	if len(p.slots.seats) > 0 && p.slots.seats[x.Task()] > 0 {
-		p.slots.seats[x.Task()]--
+	if len(p.slots.batchVacancies) > 0 && p.slots.batchVacancies[x.Task()] > 0 {
+		p.slots.batchVacancies[x.Task()]--
 		p.joining.push(x)
 		return
 	}

@@ -94,7 +94,7 @@ func New(cfg Config) (*Pool, error) {
 		live:       make(map[uint64]*Execution),
 	}
 
-	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), seats: make(map[string]int)}
+	p.slots = slotManager{limit: cfg.Slots, reserved: reservedOf(cfg.Slots), lostBy: make(map[string]int), batchVacancies: make(map[string]int)}
 	p.deadline = attemptStartCutoff{sample: cfg.Asleep, at: never}
 	p.watchdog = stuckHandlerWatchdog{cfg: &p.cfg, running: &p.running, wake: p.wakeTimers, checkAt: never}
 	p.reporter = resultReporter{

@@ -94,15 +94,15 @@ func (p *Pool) capacityLocked() int {
 // sign that the scheduler is using the extra capacity for other tasks.
 const batchFillPause = int64(10 * time.Second)
 
-// openSeatsLocked lets up to n more attempts of a task join a batch, a group of attempts
+// setBatchVacanciesLocked lets up to n more attempts of a task join a batch, a group of attempts
 // that run together in one worker slot. They need not wait for a free slot. Attempts
 // already in the pool's ready queue join first.
-func (p *Pool) openSeatsLocked(task string, n int) {
+func (p *Pool) setBatchVacanciesLocked(task string, n int) {
 	for _, x := range p.ready.pull(task, n) {
 		p.joining.push(x)
 		n--
 	}
-	p.slots.seats[task] = n
+	p.slots.batchVacancies[task] = n
 	p.wakeGoroutineLocked(p.now().at)
 	p.offerLocked()
 }

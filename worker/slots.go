@@ -21,7 +21,7 @@ type slotManager struct {
 	resuming []*slotWaiter  // FIFO; served before new attempts
 	started  uint64         // attempts ever started
 
-	seats           map[string]int // room left in open batches, by task
+	batchVacancies  map[string]int // room left in open batches, by task
 	fillPausedUntil int64          // see batchFillPause
 }
 
@@ -128,11 +128,11 @@ func (s *slotManager) cancelWait(x *Execution) {
 // A [Batch] runs many attempts of a task in one slot. The pool adds this number to its
 // capacity, so that even a worker with few slots receives enough runs to fill a batch.
 func (s *slotManager) batchDemand(epoch time.Time) (n int) {
-	if len(s.seats) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
+	if len(s.batchVacancies) == 0 || int64(time.Since(epoch)) < s.fillPausedUntil {
 		return 0
 	}
-	for _, places := range s.seats {
-		n += places
+	for _, vacancies := range s.batchVacancies {
+		n += vacancies
 	}
 	return n
 }

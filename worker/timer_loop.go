@@ -116,7 +116,7 @@ func (p *Pool) releaseOverdueLocked(now clockReading) (released int) {
 		if x.state == stateWaiting {
 			p.dropLocked(x, store.OutcomeReleased, now)
 			released++
-			if _, batched := p.slots.seats[x.Task()]; !batched {
+			if _, batched := p.slots.batchVacancies[x.Task()]; !batched {
 				p.slots.fillPausedUntil = now.at + batchFillPause
 			}
 		}
