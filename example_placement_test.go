@@ -28,7 +28,7 @@ func ExampleWithLabel() {
 	fmt.Println(why.Reason, err)
 	// Output:
 	// sent to a@example.com <nil>
-	// no live worker for this task has zone = us <nil>
+	// no live worker for this task has the labels or resources that the run requires: zone = us <nil>
 }
 
 func ExampleWithResource() {

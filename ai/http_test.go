@@ -70,7 +70,7 @@ func TestHandler(t *testing.T) {
 			{"bob", "POST", "/proposals/" + p.ID + "/reject", `{"digest": "x"}`, 409, ""},
 			{"eve", "GET", "/findings", "", 403, "who are you?"},
 			{"viewer", "POST", "/proposals/" + p.ID + "/approve", string(approval), 403, "permission"},
-			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "digest does not match"},
+			{"bob", "POST", "/proposals/" + p.ID + "/approve", `{"digest": "x"}`, 409, "digest in the request does not match"},
 			{"bob", "POST", "/proposals/" + p.ID + "/drop", `{}`, 404, "want approve"},
 			{"bob", "POST", "/proposals/" + p.ID + "/approve", string(approval), 200, `"state":"watched"`},
 			{"viewer", "POST", "/ask", `{"text": "Any problems?"}`, 200, `data: {"kind":"answer","text":"No problems found."`},

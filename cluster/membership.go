@@ -42,7 +42,7 @@ func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) err
 	case meta.Cluster == "":
 		return errors.New("cluster is still bootstrapping")
 	case rec.Level < meta.Level:
-		return fmt.Errorf("node %q supports data formats only up to level %d, but the cluster uses level %d; upgrade the node", rec.ID, rec.Level, meta.Level)
+		return fmt.Errorf("node %q supports only up to data format level %d, but the cluster uses level %d; upgrade the node", rec.ID, rec.Level, meta.Level)
 	}
 
 	known, ok := meta.Node(rec.ID)

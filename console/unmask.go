@@ -126,12 +126,12 @@ func unmaskList(dec *json.Decoder, stored json.RawMessage, found func(start, end
 			return false, err
 		}
 		if hasSecret && !itemSame {
-			return false, fmt.Errorf("cannot keep the secret shown as %s because other parts of list item %d have changed; send the secret's actual value", masked, n+1)
+			return false, fmt.Errorf("cannot keep the secret shown as %s because other parts of list item %d have changed; send the actual value", masked, n+1)
 		}
 		same, anySecret = same && itemSame, anySecret || hasSecret
 	}
 	if anySecret && n != len(storedItems) { // an element may have been removed from the middle
-		return false, fmt.Errorf("cannot restore the secret redacted as %s because the list length changed from %d to %d; send the actual value", masked, len(storedItems), n)
+		return false, fmt.Errorf("cannot keep the secret shown as %s because the list length changed from %d to %d; send the actual value", masked, len(storedItems), n)
 	}
 	return same && n == len(storedItems), nil
 }

@@ -99,7 +99,7 @@ func TestWorkflow_ShowsProgressAndAcceptsApproval(t *testing.T) {
 		if out, err := run.Wait(w.Context()); out != "did ann" || err != nil {
 			t.Errorf("after the approval: got %q, %v", out, err)
 		}
-		if p := w.problem(response, `{"approved": false}`, "User: bob"); p.Status != http.StatusConflict || !strings.Contains(p.Detail, "already answered by ann") {
+		if p := w.problem(response, `{"approved": false}`, "User: bob"); p.Status != http.StatusConflict || !strings.Contains(p.Detail, "already received from ann") {
 			t.Errorf("second approval: got %+v, want a conflict that names ann", p)
 		}
 	}, scheduler.WithHandler(release, handleRelease), scheduler.WithHandler(work, handleWork))

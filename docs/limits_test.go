@@ -79,7 +79,7 @@ func Example_limits() {
 		log.Fatal(err)
 	}
 	why, err := s.Explain(ctx, run.ID())
-	fmt.Println(why.Reason) // key "a/b" in queue "sync" is at its concurrency limit of 1 (held by run 0189…)
+	fmt.Println(why.Reason) // concurrency key "a/b" in queue "sync" is at its limit of 1 (held by run 0189…)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -96,7 +96,7 @@ func Example_limits() {
 	syncRelease <- struct{}{}
 	// Output:
 	// a/b <nil>
-	// key "a/b" in queue "sync" is at its concurrency limit of 1 (held by run 01890a5d-ac96-774b-bcce-b302099a8057)
+	// concurrency key "a/b" in queue "sync" is at its limit of 1 (held by run 01890a5d-ac96-774b-bcce-b302099a8057)
 	// mail 0
 	// sync 1
 	// a/b

@@ -39,8 +39,8 @@ func TestWithBackups_RejectsInvalidConfig(t *testing.T) {
 	const url = "s3://bucket/prefix" + endpoint
 	for want, cfg := range map[string]offsite.Config{
 		"malformed":               {URL: "/a/directory"},
-		"endpoint is missing":     {URL: "s3://bucket/prefix"},
-		"without a path":          {URL: url + "/bucket"},
+		"endpoint must be set":    {URL: "s3://bucket/prefix"},
+		"with no path":            {URL: url + "/bucket"},
 		`"secret" is unknown`:     {URL: url + "&secret=hunter2"},
 		"not contain credentials": {URL: "s3://key:hunter2@bucket" + endpoint},
 		"prefix has":              {URL: "s3://bucket/a/../b" + endpoint},

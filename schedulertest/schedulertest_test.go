@@ -94,7 +94,7 @@ func TestRun_SuggestsTaskName(t *testing.T) {
 	if err == nil || strings.Count(string(said), want) != 2 { // once per call
 		t.Errorf("subprocess returned %v with output %s\nwant %s twice", err, said, want)
 	}
-	if want := `no attempt of "invoices" received the failure`; !strings.Contains(string(said), want) {
+	if want := `the injected error for task "invoices" was never used`; !strings.Contains(string(said), want) {
 		t.Errorf("output = %s\nwant %s", said, want)
 	}
 }

@@ -38,7 +38,7 @@ func TestParse_HintsPreserveMeaning(t *testing.T) {
 		"0 0 6 ? * 2 2031":          "quartz dialect",
 		"rate(2 days)":              "@every 48h",
 		"every 7 minutes":           "@every 7m",
-		"0 4 * * * vacuum":          `write "0 4 * * *"`,
+		"0 4 * * * vacuum":          `keep only "0 4 * * *"`,
 		"0 0 4 * * monday":          "did you mean MON?",
 		"0\u30004 * * *":            "U+3000",
 		"TZ=us/eastern 0 4 * * *":   "US/Eastern",

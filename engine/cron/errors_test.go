@@ -47,11 +47,11 @@ func TestSyntaxError_PositionAndHint(t *testing.T) {
 		{"0 9 * * ∗", cron.Standard, cron.FieldDayOfWeek, "∗", "character", "ASCII *"},
 		{"０ 9 * * *", cron.Standard, cron.FieldMinute, "０", "character", "writing 0"},
 		{"0 9 l * *", cron.Standard, cron.FieldDayOfMonth, "l", "not a valid name", "uppercase"},
-		{"0 9 * * L", cron.Standard, cron.FieldDayOfWeek, "L", "bare L", "FRIL"},
-		{"0 9 LW * *", cron.Plain, cron.FieldDayOfMonth, "LW", "requires the Ext", ""},
+		{"0 9 * * L", cron.Standard, cron.FieldDayOfWeek, "L", "must follow a weekday", "FRIL"},
+		{"0 9 LW * *", cron.Plain, cron.FieldDayOfMonth, "LW", "only in the extended (Ext)", ""},
 		{"H * * * *", cron.Plain, cron.FieldMinute, "H", "not a valid name", "Hashed"},
 		{"H(5) * * * *", cron.Standard, cron.FieldMinute, "H(5)", "not a valid H", "H(from-to)"},
-		{"H(9-1) * * * *", cron.Standard, cron.FieldMinute, "H(9-1)", "reversed", ""},
+		{"H(9-1) * * * *", cron.Standard, cron.FieldMinute, "H(9-1)", "must not start after it ends", ""},
 		{"TZ=UTC", cron.Standard, cron.FieldExpression, "", "missing expression", ""},
 		{"TZ= 0 9 * * *", cron.Standard, cron.FieldExpression, " 0 9", "missing time zone", "CRON_TZ="},
 		{"TZ=UTC 0 9 * * *", cron.Plain, cron.FieldMinute, "=UTC", "character '='", "ZonePrefix"},
@@ -60,7 +60,7 @@ func TestSyntaxError_PositionAndHint(t *testing.T) {
 		{"0 0 0 ? * 2,JUL", cron.Quartz, cron.FieldDayOfWeek, "JU", "not a valid name", ""},
 		{"0 0 0 ? * 2,6#3", cron.Quartz, cron.FieldDayOfWeek, "6#3", "single #", "separate expression"},
 		{"0 0 0 ? * 2/2", cron.Quartz &^ cron.NStep, cron.FieldDayOfWeek, "/2", "single value", "MON-SAT/2"},
-		{"0 9 * * " + strings.Repeat("1,", 300) + "1", cron.Standard, cron.FieldExpression, "0 9", "1211 bytes with weekdays written as names", ""},
+		{"0 9 * * " + strings.Repeat("1,", 300) + "1", cron.Standard, cron.FieldExpression, "0 9", "weekday numbers are converted to names: 1211 bytes", ""},
 		{strings.Repeat("1,", 600) + "1 * * * *", cron.Standard, cron.FieldExpression, "1,", "1209 bytes", ""},
 	} {
 		_, err := cron.Parse(c.expr, cron.WithDialect(c.dialect), cron.WithHashKey("k"))

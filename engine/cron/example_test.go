@@ -110,7 +110,7 @@ func ExampleExpr_Lint() {
 		fmt.Println(f)
 	}
 	// Output:
-	// warning: either-day: fires on days 1 to 7 and also on Mondays because the day fields are ORed; for the first such weekday of the month, use MON#1 with * as the day of month
+	// warning: either-day: fires on days 1 to 7 and also on Mondays, because only one of the two day fields has to match; to fire once a month, set day-of-month to * and day-of-week to MON#1
 }
 
 func ExampleExpr_AST() {

@@ -45,11 +45,11 @@ func TestRequirements_SelectWorker(t *testing.T) {
 	w := newFixture(t, 10) // whose worker has neither labels nor resources
 	labeled, small, none := w.enqueue(spec(gpus(0, "")), 0), w.enqueue(spec(gpus(4, "a100", "h100")), 0), w.enqueue(spec(), 0)
 	w.wantGranted(none)
-	if got, want := w.why(small), "labels: no live worker for this task has kind = a100 or h100"; got != want {
+	if got, want := w.why(small), "labels: no live worker for this task has the labels or resources that the run requires: kind = a100 or h100"; got != want {
 		t.Errorf("without a machine: got %q, want %q", got, want)
 	}
 	for of, n := range w.d.Unschedulable() {
-		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has kind") {
+		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has the labels or resources that the run requires: kind") {
 			t.Errorf("unschedulable: %d of %+v", n, of)
 		}
 	}
@@ -59,7 +59,7 @@ func TestRequirements_SelectWorker(t *testing.T) {
 	if g := w.wantGranted(labeled); g[0].Run.Session != weak {
 		t.Error("a run that wants a label has gone to a worker without it")
 	}
-	if got, want := w.why(small), "resources: run requires 4 gpu, but no live worker for this task has more than 2"; got != want {
+	if got, want := w.why(small), "resources: run requires 4 of resource gpu, but no live worker for this task has more than 2"; got != want {
 		t.Errorf("with a weak machine: got %q, want %q", got, want)
 	}
 	strong := w.machine("strong", []store.Pair{{Key: "kind", Value: "a100"}}, store.Use{Name: "gpu", N: 8})

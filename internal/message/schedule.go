@@ -25,7 +25,7 @@ const (
 	TickNotRetained        = "the tick's outcome is no longer retained"
 	CatchUpAtLimit         = "catch-up is on hold because the schedule has %d unfinished runs; it continues when there are %d or fewer"
 	RunUnfinished          = "run %v has not finished"
-	CatchUpPaced           = "catch-up runs are limited to one start per %v (next in %v)"
+	CatchUpPaced           = "catch-up and backfill runs are limited to one start per %v (next in %v)"
 	CatchUpOverQuota       = "the queue or tenant is at its MaxWaiting limit"
 	CatchUpQueueFull       = "the queue or tenant is at its MaxWaiting limit (next check in %v)"
 	NoTickUntilUpstream    = "no tick is scheduled yet: waiting for schedule %s to succeed"
@@ -57,5 +57,5 @@ const (
 	LintOverlapAllows    = "%s, but ticks are only %v apart: runs of this schedule will overlap"
 	LintOverlapQueues    = "%s, but the schedule fires again after only %v: new runs will wait behind the unfinished run, and be skipped once too many are waiting"
 	LintOverlapCancels   = "%s, but ticks are only %v apart: a new tick will cancel the previous run if it is still running"
-	LintHotMinute        = "%d schedules start in the same minute at %s (the next 7 days have %d similarly busy minutes): spread them out with Jitter, or with H (a hashed value) in the cron minute field"
+	LintHotMinute        = "%d schedules start in the same minute at %s (busy minutes in the next 7 days, including this one: %d): spread them out with Jitter, or with H (a hashed value) in the cron minute field"
 )

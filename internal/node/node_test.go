@@ -97,7 +97,7 @@ func TestHealth_ReportsStartupStep(t *testing.T) {
 			}
 		}()
 		time.Sleep(30 * time.Second)
-		if got := strings.Join(n.Health().Reasons, "; "); got != "node is starting: declaring queues and schedules" {
+		if got := strings.Join(n.Health().Reasons, "; "); got != "node is starting: applying the configured queues and schedules" {
 			t.Errorf("Reasons = %q, want the declaration step", got)
 		}
 		<-n.Ready()

@@ -26,7 +26,7 @@ func TestNeeds_AcceptsSucceededRunOutsideWorkflow(t *testing.T) {
 }
 
 func TestNeeds_RejectsOtherRunsOutsideWorkflow(t *testing.T) {
-	for name, want := range map[string]string{"failed": "has not succeeded", "unknown": "not found"} {
+	for name, want := range map[string]string{"failed": "which is not a step of this workflow", "unknown": "not found"} {
 		t.Run(name, func(t *testing.T) {
 			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 				other := effect.Future(nil, scheduler.NewRunID())

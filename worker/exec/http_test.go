@@ -326,10 +326,10 @@ func TestWithHTTP_RejectsInvalidEndpoint(t *testing.T) {
 	}{
 		"no URL":                   {exec.Endpoint{}, "must start with http:// or https://"},
 		"unsupported scheme":       {exec.Endpoint{URL: "file:///etc/passwd"}, "must start with http:// or https://"},
-		"parameter in host":        {exec.Endpoint{URL: "https://{name}.test/", Params: word}, "without user info or parameters"},
-		"password in URL":          {exec.Endpoint{URL: "https://me:pw@a.test/"}, "without user info or parameters"},
+		"parameter in host":        {exec.Endpoint{URL: "https://{name}.test/", Params: word}, "must not contain user info or {placeholders}"},
+		"password in URL":          {exec.Endpoint{URL: "https://me:pw@a.test/"}, "must not contain user info or {placeholders}"},
 		"undeclared parameter":     {exec.Endpoint{URL: "https://a.test/{nam}", Params: word}, "not a declared parameter"},
-		"unsupported content type": {exec.Endpoint{URL: "https://a.test/", Body: "<{name}/>", Header: map[string]string{"content-type": "text/xml"}, Params: word}, "must be JSON or a form"},
+		"unsupported content type": {exec.Endpoint{URL: "https://a.test/", Body: "<{name}/>", Header: map[string]string{"content-type": "text/xml"}, Params: word}, "requires a JSON or URL-encoded form"},
 		"secret shadows parameter": {exec.Endpoint{URL: "https://a.test/", Params: word, Secrets: map[string]exec.Secret{"name": secret("x")}}, `secret "name"`},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -41,7 +41,7 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	labels, resources, capErr := capabilitiesOf(q)
 	err = errors.Join(err, capErr)
 	if q.Level > store.FormatLevel {
-		err = errors.Join(err, fmt.Errorf("worker uses data format version %d but this node supports only up to %d; upgrade the nodes first: %w",
+		err = errors.Join(err, fmt.Errorf("worker uses data format level %d but this node supports only up to level %d; upgrade the nodes first: %w",
 			q.Level, store.FormatLevel, scheduler.ErrInvalid))
 	}
 	if q.Process == 0 {

@@ -148,7 +148,7 @@ func TestView_Explain(t *testing.T) {
 		{"future tick", nine(11), nil, "tick is due in 21h0m0s"},
 		{"future tick while paused", nine(11), func(sc *store.Schedule) { sc.Paused = true }, "tick is due in 21h0m0s, but the schedule is paused"},
 		{"not a tick", nine(4) + hour, nil, "no tick at this time: the next one is at 2026-06-05 09:00:00 UTC"},
-		{"before creation", nine(1) - 24*hour, nil, "the schedule was created later, at 2026-06-01 08:00:00 UTC"},
+		{"before creation", nine(1) - 24*hour, nil, "the schedule did not exist yet: it was created at 2026-06-01 08:00:00 UTC"},
 		{"after deletion", nine(9), func(sc *store.Schedule) { sc.Deleted = nine(8) }, "the schedule was deleted at 2026-06-08 09:00:00 UTC"},
 		{"deleted by retention", nine(5), nil, "the tick's outcome is no longer retained"},
 		{"queued behind a run", nine(9), func(sc *store.Schedule) {
@@ -157,7 +157,7 @@ func TestView_Explain(t *testing.T) {
 		{"paced catch-up", nine(9), func(sc *store.Schedule) {
 			sc.Overlap, sc.Live = store.OverlapAllow, []store.RunID{run}
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour, Pace: 2 * hour}}
-		}, "tick is queued: starts are paced at one per 2h0m0s (next in 1h0m0s)"},
+		}, "tick is queued: catch-up and backfill runs are limited to one start per 2h0m0s (next in 1h0m0s)"},
 		{"catch-up blocked by a quota", nine(9), func(sc *store.Schedule) {
 			sc.Waiting = []store.Wait{{Kind: store.WaitMissed, From: nine(8), To: nine(9), At: nine(10) + 4*hour}}
 		}, "tick is queued: the queue or tenant is at its MaxWaiting limit (next check in 1h0m0s)"},
@@ -169,7 +169,7 @@ func TestView_Explain(t *testing.T) {
 		}, "tick is queued: the schedule is paused"},
 		{"catch-up for an earlier trigger", nine(8) + hour, func(sc *store.Schedule) {
 			sc.Since, sc.Waiting = 2, []store.Wait{{Kind: store.WaitMissed, From: nine(8) + hour, To: nine(9) + hour, Since: 1}}
-		}, "the trigger has changed since this time, and if the previous trigger had a tick then, that tick is queued"},
+		}, "the schedule's trigger has changed since that time; if a tick was due then under the old trigger, it is still queued"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			v := open(t, span(2, 3, store.TickMissed, "nothing ran"))

@@ -85,8 +85,8 @@ func TestReadFiles_SharesCalendarData(t *testing.T) {
 
 func TestReadFiles_ExplainsPastedCron(t *testing.T) {
 	for expr, want := range map[string]string{
-		"15 2 * * * /bin/rotate":      `write "15 2 * * *"`,
-		"15 2 * * mon root rotate -f": `write "15 2 * * mon"`,
+		"15 2 * * * /bin/rotate":      `keep only "15 2 * * *"`,
+		"15 2 * * mon root rotate -f": `keep only "15 2 * * mon"`,
 		"15\u00a02 * * *":             "U+00A0",
 		"0 15 2 * * mon fri":          "cron: parse", // dropping fields would change the meaning
 		"0 15 2 * * mno":              "cron: parse",

@@ -85,7 +85,7 @@ func TestParse_ReportsErrorPositions(t *testing.T) {
 		"schedules:\n  - {id: a, task: b, attempts: -1, paused: some}":   `x:2:32: "-1" is not a number from 0 to 2147483647; x:2:44: value must be true or false`,
 		"schedules:\n  - {id: a, task: b, meta: {x: y, x: z}}":           `x:2:35: duplicate key "x"`,
 		"schedules:\n  - {id: a, task: b, custom: {params: 1}}":          "x:2:30: the trigger has no name",
-		"schedules:\n  - {id: a, task: b, canary: {runs: 1}}":            "x:2:30: canary share is required",
+		"schedules:\n  - {id: a, task: b, canary: {runs: 1}}":            `x:2:30: canary requires "share", a fraction between 0.001 and 1`,
 		"schedules:\n  - {id: a, task: b, canary: {share: 2, runs: -1}}": `x:2:38: canary share "2" must be between 0.001 and 1; x:2:47: "-1" is not a number from 0 to 2147483647`,
 		"schedules:\n  - {id: a, task: b, except: [{since: x}]}":         `x:2:32: unknown field "since"`,
 		"schedules:\n  - {id: a, task: b, input: {n: [7, 0042]}}":        "x:2:37: the number 0042 would be altered by YAML: quote it",

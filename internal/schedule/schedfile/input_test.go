@@ -50,7 +50,7 @@ var mistakes = map[string]string{
 	yamlEntry("zone:"):                    "the value is missing",
 	yamlEntry("Zone: UTC"):                `did you mean "zone"?`,
 	yamlEntry("canary: {share:0.5}"):      "put a space after each colon",
-	yamlEntry("input: {price: 1,50}"):     "write numbers without commas",
+	yamlEntry("input: {price: 1,50}"):     "at the comma; if so, remove the comma",
 	yamlEntry("input: {{ name }}"):        "a key cannot be a list or mapping",
 	yamlEntry("input: {1: a, '1': b}"):    `duplicate key "1"`,
 	yamlEntry("input: !json text"):        "not valid JSON",

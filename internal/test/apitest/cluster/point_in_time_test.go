@@ -405,7 +405,7 @@ func TestWithBackups_VerifiesArchiveDaily(t *testing.T) {
 			apitest.Enqueue(t, s, apitest.Echo, large)
 		}
 		time.Sleep(24 * time.Hour)
-		const failed = "daily archive verification failed"
+		const failed = "daily verification of the log archive failed"
 		if got := strings.Join(s.Health(t.Context()).Reasons, "; "); strings.Contains(got, failed) {
 			t.Errorf("health with an intact archive = %s, want no verification failure", got)
 		}

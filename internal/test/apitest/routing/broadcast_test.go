@@ -77,7 +77,7 @@ func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 		wantReason(t, s, f.ID(), `"shard 0 on a" and 1 more`)
 		apitest.WantLines(t, "workers", wantValues(t, f, "0/2", "1/2"), "a", "c")
 
-		wantReason(t, s, apitest.Enqueue(t, s, all, 0, scheduler.Requires("name", "z")).ID(), "has name = z")
+		wantReason(t, s, apitest.Enqueue(t, s, all, 0, scheduler.Requires("name", "z")).ID(), "the run requires: name = z")
 		if got, err := apitest.Enqueue(t, s, work, 0).Wait(t.Context()); got != "0/1" {
 			t.Errorf("shard of an ordinary run = %q, %v, want 0/1", got, err)
 		}

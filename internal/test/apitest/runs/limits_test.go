@@ -29,7 +29,7 @@ func TestKeyLimit_SerializesRunsWithSameKey(t *testing.T) {
 			apitest.WantState(t, s, id, scheduler.Running)
 		}
 		e, err := s.Explain(t.Context(), second)
-		want := `key "a" in queue "sync" is at its concurrency limit of 1 (held by run ` + first.String() + `)`
+		want := `concurrency key "a" in queue "sync" is at its limit of 1 (held by run ` + first.String() + `)`
 		if err != nil || apitest.ClosedGate(e).Name != "key_limit" || e.Reason != want {
 			t.Errorf("Explain: got %+v, %v, want %s", e, err, want)
 		}

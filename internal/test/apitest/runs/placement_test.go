@@ -90,10 +90,10 @@ func TestRequires_ExplainsUnmetRequirements(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(apitest.Echo, apitest.Echoes), scheduler.WithLabel("zone", "eu"), scheduler.WithResource("gpu", 2))
 		for want, opts := range map[string][]scheduler.RunOption{
-			"no live worker for this task has zone = asia or us":                            {scheduler.Requires("zone", "us", "asia")},
-			"no live worker for this task has kind, and zone = eu":                          {scheduler.Requires("kind"), scheduler.Requires("zone", "eu")},
-			"run requires 4 gpu, but no live worker for this task has more than 2":          {scheduler.Uses("gpu", 4)},
-			"run requires 4321 memory_mb, but no live worker for this task has more than 0": {scheduler.Uses("memory_mb", 4321)},
+			"no live worker for this task has the labels or resources that the run requires: zone = asia or us":   {scheduler.Requires("zone", "us", "asia")},
+			"no live worker for this task has the labels or resources that the run requires: kind, and zone = eu": {scheduler.Requires("kind"), scheduler.Requires("zone", "eu")},
+			"run requires 4 of resource gpu, but no live worker for this task has more than 2":                    {scheduler.Uses("gpu", 4)},
+			"run requires 4321 of resource memory_mb, but no live worker for this task has more than 0":           {scheduler.Uses("memory_mb", 4321)},
 		} {
 			f := apitest.Enqueue(t, s, apitest.Echo, "", opts...)
 			explanation, err := s.Explain(t.Context(), f.ID())

@@ -46,7 +46,7 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 		if err := errors.Join(goLiveSignal.Send(ctx, s, question, yes), goLiveSignal.Send(ctx, s, bad.ID(), yes)); err != nil {
 			t.Fatal(err)
 		}
-		wantExplanation(t, s, question, `signal received from operator, but the step still depends on step "tests"`)
+		wantExplanation(t, s, question, `signal received from operator, but the step is still waiting for step "tests"`)
 		wantExplanation(t, s, bad.ID(), `run will finish after step "tests"`)
 
 		_, failed := bad.Wait(ctx)
@@ -55,7 +55,7 @@ func TestSignal_WaitsForDependencies(t *testing.T) {
 			t.Errorf("got errors %v and %v with actions %q; want only the first run to fail, and one charge", failed, err, shop.log())
 		}
 		for _, run := range []scheduler.RunID{question, good.ID()} {
-			want := "already answered by operator at 2000-01-01T00:01:00Z"
+			want := "already received from operator at 2000-01-01T00:01:00Z"
 			if run != question {
 				want = "run already finished (succeeded)"
 			}

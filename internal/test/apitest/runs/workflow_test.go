@@ -564,7 +564,7 @@ func TestWorkflow_Misuse(t *testing.T) {
 
 		other := apitest.Enqueue(t, s, reserve, 1, scheduler.In(time.Hour))
 		_, err = apitest.Enqueue(t, s, foreignDependency, other).Wait(t.Context())
-		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" needs run %v, which is not a step of this run", other.ID())) {
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprintf("step \"release\" depends on run %v, which is not a step of this workflow", other.ID())) {
 			t.Errorf("dependency on an unrelated run: got %v, want an error that names the step and the run", err)
 		}
 		if _, err := reserve.Step(t.Context(), "outside", 1).Wait(t.Context()); !errors.Is(err, scheduler.ErrInvalid) {

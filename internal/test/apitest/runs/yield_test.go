@@ -188,7 +188,7 @@ func TestYield_DependsOnQueueLimit(t *testing.T) {
 				}
 			}
 			time.Sleep(time.Minute)
-			explain(parent.ID(), "", `; handler is waiting and has released its concurrency permit in queue "narrow"`)
+			explain(parent.ID(), "", `; handler is waiting, so it does not count against concurrency limits in queue "narrow"`)
 			slow := scheduler.NewTask[string, string]("child", scheduler.InQueue("narrow"))
 			next := apitest.Enqueue(t, s, slow, "")
 			apitest.NoError(t, s.PauseQueue(t.Context(), "narrow")) // does not block resuming
@@ -230,7 +230,7 @@ func TestYield_HonorsHandlerContext(t *testing.T) {
 		}
 		next := apitest.Enqueue(t, s, apitest.Echo, "", scheduler.InQueue("narrow"))
 		if e, err := s.Explain(t.Context(), next.ID()); err != nil ||
-			!strings.HasSuffix(e.Reason, "(1 running); runs waiting to resume (1) take priority over new runs") {
+			!strings.HasSuffix(e.Reason, "(1 running); runs that already started and are waiting to resume (1) take priority over new runs") {
 			t.Errorf("Explain: got %+v, %v; want resuming runs to take priority", e, err)
 		}
 		apitest.NoError(t, s.Cancel(t.Context(), next.ID()))

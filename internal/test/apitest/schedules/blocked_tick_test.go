@@ -26,7 +26,7 @@ func TestBlockedTick_ShowsInHealthAndWritesNothing(t *testing.T) {
 				if h.Applied != before {
 					t.Errorf("got %d log entries while blocked, want none", h.Applied-before)
 				}
-				apitest.WantLines(t, "Health", h.Reasons, `schedule "daily" cannot start an overdue tick: `+full+" has reached MaxWaiting (1)")
+				apitest.WantLines(t, "Health", h.Reasons, `schedule "daily" cannot enqueue an overdue run: `+full+" has reached MaxWaiting (1)")
 
 				apitest.NoError(t, s.Cancel(t.Context(), filler.ID()))
 				s.Advance(11 * time.Second)

@@ -344,7 +344,7 @@ func TestWithSchedule_Custom(t *testing.T) {
 		}
 		s := apitest.Start(t, opts...)
 		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "well")
-		wantHealthReason(t, s, `schedule declaration not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
+		wantHealthReason(t, s, `schedules declared in code or files are not applied yet: schedule "hangs": trigger "moody": custom trigger unavailable: timed out`)
 		wantHealthReason(t, s, `schedule "missing": invalid: trigger "none": not found on any reachable node`)
 		m.set(nil)
 		close(release)

@@ -209,7 +209,7 @@ func TestWithSchedule_KeepsManuallyRecreatedSchedule(t *testing.T) {
 			t.Errorf("version %d, want 2", sc.Version)
 		}
 		apitest.Shutdown(t, s)
-		if n := strings.Count(log.String(), "differs from its declaration"); n != 1 {
+		if n := strings.Count(log.String(), "was edited after it was declared"); n != 1 {
 			t.Errorf("got %d warnings, want 1:\n%s", n, log.String())
 		}
 	})
@@ -404,7 +404,7 @@ func TestWithApp_OlderGenerationWarnsOfIgnoredChanges(t *testing.T) {
 		}{
 			{1, "right", nil},
 			{2, "wrong", nil},
-			{1, "right", []string{"declaration ignored because a newer generation owns the schedule; raise the generation in WithApp to override it"}},
+			{1, "right", []string{"schedule declaration ignored because a newer release of the app owns the schedule; to override it, raise the generation number in WithApp"}},
 			{1, "wrong", nil},
 			{3, "right", nil},
 		} {

@@ -37,7 +37,7 @@ func TestTrigger_DescribeIn(t *testing.T) {
 			}
 		}
 	}
-	for want, trigger := range map[string]scheduler.Trigger{"0-23": scheduler.Cron("0 25 * * *"), "no expression": {}} {
+	for want, trigger := range map[string]scheduler.Trigger{"0-23": scheduler.Cron("0 25 * * *"), "no cron expression": {}} {
 		if got := trigger.DescribeIn(cron.Chinese); !strings.Contains(got, want) {
 			t.Errorf("invalid trigger: got %q, want %q", got, want)
 		}

@@ -118,9 +118,9 @@ func TestLint(t *testing.T) {
 			got[f.Schedule] += f.String() + "; "
 		}
 		for id, want := range map[string]string{
-			"slow":  "predicted-overlap: a recent run took 1m30s, but ticks are only 1m0s apart: while a run is unfinished, new ticks will be skipped or merged into it",
-			"late":  "predicted-overlap: jitter delays runs by up to 2h0m0s, but ticks are only 1h0m0s apart: while a run is unfinished, new ticks will be skipped or merged into it",
-			"storm": "catch-up-storm: a one-day outage would start at least 1439", "trap": "either-day", "night": "gap", "over": "no future ticks",
+			"slow":  "predicted-overlap: a recent run took 1m30s, but ticks are only 1m0s apart: if the previous run has not finished, the next tick is skipped or merged into it",
+			"late":  "predicted-overlap: jitter delays runs by up to 2h0m0s, but ticks are only 1h0m0s apart: if the previous run has not finished, the next tick is skipped or merged into it",
+			"storm": "catch-up-storm: a one-day outage would start at least 1439", "trap": "either-day", "night": "gap", "over": "the schedule will not fire again",
 			"": "hot-minute: 22 schedules start in the same minute at 2000-01-01 04:07 UTC",
 		} {
 			if !strings.Contains(got[id], want) {

@@ -53,11 +53,11 @@ func TestLint_BeforeStart(t *testing.T) {
   - {id: task, cron: '@daily', task: other}
 `+sameMinuteEntries("hot", 20))
 		want := []string{
-			"schedules.yaml:7:10: task: fault: refused: declaration would be rejected",
+			"schedules.yaml:7:10: task: fault: refused: this schedule definition would be rejected",
 			"schedules.yaml:2:10: never: fault: never: never fires",
-			"schedules.yaml:3:10: over: warning: over: no future ticks",
+			"schedules.yaml:3:10: over: warning: over: the schedule will not fire again",
 			"schedules.yaml:4:10: trap: warning: either-day: fires on the 13th of the month and also on Fridays because the day fields are ORed; use +FRI to require both",
-			"schedules.yaml:4:10: trap: warning: over: no future ticks",
+			"schedules.yaml:4:10: trap: warning: over: the schedule will not fire again",
 			"schedules.yaml:5:10: night: note: gap: 02",
 			"note: hot-minute: 20 schedules start in the same minute at 2000-01-01 04",
 		}
@@ -139,9 +139,9 @@ func TestLint_WithStoredSchedules(t *testing.T) {
 				},
 			},
 			"different owner and declared in code": {"owner: other\nschedules:\n  - {id: code, cron: '0 9 * * *', task: echo}\n", append([]string{
-				"schedules.yaml:3:10: code: fault: refused: declaration would be rejected", "schedules.yaml:3:10: code: fault: refused: declaration would be rejected",
+				"schedules.yaml:3:10: code: fault: refused: this schedule definition would be rejected", "schedules.yaml:3:10: code: fault: refused: this schedule definition would be rejected",
 			}, stored...)},
-			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: declaration would be rejected"}, stored...)},
+			"unknown task":                      {"schedules:\n  - {id: x, cron: '0 9 * * *', task: x}\n", append([]string{"schedules.yaml:2:10: x: fault: refused: this schedule definition would be rejected"}, stored...)},
 			"prune":                             {"prune: true\ngeneration: 5\nschedules: []", stored},
 			"existing schedule declared paused": {"schedules:\n  - {id: hot1, cron: '7 4 * * *', task: echo, paused: true}\n", stored},
 			"unknown calendar":                  {"schedules:\n  - {id: x, cron: '0 9 * * *', task: echo, except: [{calendar: x}]}\n", append([]string{"schedules.yaml:2:10: x: fault: blocked: cannot evaluate the trigger"}, stored...)},
@@ -223,13 +223,13 @@ func TestLint_AcrossGenerations(t *testing.T) {
 		s = start(4)
 		stored := findings(t, s, dir)
 		better := scheduler.WithSchedule("trap", scheduler.Cron("0 9 * * *"), apitest.Echo.With(""))
-		apitest.WantLines(t, "older generation", findings(t, s, dir, better), "trap: warning: refused: declaration would be ignored", stored[0])
+		apitest.WantLines(t, "older generation", findings(t, s, dir, better), "trap: warning: refused: this schedule definition would be ignored", stored[0])
 		apitest.Shutdown(t, s)
 		s = start(6)
 		apitest.WantLines(t, "newer generation", findings(t, s, dir, better))
 		path := filepath.Join(dir, "schedules.yaml")
 		writeFile(t, path, "schedules: []")
-		apitest.WantLines(t, "file omits the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(stored, "trap: warning: undeclared: schedule is no longer declared")...)
+		apitest.WantLines(t, "file omits the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)), append(stored, "trap: warning: undeclared: schedule is no longer declared by the application")...)
 		writeFile(t, path, "prune: true\nschedules: []")
 		apitest.WantLines(t, "file prunes the schedule", findings(t, s, dir, scheduler.WithScheduleFile(path)))
 	})

@@ -66,7 +66,7 @@ func TestWithScheduleFile(t *testing.T) {
 			dailyA + "  - {id: c, cron: '@daily', task: echo, overlap: queue(0)}\n":                 `schedules.yaml:3:50: overlap policy "queue(0)"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, except: [{calendar: none}]}\n":        `schedules.yaml:3:10: schedule "c": invalid: unknown calendar "none"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, zone: Atlantis/Town}\n":               "schedules.yaml:3:47: invalid: ",
-			dailyA + "  - {id: c, cron: '@daily', task: echo, catch_up: none, catch_up_count: 1}\n": "schedules.yaml:3:51: catch-up count (1)",
+			dailyA + "  - {id: c, cron: '@daily', task: echo, catch_up: none, catch_up_count: 1}\n": "schedules.yaml:3:51: a maximum number of catch-up runs (1)",
 			dailyA + "  - {id: c, cron: '@daily', task: echo, timeout: 1s, priority: urgent}\n":     `schedules.yaml:3:64: priority "urgent"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, input: {n: 1}}\n":                     `schedules.yaml:3:48: input of task "echo"`,
 			dailyA + "  - {id: c, cron: '@daily', task: echo, dst: sometimes}\n":                    `schedules.yaml:3:46: unknown DST policy "sometimes"`,
@@ -181,7 +181,7 @@ func TestWithScheduleFile_Calendars(t *testing.T) {
 		writeFile(t, holidays, holiday("08")) // the schedule file is unchanged
 		time.Sleep(3 * time.Minute)
 		apitest.WantLines(t, "starts", journal.Take(), "7m0s", "9m0s")
-		const forms = ":2:53: exactly one of days, calendar, window and length, from and to, or ics is required"
+		const forms = `:2:53: set exactly one of "days", "calendar", "ics", "window" (with "length") or "from" (with "to")`
 		for text, want := range map[string]string{
 			"{ics: none.ics}":                   "none.ics: no such file",
 			"{ics: schedules.yaml}":             ":2:53: schedules.yaml: invalid: iCalendar file: line 1: invalid syntax", // contents are not quoted
@@ -283,10 +283,10 @@ func TestWithScheduleFile_Owners(t *testing.T) {
 		want := scheduleLines(t, s)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nowner: ops\nschedules: []\n")
 		time.Sleep(3 * time.Second)
-		wantHealthReason(t, s, `c.yaml:2:8: owner "ops" differs from "mail" at `)
+		wantHealthReason(t, s, `c.yaml:2:8: owner "ops" differs from the owner "mail" set at `)
 		writeFile(t, filepath.Join(dir, "c.yaml"), "prune: true\nschedules:\n  - {id: in code, cron: '@daily', task: echo}\n")
 		time.Sleep(3 * time.Second)
-		wantHealthReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: also declared in code; remove one declaration, or use the console to override its trigger`)
+		wantHealthReason(t, s, `c.yaml:3:10: schedule "in code": declared twice: also declared in code; remove one declaration (to change when it fires without editing the code, use the console)`)
 		apitest.WantLines(t, "after invalid edits", scheduleLines(t, s), want...)
 	})
 }

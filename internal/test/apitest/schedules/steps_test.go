@@ -160,7 +160,7 @@ func TestSteps_Errors(t *testing.T) {
 			ok + "      - {name: y, task: sales.tidy, cron: '@daily'}\n":                                                `:6:37: unknown field "cron"`,
 			ok + "    task: sales.tidy\n":                                                                               `:5:7: steps cannot be combined with task or input`,
 			begin + "      - {name: x, task: sales.tidy, undo: true}\n":                                                 `:5:7: a workflow needs at least one step that is not a cleanup step`,
-			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" needs step "u", which is an undo or finally step`,
+			ok + "      - {name: u, task: sales.tidy, undo: true}\n      - {name: y, task: sales.tidy, needs: [u]}\n":   `:7:44: step "y" cannot depend on step "u", because that is an undo or finally step`,
 			"schedules:\n  - {id: a, cron: '@daily', steps: []}\n":                                                      `:2:5: task name is empty`,
 		} {
 			writeFile(t, path, text)
