@@ -71,7 +71,8 @@ func After(d time.Duration, opts ...TriggerOption) Trigger {
 
 // AfterAll returns a trigger that fires once every named schedule has succeeded
 // since the previous tick. Manual and retried runs count, and the schedules need
-// not exist yet. Cyclic dependencies are rejected with a [*dag.CycleError].
+// not exist yet. Cyclic dependencies are rejected with a
+// [*github.com/escapement-go/scheduler/dag.CycleError].
 func AfterAll(ids ...string) Trigger {
 	data, err := reconcile.AfterAll(ids)
 	return Trigger{data: data, err: err}

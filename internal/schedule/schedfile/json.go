@@ -12,8 +12,8 @@ import (
 )
 
 // ParseFields parses a partial schedule from a JSON object. A field set to null
-// gets its zero value, but [Schedule.Has] still reports it as present. The returned
-// error wraps one [*Error] per problem.
+// gets its zero value, but [RunOptionFields.Has] still reports it as present. The
+// returned error wraps one [*Error] per problem.
 func ParseFields(name string, data []byte) (*Schedule, error) {
 	p := &parser{name: name}
 	switch {
