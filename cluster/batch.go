@@ -198,10 +198,20 @@ func estimateSize(cmd *store.Command) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if size = len(data); size > MaxEntryBytes {
-		return 0, &TooLargeError{size, MaxEntryBytes}
+	limit := MaxEntryBytes
+	if restoresRecords(cmd) {
+		limit = maxRestoringBytes
+	}
+	if size = len(data); size > limit {
+		return 0, &TooLargeError{size, limit}
 	}
 	return size, nil
+}
+
+// restoresRecords reports whether cmd brings a finished run or its signals back from
+// Storage, which the state machine cannot read.
+func restoresRecords(cmd *store.Command) bool {
+	return cmd.Run != nil && cmd.Run.Row != nil || cmd.Steps != nil && embedsRecords(cmd.Steps)
 }
 
 // estimateStepsSize estimates the encoded size of workflow steps. Most step fields are

@@ -73,7 +73,7 @@ func (e *OverloadedError) Error() string {
 func (e *OverloadedError) Unwrap() error { return ErrOverloaded }
 
 // TooLargeError reports a call that does not fit in one log entry. Bytes is its
-// encoded size and Limit is [MaxEntryBytes]. It wraps [ErrTooLarge].
+// encoded size and Limit is normally [MaxEntryBytes]. It wraps [ErrTooLarge].
 type TooLargeError struct{ Bytes, Limit int }
 
 func (e *TooLargeError) Error() string {

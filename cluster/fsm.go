@@ -111,7 +111,7 @@ func canSkipDecode(b *store.Batch) bool {
 }
 
 func embedsRecords(a *store.AddSteps) bool {
-	return a.Late != nil || a.Waits != nil && len(a.Waits.Resume) > 0
+	return a.Late != nil || a.Waits != nil && len(a.Waits.Resume)+len(a.Waits.Unread) > 0
 }
 
 func (f *raftFSM) StoreConfiguration(index uint64, c raft.Configuration) {

@@ -35,6 +35,12 @@ func (n *Node) RequireLevel(ctx context.Context, level uint16, feature string) e
 
 func (n *Node) requireCommandLevel(ctx context.Context, cmd store.Command) error {
 	level, feature := cmd.RequiredLevel()
+	if level < store.Level2 && restoresRecords(&cmd) {
+		// An older leader would reject the command or close the connection.
+		if size, err := estimateSize(&cmd); err == nil && size > MaxEntryBytes {
+			level, feature = store.Level2, "retrying a run with more than 4 MiB of signals and other data"
+		}
+	}
 	return n.RequireLevel(ctx, level, feature)
 }
 

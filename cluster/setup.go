@@ -53,8 +53,14 @@ const (
 	DefaultMaxWaiting    = 16 << 10
 	DefaultMaxUnflushed  = 1 << 18
 
-	// MaxEntryBytes is the maximum size of a log entry, and thus of a command.
+	// MaxEntryBytes is the maximum size of a log entry, and thus of a command. A
+	// command that carries a finished run or its signals, such as a retry, may be larger.
 	MaxEntryBytes = 4 << 20
+
+	// maxRestoringBytes replaces MaxEntryBytes for such commands. Their sender cannot
+	// split them, and a run may hold 8 MiB each of unread and undecodable signals, plus
+	// those that it inherited. It must stay below the 64 MiB limit of a backup frame.
+	maxRestoringBytes = 48 << 20
 )
 
 // Setup holds a node's dependencies, limits and hooks. ID and Storage are required;

@@ -50,7 +50,7 @@ const (
 // Frame size limits in bytes.
 const (
 	maxHandshakeFrame = 4 << 10
-	maxFrame          = 2 * MaxEntryBytes
+	maxFrame          = maxRestoringBytes + MaxEntryBytes
 )
 
 type handshakeRequest struct {

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"sync"
 
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -44,7 +45,11 @@ func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Co
 	}
 	changing.Wait()
 
-	for _, e := range errs {
+	for i, e := range errs {
+		if err == nil && errors.Is(e, cluster.ErrOverloaded) {
+			// The batch itself can cause this, because each retry carries a whole run.
+			e = change(ctx, batch[i])
+		}
 		switch {
 		case e == nil:
 			done++
