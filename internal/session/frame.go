@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/tinylib/msgp/msgp"
 
@@ -120,9 +121,39 @@ func pack(f *RunAssignmentFrame) *encodedRunAssignment {
 			a.Specs = append(a.Specs, r.Spec.Encode())
 		}
 		r.Spec = nil
+		trimSignals(&r)
 		a.Grants[i] = encodedLeaseGrant{f.Grants[i].Due, n, &r}
 	}
 	return a
+}
+
+// maxSignalValues is the total size of the signal values that a handler can see in
+// its run's UnreadSignals.
+const maxSignalValues = 256 << 10
+
+// trimSignals omits the signal values beyond maxSignalValues from r, a shallow copy of
+// a run, because a full inbox exceeds maxFrame. Handlers receive signals through steps.
+func trimSignals(r *store.Run) {
+	if r.Steps() == nil || len(r.Steps().Signals)+len(r.Waits().Rejected) == 0 {
+		return
+	}
+	more, steps, waits := *r.More, *r.Steps(), *r.Waits()
+	r.More, more.Steps = &more, &steps
+	if steps.Waits != nil {
+		steps.Waits = &waits
+	}
+
+	budget := maxSignalValues
+	for _, list := range []*[]store.Signal{&steps.Signals, &waits.Rejected} {
+		*list = slices.Clone(*list)
+		for i := range *list {
+			s := &(*list)[i]
+			if len(s.Value) > budget {
+				s.Value = nil
+			}
+			budget -= len(s.Value)
+		}
+	}
 }
 
 // Encode returns the assignment encoded as MessagePack.

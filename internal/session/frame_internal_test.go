@@ -129,3 +129,19 @@ func FuzzFrame(f *testing.F) {
 		}
 	})
 }
+
+func TestFrame_FitsRunWithFullInbox(t *testing.T) {
+	signals := []store.Signal{{Name: "large", Value: make([]byte, maxFrame)}, {Name: "small", Value: []byte("1")}}
+	run := &store.Run{Spec: new(store.Spec), More: &store.RunMore{Steps: &store.Steps{Signals: signals, Waits: &store.Waits{Rejected: signals}}}}
+	a := pack(&RunAssignmentFrame{Grants: []LeaseGrant{{Run: run}}})
+	if _, err := appendFrame(nil, a); err != nil {
+		t.Fatal(err)
+	}
+	want := []store.Signal{{Name: "large"}, signals[1]}
+	if diff := cmp.Diff(want, a.Grants[0].Run.Steps().Signals); diff != "" {
+		t.Errorf("sent signals (-want +got):\n%s", diff)
+	}
+	if len(run.Steps().Signals[0].Value) == 0 || len(run.Waits().Rejected[0].Value) == 0 {
+		t.Error("pack modified the stored run")
+	}
+}
