@@ -94,24 +94,3 @@ func TestSignal_LimitsInboxSize(t *testing.T) {
 		t.Errorf("buffered %d signals of 1 MiB, then got %+v; want 8 and CodeFull", sent, res)
 	}
 }
-
-// A node sends all parts again if the response to one of them is lost.
-func TestSignal_InheritsUnreadSignalsOnce(t *testing.T) {
-	m := newMachineAt(t, store.Level2)
-	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}))
-	m.mustApply(lease(id(1)))
-	m.mustApply(send(1, "new", "ann"))
-	for _, offset := range []uint32{0, 0, 2, 1, 0, 1} {
-		c := m.addSteps(1)
-		c.Steps.Waits = &store.WaitUpdate{Unread: []store.Signal{{Name: mail.Task, Value: []byte{'0' + byte(offset)}}}, UnreadOffset: offset}
-		m.mustApply(c)
-	}
-
-	var got []string
-	for _, s := range m.s.LiveRun(id(1)).Steps().Signals {
-		got = append(got, string(s.Value))
-	}
-	if want := "0 1 new"; strings.Join(got, " ") != want {
-		t.Errorf("buffered signals = %q, want %s", got, want)
-	}
-}

@@ -47,7 +47,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	if updatesWaits {
 		st.updateWaits(a.Waits)
 	} else if a.Waits != nil { // the failures that led to these steps stay handled
-		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread, UnreadOffset: a.Waits.UnreadOffset})
+		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread})
 	}
 	st.Added += uint32(len(a.Steps))
 	group, nodes := h.stepIndex.ensure(r.ID), make([]stepGraphNode, len(a.Steps))

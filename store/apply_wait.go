@@ -85,10 +85,8 @@ func (h *workflowStepCommandHandler) validateWaitUpdate(r *Run, a *AddSteps, nee
 
 // updateWaits records in st which step outcomes and signals the handler has consumed.
 func (st *Steps) updateWaits(u *WaitUpdate) {
-	if len(u.Unread) > 0 && st.Added == 0 && u.UnreadOffset == cmp.Or(st.Waits, &noWaits).InheritedSignals {
-		at := min(int(u.UnreadOffset), len(st.Signals))
-		st.Signals = slices.Concat(st.Signals[:at], u.Unread, st.Signals[at:])
-		st.editWaits().InheritedSignals += uint32(len(u.Unread))
+	if len(u.Unread) > 0 {
+		st.Signals = slices.Concat(u.Unread, st.Signals)
 	}
 	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
 		st.Waits = &noWaits

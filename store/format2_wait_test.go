@@ -41,8 +41,7 @@ func TestFormat2_WaitRecordsMatchGoldens(t *testing.T) {
 			State: store.Failed, Error: "declined", TimedOut: true, Crash: &store.Attempt{Number: 1, Outcome: store.OutcomeCrashed},
 		}},
 		"wait-inherited-signal": &store.InheritedOutcome{State: store.Succeeded, Result: []byte("1"), Signal: &store.Signal{Name: "paid", By: "ann"}},
-		"wait-unread-offset":    &store.WaitUpdate{InheritUnread: true, UnreadOffset: 2},
-		"wait-unread-count":     &store.Waits{InheritedSignals: 2},
+		"wait-inherit-unread":   &store.WaitUpdate{InheritUnread: true},
 		"wait-unread":           &store.WaitUpdate{Unread: []store.Signal{{Name: "paid", Value: []byte("1")}}},
 		"wait-held": &store.Steps{
 			Signals:       []store.Signal{{Name: "paid", Value: []byte("1"), CheckedFor: id(1)}},

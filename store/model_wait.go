@@ -35,8 +35,6 @@ type Waits struct {
 	// may still declare the compensation for that step.
 	Inline bool `msg:"i,omitempty"`
 
-	InheritedSignals uint32 `msg:"p,omitempty"` // signals buffered through [WaitUpdate].Unread
-
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
@@ -63,12 +61,10 @@ type WaitUpdate struct {
 	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
-	// the signals that it had not read. The node supplies them in Unread, in several
-	// commands if necessary. They are buffered ahead of newer signals, but only if
-	// UnreadOffset equals [Waits].InheritedSignals, so that duplicates are ignored.
+	// the signals that it had not read. The node supplies them in Unread of the same
+	// command, so they are applied once. They are buffered ahead of newer signals.
 	InheritUnread bool     `msg:"q,omitempty"`
 	Unread        []Signal `msg:"u,omitempty"`
-	UnreadOffset  uint32   `msg:"o,omitempty"`
 }
 
 // A SignalGuard selects how a workflow's incoming signal is validated, so that an

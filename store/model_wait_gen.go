@@ -925,8 +925,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(12)
-	var zb0001Mask uint16 /* 12 bits */
+	zb0001Len := uint32(11)
+	var zb0001Mask uint16 /* 11 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -971,10 +971,6 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Unread == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
-	}
-	if z.UnreadOffset == 0 {
-		zb0001Len--
-		zb0001Mask |= 0x800
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1120,11 +1116,6 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
-		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
-			// string "o"
-			o = append(o, 0xa1, 0x6f)
-			o = msgp.AppendUint32(o, z.UnreadOffset)
 		}
 	}
 	return
@@ -1387,12 +1378,6 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
-		case "o":
-			z.UnreadOffset, bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "UnreadOffset")
-				return
-			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1445,7 +1430,6 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	for za0006 := range z.Unread {
 		s += z.Unread[za0006].Msgsize()
 	}
-	s += 2 + msgp.Uint32Size
 	return
 }
 
@@ -1453,8 +1437,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1504,24 +1488,20 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.InheritedSignals == 0 {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Origin.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Next == nil {
+	if z.ContinuedAs.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.ContinuedAs.IsZero() {
-		zb0001Len--
-		zb0001Mask |= 0x8000
-	}
 	// variable map header, size zb0001Len
-	o = msgp.AppendMapHeader(o, zb0001Len)
+	o = append(o, 0x80|uint8(zb0001Len))
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1654,11 +1634,6 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Inline)
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
-			// string "p"
-			o = append(o, 0xa1, 0x70)
-			o = msgp.AppendUint32(o, z.InheritedSignals)
-		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -1667,7 +1642,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -1680,7 +1655,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -1922,12 +1897,6 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
-		case "p":
-			z.InheritedSignals, bts, err = msgp.ReadUint32Bytes(bts)
-			if err != nil {
-				err = msgp.WrapError(err, "InheritedSignals")
-				return
-			}
 		case "o":
 			bts, err = z.Origin.UnmarshalMsg(bts)
 			if err != nil {
@@ -1971,7 +1940,7 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Waits) Msgsize() (s int) {
-	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1991,7 +1960,7 @@ func (z *Waits) Msgsize() (s int) {
 	for za0008 := range z.Held {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.Uint32Size + 2 + z.Origin.Msgsize() + 2
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {

@@ -14,9 +14,6 @@ import (
 // livePageSize is how many of a workflow's unfinished steps are listed per call.
 const livePageSize = 1 << 16
 
-// maxUnreadBytes is the size at which inherited signals get a log entry of their own.
-const maxUnreadBytes = 512 << 10
-
 type workflowStepStore struct {
 	replica *Replica
 	runs    *RunService
@@ -90,7 +87,7 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 			return false, err
 		}
 	}
-	if steps.Waits != nil && steps.Waits.InheritUnread {
+	if steps.Before == 0 && len(steps.Steps) > 0 && steps.Waits != nil && steps.Waits.InheritUnread {
 		if steps, err = s.withUnreadSignals(ctx, steps); err != nil {
 			return false, err
 		}
@@ -112,8 +109,7 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 }
 
 // withUnreadSignals returns add, which holds the workflow's first steps, with the
-// signals that the workflow had not read before it restarted. If they might not fit in
-// the same log entry, it commits the older ones first.
+// signals that the workflow had not read before it restarted.
 func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
 	if err := s.CatchUp(ctx); err != nil {
 		return nil, err
@@ -122,24 +118,9 @@ func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.Add
 	if err != nil {
 		return nil, err
 	}
-
-	first, size := 0, 0
-	for i := range unread {
-		if size += unread[i].Msgsize(); size < maxUnreadBytes {
-			continue
-		}
-		update := &store.WaitUpdate{Unread: unread[first : i+1], UnreadOffset: uint32(first)}
-		part := &store.AddSteps{Run: add.Run, Fence: add.Fence, Waits: update}
-		// If the lease was lost, the result of add reports that.
-		if _, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: part}); err != nil {
-			return nil, callError(err)
-		}
-		first, size = i+1, 0
-	}
-
 	add = new(*add)
 	add.Waits = new(*add.Waits)
-	add.Waits.Unread, add.Waits.UnreadOffset = unread[first:], uint32(first)
+	add.Waits.Unread = unread
 	return add, nil
 }
 

@@ -139,12 +139,8 @@ func unreadSignals(executions []*store.Run) (unread []store.Signal, recipient *s
 		if st == nil {
 			continue
 		}
-		signals := st.Signals
-		if st.Added == 0 { // any inherited ones are also in an older execution
-			signals = signals[min(int(earlier.Waits().InheritedSignals), len(signals)):]
-		}
-		if len(signals) > 0 {
-			unread, recipient = slices.Concat(signals, unread), earlier
+		if len(st.Signals) > 0 {
+			unread, recipient = slices.Concat(st.Signals, unread), earlier
 		}
 		if st.Added > 0 {
 			break // it took over the older signals with its first steps
