@@ -39,6 +39,16 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 			return err
 		}
 
+		if !resend && !t.withoutLease && add.Waits != nil {
+			outdated, err := t.sendLargeWithdrawalsLocked(ctx, add.Waits)
+			if err != nil {
+				return err
+			}
+			if outdated {
+				continue
+			}
+		}
+
 		outdated, err := t.sendLocked(ctx, add)
 		if err != nil {
 			if !isRejection(err) && !errors.Is(err, worker.ErrLeaseLost) {
@@ -58,6 +68,27 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// sendLargeWithdrawalsLocked commits withdrawals separately and removes them from u,
+// until the rest fit in one command. It starts with the last, because each withdrawal
+// returns its signal to the front of the inbox. See sendLocked for outdated.
+func (t *StepTracker) sendLargeWithdrawalsLocked(ctx context.Context, u *store.WaitUpdate) (outdated bool, err error) {
+	for i, size := len(u.Withdraw)-1, 0; i > 0; i-- {
+		if size += u.Withdraw[i].Msgsize(); size < maxBatchBytes {
+			continue
+		}
+		part := &store.WaitUpdate{Withdraw: u.Withdraw[i:], Causes: t.outcomes.savedCauses}
+		outdated, err = t.sendLocked(ctx, &store.AddSteps{Run: t.run.ID, Fence: t.attempt.Fence(), Before: t.batch.written, Waits: part})
+		if outdated || err != nil {
+			return outdated, err
+		}
+		for _, w := range part.Withdraw {
+			t.signals.withdrawn = t.signals.withdrawn.With(w.Number)
+		}
+		u.Withdraw, size = u.Withdraw[:i], 0
+	}
+	return false, nil
 }
 
 // resendLocked resends the last write of steps if its outcome is unknown.
