@@ -217,7 +217,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 			case err != nil:
 				return fmt.Errorf("step %q needs run %v: %w", n.Step.Name, id, err)
 			case (r.Step == nil || r.Step.Parent != t.run.ID) && r.State != store.Succeeded:
-				return fmt.Errorf("step %q depends on run %v, which is not a step of this workflow; wait for that run to succeed before adding the step: %w",
+				return fmt.Errorf("step %q depends on run %v, which is not a step of this workflow and has not succeeded; add the step only after that run succeeds: %w",
 					n.Step.Name, id, store.ErrInvalid)
 			case !r.State.Final():
 				unmet = append(unmet, id)
