@@ -87,9 +87,10 @@ func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 //nolint:contextcheck // detached is canceled with ctx
 func (f *workflowAttempt) SameInput(ctx context.Context, execution *store.Run) (bool, error) {
 	// With the handler's context, the client would call back into the locked tracker.
-	detached, cancel := context.WithCancel(context.Background())
+	detached, cancel := context.WithCancel(context.Background()) //nolint:forbidigo // must not carry ctx's values
 	defer cancel()
-	defer context.AfterFunc(ctx, cancel)()
+	stop := context.AfterFunc(ctx, cancel)
+	defer stop()
 
 	var earlier, current []byte
 	var err error

@@ -78,7 +78,7 @@ func compare(ctx context.Context, p *program.BenchmarkConfig, name string, call 
 				if err != nil {
 					return err
 				}
-				defer stop()
+				defer stop() //nolint:errcheck // the profile is only a diagnostic
 			}
 
 			watch := conditions.Begin()

@@ -106,7 +106,7 @@ func throughput(ctx context.Context, p *program.BenchmarkConfig) error {
 				if err != nil {
 					return err
 				}
-				defer stop()
+				defer stop() //nolint:errcheck // the profile is only a diagnostic
 				if err := w.Send(workerProfilingRequest{Profile: *profiles + ".worker.pprof"}); err != nil {
 					return err
 				}
@@ -300,7 +300,7 @@ func idlers(ctx context.Context, p *program.BenchmarkConfig) error {
 			if err != nil {
 				return err
 			}
-			defer stop()
+			defer stop() //nolint:errcheck // the profile is only a diagnostic
 		}
 		began := time.Now()
 		all, err := spawn(ctx, workerProcessConfig{Address: address, Names: names, Slots: 1})

@@ -155,7 +155,7 @@ func (k *enqueueScenario) pass(ctx context.Context, p *program.BenchmarkConfig, 
 		if err != nil {
 			return err
 		}
-		defer stop()
+		defer stop() //nolint:errcheck // the profile is only a diagnostic
 
 		done.begin()
 		watch, index, began := conditions.Begin(), s.Health(ctx).Applied, time.Now()

@@ -2,6 +2,7 @@ package workflow_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -289,8 +290,10 @@ func TestRestartedChild_KeepsLargeUnreadSignals(t *testing.T) {
 			}
 			for {
 				value, err := reply.Next(ctx, scheduler.ExpireAfter(time.Second)).Wait(ctx)
-				if err != nil {
+				if errors.Is(err, scheduler.ErrExpired) {
 					return order, nil
+				} else if err != nil {
+					return "", err
 				}
 				order += value[:1]
 			}

@@ -2,6 +2,7 @@ package workflow_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -31,8 +32,10 @@ func fillInbox(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) {
 func readInbox(ctx context.Context) (letters string, _ error) {
 	for {
 		value, err := reply.Next(ctx, scheduler.ExpireAfter(time.Second)).Wait(ctx)
-		if err != nil {
+		if errors.Is(err, scheduler.ErrExpired) {
 			return letters, nil
+		} else if err != nil {
+			return "", err
 		}
 		letters += value[:1]
 	}

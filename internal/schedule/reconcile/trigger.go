@@ -97,9 +97,9 @@ func CheckTrigger(t *store.Trigger) error {
 	case t.Kind == 0:
 		return fmt.Errorf("a trigger is required, got the zero Trigger: %w", store.ErrInvalid)
 	case t.Kind == store.TriggerEvery && every < time.Millisecond:
-		return fmt.Errorf("every %v: %w: the interval must be at least a millisecond", every, store.ErrInvalid)
+		return fmt.Errorf("the interval of an Every trigger must be at least a millisecond, got %v: %w", every, store.ErrInvalid)
 	case t.Kind == store.TriggerDelay && every < time.Millisecond:
-		return fmt.Errorf("After trigger with delay %v: %w: the delay must be at least a millisecond", every, store.ErrInvalid)
+		return fmt.Errorf("the delay of an After trigger must be at least a millisecond, got %v: %w", every, store.ErrInvalid)
 	case t.Kind == store.TriggerAfterAll && (t.Zone != "" || t.DST != 0 || len(t.Except) > 0):
 		return fmt.Errorf("an AfterAll trigger fires after other schedules succeed, so it cannot have a time zone, DST policy or calendar: %w", store.ErrInvalid)
 	case interval && (t.Zone != "" || t.DST != 0):

@@ -73,7 +73,7 @@ func (r *Reconciler) pollSources(ctx context.Context) {
 	err := refreshSources(ctx, r.sources)
 	r.polledAt = time.Now()
 	if swapError(&r.sourcesErr, err) && err != nil && ctx.Err() == nil {
-		r.log.Warn("WithScheduleSource function failed; keeping the schedules that it last returned", keyError, err)
+		r.log.Warn("schedule source failed; keeping the schedules that it last returned", keyError, err)
 	}
 }
 
