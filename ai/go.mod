@@ -3,7 +3,7 @@ module github.com/escapement-go/scheduler/ai
 go 1.26.0
 
 require (
-	github.com/escapement-go/scheduler v0.0.0-20261225194047-8d71eeda1504
+	github.com/escapement-go/scheduler v0.0.0-20261225224859-27afe52e315a
 	github.com/google/go-cmp v0.7.0
 	github.com/modelcontextprotocol/go-sdk v1.9.1
 	github.com/openai/openai-go/v3 v3.111.0
