@@ -14,7 +14,8 @@ import (
 // and [State.Apply] behavior of a released level never change.
 const (
 	Level1 = 1 // frozen at commit d5bda56b
-	Level2 = 2
+	Level2 = 2 // frozen at commit a098e0ee
+	Level3 = 3
 )
 
 // ErrFormatLevel means that a feature requires upgrading all nodes; see [LevelError].

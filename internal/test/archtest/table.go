@@ -61,7 +61,9 @@ var Escapement = ImportPolicy{
 		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/message", "internal/suggest"}},
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
-		{Path: "store", Pure: true, May: []string{"dag"}},
+		{Path: "internal/format", Pure: true},
+		{Path: "internal/threshold", Pure: true},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/format", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/textparse", Pure: true},
@@ -171,7 +173,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
