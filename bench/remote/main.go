@@ -74,7 +74,10 @@ func serve(ctx context.Context, p *program.BenchmarkConfig, do func(s *scheduler
 		go func() { ended <- server.Serve(listener) }() // exits on Stop
 		err = do(s, listener.Addr().String())
 		server.Stop()
-		return errors.Join(err, <-ended)
+		if serveErr := <-ended; !errors.Is(serveErr, grpc.ErrServerStopped) { // Stop may precede Serve
+			err = errors.Join(err, serveErr)
+		}
+		return err
 	}, scheduler.WithConcurrency(scheduler.NoWorkers), scheduler.WithTasks(nothing.Name(), late.Name(), hold.Name()))
 }
 

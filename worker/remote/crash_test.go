@@ -27,12 +27,10 @@ func serveTCP(t *testing.T, tasks ...string) (s *scheduler.Scheduler, address st
 	listener := listenLoopback(t)
 	server := grpc.NewServer()
 	remote.Register(server, s)
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(listener) }() // awaited below
+	stop := startServer(server, listener)
 	t.Cleanup(func() {
 		apitest.Shutdown(t, s)
-		server.Stop()
-		if err := <-served; err != nil {
+		if err := stop(); err != nil {
 			t.Error(err)
 		}
 	})

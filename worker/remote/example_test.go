@@ -44,7 +44,7 @@ func startNode(ctx context.Context) (address string, stop func()) {
 			log.Print(err)
 		}
 		server.Stop()
-		if err := <-served; err != nil {
+		if err := <-served; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 			log.Print(err)
 		}
 	}

@@ -70,16 +70,36 @@ func (w *fixture) serve(node string, s *scheduler.Scheduler, opts ...remote.Serv
 func (w *fixture) serveOn(lis net.Listener, s *scheduler.Scheduler, opts ...remote.ServerOption) (stop func()) {
 	server := grpc.NewServer(w.options...)
 	remote.Register(server, s, opts...)
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(lis) }() // awaited below
+	stopServer := startServer(server, lis)
 	stop = sync.OnceFunc(func() {
-		server.Stop()
-		if err := <-served; err != nil && !errors.Is(err, net.ErrClosed) { // its host was killed
+		if err := stopServer(); err != nil && !errors.Is(err, net.ErrClosed) { // its host was killed
 			w.t.Errorf("serve: %v", err)
 		}
 	})
 	w.t.Cleanup(stop)
 	return stop
+}
+
+// startServer serves in the background. stop returns the error that ended serving
+// early, if any. It may be called before serving has begun, as when a test is skipped.
+func startServer(server *grpc.Server, lis net.Listener) (stop func() error) {
+	served := make(chan error, 1)
+	go func() { served <- server.Serve(lis) }() // awaited by stop
+	return func() error {
+		server.Stop()
+		if err := <-served; !errors.Is(err, grpc.ErrServerStopped) {
+			return err
+		}
+		return nil
+	}
+}
+
+func TestStartServer_StopsBeforeServing(t *testing.T) {
+	server := grpc.NewServer()
+	server.Stop()
+	if err := startServer(server, listenLoopback(t))(); err != nil {
+		t.Error(err)
+	}
 }
 
 // config returns the Config of a process on its own host.
