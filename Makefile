@@ -143,6 +143,12 @@ sim-fixed: ## simulate fixed seeds and every seed that has found a bug
 sim-mutants: ## verify that the simulator detects injected bugs
 	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim
 
+SOAK ?= 1h
+
+.PHONY: soak
+soak: ## run three nodes and remote workers under a random mix for SOAK, and check for leaks
+	ESCAPEMENT_SOAK=$(SOAK) ESCAPEMENT_SEED=$(SEED) $(GO) test -count 1 -timeout 0 -v -run '^TestSoak_' ./internal/test/soak
+
 # Compatibility and releases (docs/compatibility.md, docs/releasing.md)
 
 # The latest release.

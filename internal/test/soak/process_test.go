@@ -1,0 +1,289 @@
+//go:build unix
+
+package soak_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+
+	"google.golang.org/grpc"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+// retention is how long finished runs are kept.
+const retention = time.Minute
+
+type processArgs struct {
+	ID, Dir    string
+	Profiles   string // directory for heap and goroutine profiles
+	Seed       uint64
+	Raft, GRPC map[string]string // addresses by node ID
+}
+
+// A command is a request from the test to a process, which sends one [report] in reply.
+type command string
+
+const (
+	awaitReady command = "await ready"
+	fillTables command = "fill tables"
+	startLoad  command = "start load"
+	takeSample command = "take sample"
+	stopLoad   command = "stop load" // also waits for the process's acknowledged runs
+	awaitIdle  command = "await idle"
+	shutDown   command = "shut down" // the process exits instead of replying
+)
+
+// A report is the reply to a command or, at any time, a problem that fails the test.
+type report struct {
+	Problem string
+	Sample  sample
+}
+
+// A process is a node or a remote worker, as seen from the inside.
+type process struct {
+	processArgs
+	parent *harness.ParentProcessConn
+	rnd    *rand.Rand // for the goroutine that executes commands
+
+	client client
+	node   *scheduler.Scheduler // nil on a worker
+	health func() error
+
+	load      *load
+	samples   int
+	loadedCPU time.Duration // CPU time before the load started
+	healthy   time.Time     // when a sample last found the process healthy
+
+	mu       sync.Mutex
+	counts   map[string]int
+	problems int
+}
+
+// A client is what nodes and remote clients have in common.
+type client interface {
+	scheduler.Client
+	EnqueueEach(ctx context.Context, calls []scheduler.Call) ([]scheduler.EnqueueResult, error)
+	Reschedule(ctx context.Context, id scheduler.RunID, opts ...scheduler.RunOption) error
+}
+
+// runProcess is the main function of every process.
+func runProcess(parent *harness.ParentProcessConn) error {
+	runtime.MemProfileRate = 32 << 10 // resolves leaks of the size that fails the test
+	p := &process{parent: parent, counts: make(map[string]int)}
+	if err := parent.Parse(&p.processArgs); err != nil {
+		return err
+	}
+	p.rnd = rand.New(rand.NewPCG(p.Seed, 0))
+
+	setUp := p.setUpWorker
+	if slices.Contains(nodeIDs, p.ID) {
+		setUp = p.setUpNode
+	}
+	logger := slog.New(logWatcher{slog.NewTextHandler(os.Stderr, nil), p})
+	run, err := setUp(append(handlers(p.rnd), append(drawWorker(p.rnd, p.ID), scheduler.WithLogger(logger))...))
+	if err != nil {
+		return err
+	}
+
+	ctx, stop := context.WithCancel(context.Background())
+	go func() { // the process exits when run returns
+		defer stop()
+		for c := command(""); parent.Receive(&c) && c != shutDown; {
+			parent.Report(p.execute(ctx, c))
+		}
+	}()
+	if err := run(ctx); err != nil || ctx.Err() != nil {
+		return err
+	}
+	return errors.New("stopped by itself")
+}
+
+func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) error, _ error) {
+	// The timeouts suit a machine that is busy with other tests.
+	member := cluster.Config{
+		ID: p.ID, Bind: p.Raft[p.ID], Secret: "shared by the nodes of the soak test",
+		Heartbeat: 2 * time.Second, Election: 2 * time.Second, Lease: 2 * time.Second,
+	}
+	for _, id := range nodeIDs {
+		member.Peers = append(member.Peers, cluster.Peer{ID: id, Address: p.Raft[id]})
+	}
+	s, err := scheduler.New(append(opts,
+		scheduler.WithDataDir(p.Dir), scheduler.WithCluster(member),
+		scheduler.WithRetention(scheduler.Retention{MaxAge: retention}),
+		scheduler.WithRunCache(pick(p.rnd, 4<<10, 64<<10, 1<<20)),
+	)...)
+	if err != nil {
+		return nil, err
+	}
+	p.client, p.node = s, s
+	p.health = func() error {
+		if h := s.Health(context.Background()); !h.OK {
+			return fmt.Errorf("%s: %q", h.Role, h.Reasons)
+		}
+		return nil
+	}
+
+	listener, err := net.Listen("tcp", p.GRPC[p.ID])
+	if err != nil {
+		return nil, err
+	}
+	server := grpc.NewServer()
+	remote.Register(server, s)
+	go func() { p.fail("gRPC server stopped: %v", server.Serve(listener)) }() // serves until the process exits
+	return s.Run, nil
+}
+
+func (p *process) setUpWorker(opts []scheduler.Option) (run func(context.Context) error, _ error) {
+	cfg := remote.Config{Name: p.ID, Dir: pick(p.rnd, "", p.Dir), Patience: pick(p.rnd, 10*time.Second, time.Minute)}
+	for _, i := range p.rnd.Perm(len(nodeIDs)) {
+		cfg.Addresses = append(cfg.Addresses, p.GRPC[nodeIDs[i]])
+	}
+	w, err := remote.NewWorker(cfg, opts...)
+	if err != nil {
+		return nil, err
+	}
+	p.client, p.health = w.Client(), w.Health
+	return w.Run, nil
+}
+
+func (p *process) execute(ctx context.Context, c command) (r report) {
+	var err error
+	switch c {
+	case awaitReady:
+		err = eventually(ctx, p.health)
+	case fillTables:
+		err = fillBoundedTables(ctx, p.node)
+	case startLoad:
+		p.loadedCPU, p.healthy = cpuTime(), time.Now()
+		p.load = newLoad(p)
+		p.load.start(ctx)
+	case takeSample:
+		r.Sample, err = p.sample(ctx)
+	case stopLoad:
+		p.load.stop(ctx)
+	case awaitIdle:
+		err = awaitNoLiveRuns(ctx, p.node)
+	case shutDown:
+	}
+	if err != nil {
+		p.fail("%s: %v", c, err)
+	}
+	return r
+}
+
+func (p *process) sample(ctx context.Context) (sample, error) {
+	s, err := measure()
+	if p.samples++; p.samples%10 == 0 {
+		err = errors.Join(err, writeProfiles(filepath.Join(p.Profiles, fmt.Sprintf("%s-%03d", p.ID, p.samples))))
+	}
+	s.CPU -= p.loadedCPU
+	s.Finished = int(p.load.runs.finished.Load())
+
+	// An election or a slow disk may briefly make a process unhealthy.
+	if problem := p.health(); problem == nil {
+		p.healthy = time.Now()
+	} else if time.Since(p.healthy) > 90*time.Second {
+		p.fail("unhealthy since %s: %v", p.healthy.Format(time.TimeOnly), problem)
+	}
+
+	if p.node != nil {
+		h := p.node.Health(ctx)
+		s.Leader = h.Leader == p.ID
+		for _, reason := range h.Reasons {
+			p.count("health reason: " + withoutNumbers(reason))
+		}
+		stats, statsErr := p.node.Stats(ctx)
+		s.Live, err = stats.Live, errors.Join(err, statsErr)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s.Counts = maps.Clone(p.counts)
+	return s, err
+}
+
+// count adds one to a total that the test prints at its end.
+func (p *process) count(name string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.counts[name]++
+}
+
+// fail fails the test, which continues. Only the first problems are reported.
+func (p *process) fail(format string, args ...any) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.problems++; p.problems <= 20 {
+		p.parent.Report(report{Problem: fmt.Sprintf(format, args...)})
+	}
+}
+
+// A logWatcher fails the test on unexpected errors in the log, such as a halted node
+// or a rebuilt dispatcher, and counts the warnings.
+type logWatcher struct {
+	slog.Handler
+	p *process
+}
+
+// plannedFailures are the messages about the failures that the handlers cause on purpose.
+var plannedFailures = []string{"attempt failed", "run failed permanently"}
+
+func (w logWatcher) Handle(ctx context.Context, r slog.Record) error {
+	switch {
+	case slices.Contains(plannedFailures, r.Message):
+		return nil
+	case r.Level >= slog.LevelError:
+		text := r.Message
+		r.Attrs(func(a slog.Attr) bool {
+			text += " " + a.String()
+			return true
+		})
+		w.p.fail("logged an error: %s", text)
+	case r.Level >= slog.LevelWarn:
+		w.p.count("warning: " + r.Message)
+	}
+	return w.Handler.Handle(ctx, r)
+}
+
+func (w logWatcher) WithAttrs(attrs []slog.Attr) slog.Handler {
+	return logWatcher{w.Handler.WithAttrs(attrs), w.p}
+}
+
+func (w logWatcher) WithGroup(name string) slog.Handler {
+	return logWatcher{w.Handler.WithGroup(name), w.p}
+}
+
+// withoutNumbers drops the words that contain a digit, so that similar texts are equal.
+func withoutNumbers(text string) string {
+	return strings.Join(slices.DeleteFunc(strings.Fields(text), func(word string) bool {
+		return strings.ContainsFunc(word, unicode.IsDigit)
+	}), " ")
+}
+
+// eventually calls f until it succeeds, and returns its last error after [patience].
+func eventually(ctx context.Context, f func() error) error {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	for {
+		if err := f(); err == nil || harness.Sleep(ctx, 100*time.Millisecond) != nil {
+			return err
+		}
+	}
+}
