@@ -63,7 +63,7 @@ func TestEncodeCommand_KeepsLevel1CommandsAtLevel1(t *testing.T) {
 }
 
 func TestState_FormatFollowsActiveLevel(t *testing.T) {
-	for _, level := range []uint16{store.Level1, store.Level2} {
+	for _, level := range []uint16{store.Level1, store.Level2, store.Level3} {
 		s := newMachineAt(t, level).s
 		if got := s.TakeFlush().Meta.Format; got != level {
 			t.Errorf("level %d is stored as format %d", level, got)

@@ -21,7 +21,7 @@ import (
 var update = golden.Update
 
 // frozenLevel is the highest format level whose golden files are immutable.
-const frozenLevel = store.Level1
+const frozenLevel = store.Level2
 
 // record is a type that is stored as a row.
 type record interface {
@@ -253,8 +253,8 @@ func checkGoldens(t *testing.T, level int, records map[string]record) {
 	}
 }
 
-func TestFormat2_BatchHasEveryCommand(t *testing.T) {
-	b, err := store.DecodeBatch(goldenFile(t, store.Level2, "batch", nil))
+func TestFormat3_BatchHasEveryCommand(t *testing.T) {
+	b, err := store.DecodeBatch(goldenFile(t, store.Level3, "batch", nil))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,13 +16,17 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// The level-1 database is frozen: -update does not rewrite it.
+// The databases of released levels are frozen: -update does not rewrite them.
 func TestFormat1_DatabaseMatchesGolden(t *testing.T) {
 	checkGolden(t, filepath.Join("testdata", "format1"))
 }
 
 func TestFormat2_DatabaseMatchesGolden(t *testing.T) {
-	golden := filepath.Join("testdata", "format2")
+	checkGolden(t, filepath.Join("testdata", "format2"))
+}
+
+func TestFormat3_DatabaseMatchesGolden(t *testing.T) {
+	golden := filepath.Join("testdata", "format3")
 	if *update {
 		writeGolden(t, golden)
 	}

@@ -1,0 +1,41 @@
+package store_test
+
+import (
+	"testing"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// format3Records extends the level-2 records with every field and command that
+// level 3 adds. Commands are appended in the order of their kinds.
+func format3Records() map[string]record {
+	records := format2Records()
+
+	meta := records["meta"].(*store.Meta)
+	meta.Format, meta.Level = store.Level3, store.Level3
+
+	batch := records["batch"].(*store.Batch)
+	batch.Level = store.Level3
+
+	return records
+}
+
+func TestFormat3_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level3, format3Records()) }
+
+func TestFormat3_NewKindsRequireLevel3(t *testing.T) {
+	released := len(format2Records()["batch"].(*store.Batch).Commands)
+	for i, c := range format3Records()["batch"].(*store.Batch).Commands {
+		if level, _ := c.RequiredLevel(); i >= released && level != store.Level3 {
+			t.Errorf("kind %d requires level %d, want 3", c.Kind, level)
+		}
+	}
+}
+
+// A cluster that is held at level 2 must accept everything that release accepted.
+func TestFormat3_KeepsLevel2CommandsAtLevel2(t *testing.T) {
+	for _, c := range format2Records()["batch"].(*store.Batch).Commands {
+		if level, name := c.RequiredLevel(); level > store.Level2 {
+			t.Errorf("kind %d requires level %d for %s", c.Kind, level, name)
+		}
+	}
+}
