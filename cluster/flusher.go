@@ -10,17 +10,20 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
 const (
 	flushInterval = time.Second           // default delay after the first change
 	flushPause    = 50 * time.Millisecond // minimum gap between flushes
-	flushRows     = 100_000               // flush early at this many rows, or MaxUnflushed/2
 	flushDuty     = 2                     // gap as a multiple of the last flush's duration
-	flushLag      = 2 * flushRows         // ignore flushDuty at this many rows, or ¾ of MaxUnflushed
 	flushBackoff  = 5 * time.Second       // maximum retry delay
 )
+
+// flushRows is the backlog at which a flush starts early, unless MaxUnflushed/2 is
+// lower. At twice as many rows, or ¾ of MaxUnflushed, flushDuty is ignored.
+var flushRows = threshold.New(100_000, 4)
 
 // stateFlusher writes state changes to Storage in the background.
 //
@@ -104,7 +107,7 @@ func (f *stateFlusher) noteChange(st *store.State) {
 // backlog of size lag also cuts the rest to a minimum.
 func (f *stateFlusher) rowThresholds() (urgent, lag int) {
 	limit := f.node.cfg.MaxUnflushed
-	return min(flushRows, limit/2), min(flushLag, limit/4*3)
+	return min(flushRows.Get(), limit/2), min(2*flushRows.Get(), limit/4*3)
 }
 
 // throttlesIntake reports whether new work, such as enqueues, must wait because too

@@ -3,11 +3,14 @@ package cluster
 import (
 	"iter"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // MaxHeld is how many records [Walk] reads per acquisition of the state lock.
 const MaxHeld = 4096
+
+var walkPageSize = threshold.New(MaxHeld, 1)
 
 // Walk iterates over a listing of the node's state without blocking the log for
 // long. It reads [MaxHeld] records at a time and yields them with the lock released.
@@ -38,7 +41,7 @@ func Walk[T any](n *Node, list func(st *store.State) iter.Seq[T]) iter.Seq[T] {
 		r.mu.RLock()
 		defer r.mu.RUnlock()
 		for rec := range list(r.state) {
-			if page = append(page, rec); len(page) == MaxHeld && !yieldPage() {
+			if page = append(page, rec); len(page) == walkPageSize.Get() && !yieldPage() {
 				return
 			}
 		}

@@ -1,6 +1,10 @@
 package store
 
-import "math"
+import (
+	"math"
+
+	"github.com/escapement-go/scheduler/internal/threshold"
+)
 
 // A RunSource reads committed runs. It must be safe for concurrent use, including
 // during a commit.
@@ -35,10 +39,10 @@ const DefaultCacheBytes = 8 << 20
 const (
 	decodedRunBytes = 256 // approximate size of a Run and its map entry
 	maxInlineBytes  = 64  // see inlineBytes
-
-	// evictStepBytes limits the work of one call to Evict to about a millisecond.
-	evictStepBytes = 1 << 20
 )
+
+// evictStepBytes limits the work of one call to Evict to about a millisecond.
+var evictStepBytes = threshold.New(1<<20, 256)
 
 // NewEvictingState is like [NewState], but the state drops pending runs' payloads
 // from memory as e specifies. A nil e disables eviction. The caller must pass each
@@ -109,7 +113,7 @@ func (t *runTable) DirtyBytes() int { return t.dirty.payloadBytes }
 // and reports whether to call again. Log entries may be applied between calls.
 func (t *runTable) Evict(f *Flush) (more bool) {
 	for work := 0; t.eviction != nil && t.cachedBytes > t.eviction.CacheBytes && f.evictNext < len(f.Runs); f.evictNext++ {
-		if work >= evictStepBytes {
+		if work >= evictStepBytes.Get() {
 			return true
 		}
 		r := f.Runs[f.evictNext].Run

@@ -8,6 +8,8 @@ import (
 	"slices"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
 // Priority is a run's priority class. Higher classes are served first, and aging
@@ -232,7 +234,7 @@ type Specs struct {
 
 // maxSharedSpecs limits the cache of run options, which would grow without bound
 // if every run had, for example, a different timeout.
-const maxSharedSpecs = 1 << 15
+var maxSharedSpecs = threshold.New(1<<15, 2)
 
 // Intern returns the shared Spec for an encoded form, decoding it the first time
 // it is seen. raw is not kept.
@@ -244,7 +246,7 @@ func (c *Specs) Intern(raw []byte) (*Spec, error) {
 	if err := s.decode(append([]byte(nil), raw...)); err != nil {
 		return nil, err
 	}
-	if c.byRaw == nil || len(c.byRaw) >= maxSharedSpecs {
+	if c.byRaw == nil || len(c.byRaw) >= maxSharedSpecs.Get() {
 		c.byRaw = make(map[string]*Spec)
 	}
 	c.byRaw[string(s.raw)] = s

@@ -3,6 +3,8 @@ package store
 import (
 	"cmp"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
 // rateAndConcurrencyTable tracks usage against per-key concurrency limits and rate limits.
@@ -40,7 +42,7 @@ func (u *rateAndConcurrencyUsage) refilledAt() int64 { return saturatingAdd(u.ne
 func (u *rateAndConcurrencyUsage) row() *Rated { return &Rated{u.Name(), u.next, u.excess} }
 
 // minSweepSize is the number of concurrency keys above which idle ones are purged.
-const minSweepSize = 4096
+var minSweepSize = threshold.New(4096, 1)
 
 func (t *rateAndConcurrencyTable) ensure(id KeyID) *rateAndConcurrencyUsage {
 	return t.byKey.At(t.byKey.Hash(id), id)
@@ -143,7 +145,7 @@ func (t *rateAndConcurrencyTable) addToFlush(f *Flush) {
 
 // sweep deletes idle concurrency keys' counters each time the table doubles in size.
 func (t *rateAndConcurrencyTable) sweep() {
-	if t.byKey.Len() <= max(t.sweepAt, minSweepSize) {
+	if t.byKey.Len() <= max(t.sweepAt, minSweepSize.Get()) {
 		return
 	}
 	for _, u := range slices.Collect(t.byKey.All()) { // order does not matter

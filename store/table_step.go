@@ -5,6 +5,8 @@ import (
 	"iter"
 	"reflect"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
 // stepIndex tracks the parents and dependencies of unfinished workflow steps. It is
@@ -23,7 +25,7 @@ type stepIndex struct {
 	shapes map[string]*StepMore // see internShape
 }
 
-const maxSharedShapes = 256
+var maxSharedShapes = threshold.New(256, 1)
 
 // internShape returns a shared copy of m if only m.Shape (a signal's expected type) is
 // set, and otherwise m. This saves memory when many steps wait for the same signal.
@@ -34,7 +36,7 @@ func (s *stepIndex) internShape(m *StepMore) *StepMore {
 	if shared := s.shapes[m.Shape]; shared != nil {
 		return shared
 	}
-	if s.shapes == nil || len(s.shapes) == maxSharedShapes {
+	if s.shapes == nil || len(s.shapes) >= maxSharedShapes.Get() {
 		s.shapes = make(map[string]*StepMore)
 	}
 	m = &StepMore{Shape: m.Shape} // the command may still belong to its caller

@@ -9,16 +9,19 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
 const (
-	maxBatch      = 4096    // reports in one call of Report
-	maxBatchBytes = 1 << 20 // result and error bytes per call; a single report may exceed it
-	firstBackoff  = 10 * time.Millisecond
-	maxBackoff    = time.Second
-	maxSpare      = 4 * maxBatch // largest slice capacity retained for reuse
+	maxBatch     = 4096 // reports in one call of Report
+	firstBackoff = 10 * time.Millisecond
+	maxBackoff   = time.Second
+	maxSpare     = 4 * maxBatch // largest slice capacity retained for reuse
 )
+
+// maxBatchBytes limits the result and error bytes per call. A single report may exceed it.
+var maxBatchBytes = threshold.New(1<<20, 1)
 
 // A resultReporter batches the results of finished attempts and delivers them in order.
 type resultReporter struct {
@@ -111,7 +114,7 @@ func batchLen(reports []store.Report) int {
 	size := 0
 	for i := range reports {
 		size += len(reports[i].Result) + len(reports[i].Error)
-		if i == maxBatch || i > 0 && size > maxBatchBytes {
+		if i == maxBatch || i > 0 && size > maxBatchBytes.Get() {
 			return i
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -16,7 +17,7 @@ import (
 func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
 		// Read memory first: any run not found there is already in storage.
-		unflushed := runsToMerge(ctx, n, maxMergedForList)
+		unflushed := runsToMerge(ctx, n, maxMergedForList.Get())
 
 		for r, err := range s.Runs(ctx, q) {
 			if err != nil {
@@ -48,7 +49,7 @@ func listRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query) i
 }
 
 func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, by store.Field) (store.Tally, error) {
-	unflushed := runsToMerge(ctx, n, maxMergedForCount)
+	unflushed := runsToMerge(ctx, n, maxMergedForCount.Get())
 	tally, err := s.Count(ctx, q, by, unflushed)
 	if err != nil {
 		return nil, err
@@ -71,11 +72,11 @@ func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*sto
 }
 
 // Recent changes to runs are in memory only, so a query must merge them into its results.
-// These constants limit how many runs it merges; see [runsToMerge]. The limit for
+// These thresholds limit how many runs it merges; see [runsToMerge]. The limit for
 // counting is lower, since a count may look up each of those runs on disk.
-const (
-	maxMergedForList  = 10_000
-	maxMergedForCount = 1_000
+var (
+	maxMergedForList  = threshold.New(10_000, 4)
+	maxMergedForCount = threshold.New(1_000, 2)
 )
 
 // queryFlushTimeout is how long a query waits for changed runs to be flushed to disk.

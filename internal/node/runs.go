@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -68,12 +69,14 @@ func (r *RunService) allSteps(ctx context.Context, id store.RunID) iter.Seq2[*st
 	return r.List(ctx, &store.Query{Parent: id, From: created, To: created + 1})
 }
 
+// finishedChunkSize limits how long [RunService.Finished] holds the state lock.
+var finishedChunkSize = threshold.New(4096, 1)
+
 // Finished returns, for each ID, the run if it has finished and is still in memory,
 // and otherwise nil.
 func (r *RunService) Finished(ids []store.RunID) []*store.Run {
-	const chunkSize = 4096 // limits how long the state lock is held
 	all := make([]*store.Run, 0, len(ids))
-	for chunk := range slices.Chunk(ids, chunkSize) {
+	for chunk := range slices.Chunk(ids, finishedChunkSize.Get()) {
 		r.replica.View(func(st *store.State) {
 			for _, id := range chunk {
 				run := st.Run(id)

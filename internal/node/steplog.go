@@ -6,13 +6,14 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
 // livePageSize is how many of a workflow's unfinished steps are listed per call.
-const livePageSize = 1 << 16
+var livePageSize = threshold.New(1<<16, 1)
 
 type workflowStepStore struct {
 	replica *Replica
@@ -193,7 +194,7 @@ func (s workflowStepStore) Live(_ context.Context, after uint32) (ids []store.Ru
 		if r.Step.Number <= after || r.Step.Nested {
 			continue
 		}
-		if ids = append(ids, r.ID); len(ids) == livePageSize {
+		if ids = append(ids, r.ID); len(ids) == livePageSize.Get() {
 			return ids, r.Step.Number, nil
 		}
 	}

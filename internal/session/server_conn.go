@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -43,9 +44,10 @@ const (
 	// below it, even when it resends every lease.
 	maxQueue = 1 << 17
 	maxSpare = 1 << 13 // largest queue capacity to reuse
-
-	maxPacked = 32 << 10 // target bytes of runs per frame, so that the worker can start early
 )
+
+// maxPacked is the target bytes of runs per frame, so that the worker can start early.
+var maxPacked = threshold.New(32<<10, 128)
 
 func newServerConn(conn Conn, clock monotonicClock, fail context.CancelCauseFunc) *serverConn {
 	return &serverConn{conn: conn, clock: clock, fail: fail, wake: make(chan struct{}, 1)}
@@ -170,7 +172,7 @@ func (l *serverConn) pack(queue []queuedMessage) (Frame, int) {
 
 func (l *serverConn) packAssign(queue []queuedMessage) (*RunAssignmentFrame, int) {
 	a := &RunAssignmentFrame{At: l.clock.now()}
-	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked; i++ {
+	for i, size := 0, 0; i < len(queue) && queue[i].run != nil && size < maxPacked.Get(); i++ {
 		size += queue[i].run.Msgsize()
 		a.Grants = append(a.Grants, LeaseGrant{queue[i].due, queue[i].run})
 	}

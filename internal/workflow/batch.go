@@ -3,14 +3,15 @@ package workflow
 import (
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // Buffered steps are written when they reach one of these limits, so that they fit
 // in a log entry and can start while the handler declares more.
-const (
-	maxBatchSteps = 1000
-	maxBatchBytes = 1 << 20
+var (
+	maxBatchSteps = threshold.New(1000, 1)
+	maxBatchBytes = threshold.New(1<<20, 256)
 )
 
 // An uncommittedStepBuffer holds the steps that are not yet known to be committed.
@@ -67,7 +68,7 @@ func (b *uncommittedStepBuffer) addResume(child *store.Run, needs []store.RunID)
 }
 
 func (b *uncommittedStepBuffer) full() bool {
-	return len(b.steps)+len(b.resume) >= maxBatchSteps || b.size >= maxBatchBytes
+	return len(b.steps)+len(b.resume) >= maxBatchSteps.Get() || b.size >= maxBatchBytes.Get()
 }
 
 func (b *uncommittedStepBuffer) has(id store.RunID) bool {

@@ -75,7 +75,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 // returns its signal to the front of the inbox. See sendLocked for outdated.
 func (t *StepTracker) sendLargeWithdrawalsLocked(ctx context.Context, u *store.WaitUpdate) (outdated bool, err error) {
 	for i, size := len(u.Withdraw)-1, 0; i > 0; i-- {
-		if size += u.Withdraw[i].Msgsize(); size < maxBatchBytes {
+		if size += u.Withdraw[i].Msgsize(); size < maxBatchBytes.Get() {
 			continue
 		}
 		part := &store.WaitUpdate{Withdraw: u.Withdraw[i:], Causes: t.outcomes.savedCauses}

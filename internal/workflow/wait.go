@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -20,7 +21,7 @@ const suspendAfter = time.Minute
 
 // maxAwaitedInMemory is the number of steps above which WaitAny suspends the handler
 // immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
-const maxAwaitedInMemory = 32
+var maxAwaitedInMemory = threshold.New(32, 1)
 
 // Wait waits for a step to finish and returns its record, with an error if the step
 // did not succeed. If the wait is long or interrupted, Wait may end the attempt instead
@@ -249,7 +250,7 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 	var timeout time.Duration
 	suspendable := ctx.Err() == nil && !t.attempt.Bounded(ctx) && t.attempt.OnOwnGoroutine()
 	if suspendable {
-		if len(runs) > maxAwaitedInMemory || !slices.ContainsFunc(runs, mayFinishSoon) {
+		if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, mayFinishSoon) {
 			t.suspend(runs)
 		}
 		timeout = suspendAfter
