@@ -139,6 +139,16 @@ sim-fixed: ## simulate fixed seeds and every seed that has found a bug
 	ESCAPEMENT_THOROUGH=1 ESCAPEMENT_SEED=1 \
 		$(GO) test -count 1 -timeout 0 -failfast -v -run '^TestSim_' ./internal/test/apitest/cluster
 
+# The combination test keeps going after a failure and ends with a summary.
+MINUTES   ?= 3
+PROCESSES ?= 2
+
+.PHONY: combinations
+combinations: ## explore new combinations of options for MINUTES, starting at SEED
+	ESCAPEMENT_SEED=$(SEED) ESCAPEMENT_COMBINATIONS_MINUTES=$(MINUTES) ESCAPEMENT_COMBINATIONS_PROCESSES=$(PROCESSES) \
+		ESCAPEMENT_COMBINATIONS_REPORTS=$(CURDIR)/.cache/combinations \
+		$(GO) test -count 1 -timeout 0 -v -run '^TestCombinations_Explore$$' ./internal/test/apitest/combinations
+
 .PHONY: sim-mutants
 sim-mutants: ## verify that the simulator detects injected bugs
 	ESCAPEMENT_MUTANTS=1 $(GO) test -count 1 -timeout 2h -v -run '^TestMutants' ./internal/test/sim

@@ -24,7 +24,7 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 	w, err := remote.NewWorker(remote.Config{
 		Name:      scheduler.NewRunID().String(),
 		Addresses: []string{"passthrough:///node:rpc"},
-		Dial:      []grpc.DialOption{grpc.WithContextDialer(network.Host("worker").Dial)},
+		Dial:      Dial(network.Host("worker")),
 	}, append([]scheduler.Option{apitest.Quiet}, opts...)...)
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,14 @@ func StartWorker(t *testing.T, s *scheduler.Scheduler, opts ...scheduler.Option)
 func serve(t *testing.T, s *scheduler.Scheduler) *sim.Network {
 	t.Helper()
 	network := sim.NewNetwork(1, sim.LinkConfig{})
-	listener, err := network.Host("node").Listen("node:rpc")
+	t.Cleanup(Serve(t, network.Host("node"), "node:rpc", s))
+	return network
+}
+
+// Serve exposes s to remote workers at an address of host, until stop is called.
+func Serve(t *testing.T, host *sim.Host, address string, s *scheduler.Scheduler) (stop func()) {
+	t.Helper()
+	listener, err := host.Listen(address)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,9 +69,13 @@ func serve(t *testing.T, s *scheduler.Scheduler) *sim.Network {
 	remote.Register(server, s)
 	var serving sync.WaitGroup
 	serving.Go(func() { _ = server.Serve(listener) }) // returns on Stop
-	t.Cleanup(func() {
+	return func() {
 		server.Stop()
 		serving.Wait()
-	})
-	return network
+	}
+}
+
+// Dial returns the options for connections from host.
+func Dial(host *sim.Host) []grpc.DialOption {
+	return []grpc.DialOption{grpc.WithContextDialer(host.Dial)}
 }

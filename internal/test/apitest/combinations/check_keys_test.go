@@ -1,0 +1,214 @@
+package combinations_test
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// checkOrder checks that the runs of an ordered key execute one at a time, in order.
+func (w *world) checkOrder() {
+	lives := slices.DeleteFunc(w.lives(), func(l *life) bool { return l.run.parent != nil || l.first().view.Key == "" })
+	for _, a := range lives {
+		for _, b := range lives {
+			in, _ := keyScope(a.first())
+			if same, _ := keyScope(b.first()); a.run == b.run || same != in || a.last().view.Queue != in.queue {
+				continue
+			}
+			since := min(instantOf(a.first().view.Created), instantOf(b.first().view.Created))
+			if !steady(&w.trace, span{since, max(a.last().from, b.first().from)}, func(s *settings) bool { return s.queues[in.queue].Ordered }) {
+				continue
+			}
+
+			began, end := b.first().from, a.last().to
+			if w.disturbed(a.last().span) || a.last().batch != nil {
+				end = w.ownedUntil(a.last())
+			}
+			if a.first().from < began && began < end {
+				w.violateLocked("order", "%v started before %v had finished", b.first(), a.run)
+				return
+			}
+			if precedes(a, b) && began < a.last().from && !w.uncertain {
+				w.violateLocked("order", "%v overtook %v", b.first(), a.last())
+				return
+			}
+		}
+	}
+}
+
+// precedes reports whether a certainly joined the line before b did.
+func precedes(a, b *life) bool {
+	position := func(l *life) (span, bool) {
+		if l.began != nil {
+			return l.began.span, l.began.revived && (l.began.kind == "retry" || l.run.last.DebounceKey == "")
+		}
+		if l.run.enqueue == nil {
+			return span{}, false
+		}
+		return l.run.enqueue.span, true
+	}
+	first, known := position(a)
+	second, alsoKnown := position(b)
+	switch {
+	case !known || !alsoKnown:
+		return false
+	case first != second:
+		return first.to <= second.from
+	}
+
+	// One call enqueued or retried both.
+	untouched := func(l *life) bool { return l.run.enqueue != nil && (l.began == nil || l.run.changes[0] == *l.began) }
+	return untouched(a) && untouched(b) && a.run.enqueue.index < b.run.enqueue.index
+}
+
+type debounceScope struct{ task, queue, tenant, key string }
+
+func (c *call) debounceScope() (debounceScope, bool) {
+	d, ok := c.opts["Debounce"].(debounce)
+	return debounceScope{c.task, c.opts.text("queue"), c.opts.text("tenant"), d.key}, ok
+}
+
+// checkDebounce checks that the inputs of a key execute in order, and that the last is not lost.
+func (w *world) checkDebounce() {
+	groups := make(map[debounceScope][]*enqueue)
+	for _, e := range w.enqueues {
+		if in, ok := e.call.debounceScope(); ok && !w.uncertain {
+			groups[in] = append(groups[in], e)
+		}
+	}
+
+	for _, calls := range groups {
+		var previous *execution
+		newest := -1
+		for _, x := range w.executions {
+			at := slices.IndexFunc(calls, func(e *enqueue) bool { return e.call == x.call })
+			if at < 0 || x.run.parent != nil {
+				continue
+			}
+			byHand := slices.ContainsFunc(x.run.changes, func(c change) bool { return c.kind == "retry" })
+			switch {
+			case calls[at].run != x.run:
+				w.violateLocked("debounce", "%v has the input of a call that returned %v", x, calls[at].run)
+			case at < newest && !byHand:
+				w.violateLocked("debounce", "%v executed an older input after %v", x, previous)
+			case previous != nil && previous.run != x.run && x.from < w.ownedUntil(previous):
+				w.violateLocked("debounce", "%v overlaps %v", x, previous)
+			}
+			if limit := calls[at].call.opts.duration("DebounceMaxDelay"); limit > 0 && !w.dueInTime(x, limit) {
+				w.violateLocked("debounce", "%v was due at %v, more than %v after its first call", x, instantOf(x.view.Due), limit)
+			}
+			if previous = x; !byHand {
+				newest = max(newest, at)
+			}
+		}
+
+		last := calls[len(calls)-1]
+		executed := slices.ContainsFunc(w.executions, func(x *execution) bool { return x.call == last.call })
+		if last.run.last.State == scheduler.Succeeded && !executed && !last.call.opts.has("broadcast") {
+			w.violateLocked("debounce", "%v succeeded without the last input, #%d", last.run, last.call.n)
+		}
+	}
+}
+
+// dueInTime reports whether a debounced run was due within its maximum delay, or as
+// soon as its last call or its predecessor allowed.
+func (w *world) dueInTime(x *execution, maxDelay time.Duration) bool {
+	if x.view.Attempt > 1 || x != x.run.executions[0] || len(x.run.changes) > 0 || x.view.Steps > 0 || w.disturbed(span{x.run.enqueue.from, x.from}) {
+		return true
+	}
+	latest := x.run.enqueue.to + maxDelay
+	for _, e := range w.enqueues {
+		if e.run == x.run {
+			latest = max(latest, e.to)
+		} else if e.run.last.DebounceKey == x.view.DebounceKey && e.index < x.run.enqueue.index {
+			latest = max(latest, instantOf(e.run.last.Finished))
+		}
+	}
+	return instantOf(x.view.Due) <= latest+slack
+}
+
+func sameUniqueKey(a, b *call) bool {
+	perTenant := a.opts.has("unique_per_tenant")
+	return a.opts.has("Unique") && a.task == b.task && a.opts["Unique"] == b.opts["Unique"] &&
+		perTenant == b.opts.has("unique_per_tenant") && (!perTenant || a.opts["tenant"] == b.opts["tenant"])
+}
+
+// checkUnique checks that the key of an accepted call was free.
+func (w *world) checkUnique(e *enqueue) {
+	for _, earlier := range slices.Backward(w.enqueues[:e.index]) {
+		if !sameUniqueKey(e.call, earlier.call) {
+			continue
+		}
+		if !w.get(earlier.run).State.Final() || e.to < earlier.from+earlier.call.opts.duration("unique_for") {
+			w.violate("unique", "%v was accepted while %v held its key", e.run, earlier.run)
+		}
+		return
+	}
+}
+
+// checkRejection checks that there was a reason to reject calls that began at a time.
+func (w *world) checkRejection(calls []*call, began instant, err error) {
+	if conflict, ok := errors.AsType[*scheduler.UniqueError](err); ok && len(calls) == 1 && !w.uncertain {
+		var holder *run
+		var c *call
+		w.locked(func() { holder = w.runLocked(conflict.Holder); c = holder.call })
+		v := w.get(holder)
+		if c == nil {
+			return // a continuation
+		}
+		free := v.State.Final() && max(instantOf(v.Finished), instantOf(v.Created)+c.opts.duration("unique_for"))+slack < began
+		if !sameUniqueKey(calls[0], c) || free && !w.disturbed(span{0, began}) {
+			w.violate("unique", "%v was rejected in favor of %v, which does not hold its key", calls[0], holder)
+		}
+	}
+
+	limited := func(c *call) bool {
+		t := w.current().tenants[c.opts.text("tenant")]
+		return t.MaxWaiting+t.Calls.N+w.current().queues[cmp.Or(c.opts.text("queue"), scheduler.DefaultQueue)].MaxWaiting > 0
+	}
+	if errors.Is(err, scheduler.ErrOverloaded) && !slices.ContainsFunc(calls, limited) && !w.disturbed(span{began, now()}) {
+		w.violate("quotas", "%v has no quota: %v", calls[0], err)
+	}
+}
+
+// checkQuotas checks that calls which were accepted did not exceed a quota.
+func (w *world) checkQuotas(calls []*call, began instant) {
+	c := calls[0]
+	queue, tenant := cmp.Or(c.opts.text("queue"), scheduler.DefaultQueue), c.opts.text("tenant")
+	q, t := w.current().queues[queue], w.current().tenants[tenant]
+	if q.MaxWaiting+t.MaxWaiting+t.Calls.N == 0 || c.opts.has("Debounce") { // merged calls are free
+		return
+	}
+
+	// Count the runs that have been pending since before the call.
+	inQueue, ofTenant := 0, 0
+	for _, r := range w.list() {
+		if v := r.last; r.enqueue != nil && r.enqueue.from < began && v.Fence == 0 && v.DebounceKey == "" {
+			if v.Queue == queue {
+				inQueue++
+			}
+			if v.Tenant == tenant {
+				ofTenant++
+			}
+		}
+	}
+	if q.MaxWaiting > 0 && inQueue >= q.MaxWaiting || t.MaxWaiting > 0 && ofTenant >= t.MaxWaiting {
+		w.violate("quotas", "%v was accepted although its queue has %d pending runs and its tenant %d", c, inQueue, ofTenant)
+	}
+
+	earlier := 0
+	for _, e := range slices.Backward(w.enqueues[:len(w.enqueues)-len(calls)]) {
+		if t.Calls.N == 0 || e.from < w.current().from || w.disturbed(span{e.from, now()}) {
+			break
+		}
+		if e.call.opts.text("tenant") != tenant || e.call.opts.has("Debounce") {
+			continue
+		}
+		if earlier++; now()-e.from < time.Duration(earlier+1-max(t.Calls.Burst, 1))*t.Calls.Per/time.Duration(t.Calls.N)-slack {
+			w.violate("quotas", "%v was accepted after %d calls since %v, but Tenant.Calls is %v", c, earlier, e.from, t.Calls)
+		}
+	}
+}

@@ -1,0 +1,109 @@
+// Package combinations_test checks that features work together. Each seed draws
+// options, handlers, operator actions and faults at random, runs them in virtual
+// time, and compares what the handlers observed with the documented guarantees.
+package combinations_test
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/escapement-go/scheduler/internal/test/thorough"
+	"github.com/escapement-go/scheduler/internal/threshold"
+)
+
+// traceCheckers examine the trace once every run has finished.
+var traceCheckers = map[string]func(*world){
+	"active":       (*world).checkActive,
+	"at most once": (*world).checkAtMostOnce,
+	"attempts":     (*world).checkAttempts,
+	"breakers":     (*world).checkBreakers,
+	"broadcasts":   (*world).checkBroadcasts,
+	"checkpoints":  (*world).checkCheckpoints,
+	"contexts":     (*world).checkContexts,
+	"crashes":      (*world).checkCrashes,
+	"debounce":     (*world).checkDebounce,
+	"exclusive":    (*world).checkExclusive,
+	"identity":     (*world).checkIdentity,
+	"limits":       (*world).checkLimits,
+	"order":        (*world).checkOrder,
+	"outcomes":     (*world).checkOutcomes,
+	"overlap":      (*world).checkOverlap,
+	"pauses":       (*world).checkPauses,
+	"placement":    (*world).checkPlacement,
+	"rates":        (*world).checkRates,
+	"slots":        (*world).checkSlots,
+	"times":        (*world).checkTimes,
+	"workflows":    (*world).checkWorkflows,
+}
+
+const (
+	seedEnv  = "ESCAPEMENT_SEED"  // the first seed
+	seedsEnv = "ESCAPEMENT_SEEDS" // the number of seeds
+)
+
+// fixedSeeds is how many seeds a plain go test runs.
+const fixedSeeds = 40
+
+// The seeds run one at a time, because thresholds are process-wide.
+func TestCombinations_Seeds(t *testing.T) {
+	if os.Getenv(seedEnv) == "" {
+		t.Skip("run make combinations")
+	}
+	first, n := envInt(t, seedEnv, 1), 1
+	if os.Getenv(seedEnv) == "" {
+		n = thorough.Rounds(t, fixedSeeds, 400)
+	}
+	for seed := range envInt(t, seedsEnv, n) {
+		runSeed(t, uint64(first+seed))
+	}
+}
+
+func runSeed(t *testing.T, seed uint64) {
+	t.Helper()
+	t.Run(fmt.Sprint(seed), func(t *testing.T) {
+		defer threshold.Shrink(rand.New(rand.NewPCG(seed, 2)).IntN)()
+		synctest.Test(t, func(t *testing.T) {
+			w := newWorld(t, seed, newPlan(seed))
+			if w.play(); len(w.violations) > 0 {
+				t.Error(w.report(seed))
+			}
+		})
+	})
+}
+
+// violationPrefix starts the first line of each violation in a report.
+const violationPrefix = "violation of "
+
+// report describes the first violation that each checker found.
+func (w *world) report(seed uint64) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "repeat with %s=%d go test ./internal/test/apitest/combinations -run _Seeds -v -count 10\n%v", seedEnv, seed, w.plan)
+	seen := make(map[string]bool)
+	for _, v := range w.violations {
+		if !seen[v.checker] {
+			seen[v.checker] = true
+			fmt.Fprintf(&b, "\n%s%s: %s\n%s", violationPrefix, v.checker, v.text, w.timeline(v.runs))
+		}
+	}
+	if len(w.logs) > 0 {
+		fmt.Fprintf(&b, "\nlog:\n%s\n", strings.Join(w.logs[:min(len(w.logs), 200)], "\n"))
+	}
+	return b.String()
+}
+
+func envInt(t *testing.T, name string, otherwise int) int {
+	t.Helper()
+	if os.Getenv(name) == "" {
+		return otherwise
+	}
+	n, err := strconv.Atoi(os.Getenv(name))
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
