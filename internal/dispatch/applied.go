@@ -11,8 +11,19 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 		return
 	}
 
+	d.audits.applied(b)
+	if d.tryLocked(func() { d.apply(st, b, results, events) }) {
+		d.repairs.unproven = false
+		return
+	}
+	d.repairLocked(st, true, st.Meta().Elapsed)
+	d.repeatRevocations(st, b, events)
+}
+
+func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Result, events []store.Event) {
 	now := appliedAt(st)
 	d.limits.advance(now.elapsed)
+	d.stalls.changed(now.elapsed)
 	for i := range min(len(b.Commands), len(results)) {
 		d.handleResult(st, &b.Commands[i], &results[i])
 	}
@@ -32,6 +43,7 @@ func (d *Dispatcher) Applied(st *store.State, b *store.Batch, results []store.Re
 	}
 	d.cutting = st.Cutting()
 	d.compact(st, now)
+	d.auditIfDue(st, now)
 	d.wakeIfDueLocked() // even without events: a reverted lease may unblock runs
 }
 
@@ -88,6 +100,7 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 	case store.EventLeased:
 		d.timers.watch(e.Run)
 		d.tracker.leased(st, e)
+		delete(d.stalls.suspects, e.Run.Spec.Queue)
 	case store.EventFinished:
 		d.runFinished(st, e)
 	case store.EventYielded, store.EventResuming, store.EventResumed:
@@ -177,7 +190,7 @@ func (d *Dispatcher) Dropped(st *store.State) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.leading {
-		d.lead(st, true)
+		d.rebuildLocked(st, true)
 	}
 }
 

@@ -46,7 +46,7 @@ func (r *leaseTracker) endRevoked(e *logEntryBuilder) {
 
 	// A fixed order keeps simulations reproducible.
 	slices.SortFunc(lost, func(a, b store.RevokedLease) int { return cmp.Compare(a.Fence, b.Fence) })
-	for _, l := range lost[:min(len(lost), maxOrphans)] {
+	for _, l := range lost[:min(len(lost), maxOrphans.Get())] {
 		e.add(store.Command{Kind: store.KindEndLease, EndLease: &store.EndLease{Run: l.Run, Fence: l.Fence, Reason: store.WorkerLost}})
 	}
 }

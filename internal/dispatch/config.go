@@ -11,6 +11,7 @@ const (
 	keyBy       = "by" // a duration
 	keyError    = "error"
 	keySchedule = "schedule_id"
+	keyStack    = "stack"
 	keyTrigger  = "trigger"
 )
 
@@ -65,6 +66,9 @@ type Config struct {
 	Random func() uint64
 	// Mint, if set, returns the original run ID of a tick that is being replayed.
 	Mint func(schedule string, nominal int64) store.RunID
+
+	// Repaired, if set, is called under locks when a fault causes a rebuild.
+	Repaired func()
 
 	// Steady disables polling for wall clock steps.
 	Steady bool

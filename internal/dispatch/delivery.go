@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -42,9 +43,10 @@ const (
 	// runs that expire in one log entry, since the next flush must load them.
 	maxLoadedBytes = 8 << 20
 
-	maxLoadBatch   = 256
 	loadRetryDelay = 5 * time.Second
 )
+
+var maxLoadBatch = threshold.New(256, 1) // runs
 
 // reset empties the queue when the dispatcher rebuilds its state. No run is lost,
 // because workers are then sent all their leased runs again.
@@ -108,7 +110,7 @@ func (d *Dispatcher) RunLoader(ctx context.Context, load func([]*store.Run) erro
 	q := &d.tracker.deliveries
 	for retrying := false; ctx.Err() == nil; {
 		d.mu.Lock()
-		batch, resets := slices.Clone(q.pending[:min(len(q.pending), maxLoadBatch)]), q.resets
+		batch, resets := slices.Clone(q.pending[:min(len(q.pending), maxLoadBatch.Get())]), q.resets
 		d.mu.Unlock()
 
 		if len(batch) > 0 {
@@ -155,7 +157,7 @@ func loadBatch(batch []workerOutboxEntry, load func([]*store.Run) error) (runs [
 // no longer equals resets, the batch is stale and is ignored.
 func (d *Dispatcher) deliverLoaded(batch []workerOutboxEntry, runs []*store.Run, resets int) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	q := &d.tracker.deliveries
 	if q.resets != resets {
 		return
@@ -222,7 +224,7 @@ func (d *Dispatcher) AwaitDeliveries(ctx context.Context) error {
 // No report will come for these, so the caller must propose EndLease for each.
 // Until then, they block workflow cleanup or runs with the same concurrency key.
 func (q *deliveryQueue) takeUnstarted(st *store.State) []store.RevokedLease {
-	n := min(len(q.unstarted), maxOrphans)
+	n := min(len(q.unstarted), maxOrphans.Get())
 	leases := q.unstarted[:n:n]
 	q.unstarted = q.unstarted[n:]
 	return slices.DeleteFunc(leases, func(l store.RevokedLease) bool { return !st.Revoked(l) })

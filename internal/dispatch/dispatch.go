@@ -45,6 +45,9 @@ type Dispatcher struct {
 	tracker      leaseTracker
 	pruner       historyPruner
 	shards       broadcastShardTracker
+	stalls       stallDetector
+	audits       auditPlanner
+	repairs      repairTracker
 	correcting   bool // see [store.State.CorrectingLeap]
 	cutting      bool // steps are awaiting cancellation
 	needsRebuild bool // the ready queue must be rebuilt
@@ -72,7 +75,8 @@ func New(cfg Config) *Dispatcher {
 	return d
 }
 
-// reset clears all state except the workers.
+// reset clears all state except the workers. It reads none of that state, which may be
+// corrupt.
 func (d *Dispatcher) reset() {
 	d.cutting, d.needsRebuild = false, false
 	d.shards.bySession, d.shards.nextCheck = make(map[uint64]map[store.RunID]bool), 0
@@ -80,7 +84,7 @@ func (d *Dispatcher) reset() {
 	d.tracker.reset()
 	d.limits.reset()
 	d.fair.reset()
-	d.ready.clear(d.tracker.workers)
+	d.ready.reset(d.tracker.workers)
 }
 
 // Lead activates the dispatcher and rebuilds it from st if this node is the leader.
@@ -88,7 +92,8 @@ func (d *Dispatcher) reset() {
 func (d *Dispatcher) Lead(st *store.State, leading bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.lead(st, leading)
+	d.stalls, d.audits = stallDetector{}, auditPlanner{next: d.cfg.now().elapsed + auditEvery}
+	d.rebuildLocked(st, leading)
 	if leading {
 		d.shards.electedAt = d.cfg.now().elapsed
 		clear(d.shards.detachedAt)
@@ -177,7 +182,7 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 	}
 
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	d.tracker.attach(&workerState{Worker: w, session: session, tasks: known, slots: slots, effectiveSlots: slots, health: fullHealth})
 	d.ready.setWorkers(d.tracker.workers)
 	d.wakeUp()
@@ -187,7 +192,7 @@ func (d *Dispatcher) Attach(session uint64, w Worker, tasks []string, slots int)
 // it reattaches.
 func (d *Dispatcher) Detach(session uint64) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	d.tracker.detach(session)
 	if d.tracker.sessions[session] != nil {
 		d.shards.detachedAt[session] = d.cfg.now().elapsed
@@ -200,7 +205,7 @@ func (d *Dispatcher) Detach(session uint64) {
 // reserved for Critical runs.
 func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	w := d.tracker.workers[session]
 	if w == nil {
 		return
@@ -221,7 +226,7 @@ func (d *Dispatcher) SetCapacity(session uint64, capacity, reserved int) {
 // needs no slot. The worker then raises its count so that one more run can start.
 func (d *Dispatcher) SetSlots(session uint64, slots int) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	w := d.tracker.workers[session]
 	if w == nil || slots <= 0 {
 		return
@@ -274,7 +279,7 @@ const idle = time.Hour
 func (d *Dispatcher) Next() time.Duration {
 	now := d.cfg.now()
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	sleep := d.nextLocked(now)
 	if d.until = 0; sleep > 0 {
 		d.until = now.elapsed + int64(sleep)
@@ -286,7 +291,7 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	if !d.leading {
 		return idle
 	}
-	if stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.correcting || d.ready.strayLocks() {
+	if d.repairs.pending != nil || stepped(now.wall-now.elapsed, d.timers.offset) || d.timers.mayRecompute() || len(d.tracker.redeliver) > 0 || d.cutting || d.correcting || d.ready.strayLocks() {
 		return 0
 	}
 
@@ -299,6 +304,10 @@ func (d *Dispatcher) nextLocked(now clockReading) time.Duration {
 	sleep = d.shards.next(now, sleep)
 	sleep = min(sleep, d.pruner.by-now.elapsed)
 	sleep = d.nextPreempt(now, sleep)
+	sleep = d.audits.sleep(now.elapsed, sleep)
+	if len(d.ready.partitions)+len(d.stalls.suspects) > 0 {
+		sleep = min(sleep, d.stalls.next-now.elapsed)
+	}
 	if s := &d.ready.reservation; s.partition != nil {
 		sleep = min(sleep, s.until-now.elapsed)
 	}

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -31,12 +32,12 @@ func (m clockReading) elapsedAt(c store.Clock, t int64) int64 { return m.elapsed
 func (m clockReading) until(r *store.Run) time.Duration { return time.Duration(r.Due - m.on(r.Clock)) }
 
 // These limits keep each Raft log entry small. Excess work waits for the next entry.
-const (
-	maxGrants    = 2048
-	maxDecisions = 1024 // ticks and starts
-	maxPopped    = 8192
-	maxOrphans   = 1024
-	maxExpired   = 4096
+var (
+	maxGrants    = threshold.New(2048, 1)
+	maxDecisions = threshold.New(1024, 1) // ticks and starts
+	maxPopped    = threshold.New(8192, 1)
+	maxOrphans   = threshold.New(1024, 1)
+	maxExpired   = threshold.New(4096, 1)
 )
 
 // A logEntryBuilder is a log entry under construction: the callers' commands, followed

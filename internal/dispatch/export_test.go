@@ -73,7 +73,8 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 		g.take(&got)
 	}
 	g.finish()
-	return maxGrants - g.left, nil
+	d.audits.proposed(b)
+	return maxGrants.Get() - g.left, nil
 }
 
 // scan is a brute-force pick.

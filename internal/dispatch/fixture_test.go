@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -51,6 +52,7 @@ type option func(*dispatch.Config)
 
 func newFixture(t *testing.T, capacity int, opts ...option) *fixture {
 	t.Helper()
+	inMode(t, invariant.Audit)
 	w := &fixture{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.CompiledTrigger)}
 	cfg := dispatch.Config{
 		Kick: func() { w.kicked++ },
@@ -255,4 +257,10 @@ func (w *fixture) ticks() []store.Tick {
 		rows = append(rows, *t)
 	}
 	return rows
+}
+
+// inMode sets how faults are treated until the test ends.
+func inMode(t *testing.T, m invariant.Mode) {
+	before := invariant.SetMode(m)
+	t.Cleanup(func() { invariant.SetMode(before) })
 }

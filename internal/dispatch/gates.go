@@ -124,6 +124,8 @@ type runStartCondition struct {
 	opens func(*runStartCandidate) int64
 	// reserve, if set, creates a [rateLimitReservation] for a heap's first run.
 	reserve func(*rateAndConcurrencyLimiter, *runHeap)
+	// permit is set for the gates that count executing handlers.
+	permit bool
 	// listed, if set, reports whether Explain includes the gate for a queue.
 	listed func(*queueState) bool
 }
@@ -191,6 +193,7 @@ var gates = [...]runStartCondition{
 	},
 	{
 		name:    "tenant_limit",
+		permit:  true,
 		blocker: tenantBlocker,
 		blocks: func(l *runStartCandidate) bool {
 			return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l)
@@ -204,6 +207,7 @@ var gates = [...]runStartCondition{
 	},
 	{
 		name:    "queue_limit",
+		permit:  true,
 		blocker: queueBlocker,
 		blocks:  func(l *runStartCandidate) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
 		reason: func(l *runStartCandidate) string {
@@ -219,6 +223,7 @@ var gates = [...]runStartCondition{
 	},
 	{
 		name:    "key_limit",
+		permit:  true,
 		blocker: keyBlocker,
 		blocks:  func(l *runStartCandidate) bool { return l.key != nil && l.key.full(l.queue.KeyLimit) },
 		reason: func(l *runStartCandidate) string {
@@ -411,7 +416,7 @@ func (g *runStartCondition) evaluate(l *runStartCandidate) RunStartCheckResult {
 func (d *Dispatcher) Explain(r *store.Run) (all []RunStartCheckResult, ok bool) {
 	now := d.cfg.now()
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	if !d.leading {
 		return nil, false
 	}

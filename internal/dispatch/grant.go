@@ -68,7 +68,7 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 	}
 	return &schedulingPass{
 		logEntryBuilder: e, timers: &d.timers, ready: &d.ready, fair: &d.fair, index: &d.index, tracker: &d.tracker,
-		left: maxGrants, waiting: mostUrgent,
+		left: maxGrants.Get(), waiting: mostUrgent,
 	}
 }
 

@@ -70,7 +70,7 @@ func (lim *rateAndConcurrencyLimiter) expireKeyBreakers(e *logEntryBuilder) {
 		}
 	}
 	slices.SortFunc(expired, func(a, b store.KeyID) int { return cmp.Compare(a.Name(), b.Name()) }) // sorted for determinism
-	for _, id := range expired[:min(len(expired), maxDecisions)] {
+	for _, id := range expired[:min(len(expired), maxDecisions.Get())] {
 		lim.setKeyBreaker(lim.key(id), store.Shut{})
 	}
 	lim.proposeBreakers(e)

@@ -346,6 +346,12 @@ func (r *leaseTracker) ended(e *store.Event) {
 	if l, ok := r.leases[e.Run.ID]; ok && l.fence == e.Fence {
 		r.release(e.Run.ID, l)
 	}
+	r.cancelHandler(e)
+}
+
+// cancelHandler tells a worker to stop the attempt that e ended, unless the worker
+// reported that outcome itself.
+func (r *leaseTracker) cancelHandler(e *store.Event) {
 	w := r.workers[e.Session]
 	if w == nil {
 		return
@@ -353,7 +359,7 @@ func (r *leaseTracker) ended(e *store.Event) {
 	switch e.Outcome {
 	case store.OutcomeCanceled, store.OutcomeTimedOut, store.OutcomeCrashed, store.OutcomeInterrupted:
 		w.Cancel(e.Run, e.Fence)
-	default: // the worker reported this outcome itself
+	default:
 	}
 }
 
@@ -465,7 +471,7 @@ func (r *leaseTracker) endOrphans(e *logEntryBuilder) {
 		l, ok := r.leases[o.run]
 		switch {
 		case !ok || l.fence != o.fence || r.workers[o.session] != nil:
-		case o.due > e.elapsed || ended >= maxOrphans:
+		case o.due > e.elapsed || ended >= maxOrphans.Get():
 			left = append(left, o)
 		default:
 			ended++

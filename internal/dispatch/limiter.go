@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/engine"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -34,7 +35,7 @@ func (lim *rateAndConcurrencyLimiter) lead(now clockReading) {
 }
 
 // fewKeys is how many concurrency keys may be tracked before idle ones are swept.
-const fewKeys = 4096
+var fewKeys = threshold.New(4096, 1)
 
 func (lim *rateAndConcurrencyLimiter) queue(name string) *queueState {
 	q := lim.queues[name]
@@ -64,7 +65,7 @@ func (lim *rateAndConcurrencyLimiter) forgetKey(k *concurrencyKeyUsage) {
 // their last lease ends, and this scan finds the rest. To amortize its cost, it
 // runs only once the number of keys has doubled.
 func (lim *rateAndConcurrencyLimiter) forgetKeys() {
-	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys) {
+	if lim.keys.Len() <= max(2*lim.keysLeft, fewKeys.Get()) {
 		return
 	}
 	for _, k := range slices.Collect(lim.keys.All()) {
@@ -108,6 +109,7 @@ func (lim *rateAndConcurrencyLimiter) forgetIdle(elapsed int64) {
 			for _, s := range t.shares {
 				delete(s.group.of, t)
 			}
+			t.shares = nil // a timer may still unblock the tenant
 			delete(lim.fair.tenants, name)
 		}
 	}

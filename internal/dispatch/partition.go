@@ -56,7 +56,7 @@ type runHeap struct {
 	entries   []queuedRun
 	partition *pendingRunPartition
 	class     store.Priority
-	share     *perTenantReadyRuns // nil until first ranked
+	share     *perTenantReadyRuns // nil while the heap is empty
 	blockedBy runStartBlocker     // the blocking key, the heap itself if its head is not due, or nil
 }
 

@@ -16,8 +16,22 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 		return
 	}
 
+	calls := len(b.Commands)
+	for !d.tryLocked(func() { d.prepare(b, st) }) { // repairLocked panics if the fault recurs
+		b.Commands = b.Commands[:calls]
+		d.repairLocked(st, true, b.Elapsed)
+	}
+	d.audits.proposed(b)
+}
+
+func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	e := &logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st}
 	d.limits.advance(e.elapsed)
+	d.checkStalls(st, e.clockReading)
+	if d.auditIfDue(st, e.clockReading); d.repairs.pending != nil {
+		return
+	}
+
 	d.ready.pruneRequirements()
 	d.limits.forgetKeys()
 	calls := b.Commands

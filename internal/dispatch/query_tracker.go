@@ -181,7 +181,7 @@ func (a *timerQueue) sendQuery(st *store.State, sc *store.Schedule, kind Trigger
 func (d *Dispatcher) Deliver(q *TriggerEvalRequest, result TriggerEvalResult, err error) {
 	slow := errors.Is(err, ErrSlow) // outside the lock: err may run application code
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	if d.timers.queries.deliver(q, &result, err, slow) {
 		d.timers.resume(q)
 	}
@@ -250,7 +250,7 @@ type StalledSchedule struct {
 // unordered, each with its longest-lasting failure.
 func (d *Dispatcher) StalledSchedules() []StalledSchedule {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	oldest := make(map[uint64]*pendingTriggerEval)
 	for key, a := range d.timers.queries.pending {
 		if was := oldest[key.number]; a.err != nil && (was == nil || a.failed < was.failed) {

@@ -22,7 +22,7 @@ type QuotaBlockedSchedule struct {
 // on pending runs (MaxWaiting). The result is unordered, and empty on a follower.
 func (d *Dispatcher) BlockedTicks() []QuotaBlockedSchedule {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	return slices.Collect(maps.Values(d.timers.overQuota))
 }
 

@@ -97,21 +97,21 @@ func (r *fairShareHeap[T]) put(t T, in bool) {
 // reposition updates the heap's place in the dispatch order. Call it when the run at
 // the top changes, or when the heap becomes blocked or unblocked.
 func (w *runHeap) reposition() {
-	to := w.share
+	// An empty heap has no share. A key or timer may unblock it long after its partition
+	// was deleted, when the dispatch order that it belonged to has been replaced.
+	var to *perTenantReadyRuns
 	if len(w.entries) > 0 {
 		to = w.findShare()
-	}
-	if to == nil {
-		return
 	}
 
 	if from := w.share; from != nil && from != to {
 		from.heaps.put(w, false)
 		from.reposition()
 	}
-	w.share = to
-	to.heaps.put(w, len(w.entries) > 0 && w.blockedBy == nil)
-	to.reposition()
+	if w.share = to; to != nil {
+		to.heaps.put(w, w.blockedBy == nil)
+		to.reposition()
+	}
 }
 
 func (s *perTenantReadyRuns) reposition() {

@@ -33,17 +33,24 @@ type readyQueue struct {
 	looseKeys   keyInterner
 }
 
+// clear removes all runs, and updates the queues, tenants and keys that count them.
 func (b *readyQueue) clear(workers map[uint64]*workerState) {
 	for _, l := range b.partitions {
 		l.release()
 		for c := range l.heaps {
-			l.heaps[c].countCritical(-len(l.heaps[c].entries))
-			l.heaps[c].entries = nil // a key may still reference the heap
+			w := &l.heaps[c]
+			w.countCritical(-len(w.entries))
+			w.entries, w.share = nil, nil // a timer may still unblock the heap
 		}
 	}
 	for k := range b.limits.keys.All() {
-		k.loose = 0
+		k.loose, k.heaps = 0, nil
 	}
+	b.reset(workers)
+}
+
+// reset discards all runs. The limiter and the fair share scheduler must be empty of them.
+func (b *readyQueue) reset(workers map[uint64]*workerState) {
 	b.looseKeys = keyInterner{}
 	b.partitions, b.index.interned, b.reservation = make(map[runPartitionKey]*pendingRunPartition), make(map[string]*workerRequirements), resourceReservation{}
 	b.setWorkers(workers)
@@ -262,7 +269,7 @@ func (b *readyQueue) next(now clockReading) int64 {
 // that no queued run uses. Every run may have different requirements, so the cache
 // would otherwise grow without limit. It is scanned only once it has doubled in size.
 func (b *readyQueue) pruneRequirements() {
-	if len(b.index.interned) <= max(2*b.index.internedLeft, maxInterned) {
+	if len(b.index.interned) <= max(2*b.index.internedLeft, maxInterned.Get()) {
 		return
 	}
 	wanted := make(map[*workerRequirements]bool)
@@ -270,7 +277,7 @@ func (b *readyQueue) pruneRequirements() {
 		wanted[at.requires] = true
 	}
 	maps.DeleteFunc(b.index.interned, func(_ string, n *workerRequirements) bool { return !wanted[n] })
-	if b.index.internedLeft = len(b.index.interned); len(b.index.groups) > maxInterned {
+	if b.index.internedLeft = len(b.index.interned); len(b.index.groups) > maxInterned.Get() {
 		b.rankAll()
 	}
 }

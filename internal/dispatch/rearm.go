@@ -92,7 +92,7 @@ func (a *timerQueue) recomputeAll(e *logEntryBuilder) {
 	m := new(store.Rearm)
 	left := a.toRecompute[:0]
 	for _, number := range a.toRecompute {
-		if a.schedules.armed(number) == deciding || len(m.Ticks) == maxDecisions {
+		if a.schedules.armed(number) == deciding || len(m.Ticks) == maxDecisions.Get() {
 			left = append(left, number)
 			continue
 		}

@@ -125,7 +125,7 @@ func (q *queueState) advanceTurn(w *workerState) {
 // SetHealth sets a worker's health in percent.
 func (d *Dispatcher) SetHealth(session uint64, health int) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	if w := d.tracker.workers[session]; w != nil {
 		w.health = min(max(health, 1), fullHealth)
 	}
@@ -141,7 +141,7 @@ type WorkerStatus struct {
 // keyed by the worker's session ID. It returns nil if this node is not the leader.
 func (d *Dispatcher) Attached() map[uint64]WorkerStatus {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	if !d.leading {
 		return nil
 	}

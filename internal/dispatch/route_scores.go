@@ -59,7 +59,7 @@ func (r *leaseTracker) countAttempt(run *store.Run, rep *store.Report) {
 // SetScores takes ownership of the custom router's new worker scores, by task.
 func (d *Dispatcher) SetScores(scores map[string]TaskRoutingScores) {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlock()
 	d.scores = scores
 	for session, w := range d.tracker.workers {
 		w.scores = nil

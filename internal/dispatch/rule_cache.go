@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +24,7 @@ type triggerCacheEntry struct {
 
 // maxRules limits the number of cached triggers. Each takes about as much memory as
 // its schedule, and recompiling one takes only microseconds.
-const maxRules = 1 << 16
+var maxRules = threshold.New(1<<16, 1)
 
 // isCustom reports whether the schedule's trigger calls application code.
 func (t *triggerCache) isCustom(sc *store.Schedule) bool {
@@ -38,7 +39,7 @@ func (t *triggerCache) rule(st *store.State, sc *store.Schedule) (CompiledTrigge
 
 	rule, err := t.cfg.Compile(st, sc)
 	c = triggerCacheEntry{sc.Version, rule, err}
-	if len(t.rules) >= maxRules && !ok {
+	if len(t.rules) >= maxRules.Get() && !ok {
 		for other := range t.rules { // evict an arbitrary rule
 			delete(t.rules, other)
 			break

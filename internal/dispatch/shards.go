@@ -75,7 +75,7 @@ func (s *broadcastShardTracker) cancelLost(e *logEntryBuilder) {
 	}
 
 	slices.SortFunc(lost, store.RunID.Compare) // sorted for determinism
-	for _, id := range lost[:min(len(lost), maxOrphans)] {
+	for _, id := range lost[:min(len(lost), maxOrphans.Get())] {
 		by := &store.Author{Name: runspec.LostShardAuthor, Note: runspec.LostShardNote}
 		e.add(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: id}, By: by})
 	}
@@ -102,7 +102,7 @@ func (s *broadcastShardTracker) next(now clockReading, sleep int64) int64 {
 func (d *Dispatcher) BroadcastTargets(st *store.State, id store.RunID) []runspec.BroadcastTarget {
 	now := d.cfg.now()
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	if !d.leading {
 		return nil
 	}

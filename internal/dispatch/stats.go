@@ -16,7 +16,7 @@ type UnschedulableRuns struct {
 // every partition of the ready queue, and is empty on a follower.
 func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	runs := make(map[UnschedulableRuns]int)
 	for key, l := range d.ready.partitions {
 		if len(l.group.workers) > 0 {
@@ -53,7 +53,7 @@ type ReadyRunStats struct {
 func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	now := d.cfg.now()
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	if !d.leading {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (q *queueState) headroom(elapsed int64, slots uint64) *spareCapacity {
 	case q.Shut.Pause > 0: // only a probe may start
 		limit = min(limit, 1)
 	}
-	places := freePermits(q.Limit, q.executing(slots)+int(q.permits[store.PlaceResuming]))
+	places := freePermits(q.Limit, q.executing(slots))
 	return &spareCapacity{permits: min(places, limit), starts: limit, active: q.active.free(q.MaxActive), taken: make(map[*queueState]int)}
 }
 
@@ -248,7 +248,7 @@ const MaxAhead = 1000
 func (d *Dispatcher) Ahead(r *store.Run) int {
 	now := d.cfg.now()
 	d.mu.Lock()
-	defer d.mu.Unlock()
+	defer d.unlockQuery()
 	if !d.leading || r.Due-now.on(r.Clock) > releaseAhead {
 		return 0
 	}

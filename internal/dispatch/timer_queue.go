@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -166,13 +167,15 @@ func (a *timerQueue) unwatch(r *store.Run) {
 	}
 }
 
+var minStaleTimers = threshold.New(1024, 1)
+
 // needsCompaction reports whether enough timers are stale to justify rebuilding the
 // timing wheels. The threshold grows with live, the number of unfinished runs,
 // because a rebuild scans them all. Comparing a.stale only with the timer count would
 // rebuild too often: a.stale also counts runs that had no timer, such as workflow steps.
 func (a *timerQueue) needsCompaction(live int) bool {
 	timers := a.wheels[store.Elapsed].Len() + a.wheels[store.Wall].Len()
-	return a.stale >= max(1024, timers/2, live/4)
+	return a.stale >= max(minStaleTimers.Get(), timers/2, live/4)
 }
 
 func (a *timerQueue) clear(now clockReading) {
@@ -216,7 +219,7 @@ func (a *timerQueue) popTimers(e *logEntryBuilder) (starts []queuedTickStartTime
 		// Decide early, so the lease is durable and at the worker by the due time.
 		until := e.on(store.Clock(clock)) + releaseAhead
 
-		for popped := 0; popped < maxPopped && e.decisions+len(starts) < maxDecisions && len(expired) < maxExpired && expiredBytes < maxLoadedBytes; popped++ {
+		for popped := 0; popped < maxPopped.Get() && e.decisions+len(starts) < maxDecisions.Get() && len(expired) < maxExpired.Get() && expiredBytes < maxLoadedBytes; popped++ {
 			t, due, ok := wheel.Pop(until)
 			if !ok {
 				break

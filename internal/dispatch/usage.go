@@ -3,6 +3,7 @@ package dispatch
 import (
 	"math"
 
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -24,17 +25,18 @@ type rateAndConcurrencyUsage struct {
 	reserved *rateLimitReservation // usually nil
 }
 
-// full reports whether the concurrency limit is reached. A handler that gave up its
-// concurrency permit counts again as soon as it requests the permit back.
+// full reports whether the concurrency limit is reached.
 func (u *rateAndConcurrencyUsage) full(limit uint32) bool {
 	return limit > 0 && u.busy() >= int(limit)
 }
 
-// busy returns how many attempts count against the concurrency limit. A handler that is
-// waiting for another run does not count, but it counts again once it asks to resume.
-func (u *rateAndConcurrencyUsage) busy() int {
-	return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])
-}
+// busy returns how many attempts hold a permit of the concurrency limit.
+//
+// A handler that asks for its permit back does not count until it has it, because
+// another of its limits may be held by the very run that needs this one. It still
+// precedes new runs: State.Apply resumes it as soon as it fits all its limits, and
+// rejects a lease that was proposed for the same permit.
+func (u *rateAndConcurrencyUsage) busy() int { return int(u.permits[store.PlaceHeld]) }
 
 // freePermits returns how many more runs a concurrency limit allows when busy
 // permits are in use. A limit of 0 means unlimited.
@@ -153,7 +155,7 @@ func (q *queueState) partitionKeyFor(k *concurrencyKeyUsage, elapsed int64) *con
 // maxLooseWithBreaker limits how many runs of one concurrency key may wait in the same
 // [pendingRunPartition] as other keys. If the key's circuit breaker trips, each such run
 // must move to a separate partition to unblock the rest. The limit keeps that work small.
-const maxLooseWithBreaker = 16
+var maxLooseWithBreaker = threshold.New(16, 1)
 
 // keyCapacity estimates how many more runs a concurrency key's limits let start.
 func (q *queueState) keyCapacity(k *concurrencyKeyUsage, elapsed int64) int {
@@ -164,7 +166,7 @@ func (q *queueState) keyCapacity(k *concurrencyKeyUsage, elapsed int64) int {
 	case k.breakerState().Pause > 0:
 		return 0
 	}
-	return min(n, maxLooseWithBreaker)
+	return min(n, maxLooseWithBreaker.Get())
 }
 
 // partitionPerKey reports whether the queue's runs must always be grouped by concurrency key.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -167,7 +168,7 @@ func (x *workerIndex) requirementsOf(spec *store.Spec, id store.RunID) *workerRe
 
 // maxInterned is how many worker requirements, or worker groups, may be cached before
 // unused ones are pruned.
-const maxInterned = 256
+var maxInterned = threshold.New(256, 1)
 
 // sizeClass truncates resource amounts to two significant digits, so that runs with
 // similar needs share a [workerGroup] and there are few groups. Within a class, a

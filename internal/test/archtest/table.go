@@ -106,6 +106,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/fastjson"},
 		{Path: "internal/chansync"},
 		{Path: "internal/clock"},
+		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
 		{Path: "internal/stall"},
 		{Path: "internal/telemetry", May: []string{"store"}},
@@ -174,7 +175,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

@@ -2,6 +2,7 @@
 package testmain
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -10,10 +11,12 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-// Run runs the tests, checks for goroutine leaks and exits.
+// Run runs the tests, checks for goroutine leaks and exits. A fault that production
+// code would repair fails the tests; see package invariant.
 func Run(m *testing.M) {
 	flag.Parse()
 	given := make(map[string]bool)
@@ -25,8 +28,11 @@ func Run(m *testing.M) {
 			os.Exit(1)
 		}
 	}
+	if !invariant.Auditing() && !given["test.bench"] {
+		invariant.SetMode(invariant.Strict)
+	}
 	code := m.Run()
-	if err := findLeaks(); err != nil && code == 0 {
+	if err := errors.Join(invariant.TakeFault(), findLeaks()); err != nil && code == 0 {
 		fmt.Fprintln(os.Stderr, err)
 		code = 1
 	}

@@ -1,0 +1,320 @@
+package dispatch
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/invariant"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// An audit builds a second dispatcher from the state and compares the two. It finds
+// faults that cause no panic, such as a lost run, a leaked permit or a missed wake-up.
+//
+// An audit blocks dispatch, so it is routine only for small states. A large one is
+// audited when a queue has stalled.
+const (
+	auditEvery     = int64(time.Minute)
+	maxAuditedRows = 10_000 // unfinished runs and schedules
+
+	maxRowsAuditedAlways = 300 // in the mode [invariant.Audit]
+)
+
+// An auditPlanner decides when to audit. The dispatcher is ahead of the state while
+// it has entries in flight, so an audit must wait until there are none.
+type auditPlanner struct {
+	inFlight  []entryID // oldest first; may include entries that were dropped
+	next      int64     // earliest routine audit, elapsed ns
+	changed   bool      // an entry was applied since the last routine audit
+	requested bool
+}
+
+// An entryID recognizes a proposed entry when it is applied. It need not be unique: a
+// wrong match leaves another element in flight, which only postpones an audit.
+type entryID struct {
+	elapsed  int64
+	commands int
+	last     store.Kind
+}
+
+func idOf(b *store.Batch) entryID {
+	if len(b.Commands) == 0 {
+		return entryID{}
+	}
+	return entryID{b.Elapsed, len(b.Commands), b.Commands[len(b.Commands)-1].Kind}
+}
+
+func (p *auditPlanner) proposed(b *store.Batch) {
+	if len(b.Commands) > 0 {
+		p.inFlight = append(p.inFlight, idOf(b))
+	}
+}
+
+// applied forgets b and the entries before it, which will never be applied.
+func (p *auditPlanner) applied(b *store.Batch) {
+	p.changed = true
+	p.inFlight = slices.Delete(p.inFlight, 0, slices.Index(p.inFlight, idOf(b))+1)
+}
+
+// due reports whether to audit now, and schedules the next audit.
+func (p *auditPlanner) due(st *store.State, elapsed int64) bool {
+	if len(p.inFlight) > 0 {
+		return false
+	}
+	rows := st.Live() + st.NumSchedules()
+	due := p.requested || invariant.Auditing() && rows <= maxRowsAuditedAlways
+	if elapsed >= p.next {
+		p.next, p.changed = elapsed+auditEvery, false
+		due = due || rows <= maxAuditedRows
+	}
+	p.requested = false
+	return due
+}
+
+// sleep returns the time until a routine audit is due, capped at limit. Both are in ns.
+func (p *auditPlanner) sleep(elapsed, limit int64) int64 {
+	if !p.changed || len(p.inFlight) > 0 {
+		return limit
+	}
+	return min(limit, p.next-elapsed)
+}
+
+// auditIfDue records a fault if an audit is due and fails.
+func (d *Dispatcher) auditIfDue(st *store.State, now clockReading) {
+	if !d.audits.due(st, now.elapsed) || d.correcting {
+		return
+	}
+	if err := d.audit(st, now); err != nil {
+		d.repairs.record(&fault{cause: err})
+	}
+}
+
+// audit returns the first inconsistency that it finds. No entry may be in flight.
+func (d *Dispatcher) audit(st *store.State, now clockReading) error {
+	want := d.rebuiltCopy(st, now)
+	if err := compare("lease of run", d.tracker.summarize(), want.tracker.summarize()); err != nil {
+		return err
+	}
+	if err := compare("load of worker", d.tracker.summarizeWorkers(), want.tracker.summarizeWorkers()); err != nil {
+		return err
+	}
+	if err := compare("usage of", d.limits.summarize(), want.limits.summarize()); err != nil {
+		return err
+	}
+	if err := d.timers.auditAgainst(&want.timers, st); err != nil {
+		return err
+	}
+	return d.ready.audit(now)
+}
+
+// rebuiltCopy returns a dispatcher that is built from st, with the same workers as d
+// and no effect on the outside.
+func (d *Dispatcher) rebuiltCopy(st *store.State, now clockReading) *Dispatcher {
+	cfg := d.cfg
+	cfg.Now = func() (wall, elapsed int64) { return now.wall, now.elapsed }
+	cfg.Logger = slog.New(slog.DiscardHandler)
+	if cfg.Query != nil {
+		cfg.Query = func(*TriggerEvalRequest) {}
+	}
+
+	c := New(cfg)
+	for session, w := range d.tracker.workers {
+		own := *w
+		own.Worker = discardingWorker{}
+		c.tracker.workers[session] = &own
+	}
+	c.lead(st, true)
+	return c
+}
+
+type discardingWorker struct{}
+
+func (discardingWorker) Assign([]LeaseGrant)        {}
+func (discardingWorker) Cancel(*store.Run, uint64)  {}
+func (discardingWorker) Preempt(*store.Run, uint64) {}
+
+// compare returns an error for a key whose values differ. A missing value counts as zero.
+func compare[K, V comparable](what string, got, want map[K]V) error {
+	for _, m := range [...]map[K]V{want, got} {
+		for k := range m {
+			if got[k] != want[k] {
+				return fmt.Errorf("%s %q is %+v, but should be %+v", what, fmt.Sprint(k), got[k], want[k])
+			}
+		}
+	}
+	return nil
+}
+
+type leaseSummary struct {
+	session, fence uint64
+	place          store.RunPlace
+	watched        bool // its worker is attached, or the lease will be revoked
+}
+
+func (r *leaseTracker) summarize() map[store.RunID]leaseSummary {
+	orphaned := make(map[uint64]bool) // by fence
+	for _, o := range r.orphans {
+		orphaned[o.fence] = true
+	}
+	all := make(map[store.RunID]leaseSummary, len(r.leases))
+	for id, l := range r.leases {
+		all[id] = leaseSummary{l.session, l.fence, l.place, r.workers[l.session] != nil || orphaned[l.fence]}
+	}
+	return all
+}
+
+// A workerLoadKey names a worker's resource, or its slots if resource is empty.
+type workerLoadKey struct {
+	session  uint64
+	resource string
+}
+
+func (r *leaseTracker) summarizeWorkers() map[workerLoadKey]int {
+	all := make(map[workerLoadKey]int)
+	for session, w := range r.workers {
+		all[workerLoadKey{session, ""}] = w.held
+		for name, n := range w.used {
+			all[workerLoadKey{session, name}] = n
+		}
+	}
+	return all
+}
+
+// A usageSummary holds the limits and usage of a queue, tenant or concurrency key.
+// It is zero for one that is idle and has no settings.
+type usageSummary struct {
+	permits          [store.PlaceResuming + 1]int32
+	critical, behind int
+	active           activeRunCount
+	blockedUntil     int64 // by a circuit breaker, elapsed ns
+	limit            uint32
+	rate             store.Rate
+	paused           bool
+}
+
+func (lim *rateAndConcurrencyLimiter) summarize() map[string]usageSummary {
+	all := make(map[string]usageSummary)
+	for _, q := range lim.queues {
+		all[q.Name] = usageSummary{q.permits, q.critical, q.behind, q.active, q.Shut.Until, q.Limit, q.Rate, q.Paused}
+	}
+	for _, t := range lim.fair.tenants {
+		s := usageSummary{permits: t.permits, critical: t.critical, limit: t.own.Limit, rate: t.own.Rate, paused: t.own.Paused}
+		all[t.own.Name] = s
+	}
+	for k := range lim.keys.All() {
+		all[k.Name()] = usageSummary{permits: k.permits, active: k.active, blockedUntil: k.breakerState().Until}
+	}
+	return all
+}
+
+// timers returns the timers that will take effect when they fire. A run in the ready
+// queue counts as a runDue timer.
+func (a *timerQueue) timers(st *store.State) map[timerEntry]bool {
+	all := make(map[timerEntry]bool)
+	for clock, wheel := range a.wheels {
+		for h, t := range wheel.All() { //nolint:staticcheck // keeping a handle per run would cost memory
+			_, due, _ := wheel.Lookup(h) //nolint:staticcheck // likewise
+			switch t.kind {
+			case runDue:
+				r := st.LiveRun(t.id)
+				all[t] = all[t] || r != nil && r.State == store.Scheduled && r.Clock == store.Clock(clock) && r.Due == due
+			case runExpires:
+				r := st.LiveRun(t.id)
+				all[t] = all[t] || r != nil && r.Deadline() != 0 && due-releaseAhead <= r.Deadline()
+			case tickDue:
+				all[t] = all[t] || a.schedules.armed(t.schedule()) == due
+			case startDue:
+				all[t] = all[t] || a.waits[t.schedule()] == due
+			}
+		}
+	}
+	for _, p := range a.ready.partitions {
+		for c := range p.heaps {
+			for w, i := &p.heaps[c], 0; i < len(w.entries); i++ {
+				if e := &w.entries[i]; w.isCurrent(e, st.LiveRun(e.id)) {
+					all[timerEntry{e.id, runDue}] = true
+				}
+			}
+		}
+	}
+	maps.DeleteFunc(all, func(_ timerEntry, live bool) bool { return !live })
+	return all
+}
+
+// auditAgainst returns an error if a lacks a timer that the rebuilt queue has. Extra
+// timers are harmless, because each is checked against the state when it fires.
+func (a *timerQueue) auditAgainst(rebuilt *timerQueue, st *store.State) error {
+	got := a.timers(st)
+	for t := range rebuilt.timers(st) {
+		switch t.kind {
+		case runDue:
+			if r := st.LiveRun(t.id); !got[t] && st.PausedBy(r) == nil && !a.inDoubt(r) {
+				return fmt.Errorf("pending run %v has no timer and is not in the ready queue", t.id)
+			}
+		case runExpires:
+			if r := st.LiveRun(t.id); !got[t] && !a.inDoubt(r) && !a.leap.Passed(r.Deadline()) {
+				return fmt.Errorf("run %v has no timer for its deadline", t.id)
+			}
+		case tickDue, startDue:
+			number := t.schedule()
+			sc := st.Schedule(rebuilt.schedules.id(number))
+			if !got[t] && !a.awaitsTrigger(sc) {
+				return fmt.Errorf("schedule %q has no timer for its next tick or queued run", sc.ID)
+			}
+			if armed := a.schedules.armed(number); t.kind == tickDue && armed != sc.Next && armed != deciding {
+				return fmt.Errorf("timer of schedule %q is set for %d, but should be for %d", sc.ID, armed, sc.Next)
+			}
+		}
+	}
+	return nil
+}
+
+// awaitsTrigger reports whether sc may lack a timer because its tick is deferred or its
+// trigger has not been evaluated. A failed evaluation is reported when it occurs.
+func (a *timerQueue) awaitsTrigger(sc *store.Schedule) bool {
+	return a.triggers.isCustom(sc) || a.triggers.rules[sc.Number].err != nil || len(sc.Waiting) > 0 && sc.Waiting[0].Since != 0 ||
+		slices.ContainsFunc(a.held, func(h deferredTick) bool { return h.schedule == sc.ID })
+}
+
+// audit checks that dispatch can reach every queued run, unless a closed gate holds it.
+func (b *readyQueue) audit(now clockReading) error {
+	ranked := make(map[*runHeap]bool)
+	for t := range b.index.tiers() {
+		for _, g := range t.groups {
+			for _, s := range g.shares {
+				for _, w := range s.heaps {
+					if len(w.entries) == 0 || b.partitions[w.partition.at] != w.partition {
+						return fmt.Errorf("dispatch order of queue %q contains a discarded heap", w.partition.at.queue)
+					}
+					ranked[w] = true
+				}
+			}
+		}
+	}
+
+	for at, p := range b.partitions {
+		if p.queue != b.limits.queues[at.queue] || p.tenant != b.fair.tenants[at.tenant] || at.key != nil && at.key != b.limits.keys.Get(at.key.KeyID) {
+			return fmt.Errorf("runs of queue %q refer to discarded counters", at.queue)
+		}
+		for c := range p.heaps {
+			if w := &p.heaps[c]; len(w.entries) > 0 && !ranked[w] && !b.heldWithCause(w, now) {
+				return fmt.Errorf("run %v of queue %q is blocked although its gates are open", w.head().id, at.queue)
+			}
+		}
+	}
+	return nil
+}
+
+// heldWithCause reports whether a closed gate explains why w is out of the dispatch order.
+func (b *readyQueue) heldWithCause(w *runHeap, now clockReading) bool {
+	l := b.headInput(w, now)
+	for i := range gates {
+		if g := &gates[i]; g.blocker != nil && g.blocks(&l) {
+			return true
+		}
+	}
+	return false
+}

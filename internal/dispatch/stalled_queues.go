@@ -1,0 +1,118 @@
+package dispatch
+
+import (
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// stallCheckEvery is the time (ns) between checks for stalled queues.
+const stallCheckEvery = int64(30 * time.Second)
+
+// A StalledQueue has a due run and the capacity to start it, but starts nothing.
+type StalledQueue struct {
+	Queue string
+	Run   store.RunID   // a run that should have started
+	For   time.Duration // since the stall was first observed
+}
+
+// A stallDetector finds queues that could have started a run at two checks in a row,
+// and started none in between. It takes the number of permits in use from the state,
+// so that it does not repeat a mistake in the dispatcher's own counts.
+type stallDetector struct {
+	suspects map[string]stallSuspect // by queue; a lease removes its queue
+	next     int64                   // earliest next check, elapsed ns
+	pause    int64                   // time between the last check and next, ns
+}
+
+type stallSuspect struct {
+	run       store.RunID
+	since     int64 // elapsed ns
+	confirmed bool
+}
+
+// StalledQueues returns the queues that make no progress although they have a due
+// run and free capacity. The result is unordered, and empty on a follower.
+func (d *Dispatcher) StalledQueues() (stalled []StalledQueue) {
+	now := d.cfg.now()
+	d.mu.Lock()
+	defer d.unlockQuery()
+	for name, s := range d.stalls.suspects {
+		if s.confirmed {
+			stalled = append(stalled, StalledQueue{name, s.run, time.Duration(now.elapsed - s.since)})
+		}
+	}
+	return stalled
+}
+
+// checkStalls updates the stalled queues if a check is due. Call it at the start of a
+// pass, when the previous pass has leased all that it could.
+func (d *Dispatcher) checkStalls(st *store.State, now clockReading) {
+	s := &d.stalls
+	if now.elapsed < s.next {
+		return
+	}
+
+	before := s.suspects
+	s.suspects = make(map[string]stallSuspect)
+	for name, run := range d.ready.startableByQueue(st, now) {
+		found := stallSuspect{run: run, since: now.elapsed}
+		if was, ok := before[name]; ok {
+			found.since, found.confirmed = was.since, true
+			d.audits.requested = d.audits.requested || !was.confirmed
+		}
+		s.suspects[name] = found
+	}
+
+	// A virtual clock may pass years with a blocked run, so check it ever less often.
+	if s.pause = max(2*s.pause, stallCheckEvery); !d.cfg.Steady || len(s.suspects) > 0 {
+		s.pause = stallCheckEvery
+	}
+	s.next = now.elapsed + s.pause
+}
+
+// changed restores the usual interval between checks, after an entry was applied.
+func (s *stallDetector) changed(elapsed int64) {
+	s.next, s.pause = min(s.next, elapsed+stallCheckEvery), 0
+}
+
+// startableByQueue returns, for each queue, a run that has been due for a while and
+// that nothing should keep from starting.
+func (b *readyQueue) startableByQueue(st *store.State, now clockReading) map[string]store.RunID {
+	runs := make(map[string]store.RunID)
+	for at, p := range b.partitions {
+		for c := range p.heaps {
+			w := &p.heaps[c]
+			if _, found := runs[at.queue]; found || len(w.entries) == 0 {
+				continue
+			}
+			l := b.headInput(w, now)
+			if -l.left() < stallCheckEvery || !l.shouldStart(st) {
+				continue
+			}
+			if r := st.LiveRun(w.head().id); w.isCurrent(w.head(), r) && st.PausedBy(r) == nil && !st.AwaitsTurn(r) && keyHasRoom(st, r) {
+				runs[at.queue] = r.ID
+			}
+		}
+	}
+	return runs
+}
+
+// shouldStart reports whether the run passes every gate, judging the concurrency
+// limits of its queue and tenant by st. The caller checks the limit of its key.
+func (l *runStartCandidate) shouldStart(st *store.State) bool {
+	for i := range gates {
+		if g := &gates[i]; !g.permit && g.blocks(l) {
+			return false
+		}
+	}
+	return !slices.ContainsFunc([]*queueState{l.queue, &l.tenant.queueState}, func(q *queueState) bool {
+		stats := st.Queue(q.Name)
+		return freePermits(q.Limit, stats.Leased-stats.Yielded) == 0
+	})
+}
+
+func keyHasRoom(st *store.State, r *store.Run) bool {
+	return r.Key == "" || freePermits(st.Queue(r.Spec.Queue).KeyLimit, st.KeyAtWork(r.KeyID())) > 0
+}
