@@ -24,6 +24,8 @@ var (
 	keys           = []string{"k1", "k2", "k3", "k4", "k5"}
 )
 
+var internals = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
+
 // tableValues replaces the examples of the run option table where they are too slow
 // or too uniform for the soak. Any other option, also a new one, uses its example.
 var tableValues = map[string][]any{
@@ -74,8 +76,7 @@ func drawFields(rnd *rand.Rand, fields []runspec.RunOptionField) scheduler.RunOp
 			panic(fmt.Sprintf("option %s: %v", f.Name, err))
 		}
 	}
-	convert := bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, scheduler.RunFilter, scheduler.Run]()
-	return convert.RunOption(values).(scheduler.RunOption)
+	return internals.RunOption(values).(scheduler.RunOption)
 }
 
 // drawRun draws the options of an enqueued run. Some combinations are invalid.

@@ -124,7 +124,7 @@ func (p *process) setUpNode(opts []scheduler.Option) (run func(context.Context) 
 	for _, id := range nodeIDs {
 		member.Peers = append(member.Peers, cluster.Peer{ID: id, Address: p.Raft[id]})
 	}
-	s, err := scheduler.New(append(opts,
+	s, err := scheduler.New(append(slices.Concat(opts, shortLog()),
 		scheduler.WithDataDir(p.Dir), scheduler.WithCluster(member),
 		scheduler.WithRetention(scheduler.Retention{MaxAge: retention}),
 		scheduler.WithRunCache(pick(p.rnd, 4<<10, 64<<10, 1<<20)),

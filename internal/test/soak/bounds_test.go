@@ -5,12 +5,32 @@ package soak_test
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/cluster/seglog"
+	"github.com/escapement-go/scheduler/internal/bridge"
 )
+
+// optionSets is the number of different calls that a process makes. Nodes cache up to
+// 32,768 sets of run options, so an endless variety would look like a leak for hours.
+const optionSets = 400
+
+// shortLog keeps a few megabytes of the Raft log instead of hundreds. The log is then
+// truncated throughout the soak, and its index in memory stops growing early.
+func shortLog() []scheduler.Option {
+	const segmentBytes = 2 << 20
+	return []scheduler.Option{
+		internals.Override(bridge.TestOverrides{TrailingBytes: 2 * segmentBytes}),
+		scheduler.WithLog(func(dir string) (cluster.LogStore, error) {
+			return seglog.Open(filepath.Join(dir, "log"), seglog.WithSegmentBytes(segmentBytes))
+		}),
+	}
+}
 
 // fillBoundedTables fills the tables that grow up to a fixed size: the recent run IDs
 // and the two parts of the audit log. Under the light load of the soak they would take
@@ -31,15 +51,16 @@ func fillBoundedTables(ctx context.Context, s *scheduler.Scheduler) error {
 		}
 	}
 
-	ctx = asOperator(ctx)
+	// A call on a run counts as routine unless it has a note.
+	routine := scheduler.By(ctx, "application", "")
 	errs := make([]error, callers)
 	var wg sync.WaitGroup
 	for caller := range callers {
 		wg.Go(func() {
 			for i := 0; i < auditRecords/callers && errs[caller] == nil; i++ {
 				errs[caller] = eventually(ctx, func() error {
-					_, err := s.Enqueue(ctx, call)
-					return errors.Join(err, s.SetQueue(ctx, "fill", scheduler.Queue{Limit: 1 + i*callers + caller}))
+					_, err := s.Enqueue(routine, call)
+					return errors.Join(err, s.SetQueue(asOperator(ctx), "fill", scheduler.Queue{Limit: 1 + i*callers + caller}))
 				})
 			}
 		})
