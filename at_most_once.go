@@ -2,13 +2,14 @@ package scheduler
 
 import "errors"
 
-// ErrInterrupted means that a crash or shutdown interrupted an [AtMostOnce] run, so
-// its side effects may or may not have happened.
+// ErrInterrupted means that an [AtMostOnce] run has an unknown outcome: its side
+// effects may or may not have happened.
 var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 
 // AtMostOnce prevents automatic retries of a run whose side effects cannot be made
-// idempotent. Any error or timeout fails the run. If a crash or shutdown interrupts
-// the run, it fails with [ErrInterrupted], and [Run].OutcomeUnknown is set.
+// idempotent. Any error fails the run. If the handler gives no answer, because of a
+// crash, shutdown, timeout, cancellation or panic, [Run].OutcomeUnknown is set, and the
+// run's error matches [ErrInterrupted] as well as its cause, such as [ErrCanceled].
 //
 // The handler is called again only after a [Snooze], a manual retry of the run or its
 // workflow, or a restore of a backup taken before the run started. To retry a workflow
@@ -21,3 +22,10 @@ var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 func AtMostOnce() RunOption {
 	return runOption(func(s *runSettings) { s.spec.AtMostOnce = true })
 }
+
+// An unknownOutcomeError is the cause of an [AtMostOnce] run's end that also matches
+// [ErrInterrupted].
+type unknownOutcomeError struct{ error }
+
+func (e unknownOutcomeError) Unwrap() error      { return e.error }
+func (unknownOutcomeError) Is(target error) bool { return target == ErrInterrupted }

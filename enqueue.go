@@ -91,14 +91,14 @@ func (s *Scheduler) EnqueueEach(ctx context.Context, calls []Call) ([]EnqueueRes
 // On error, runs is nil unless the error is [ErrOutcomeUnknown], which means that
 // the runs may have been created.
 func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates bool) (runs []store.NewRun, res store.Result, err error) {
+	ctx = callerContext(ctx, s)
 	if err := s.checkAndSync(ctx); err != nil {
 		return nil, res, opError(err, "enqueue")
 	}
 	if len(calls) == 0 {
 		return nil, res, nil
 	}
-	x := worker.Current(ctx)
-	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, x != nil && x.Host() == any(s))
+	e, err := newEnqueue(ctx, calls, componentsOf(s).cfg.MaxPayload, hosts(s, worker.Current(ctx)))
 	if err != nil {
 		return nil, res, err
 	}

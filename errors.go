@@ -198,7 +198,8 @@ func (e *RunError) Error() string {
 
 // Unwrap returns the cause: [ErrCanceled], [ErrExpired], [ErrSkipped],
 // [ErrWorkerLost], [ErrInterrupted], [ErrTimeout] after a [TotalTimeout], or an
-// error with the handler's message.
+// error with the handler's message. The cause also matches ErrInterrupted whenever
+// [Run].OutcomeUnknown is set.
 func (e *RunError) Unwrap() error { return e.Err }
 
 func newRunError(r Run) *RunError {
@@ -214,14 +215,18 @@ func newRunError(r Run) *RunError {
 		e.Err = ErrExpired
 	case r.State == Skipped:
 		e.Err = fmt.Errorf("%w%s", ErrSkipped, strings.TrimPrefix(r.Error, ErrSkipped.Error()))
-	case r.OutcomeUnknown:
+	case r.OutcomeUnknown && !r.TimedOut && (r.lostWorker() || r.failedAs(store.OutcomeInterrupted)):
 		e.Err = ErrInterrupted
+		return e
 	case r.lostWorker():
 		e.Err = ErrWorkerLost
 	case r.TimedOut:
 		e.Err = fmt.Errorf("%w: %s", ErrTimeout, node.FirstLine(r.Error))
 	default:
 		e.Err = errors.New(node.FirstLine(r.Error)) // omit panic stacks, which remain in Run.Error
+	}
+	if r.OutcomeUnknown {
+		e.Err = unknownOutcomeError{e.Err}
 	}
 	return e
 }
@@ -263,9 +268,12 @@ type rewordedError struct {
 func (e rewordedError) Error() string { return e.text }
 func (e rewordedError) Unwrap() error { return e.error }
 
-func (r *Run) lostWorker() bool {
+func (r *Run) lostWorker() bool { return r.failedAs(store.OutcomeCrashed) }
+
+// failedAs reports whether the run failed and its last recorded attempt had the outcome.
+func (r *Run) failedAs(outcome store.Outcome) bool {
 	n := len(r.Attempts)
-	return r.State == Failed && n > 0 && r.Attempts[n-1].Outcome == store.OutcomeCrashed.String()
+	return r.State == Failed && n > 0 && r.Attempts[n-1].Outcome == outcome.String()
 }
 
 // Permanent wraps a handler error so that the run fails without a retry.

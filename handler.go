@@ -199,7 +199,46 @@ func Current(ctx context.Context) *Execution {
 
 // Client returns a client for enqueueing and querying other runs: the [*Scheduler],
 // or a remote client on a remote worker.
-func (x *Execution) Client() Client { return x.attempt.Host().(Client) }
+//
+// In a [WithBatch] handler, whose context belongs to no single run, the client enqueues,
+// signals and cancels on behalf of this run: with its tenant, its tracing span and the
+// context values that middleware added.
+func (x *Execution) Client() Client {
+	if x.attempt.InBatch() {
+		switch host := x.attempt.Host().(type) {
+		case *Scheduler:
+			view := *componentsOf(host)
+			view.member = x.attempt
+			return &Scheduler{&view}
+		case remoteWorkflowClient:
+			return host.ForBatchMember(x.attempt)
+		}
+	}
+	return x.attempt.Host().(Client)
+}
+
+// callerContext returns the context for a call of c. If c is the client of a run in a
+// batch, the context belongs to that run.
+func callerContext(ctx context.Context, c Client) context.Context {
+	switch c := c.(type) {
+	case *Scheduler:
+		if c != nil {
+			return componentsOf(c).member.BatchContext(ctx)
+		}
+	case remoteWorkflowClient:
+		return c.BatchMember().BatchContext(ctx)
+	}
+	return ctx
+}
+
+// hosts reports whether s executes the attempt x, which may be nil.
+func hosts(s *Scheduler, x *worker.Execution) bool {
+	if x == nil {
+		return false
+	}
+	host, local := x.Host().(*Scheduler)
+	return local && componentsOf(host).node == componentsOf(s).node
+}
 
 // ID returns the run's ID.
 func (x *Execution) ID() RunID { return RunID(x.attempt.ID()) }
@@ -278,9 +317,10 @@ func (x *Execution) runWithoutOptions() Run {
 // show both until the attempt ends. They are not persisted; see Checkpoint.
 func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress(fraction, note) }
 
-// Checkpoint durably stores v as JSON for later attempts to read with Resume, and
-// resets the run's crash count. It can still be called during the grace period
-// after a shutdown or preemption.
+// Checkpoint durably stores v as JSON for later attempts to read with Resume. It
+// resets the run's crash count, unless the JSON equals the checkpoint that the attempt
+// began with. It can still be called during the grace period after a shutdown or
+// preemption.
 //
 // Errors: [ErrPayloadTooLarge]; [ErrLeaseLost] or [ErrCanceled] if the attempt no
 // longer owns the run, in which case the handler should return. After any other
@@ -326,13 +366,17 @@ func (x *Execution) String() string { return x.attempt.String() }
 // crash would fail a run permanently, the run executes alone, so that another run's
 // input cannot cause that failure.
 //
+// A run starts when f receives it. The wait does not count toward its [Timeout] or its
+// duration, and a shutdown returns it to the queue without using an attempt.
+//
 // A batch occupies one [WithConcurrency] slot, but each run counts toward its queue's
 // limit. Only runs with equal [Timeout] and [Priority] share a batch. ctx is canceled
 // once every run in the batch has been stopped. If runs allow only one attempt, the
 // batch size is limited to about the worker's concurrency; see [Backoff].
 //
-// Inside f, use [CurrentBatch]; [Current] returns nil. [WithMiddleware] wraps each
-// run rather than the batch.
+// Inside f, use [CurrentBatch]; [Current] returns nil. Enqueue through a run's
+// [Execution.Client] to keep its tenant. [WithMiddleware] wraps each run rather than
+// the batch.
 func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f func(ctx context.Context, in []In) ([]Out, error)) Option {
 	switch {
 	case n < 1 || n > maxBatch:
@@ -342,15 +386,18 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 	case f == nil:
 		return WithHandler[In, Out](task, nil)
 	}
-	return batchOption(func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
+	return batchOption(task.name, func() Option { return WithHandler(task, worker.NewBatch(n, wait, perInputErrors(f)).Do) })
 }
 
 // batchOption returns an option that creates a new batch handler for each scheduler it
 // configures, so that one batch never mixes runs of different schedulers.
-func batchOption(handler func() Option) Option {
+func batchOption(task string, handler func() Option) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		handler().applyScheduler(c)
-		c.Batches = true
+		if c.Batched == nil {
+			c.Batched = make(map[string]bool)
+		}
+		c.Batched[task] = true
 	})
 }
 

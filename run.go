@@ -194,7 +194,7 @@ type Run struct {
 
 	DebounceKey    string `json:"debounce_key,omitzero"`    // see [Debounce]
 	DebouncedCalls int    `json:"debounced_calls,omitzero"` // calls merged into the run, including the first
-	OutcomeUnknown bool   `json:"outcome_unknown,omitzero"` // an at-most-once run failed because it was interrupted
+	OutcomeUnknown bool   `json:"outcome_unknown,omitzero"` // an at-most-once run ended without an answer from its handler
 
 	UniqueKey string            `json:"unique_key,omitzero"`
 	Meta      map[string]string `json:"meta,omitempty"`

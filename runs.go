@@ -30,6 +30,7 @@ func (s *Scheduler) Await(ctx context.Context, id RunID) (Run, error) {
 }
 
 func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, error) {
+	ctx = callerContext(ctx, s)
 	err := s.checkAndSync(ctx)
 	var r *store.Run
 	if err == nil {
@@ -55,6 +56,7 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
 func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
+	ctx = callerContext(ctx, s)
 	defer annotate(&err, "cancel run %v", id)
 	if err := s.check(); err != nil {
 		return err

@@ -32,6 +32,8 @@ type schedulerComponents struct {
 	cfg        *schedulerConfig
 	node       *node.Node
 	reconciler *reconcile.Reconciler
+
+	member *worker.Execution // the run of a batch that calls are made for; see [Execution.Client]
 }
 
 // componentsOf returns s's internal components. Do not make it a method: like a typed

@@ -173,7 +173,7 @@ func (sig Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) 
 		return nil, errNoClient
 	}
 	if a, ok := any(&v).(*Approval); ok && a.By == "" {
-		if by := cluster.AuthorOf(ctx); by != nil {
+		if by := cluster.AuthorOf(callerContext(ctx, c)); by != nil {
 			a.By, a.Note = by.Name, cmp.Or(a.Note, by.Note)
 		}
 	}
@@ -185,6 +185,7 @@ func (sig Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) 
 }
 
 func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
+	ctx = callerContext(ctx, c)
 	sender, ok := c.(SignalSender)
 	switch {
 	case !ok:
@@ -242,7 +243,7 @@ func (s *Scheduler) Signal(ctx context.Context, run RunID, name string, value js
 // SendSignal sends an untyped signal and returns the ID of the recipient. For
 // errors, see [Signal.Send] and [Signal.SendOrStart].
 func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, error) {
-	id, err := s.sendSignal(ctx, &req)
+	id, err := s.sendSignal(callerContext(ctx, s), &req)
 	if err == nil {
 		return RunID(id), nil
 	}

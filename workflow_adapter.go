@@ -23,6 +23,8 @@ type remoteWorkflowClient interface {
 	Client
 	StepLog(x *worker.Execution) workflow.StepLog
 	MaxPayload() int
+	ForBatchMember(x *worker.Execution) Client
+	BatchMember() *worker.Execution
 }
 
 // A workflowAttempt is the workflow state of one handler invocation. Functions such as

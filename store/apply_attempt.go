@@ -124,12 +124,13 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 		if len(rep.Result) > 0 || n.More != nil {
 			n.More = n.cloneMore()
 			n.More.Result = nilIfEmpty(rep.Result)
-			n.More.Checkpoint, n.More.Error, n.More.Panicked = nil, "", false
+			n.More.Checkpoint, n.More.Progress, n.More.Error, n.More.Panicked = nil, nil, "", false
 		}
 		h.finalizer.finish(r, &n, rep.Outcome)
 		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
 	case OutcomeSnoozed:
 		n.Snoozes++
+		h.recordEffects(&n, EffectsKnown)
 		h.reschedule(r, &n, rep.Outcome, max(rep.Delay, 0))
 	case OutcomeReleased:
 		n.Attempt--
@@ -166,6 +167,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 // schedules a retry.
 func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.cloneMore()
+	h.recordEffects(n, r.effectsOf(rep))
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
 		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
 	}
@@ -269,18 +271,6 @@ func (h *attemptCommandHandler) endLease(e *EndLease) Result {
 		rep.Error += crashAdvice
 	}
 	h.fail(r, &n, &rep, final)
-	return Result{}
-}
-
-func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
-	r := h.runs.leasedRun(c.Run, c.Fence)
-	if r == nil {
-		return Result{Code: CodeStale, Run: c.Run}
-	}
-	n := r.mutableCopy()
-	n.More.Checkpoint = nilIfEmpty(c.Data)
-	n.Crashes, n.Interrupts = 0, 0 // progress resets both budgets
-	h.runs.publish(r, &n, EventCheckpointed)
 	return Result{}
 }
 

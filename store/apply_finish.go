@@ -172,6 +172,9 @@ func (f *runFinalizer) setPaused(r *Run, paused bool) *Run {
 // finish ends a run. r is its current record, and n is a copy with the final state
 // set. A workflow with unfinished steps ends only after those steps do.
 func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
+	if len(f.revokedBy(r, outcome)) > 0 { // its handler may be executing
+		f.recordEffects(n, EffectsUnknown)
+	}
 	if !f.deferFinish(r, n, outcome) {
 		f.finalize(r, n, outcome)
 	}

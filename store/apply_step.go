@@ -41,7 +41,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	// Progress resets the crash budget.
 	n := r.mutableCopy()
 	if !a.onlyRecordsWaits() {
-		n.Crashes = 0
+		n.resetCrashes()
 	}
 	st, updatesWaits := n.editSteps(), a.Waits != nil && r.State == Running
 	if updatesWaits {

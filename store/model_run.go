@@ -98,7 +98,7 @@ type Run struct {
 
 	Failures   uint32 `msg:"e,omitempty"` // handler errors
 	Crashes    uint32 `msg:"x,omitempty"` // lost leases
-	Interrupts uint32 `msg:"y,omitempty"` // since the last checkpoint: deploys, preemptions, and workers lost while the handler waited
+	Interrupts uint32 `msg:"y,omitempty"` // since the checkpoint last changed: deploys, preemptions, and workers lost while the handler waited
 	Snoozes    uint32 `msg:"z,omitempty"`
 
 	lastFlush uint32 // number of the last flush that writes the run; placed here to fill padding
@@ -156,8 +156,34 @@ type RunMore struct {
 	Debounce    *DebounceState `msg:"db,omitempty"` // level 2
 	Rescheduled int64          `msg:"rs,omitempty"` // ns wall at which a caller last changed Due; level 2
 
+	Effects  Effects             `msg:"ef,omitempty"` // of an at-most-once run; level 3
+	Progress *CheckpointProgress `msg:"cp,omitempty"` // nil without a checkpoint; level 3
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
+}
+
+// Effects specifies whether the side effects of an at-most-once run's last started
+// attempt are known. Use [Run.OutcomeUnknown], which also covers older records.
+type Effects uint8
+
+// The zero value means that nothing was recorded.
+const (
+	_              Effects = iota
+	EffectsKnown           // the handler returned an answer in time, or was not called
+	EffectsUnknown         // the handler was stopped, lost or panicked
+)
+
+// CheckpointProgress tracks whether an attempt has advanced its run's checkpoint. It
+// holds hashes, because [State.Apply] cannot read a stored checkpoint.
+type CheckpointProgress struct {
+	Sum   uint64 `msg:"s"` // hash of the latest checkpoint
+	Fence uint64 `msg:"g"` // of the attempt that saved it
+
+	// The run's checkpoint hash and counts before that attempt's first checkpoint.
+	StartSum   uint64 `msg:"b,omitempty"`
+	Crashes    uint32 `msg:"x,omitempty"`
+	Interrupts uint32 `msg:"y,omitempty"`
 }
 
 // DebounceState is the state of a run that was enqueued with a [Debounce].
@@ -224,13 +250,6 @@ func (o Outcome) ReturnsStart() bool {
 }
 
 func (o Outcome) abandoned() bool { return o == OutcomeInterrupted || o == OutcomeCrashed }
-
-// OutcomeUnknown reports whether r is an at-most-once run that failed because its
-// attempt was interrupted.
-func (r *Run) OutcomeUnknown() bool {
-	last := r.lastAttempt()
-	return r.Spec.AtMostOnce && r.State == Failed && last != nil && last.Fence == r.Fence && last.Outcome.abandoned()
-}
 
 // Timeout returns how long one attempt of r may take, in ns. Both 0 and [NoTimeout]
 // mean no limit. set is false if the run has no [Spec].Timeout and the result is its

@@ -168,6 +168,121 @@ func (z *Attempt) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *CheckpointProgress) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(5)
+	var zb0001Mask uint8 /* 5 bits */
+	_ = zb0001Mask
+	if z.StartSum == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
+	}
+	if z.Crashes == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x8
+	}
+	if z.Interrupts == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o = msgp.AppendUint64(o, z.Sum)
+		// string "g"
+		o = append(o, 0xa1, 0x67)
+		o = msgp.AppendUint64(o, z.Fence)
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "b"
+			o = append(o, 0xa1, 0x62)
+			o = msgp.AppendUint64(o, z.StartSum)
+		}
+		if (zb0001Mask & 0x8) == 0 { // if not omitted
+			// string "x"
+			o = append(o, 0xa1, 0x78)
+			o = msgp.AppendUint32(o, z.Crashes)
+		}
+		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "y"
+			o = append(o, 0xa1, 0x79)
+			o = msgp.AppendUint32(o, z.Interrupts)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *CheckpointProgress) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "s":
+			z.Sum, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Sum")
+				return
+			}
+		case "g":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		case "b":
+			z.StartSum, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StartSum")
+				return
+			}
+		case "x":
+			z.Crashes, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Crashes")
+				return
+			}
+		case "y":
+			z.Interrupts, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Interrupts")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *CheckpointProgress) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Clock) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	o = msgp.AppendUint8(o, uint8(z))
@@ -299,6 +414,34 @@ func (z *DebounceState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *DebounceState) Msgsize() (s int) {
 	s = 1 + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Behind.Msgsize()
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Effects) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Effects) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = Effects(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Effects) Msgsize() (s int) {
+	s = msgp.Uint8Size
 	return
 }
 
@@ -797,8 +940,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(29)
-	var zb0001Mask uint32 /* 29 bits */
+	zb0001Len := uint32(31)
+	var zb0001Mask uint32 /* 31 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -908,13 +1051,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Attempts == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Steps == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
+	}
+	if z.Attempts == nil {
+		zb0001Len--
+		zb0001Mask |= 0x20000000
+	}
+	if z.Steps == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1072,6 +1223,24 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
 		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+			// string "ef"
+			o = append(o, 0xa2, 0x65, 0x66)
+			o = msgp.AppendUint8(o, uint8(z.Effects))
+		}
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+			// string "cp"
+			o = append(o, 0xa2, 0x63, 0x70)
+			if z.Progress == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Progress.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Progress")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1083,7 +1252,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1304,17 +1473,44 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Rescheduled")
 				return
 			}
+		case "ef":
+			{
+				var zb0003 uint8
+				zb0003, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Effects")
+					return
+				}
+				z.Effects = Effects(zb0003)
+			}
+		case "cp":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Progress = nil
+			} else {
+				if z.Progress == nil {
+					z.Progress = new(CheckpointProgress)
+				}
+				bts, err = z.Progress.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Progress")
+					return
+				}
+			}
 		case "a":
-			var zb0003 uint32
-			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0004 uint32
+			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Attempts")
 				return
 			}
-			if cap(z.Attempts) >= int(zb0003) {
-				z.Attempts = (z.Attempts)[:zb0003]
+			if cap(z.Attempts) >= int(zb0004) {
+				z.Attempts = (z.Attempts)[:zb0004]
 			} else {
-				z.Attempts = make([]Attempt, zb0003)
+				z.Attempts = make([]Attempt, zb0004)
 			}
 			for za0002 := range z.Attempts {
 				bts, err = z.Attempts[za0002].UnmarshalMsg(bts)
@@ -1364,7 +1560,13 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
-	s += 3 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.Int64Size + 3 + msgp.Uint8Size + 3
+	if z.Progress == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Progress.Msgsize()
+	}
+	s += 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Attempts {
 		s += z.Attempts[za0002].Msgsize()
 	}

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -14,6 +15,9 @@ import (
 //
 // Each attempt keeps its own timeout and outcome. The whole batch uses one worker
 // slot, that of its first attempt.
+//
+// An attempt starts when the call begins, and its timeout does too if its task is in
+// [Config].Batched. Until then, a drain or preemption returns it to the scheduler.
 //
 // An attempt canceled before the call begins leaves the batch. One canceled later
 // waits for the call, which is using its input. The call's context is canceled once
@@ -56,15 +60,17 @@ type batchHandlerCall[In, Out any] struct {
 }
 
 type batchItem[In, Out any] struct {
-	x   *Execution
-	in  In
-	out Out
-	err error
+	x      *Execution
+	inCall bool // guarded by the pool's mu
+	in     In
+	out    Out
+	err    error
 }
 
 // Do adds in to a batch and returns its result. ctx must derive from the handler's context.
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	m := &batchItem[In, Out]{x: Current(ctx), in: in}
+	m.x.endPreparing(ctx)
 	g := b.join(m)
 	if g == nil {
 		m.x.end(ErrShutdown)
@@ -124,7 +130,7 @@ func (b *Batch[In, Out]) join(m *batchItem[In, Out]) *batchHandlerCall[In, Out] 
 	if alone || len(g.members) == b.size {
 		b.closeLocked(g)
 	}
-	x.yields++ // a drain interrupts it while it waits
+	x.batch.Load().collecting = true
 	return g
 }
 
@@ -154,10 +160,14 @@ func (b *Batch[In, Out]) leave(g *batchHandlerCall[In, Out], m *batchItem[In, Ou
 	p := m.x.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if g.begun {
+	if m.inCall {
 		g.ended++
 		return false, g.ended == len(g.members)
 	}
+	if g.begun {
+		return true, false
+	}
+	m.x.batch.Load().collecting = false
 
 	g.members = slices.DeleteFunc(g.members, func(other *batchItem[In, Out]) bool { return other == m })
 	if len(g.members) > 0 {
@@ -172,7 +182,13 @@ func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 	b.takeSlot(g)
 	chansync.Wait(g.full, b.wait)
 
-	in := b.begin(g)
+	in, refused := b.begin(g)
+	for _, m := range refused {
+		if !m.x.over.Load() {
+			m.x.end(ErrShutdown) // returns it to the scheduler
+		}
+		m.err = cmp.Or(context.Cause(m.x.Context()), context.Canceled)
+	}
 	if len(in) == 0 {
 		close(g.done)
 		return
@@ -182,6 +198,10 @@ func (b *Batch[In, Out]) execute(g *batchHandlerCall[In, Out]) {
 	var out []Out
 	errs := []error{ErrGoexit}
 	defer func() { b.finish(g, out, errs) }()
+	if err := g.start(); err != nil {
+		errs = []error{err}
+		return
+	}
 	g.call.handler = func(ctx context.Context, _ *Execution) ([]byte, error) {
 		out, errs = b.call(g.context(ctx), in)
 		return nil, nil
@@ -209,22 +229,42 @@ func (b *Batch[In, Out]) takeSlot(g *batchHandlerCall[In, Out]) {
 }
 
 // begin closes batch g to new attempts and returns the inputs for the batch function.
-func (b *Batch[In, Out]) begin(g *batchHandlerCall[In, Out]) (in []In) {
+// refused holds the attempts that were just canceled, or that the pool may no longer start.
+func (b *Batch[In, Out]) begin(g *batchHandlerCall[In, Out]) (in []In, refused []*batchItem[In, Out]) {
 	p := g.call.pool
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	b.closeLocked(g)
-	if len(g.members) == 0 {
+	g.begun, g.call.started = true, p.now()
+
+	mayStart := p.state == open && !p.deadline.passed(g.call.started)
+	g.members = slices.DeleteFunc(g.members, func(m *batchItem[In, Out]) bool {
+		m.x.batch.Load().collecting = false
+		if m.inCall = mayStart && !m.x.over.Load(); m.inCall {
+			in = append(in, m.in)
+		} else {
+			refused = append(refused, m)
+		}
+		return !m.inCall
+	})
+	if len(in) == 0 {
 		b.releaseSlotLocked(g)
-		return nil
 	}
-	g.begun = true
-	g.call.started = p.now()
+	return in, refused
+}
+
+// start starts all of the attempts in batch g or, if it returns an error, none of them.
+func (g *batchHandlerCall[In, Out]) start() error {
 	for _, m := range g.members {
-		m.x.yields-- // no longer waiting
-		in = append(in, m.in)
+		if err := m.x.endCollecting(); err != nil {
+			return err
+		}
 	}
-	return in
+	now := g.call.pool.now()
+	for _, m := range g.members {
+		m.x.receive(now)
+	}
+	return nil
 }
 
 func (b *Batch[In, Out]) releaseSlotLocked(g *batchHandlerCall[In, Out]) {
@@ -250,7 +290,7 @@ func (b *Batch[In, Out]) finish(g *batchHandlerCall[In, Out], out []Out, errs []
 	_ = g.call.close(now) // each member tracks its own cause
 	p.mu.Lock()
 	for _, m := range g.members {
-		m.x.share = max((now-g.call.started.at)/int64(len(g.members)), 1)
+		m.x.batch.Load().share = max((now-g.call.started.at)/int64(len(g.members)), 1)
 	}
 	b.releaseSlotLocked(g)
 	p.mu.Unlock()

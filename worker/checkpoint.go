@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -24,7 +25,7 @@ func (x *Execution) Checkpoint(v any) error {
 	plain, err := json.Marshal(v)
 	data := plain
 	if err == nil {
-		data, err = x.Seal((*handlerContext)(x), plain)
+		data, err = x.sealCheckpoint(plain)
 	}
 	if err != nil {
 		return fmt.Errorf("checkpoint: %w", err)
@@ -38,7 +39,7 @@ func (x *Execution) Checkpoint(v any) error {
 	if ctx.Err() == nil {
 		err = x.pool.cfg.Checkpoint(ctx, store.Checkpoint{Run: x.run.ID, Fence: x.fence, Data: data})
 		if err == nil {
-			x.checkpoint.Store(&plain)
+			x.checkpoint.Store(&decodedCheckpoints{initial: x.initialCheckpoint(), latest: plain})
 			return nil
 		}
 	}
@@ -49,6 +50,33 @@ func (x *Execution) Checkpoint(v any) error {
 		x.reportAnyway()
 	}
 	return fmt.Errorf("checkpoint: %w", err)
+}
+
+// decodedCheckpoints holds the JSON of an attempt's checkpoints.
+type decodedCheckpoints struct {
+	initial []byte // the run's checkpoint when it was leased; nil unless a codec encoded it
+	latest  []byte
+}
+
+func (x *Execution) initialCheckpoint() []byte {
+	if c := x.checkpoint.Load(); c != nil {
+		return c.initial
+	}
+	return nil
+}
+
+// sealCheckpoint encodes a checkpoint with the pool's codec. The scheduler detects a lack
+// of progress by comparing encoded checkpoints, but a codec may never give the same
+// output twice. The checkpoint that the attempt began with therefore keeps its encoding.
+func (x *Execution) sealCheckpoint(plain []byte) ([]byte, error) {
+	ctx := (*handlerContext)(x)
+	if x.checkpoint.Load() == nil {
+		_ = x.OpenCheckpoint(ctx) // an unreadable checkpoint is replaced
+	}
+	if bytes.Equal(plain, x.initialCheckpoint()) {
+		return x.run.More.Checkpoint, nil
+	}
+	return x.Seal(ctx, plain)
 }
 
 // writeContext returns the context for a write on behalf of the handler, such as a
@@ -102,8 +130,8 @@ func (x *Execution) Resume(v any) bool {
 
 // Saved returns the last checkpoint of the run as JSON, or nil if there is none. It must not be modified.
 func (x *Execution) Saved() []byte {
-	if data := x.checkpoint.Load(); data != nil {
-		return *data
+	if c := x.checkpoint.Load(); c != nil {
+		return c.latest
 	}
 	if m := x.run.More; m != nil && len(m.Checkpoint) > 0 {
 		return m.Checkpoint

@@ -78,7 +78,7 @@ func (x *Execution) OpenCheckpoint(ctx context.Context) error {
 	}
 	data, err := Open(ctx, x.pool.cfg.Codec, x.run, saved)
 	if err == nil {
-		x.checkpoint.Store(&data)
+		x.checkpoint.CompareAndSwap(nil, &decodedCheckpoints{initial: data, latest: data})
 	}
 	return err
 }

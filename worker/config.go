@@ -27,6 +27,10 @@ type Config struct {
 	Has      []store.Use        // resources; see [Execution.Units]
 	Host     any                // returned by [Execution.Host]
 
+	// Batched holds the tasks whose handlers call [Batch.Do]. Their timeouts and
+	// [Observer].Started wait for the call of the batch function.
+	Batched map[string]bool
+
 	// Report commits the outcomes of attempts. Stale reports are not an error.
 	// After an error the same reports are retried in order, with backoff up to one
 	// second. Calls are serialized. It must return when ctx is done, and must not
@@ -120,7 +124,7 @@ func (c Config) complete() (Config, error) {
 		invalid("MaxResult, MaxCheckpoint, MaxError, StuckAfter and Grace must not be negative")
 	}
 
-	c.Handlers = maps.Clone(c.Handlers)
+	c.Handlers, c.Batched = maps.Clone(c.Handlers), maps.Clone(c.Batched)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	c.HandlerLogger = cmp.Or(c.HandlerLogger, c.Logger)
 

@@ -30,13 +30,16 @@ func (c *handlerContext) Deadline() (time.Time, bool) {
 func (c *handlerContext) Done() <-chan struct{} { return c.std().Done() }
 
 func (c *handlerContext) Err() error {
-	if in := c.inner.Load(); in != nil {
-		return in.ctx.Err()
+	if c.inner.Load() == nil && !c.over.Load() && (c.deadline == 0 || int64(time.Since(c.pool.epoch)) < c.deadline) {
+		return nil
 	}
-	if c.over.Load() || c.deadline != 0 && int64(time.Since(c.pool.epoch)) >= c.deadline {
-		return c.std().Err()
+
+	std := c.std()
+	err := std.Err()
+	if err != nil && c.batch.Load() != nil && errors.Is(context.Cause(std), ErrTimeout) {
+		return context.DeadlineExceeded // a batch member's timeout is not a deadline of std
 	}
-	return nil
+	return err
 }
 
 // Value returns the Execution or a value from the context passed to Pool.Run.
@@ -133,6 +136,10 @@ func (x *Execution) endLocked(cause error) *cancelableContext {
 // close cancels the handler's context after the handler returns. If the attempt was
 // already canceled or past its deadline, it returns the reason, and otherwise nil.
 func (x *Execution) close(now int64) error {
+	if m := x.batch.Load(); m != nil && m.timer != nil {
+		m.timer.Stop()
+	}
+
 	x.mu.Lock()
 	verdict := x.verdict
 	in := x.endLocked(context.Canceled)

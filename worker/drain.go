@@ -4,6 +4,8 @@ import (
 	"context"
 	"log/slog"
 	"time"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // Drain shuts the pool down. It returns unstarted attempts to the scheduler and lets
@@ -11,9 +13,14 @@ import (
 // Config.Grace. It returns nil if every attempt finished and was reported, and a
 // [*DrainError] otherwise. Concurrent calls obey the first context to be done, and
 // return the same result.
+//
+// Handlers that wait in [Execution.Yield] are canceled at once, since the runs they await
+// may never start, and they lose nothing by executing again. An at-most-once handler
+// cannot execute again, so it keeps waiting. If ctx has no deadline, it is canceled once
+// no handler has been working for Config.Grace.
 func (p *Pool) Drain(ctx context.Context) error {
 	p.beginDrain()
-	p.stop(ErrShutdown, func(x *Execution) bool { return x.yields > 0 }) // the runs they await may never start
+	p.stop(ErrShutdown, func(x *Execution) bool { return x.collectingLocked() || x.yields > 0 && !x.waitsThroughDrain() })
 
 	last := false // this call closed the pool
 	closeLocked := func() bool {
@@ -26,7 +33,7 @@ func (p *Pool) Drain(ctx context.Context) error {
 		return p.state == closed || done && closeLocked()
 	}
 
-	if !p.waitFor(settled, ctx.Done(), never) {
+	if !p.awaitHandlers(ctx, settled) {
 		p.stop(ErrShutdown, func(*Execution) bool { return true })
 		grace := int64(p.cfg.Grace)
 		p.waitFor(func() bool { return p.running.n == 0 || p.state == closed }, nil, grace)
@@ -39,6 +46,40 @@ func (p *Pool) Drain(ctx context.Context) error {
 	}
 	<-p.ended
 	return p.drainErr
+}
+
+// waitsThroughDrain reports whether the handler may wait for other runs in a draining pool.
+func (x *Execution) waitsThroughDrain() bool { return x.run.Spec.AtMostOnce }
+
+// awaitHandlers waits until settled returns true, and returns false if ctx is done first.
+// Without a deadline, it cancels waiting handlers that would otherwise block it forever.
+func (p *Pool) awaitHandlers(ctx context.Context, settled func() bool) bool {
+	if _, bounded := ctx.Deadline(); bounded {
+		return p.waitFor(settled, ctx.Done(), never)
+	}
+
+	const samples = 10 // per grace period
+	for idle := 0; !p.waitFor(settled, ctx.Done(), int64(p.cfg.Grace)/samples); {
+		if ctx.Err() != nil {
+			return false
+		}
+		if idle++; p.working() {
+			idle = 0
+		}
+		if idle == samples {
+			idle = 0
+			p.stop(ErrShutdown, func(x *Execution) bool { return x.yields > 0 && !x.over.Load() })
+		}
+	}
+	return true
+}
+
+// working reports whether any handler is doing more than waiting or holding a lock.
+func (p *Pool) working() (found bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.running.all(func(x *Execution) { found = found || x.yields == 0 && x.Task() != store.Locks })
+	return found
 }
 
 // beginDrain starts shutdown by returning unstarted attempts to the scheduler. If

@@ -37,15 +37,15 @@ type Execution struct {
 	deadline   int64 // ns on the pool's clock; 0 if it has no timeout
 	yieldedAt  int64 // when it yielded its slot
 	yieldedFor int64 // total of earlier yields, ns
-	share      int64 // its share of a batch's duration, ns; 0 if not batched
 	stuckAt    int64 // when it counts as stuck, or 0
 	g          *executor
 	prev       *Execution // in pool.running
 	next       *Execution // in pool.running, or in a queue before it starts
 
+	batch      atomic.Pointer[batchMember] // nil unless its handler is a Batch
 	progress   atomic.Pointer[progressReport]
-	log        atomic.Pointer[attemptLog] // created lazily
-	checkpoint atomic.Pointer[[]byte]     // latest, decoded; if nil, use the run's
+	log        atomic.Pointer[attemptLog]         // created lazily
+	checkpoint atomic.Pointer[decodedCheckpoints] // if nil, use the run's
 
 	inner atomic.Pointer[cancelableContext] // set once, under mu
 	over  atomic.Bool                       // cause is set; written under mu
@@ -88,9 +88,26 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 // requires pool.mu.
 func (x *Execution) begin(g *executor, now clockReading) {
 	x.state, x.started, x.g = stateRunning, now, g
-	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow
+	switch t := x.timeout(); {
+	case x.pool.cfg.Batched[x.Task()]:
+		x.beginBatched(t)
+	case t > 0:
 		x.deadline = now.at + t
 		x.stuckAt = x.deadline + int64(x.pool.cfg.StuckAfter)
+	}
+}
+
+// timeout returns how long the attempt may take, in ns, or 0 if there is no limit.
+func (x *Execution) timeout() int64 {
+	if t, _ := x.run.Timeout(); t > 0 && t < never/2 { // avoid overflow
+		return t
+	}
+	return 0
+}
+
+func (x *Execution) observeStart(at clockReading) {
+	if f := x.pool.cfg.Observer.Started; f != nil {
+		f(x.run, time.Duration(at.at-x.due))
 	}
 }
 

@@ -1,7 +1,6 @@
 package worker
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
@@ -233,8 +232,8 @@ func (p *Pool) promoteDueLocked(now int64) {
 }
 
 func (p *Pool) execute(x *Execution) (result []byte, err error) {
-	if f := p.cfg.Observer.Started; f != nil {
-		f(x.run, time.Duration(x.started.at-x.due))
+	if x.batch.Load() == nil {
+		x.observeStart(x.started)
 	}
 	return x.call()
 }
@@ -249,7 +248,8 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 	if f := p.cfg.Observer.Finished; f != nil {
 		f(x, rep, err)
 	}
-	p.logFinished(x, &rep, time.Duration(now.at-x.started.at))
+	started, _ := x.startTime()
+	p.logFinished(x, &rep, time.Duration(now.at-started.at))
 
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -268,10 +268,15 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 		g.reported = p.reporter.gatherLocked(rep)
 	}
 
-	if x.Task() == store.Locks {
+	switch m := x.batch.Load(); {
+	case x.Task() == store.Locks:
 		p.offerLocked()
-	} else {
-		p.measureLocked(cmp.Or(x.share, now.at-x.started.at-x.yieldedFor))
+	case m == nil:
+		p.measureLocked(now.at - x.started.at - x.yieldedFor)
+	case m.share > 0:
+		p.measureLocked(m.share)
+	default: // it never reached the batch function
+		p.offerLocked()
 	}
 	p.notifyLocked()
 	p.resumeLocked(now.at)

@@ -30,9 +30,16 @@ func unstarted(cause error) store.Outcome {
 // conclude cancels the handler's context and builds the attempt's report. The report's
 // Outcome is 0 if the lease was lost.
 func (x *Execution) conclude(result []byte, err error, now clockReading) store.Report {
-	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: x.started.wall, Finished: now.wall}
-
 	verdict := x.close(now.at)
+
+	started, received := x.startTime()
+	rep := store.Report{Run: x.run.ID, Fence: x.fence, Started: started.wall, Finished: now.wall}
+	switch {
+	case !received && (verdict != nil || x.InBatch()):
+		rep.Started = 0
+	case x.run.Spec.AtMostOnce: // the duration shows whether it timed out, so ignore changes of the wall clock
+		rep.Finished = started.wall + now.at - started.at
+	}
 
 	if x.steps != nil {
 		if x.steps.waits(verdict) {
@@ -55,6 +62,10 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	}
 	if rep.Outcome, rep.Delay = classify(err, verdict); rep.Outcome == store.OutcomeSucceeded {
 		rep.Result = result
+	}
+	if rep.Outcome == store.OutcomeInterrupted && !received {
+		rep.Outcome = store.OutcomeReleased
+		return rep
 	}
 
 	if err != nil && rep.Outcome != store.OutcomeSnoozed {

@@ -25,7 +25,7 @@ type Running struct {
 	Task    string
 	Attempt int
 	Fence   uint64
-	Since   time.Time // wall clock
+	Since   time.Time // wall clock; zero while it waits for a [Batch] to begin
 	Yielded bool      // it is waiting without a slot
 
 	Progress float64 // see [Execution.Progress]
@@ -103,7 +103,10 @@ func (p *Pool) Held() []Lease {
 func (x *Execution) snapshotLocked() Running {
 	r := Running{
 		ID: x.run.ID, Task: x.Task(), Attempt: x.Attempt(), Fence: x.fence,
-		Since: time.Unix(0, x.started.wall), Yielded: !x.hasSlot,
+		Yielded: !x.hasSlot,
+	}
+	if at, ok := x.startTime(); ok {
+		r.Since = time.Unix(0, at.wall)
 	}
 	r.Progress, r.Note = x.Said()
 	return r

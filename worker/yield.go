@@ -26,7 +26,8 @@ type releasedConcurrencyPermit struct {
 //
 // resume is idempotent. If several goroutines of one handler yield at once, only the
 // last to call resume reacquires the slot. Yielding in a draining pool cancels the
-// handler with [ErrShutdown], since the awaited run may never start.
+// handler with [ErrShutdown], since the awaited run may never start, unless the run is
+// at-most-once; see [Pool.Drain].
 func (x *Execution) Yield() (resume func(ctx context.Context) error) {
 	resume, over := x.yield()
 	if over {
@@ -54,7 +55,7 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	return func(ctx context.Context) (err error) {
 		once.Do(func() { err = x.resume(ctx) })
 		return err
-	}, p.state >= draining
+	}, p.state == closed || p.state == draining && !x.waitsThroughDrain()
 }
 
 func (p *Pool) yieldSlotLocked(x *Execution, now int64) {

@@ -2,3 +2,13 @@ package format
 
 // Level 3 is unreleased. Declare each of its changes as a constant of type [Gate]
 // with the value 3, and describe the old and the new behavior in its comment.
+
+// AtMostOnceEffects records whether the side effects of an at-most-once run are known
+// each time an attempt ends. Before, an attempt that timed out looked like one that
+// returned an error, and a run canceled between attempts like one canceled during one.
+const AtMostOnceEffects Gate = 3
+
+// CheckpointProgress resets a run's crash and interruption counts only while its
+// checkpoint differs from the one that the attempt began with. Before, every
+// checkpoint reset them.
+const CheckpointProgress Gate = 3

@@ -114,11 +114,19 @@ func (j *StartedAttemptJournal) Begin(fence uint64) (slot int, err error) {
 	if slot = j.reserveSlot(); slot < 0 {
 		return slot, errJournalFull
 	}
-	if _, err := j.f.WriteAt(binary.LittleEndian.AppendUint64(nil, fence), journalHeaderSize+8*int64(slot)); err != nil {
+	if err := j.write(slot, fence); err != nil {
 		j.End(slot)
-		return -1, fmt.Errorf("attempt journal: %w", err)
+		return -1, err
 	}
 	return slot, nil
+}
+
+// write stores a fencing token at a position that Begin returned. Zero erases it.
+func (j *StartedAttemptJournal) write(slot int, fence uint64) error {
+	if _, err := j.f.WriteAt(binary.LittleEndian.AppendUint64(nil, fence), journalHeaderSize+8*int64(slot)); err != nil {
+		return fmt.Errorf("attempt journal: %w", err)
+	}
+	return nil
 }
 
 func (j *StartedAttemptJournal) reserveSlot() (slot int) {

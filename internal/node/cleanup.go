@@ -28,7 +28,7 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 		case err != nil:
 			return true, err
 		case c.Unresolved(step):
-			if failed = append(failed, c); interruptedAtMostOnce(step) {
+			if failed = append(failed, c); step.OutcomeUnknown() {
 				interrupted = step
 			}
 		}

@@ -45,7 +45,7 @@ type Config struct {
 	HandlerQueues []string                              // queues of locally handled tasks
 	Middleware    []Middleware                          // outermost first
 	Slots         int                                   // concurrent handlers; 0 disables the worker
-	Batches       bool                                  // some handlers process runs in batches
+	Batched       map[string]bool                       // tasks whose handlers process runs in batches
 	Labels        []store.Pair                          // worker labels, sorted
 	Resources     []store.Use                           // worker resources, sorted
 	Codec         worker.Codec                          // optional

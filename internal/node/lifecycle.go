@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"sync"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/worker"
@@ -146,7 +147,7 @@ func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop f
 		l.phase = stopping
 		var drain context.Context
 		drain, l.cancelDrain = context.WithCancelCause(context.WithoutCancel(ctx))
-		stop(drain)
+		stop(drainContext{drain, ctx.Deadline})
 	default:
 	}
 	cancelDrain := l.cancelDrain
@@ -167,3 +168,12 @@ func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop f
 		return context.Cause(ctx)
 	}
 }
+
+// A drainContext reports the deadline of the first Shutdown call, which tells the worker
+// pool that the drain is bounded. That call cancels the context when the deadline passes.
+type drainContext struct {
+	context.Context //nolint:containedctx // implements a context
+	deadline        func() (time.Time, bool)
+}
+
+func (c drainContext) Deadline() (time.Time, bool) { return c.deadline() }

@@ -58,15 +58,15 @@ func (w *localWorker) openSession(ctx context.Context) error {
 }
 
 // releaseUnstarted requeues the runs that the previous process had leased but,
-// according to its [StartedAttemptJournal], never started. It covers only runs that would
-// otherwise fail permanently because of the crash, such as at-most-once runs.
+// according to its [StartedAttemptJournal], never started. It covers only the runs for
+// which [localWorker.journals] is true.
 func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 	if w.prior == nil || w.prior.Session == 0 {
 		return nil
 	}
 	release := &store.Complete{Session: w.prior.Session}
 	for r := range cluster.Walk(w.replica.raft, (*store.State).LeasedRuns) {
-		if r.Session == w.prior.Session && r.Spec.LastChance(r.Crashes) && !w.prior.Started(r.Fence) {
+		if r.Session == w.prior.Session && w.journals(r) && !w.prior.Started(r.Fence) {
 			release.Reports = append(release.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
 	}
@@ -82,7 +82,7 @@ func (w *localWorker) sessionRequest() store.OpenSession {
 	handled := slices.Sorted(maps.Keys(w.cfg.Handlers))
 	enqueued := slices.Clone(w.cfg.Tasks)
 	if w.cfg.hasWorker() {
-		open.Tasks, open.Slots, open.Packs = handled, uint32(min(w.cfg.Slots, math.MaxInt32)), w.cfg.Batches
+		open.Tasks, open.Slots, open.Packs = handled, uint32(min(w.cfg.Slots, math.MaxInt32)), len(w.cfg.Batched) > 0
 		open.Labels, open.Resources = w.cfg.WorkerLabels(), w.cfg.Resources
 	} else {
 		enqueued = append(enqueued, handled...)
@@ -242,19 +242,42 @@ func (w workerPoolAdapter) Preempt(run *store.Run, fence uint64) {
 	w.pool.Cancel(run.ID, fence, worker.ErrPreempted)
 }
 
-// withJournal wraps f to record the start of an attempt in the [StartedAttemptJournal]. Runs
-// that can be retried after a crash need no record and skip the journal.
+// journals reports whether the start of r's attempt is recorded in the
+// [StartedAttemptJournal]. That is worth a write if a crash would fail the run
+// permanently, or if the run may wait a long time for its batch to fill.
+func (w *localWorker) journals(r *store.Run) bool {
+	return r.Spec.LastChance(r.Crashes) || w.cfg.Batched[r.Spec.Task]
+}
+
+// withJournal wraps f to record the start of an attempt in the [StartedAttemptJournal].
+// The record is withdrawn while the attempt waits for a batch. It exists before that,
+// because middleware or decoding could be what crashes the process.
 func (w *localWorker) withJournal(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
-		if r := x.Run(); !r.Spec.LastChance(r.Crashes) {
+		if !w.journals(x.Run()) {
 			return f(ctx, x)
 		}
 		slot, err := w.journal.Begin(x.Fence())
 		if err != nil {
-			w.log.Warn("run postponed: cannot record its start on disk", keyRun, x.ID(), keyError, err)
-			return nil, worker.Snooze(time.Second)
+			return nil, w.postpone(x, err)
 		}
 		defer w.journal.End(slot)
+
+		x.OnCollect(func(collecting bool) error {
+			if collecting {
+				return w.journal.write(slot, 0)
+			}
+			if err := w.journal.write(slot, x.Fence()); err != nil {
+				return w.postpone(x, err)
+			}
+			return nil
+		})
 		return f(ctx, x)
 	}
+}
+
+// postpone returns the error for an attempt whose start could not be recorded.
+func (w *localWorker) postpone(x *worker.Execution, err error) error {
+	w.log.Warn("run postponed: cannot record its start on disk", keyRun, x.ID(), keyError, err)
+	return worker.Snooze(time.Second)
 }

@@ -40,6 +40,7 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 		Slots:         c.Slots,
 		Has:           c.Resources,
 		Handlers:      handlers,
+		Batched:       c.Batched,
 		Logger:        tel.Logger(),
 		HandlerLogger: c.HandlerLogger,
 		Now:           c.Clock.Now,

@@ -8,20 +8,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// interruptedAtMostOnce reports whether r is an at-most-once run whose side effects are
-// unknown, because it was interrupted, or was canceled or timed out after starting.
-func interruptedAtMostOnce(r *store.Run) bool {
-	return r.OutcomeUnknown() || r.Spec.AtMostOnce && r.Attempt > 0 && r.AcceptsLateSteps(r.Fence)
-}
-
-// unknownOutcomeError rejects a retry that would repeat an interrupted at-most-once
-// workflow step. remedy describes how to repeat it deliberately.
+// unknownOutcomeError rejects a retry that would repeat an at-most-once workflow
+// step with an unknown outcome. remedy describes how to repeat it deliberately.
 func unknownOutcomeError(step *store.Run, remedy string) error {
 	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, ErrNotResumable)
 }
 
 // checkAtMostOnce returns [ErrNotResumable] if retrying a finished workflow could
-// repeat an at-most-once step that was interrupted. It also checks child workflows.
+// repeat an at-most-once step with an unknown outcome. It also checks child workflows.
 // allowed lists the steps that the user has explicitly allowed to repeat. If restarts
 // is true, the workflow may start over, so every step is assumed to repeat.
 func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, allowed []store.RunID, restarts bool) error {
@@ -50,7 +44,7 @@ func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, allowe
 
 		switch {
 		case !repeats:
-		case interruptedAtMostOnce(step) && !isAllowed:
+		case step.OutcomeUnknown() && !isAllowed:
 			return unknownOutcomeError(step, `pass its ID to RetrySteps or "escapement runs retry-steps"`)
 		case step.Steps() != nil:
 			if err := r.checkAtMostOnce(ctx, step, allowed, cleanedUp || step.Steps().Undone); err != nil {

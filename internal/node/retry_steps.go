@@ -73,7 +73,7 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("step %v: %w", id, err)
-			case step.Step != nil && (interrupted || interruptedAtMostOnce(step)):
+			case step.Step != nil && (interrupted || step.OutcomeUnknown()):
 				interrupted = true
 			case step.Step == nil || step.Step.When != store.StepNow:
 				return nil, fmt.Errorf("cannot retry run %v: it must be a regular (non-cleanup) step of the workflow being retried or of one of its child workflows: %w", first, store.ErrInvalid)

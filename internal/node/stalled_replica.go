@@ -65,7 +65,7 @@ func (r *Replica) trackWait(ctx context.Context) (end func()) {
 		return func() {}
 	}
 	attempts := worker.CurrentBatch(ctx)
-	if x := worker.Current(ctx); x != nil {
+	if x := worker.Current(ctx); x != nil && attempts == nil {
 		attempts = []*worker.Execution{x}
 	}
 	if len(attempts) == 0 {

@@ -34,9 +34,10 @@ import (
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
 	nodes       *failoverConn
-	ids         node.IDGenerator
-	codec       scheduler.Codec // nil: none
-	recordCodec worker.Codec    // codec, adapted to stored records
+	ids         *node.IDGenerator
+	member      *worker.Execution // the run of a batch that calls are made for, or nil
+	codec       scheduler.Codec   // nil: none
+	recordCodec worker.Codec      // codec, adapted to stored records
 }
 
 var _ scheduler.Client = (*Client)(nil)
@@ -52,7 +53,7 @@ func NewClient(cfg Config) (*Client, error) {
 }
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
-	c := &Client{nodes: nodes, codec: cfg.Codec}
+	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))
 	}
@@ -80,7 +81,7 @@ func (c *Client) ownsHandler(ctx context.Context) bool {
 		return false
 	}
 	h, remote := x.Host().(handlerSchedulerClient)
-	return remote && h.Client == c
+	return remote && h.ids == c.ids // the copies for a batch share it
 }
 
 // Get returns a run's current state; see [scheduler.Scheduler.Get].
@@ -98,6 +99,7 @@ func (c *Client) Get(ctx context.Context, id scheduler.RunID) (scheduler.Run, er
 
 // Await waits for a run to finish; see [scheduler.Scheduler.Await].
 func (c *Client) Await(ctx context.Context, id scheduler.RunID) (scheduler.Run, error) {
+	ctx = c.member.BatchContext(ctx)
 	if err := workflow.Sync(ctx); err != nil {
 		return scheduler.Run{}, callError(err, "wait for run %v", id)
 	}
@@ -161,7 +163,7 @@ func (c *Client) Runs(ctx context.Context, f scheduler.RunFilter) iter.Seq2[sche
 
 // Cancel permanently cancels a run; see [scheduler.Scheduler.Cancel].
 func (c *Client) Cancel(ctx context.Context, id scheduler.RunID) error {
-	return workflow.Cancel(ctx, store.RunID(id), c.cancel)
+	return workflow.Cancel(c.member.BatchContext(ctx), store.RunID(id), c.cancel)
 }
 
 func (c *Client) cancel(ctx context.Context, id store.RunID) error {

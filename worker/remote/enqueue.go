@@ -54,6 +54,7 @@ func (c *Client) enqueue(ctx context.Context, calls []scheduler.Call, skipDuplic
 	if len(calls) == 0 {
 		return nil, nil
 	}
+	ctx = c.member.BatchContext(ctx)
 	if err := workflow.Sync(ctx); err != nil {
 		return nil, callError(err, "enqueue %q", calls[0].Task())
 	}

@@ -18,6 +18,7 @@ var _ scheduler.SignalSender = (*Client)(nil)
 // have taken effect, SendSignal retries only if req.Key is set and req.Start is nil.
 // Otherwise it returns [scheduler.ErrOutcomeUnknown].
 func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
+	ctx = c.member.BatchContext(ctx)
 	q, err := c.signalRequest(ctx, &req)
 	if err != nil {
 		return scheduler.RunID{}, callError(err, "signal %q", req.Name)

@@ -31,6 +31,16 @@ func (h handlerSchedulerClient) StepLog(x *worker.Execution) workflow.StepLog {
 	return workflowStepClient{h.w, x.ID(), x.Fence()}
 }
 
+// ForBatchMember returns a client that makes its calls on behalf of x, a run in a batch.
+func (h handlerSchedulerClient) ForBatchMember(x *worker.Execution) scheduler.Client {
+	h.Client = new(*h.Client)
+	h.member = x
+	return h
+}
+
+// BatchMember returns the run that was passed to ForBatchMember, or nil.
+func (h handlerSchedulerClient) BatchMember() *worker.Execution { return h.member }
+
 // A workflowStepClient implements [workflow.StepLog] over RPC.
 type workflowStepClient struct {
 	w     *Worker

@@ -225,7 +225,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{
 		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(w.opts.Handlers)), Slots: uint32(w.opts.Slots),
-		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: w.opts.Batches,
+		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
 	}
 	for _, l := range w.opts.WorkerLabels() {

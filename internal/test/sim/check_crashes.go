@@ -14,6 +14,11 @@ func checkCrashes(s *Trace) (b Violations) {
 	crashes := make(map[store.RunID]uint32)
 	ended := make(map[store.RunID]bool)
 	steps := make(map[store.RunID]uint32)
+	type attemptStart struct {
+		checkpoint string
+		crashes    uint32
+	}
+	saved, leased := make(map[store.RunID]string), make(map[store.RunID]attemptStart)
 	for i := range s.Applied {
 		a := &s.Applied[i]
 		lost := make(map[uint64]bool) // by lost fence: whether the worker was stopping
@@ -48,9 +53,20 @@ func checkCrashes(s *Trace) (b Violations) {
 			if st := e.Run.Steps(); st != nil {
 				asked = st.Added
 			}
+			if e.Kind == store.EventLeased {
+				leased[id] = attemptStart{saved[id], crashes[id]}
+			}
 			switch {
-			case e.Kind == store.EventCheckpointed, ended[id], asked > steps[id]:
+			case e.Kind == store.EventCheckpointed:
 				crashes[id] = 0
+				if e.Run.More.Progress == nil { // below format level 3
+					break
+				}
+				if saved[id] = string(e.Run.More.Checkpoint); saved[id] == leased[id].checkpoint {
+					crashes[id] = leased[id].crashes
+				}
+			case ended[id], asked > steps[id]:
+				crashes[id], leased[id] = 0, attemptStart{checkpoint: leased[id].checkpoint}
 			case e.Outcome == store.OutcomeCrashed:
 				crashes[id]++
 				if spared {
