@@ -17,6 +17,10 @@ func format3Records() map[string]record {
 	batch := records["batch"].(*store.Batch)
 	batch.Level = store.Level3
 
+	more := records["run"].(*store.Run).More
+	more.Effects = store.EffectsUnknown
+	more.Progress = &store.CheckpointProgress{Sum: 1, Fence: 2, StartSum: 3, Crashes: 4, Interrupts: 5}
+
 	return records
 }
 

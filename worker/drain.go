@@ -17,7 +17,7 @@ import (
 // Handlers that wait in [Execution.Yield] are canceled at once, since the runs they await
 // may never start, and they lose nothing by executing again. An at-most-once handler
 // cannot execute again, so it keeps waiting. If ctx has no deadline, it is canceled once
-// no handler has been working for Config.Grace.
+// no handler has been working for Config.StuckAfter.
 func (p *Pool) Drain(ctx context.Context) error {
 	p.beginDrain()
 	p.stop(ErrShutdown, func(x *Execution) bool { return x.collectingLocked() || x.yields > 0 && !x.waitsThroughDrain() })
@@ -58,8 +58,8 @@ func (p *Pool) awaitHandlers(ctx context.Context, settled func() bool) bool {
 		return p.waitFor(settled, ctx.Done(), never)
 	}
 
-	const samples = 10 // per grace period
-	for idle := 0; !p.waitFor(settled, ctx.Done(), int64(p.cfg.Grace)/samples); {
+	const samples = 10 // per Config.StuckAfter
+	for idle := 0; !p.waitFor(settled, ctx.Done(), int64(p.cfg.StuckAfter)/samples); {
 		if ctx.Err() != nil {
 			return false
 		}
