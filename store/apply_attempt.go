@@ -149,7 +149,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 	case OutcomeUnreadable:
 		n.More = r.cloneMore()
 		n.More.Unread++
-		h.fail(r, &n, rep, n.More.Unread >= maxDecodeFailures)
+		h.fail(r, &n, rep, n.More.Unread >= maxDecodeFailures && !h.awaitsDecoder(r))
 	case OutcomeMisfit:
 		n.Attempt--
 		h.fail(r, &n, rep, false)

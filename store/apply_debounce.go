@@ -1,5 +1,7 @@
 package store
 
+import "github.com/escapement-go/scheduler/internal/format"
+
 // A debounce key has at most two live runs, the current one and its follow-up:
 //
 //	key has                 a debounced call
@@ -8,6 +10,11 @@ package store
 //	only a started run      creates the follow-up, which is blocked until that run finishes
 //
 // Leases and calls are ordered by the log, so every call reaches a run that starts after it.
+//
+// In an ordered queue, a run has the position of its latest call. A blocked follow-up
+// therefore holds up later runs, but no wait cycle can form: a run waits only for runs
+// with earlier positions, whether through its ordered key or its debounce key, and a
+// run that has a follow-up receives no more calls, so it never moves.
 
 // Debouncing reports whether r is a debounced run whose input can still be replaced.
 func (r *Run) Debouncing() bool {
@@ -56,10 +63,39 @@ func (h *enqueueCommandHandler) addDebounced(r *Run, c *Debounce) {
 	now := h.meta.Elapsed
 	behind := h.uniques.debounced.add(r.Spec, c.Key, r.ID)
 	r.setDebounce(DebounceState{Key: c.Key, Calls: 1, Since: now, Due: h.debounceDue(c, now), Behind: behind})
+	if !behind.IsZero() && format.DebounceKeepsOrder.Open(h) {
+		r.placeAfter(h.runs.LiveRun(behind))
+	}
 	h.runs.publish(nil, r, EventEnqueued)
 	if !behind.IsZero() {
 		h.finalizer.cancelIfSuperseded(behind)
 	}
+}
+
+// placeAfter gives the blocked follow-up r a position in its queue, modifying r in
+// place. The position follows that of its predecessor even if the clock was set back.
+func (r *Run) placeAfter(predecessor *Run) {
+	r.Asked = true // see [Run.hasQueuePosition]
+	if before := sortKeyOf(predecessor); r.Key != "" && sortKeyOf(r).compare(before) < 0 {
+		r.setPosition(before.position + 1)
+	}
+}
+
+// BehindFollowUp reports whether the pending run r, which awaits its turn in an ordered
+// queue, is behind the follow-up of the debounced run current, and so cannot start
+// before current finishes.
+func (s *State) BehindFollowUp(r, current *Run) bool {
+	d := current.DebounceState()
+	if d == nil {
+		return false
+	}
+	followUp := s.LiveRun(s.finalizer.uniques.debounced.get(current.Spec, d.Key).followUp)
+	return followUp != nil && followUp.hasQueuePosition() && followUp.KeyID() == r.KeyID() && sortKeyOf(followUp).compare(sortKeyOf(r)) < 0
+}
+
+// tookCall reports whether r, the new version of run old, has merged a debounced call.
+func (r *Run) tookCall(old *Run) bool {
+	return old.DebounceState() != nil && r.More.Debounce.Calls != old.More.Debounce.Calls
 }
 
 // mergeDebounced gives the unstarted, debounced run r the input and options of a later enqueue.
@@ -119,6 +155,7 @@ func (f *runFinalizer) releaseDebounceKey(r, continuation *Run) {
 	n, d := *followUp, *followUp.More.Debounce
 	n.More = followUp.cloneMore()
 	d.Behind, d.Due = successor, max(d.Due, f.meta.Elapsed)
+	n.Asked = n.Asked && !successor.IsZero() // a due time now secures its position
 	n.setDebounce(d)
 	f.runs.publish(followUp, &n, EventRescheduled)
 }

@@ -82,7 +82,7 @@ type Run struct {
 	State RunState `msg:"s,omitempty"` // Scheduled, Running or a final state
 	Clock Clock    `msg:"k,omitempty"` // the clock of Due
 	Place RunPlace `msg:"q,omitempty"` // whether a Running run counts against concurrency limits
-	Asked bool     `msg:"h,omitempty"` // a handler, worker or caller chose Due, so a schedule tick does not make it earlier
+	Asked bool     `msg:"h,omitempty"` // a handler, worker or caller chose Due, so a schedule tick does not make it earlier; see also hasQueuePosition
 
 	firstFlush uint32 // number of the first flush that writes the run; placed here to fill padding
 

@@ -3,6 +3,8 @@ package store
 import (
 	"iter"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // activeRunLimiter enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
@@ -73,7 +75,8 @@ func (r *Run) active() bool {
 
 // hasQueuePosition reports whether r may take a position in an ordered queue. It may
 // once neither its dependencies nor its schedule's overlap policy block it. If placed
-// earlier, r could end up ahead of a run that it waits for, and deadlock.
+// earlier, r could end up ahead of a run that it waits for, and deadlock. A debounced
+// follow-up is blocked only by a run that already has a position, so it sets Asked.
 func (r *Run) hasQueuePosition() bool { return r.unblocked() || r.Asked }
 
 func (l *activeRunLimiter) stateOf(r *Run) runActiveLimitState {
@@ -101,9 +104,11 @@ func (t *runTable) updateAdmission(r, n *Run) {
 	}
 
 	limiter := &t.admission
-	switch from, to := limiter.stateOf(r), limiter.stateOf(n); {
-	case from == to:
-	case from.key == to.key:
+	from, to := limiter.stateOf(r), limiter.stateOf(n)
+	rejoins := from.ordered() && to.ordered() && n.tookCall(r) && format.DebounceKeepsOrder.Open(t)
+	switch {
+	case from == to && !rejoins:
+	case from.key == to.key && !rejoins:
 		if to.ordered() {
 			n.setPosition(from.order.position)
 		}
@@ -262,6 +267,20 @@ func (t *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 func (t *runTable) AwaitsTurn(r *Run) bool {
 	return t.queues.admissionQueues > 0 && r.Key != "" && t.queues.peek(r.Spec.Queue).Ordered &&
 		r.hasQueuePosition() && r.NeedsAdmission() && !t.admission.keys.isNext(r.KeyID(), r.ID)
+}
+
+// holdsOrderedKey reports whether later runs of an ordered key wait for the unfinished
+// run r, or for a workflow that contains it.
+func (t *runTable) holdsOrderedKey(r *Run) bool {
+	for ; r != nil; r = t.LiveRun(r.Step.Owner()) {
+		if e := t.admission.stateOf(r); e.ordered() {
+			return true
+		}
+		if r.Step == nil {
+			break
+		}
+	}
+	return false
 }
 
 // OrderedBehind returns the run that blocks r in an ordered queue, and the number of

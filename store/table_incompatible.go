@@ -3,6 +3,8 @@ package store
 import (
 	"iter"
 	"maps"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // A replayed handler looks up its steps by name, and a deploy may have changed a
@@ -25,6 +27,12 @@ func incompatibleDelay(attempts []Attempt) int64 {
 		delay *= 2
 	}
 	return min(delay, maxIncompatibleDelay)
+}
+
+// awaitsDecoder reports whether r is exempt from [maxDecodeFailures]. Unlimited attempts
+// under an ordered key mean that later runs depend on r, and failing it would start them.
+func (h *attemptCommandHandler) awaitsDecoder(r *Run) bool {
+	return r.Spec.Retry.Attempts >= Unlimited && format.UndecodableKeepsOrder.Open(h) && h.runs.holdsOrderedKey(r) && !h.finalizer.blocksCleanup(r)
 }
 
 // incompatibility returns the reason why r is waiting for a worker with compatible code:

@@ -12,3 +12,13 @@ const AtMostOnceEffects Gate = 3
 // checkpoint differs from the one that the attempt began with. Before, every
 // checkpoint reset them.
 const CheckpointProgress Gate = 3
+// DebounceKeepsOrder gives each debounced call a position in an ordered queue when it
+// commits: a follow-up run joins at once, and a merge moves its run to the back.
+// Before, a follow-up joined when its predecessor finished, and a merged call took the
+// position of the first call.
+const DebounceKeepsOrder Gate = 3
+
+// UndecodableKeepsOrder lets a run with unlimited attempts wait indefinitely for a
+// worker that can decode its input, if it or an enclosing workflow holds an ordered
+// key. Before, it failed after 25 decoding failures and the next run started.
+const UndecodableKeepsOrder Gate = 3

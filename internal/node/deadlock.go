@@ -61,6 +61,8 @@ func (r *RunService) checkKeyDeadlock(waiter store.RunID, awaited *store.Run) (e
 				err = fmt.Errorf(format, run.ID, "debounce", awaited.DebounceState().Key, store.ErrInvalid)
 			case ordered && run.KeyID() == awaited.KeyID() && st.BlocksKey(run) && !run.NeedsAdmission(): // this replica may predate its start
 				err = fmt.Errorf(format, run.ID, "ordered", awaited.Key, store.ErrInvalid)
+			case ordered && st.BehindFollowUp(awaited, run):
+				err = fmt.Errorf("deadlock: the run is queued behind a debounced run that waits for the calling run %v; use a step instead: %w", run.ID, store.ErrInvalid)
 			}
 			if run.Step == nil {
 				return

@@ -26,6 +26,7 @@ type fixture struct {
 	*scheduler.Scheduler
 	t         *testing.T
 	dir       string
+	extra     []scheduler.Option
 	log       apitest.LineRecorder
 	recovered atomic.Bool // "down" runs succeed
 }
@@ -41,7 +42,7 @@ func withQueue(t *testing.T, q scheduler.Queue, test func(f *fixture)) {
 }
 
 func (f *fixture) start() {
-	f.Scheduler = apitest.Start(f.t, scheduler.WithDataDir(f.dir), apitest.TinyRunCache, scheduler.WithHandler(job, f.handle))
+	f.Scheduler = apitest.Start(f.t, append(f.extra, scheduler.WithDataDir(f.dir), apitest.TinyRunCache, scheduler.WithHandler(job, f.handle))...)
 }
 
 func (f *fixture) restart() {
