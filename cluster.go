@@ -161,7 +161,7 @@ func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 // from the leader to a quorum.
 //
 // By default, queries read local state, which includes this node's acknowledged
-// writes but may lag behind other nodes.
+// writes but may lag behind other nodes. Writes never need Linearizable.
 func Linearizable(ctx context.Context) context.Context { return node.Linearizable(ctx) }
 
 // Relaxed returns a context whose queries are cheaper but may be a few seconds

@@ -84,6 +84,8 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 // A retried cleanup step keeps its idempotency key and leaves the workflow's state
 // unchanged. It does not wait for newer runs of the same schedule or key.
 //
+// A debounced run executes its input again, even if a newer one has run since.
+//
 // Unless its schedule allows overlap, a retried run waits for the schedule's active run,
 // even under [OverlapReplace]. Deleting the schedule cancels the waiting run.
 //
@@ -123,11 +125,15 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), false)
 }
 
-// RetryMany calls [Scheduler.RetryNow] for matching runs, newest first and up to
-// f.Limit, and returns the number retried. It skips running, successful and deleted
+// RetryMany calls [Scheduler.RetryNow] for the newest f.Limit matching runs, and
+// returns the number retried. It skips running, successful and deleted
 // runs, and is safe to repeat after an error. Set f.States or f.Retrying, or
 // delayed runs will also start immediately. Runs with [Run].OutcomeUnknown are
 // skipped too: check whether each one took effect before you retry it.
+//
+// The finished runs of a key in an ordered queue are retried in the order in which they
+// were enqueued, and f.Limit takes the oldest of them. A finished run is skipped if a
+// newer run has its [Debounce] key.
 //
 // If some workflows cannot resume (see the errors of RetryNow), RetryMany
 // retries the rest and returns [ErrConflict] with their count and one ID.
@@ -147,7 +153,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 		return err
 	}
 
-	n, err := changeMany(ctx, s, f, "retry", retry, func(r *Run) bool {
+	n, err := changeMany(ctx, s, f, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
 		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
 	})
 	if err == nil && unresumable > 0 {
@@ -156,8 +162,9 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	return n, err
 }
 
-// CancelMany calls [Scheduler.Cancel] for matching unfinished runs, newest first
-// and up to f.Limit, and returns the number canceled. It is safe to repeat after an error.
+// CancelMany calls [Scheduler.Cancel] for the newest f.Limit matching unfinished runs,
+// and returns the number canceled. It is safe to repeat after an error. Runs that hold
+// a key or a permit are canceled last, so that the runs behind them do not start.
 //
 // It skips [Undo] and [Finally] steps, which must be canceled individually. A step
 // whose parent also matches is canceled with the parent and not counted.
@@ -165,7 +172,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 // Errors: [ErrInvalid] if f has no condition besides Limit, and those of
 // [Scheduler.Runs] and [Scheduler.Cancel].
 func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
-	return changeMany(ctx, s, f, "cancel", s.Cancel, func(r *Run) bool {
+	return changeMany(ctx, s, f, "cancel", (*node.RunService).CancelBatches, s.Cancel, func(r *Run) bool {
 		return r.State.Final() || r.Undo || r.Finally ||
 			componentsOf(s).node.Runs.EndsWithAncestor(store.RunID(r.Parent), func(run *store.Run) bool {
 				return f.query(componentsOf(s).node.Replica.Now()).Matches(run)
@@ -176,31 +183,35 @@ func (s *Scheduler) CancelMany(ctx context.Context, f RunFilter) (int, error) {
 // changeMany calls change for each run that matches f, and returns the number changed.
 // Runs for which skip returns true are left alone and do not count toward f.Limit.
 func changeMany(
-	ctx context.Context, s *Scheduler, f RunFilter, verb string, change func(context.Context, RunID) error, skip func(*Run) bool,
+	ctx context.Context, s *Scheduler, f RunFilter, verb string, order node.BulkOrder, change func(context.Context, RunID) error, skip func(*Run) bool,
 ) (int, error) {
 	if !f.hasCondition() {
 		return 0, fmt.Errorf("scheduler: %s runs: filter must have at least one condition: %w", verb, ErrInvalid)
 	}
-
-	if s.check() == nil { // otherwise Runs reports the error
-		ctx = componentsOf(s).node.Replica.BulkOperation(ctx, f.auditParams())
+	err := cmp.Or(s.check(), f.check())
+	if err == nil {
+		ctx, err = s.catchUp(ctx)
 	}
+	if err != nil {
+		return 0, opError(err, "%s runs", verb)
+	}
+	n := componentsOf(s).node
+	ctx = n.Replica.BulkOperation(ctx, f.auditParams())
 
-	limit, count := f.Limit, 0
-	f.Limit = min(limit, 0) // keep a negative limit so that Runs rejects it
-	return node.ChangeMany(ctx, func(yield func(RunID, error) bool) {
+	limit := f.Limit
+	f.Limit = 0
+	selected := func(yield func(node.BulkRun, error) bool) {
 		for run, err := range s.Runs(ctx, f) {
 			if err == nil && skip(&run) {
 				continue
 			}
-			if !run.Undone || len(run.FailedCleanup) > 0 { // compensated runs are only reported
-				count++
-			}
-			if !yield(run.ID, err) || limit > 0 && count == limit {
+			compensated := run.Undone && len(run.FailedCleanup) == 0 // only reported
+			if !yield(node.BulkRun{ID: store.RunID(run.ID), Keyed: run.Key != "" || run.DebounceKey != "", Uncounted: compensated}, err) {
 				return
 			}
 		}
-	}, change)
+	}
+	return node.ChangeMany(ctx, order(n.Runs, ctx, selected, limit), func(ctx context.Context, id store.RunID) error { return change(ctx, RunID(id)) })
 }
 
 // RunAgain enqueues a new run with the task, input and options of an existing run
@@ -211,7 +222,11 @@ func changeMany(
 // Errors: [ErrNotFound]; [ErrInvalid] for a step whose input depends on other
 // steps; [ErrCorrupt] if the input was lost; those of [Scheduler.Enqueue].
 func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (RunID, error) {
-	if err := s.checkAndSyncRun(ctx, id); err != nil {
+	err := s.checkAndSyncRun(ctx, id)
+	if err == nil {
+		ctx, err = s.catchUp(ctx)
+	}
+	if err != nil {
 		return RunID{}, opError(err, "repeat run %v", id)
 	}
 	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))

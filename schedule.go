@@ -290,6 +290,9 @@ func (s *Scheduler) Schedule(ctx context.Context, id string, when Trigger, call 
 		return err
 	}
 	d.Author, d.Note = by.Name, by.Note
+	if ctx, err = s.catchUp(ctx); err != nil { // the first tick depends on stored calendars
+		return err
+	}
 	return componentsOf(s).reconciler.Put(ctx, d)
 }
 
@@ -313,7 +316,7 @@ func (s *Scheduler) DefineSchedule(ctx context.Context, id string, version int, 
 	if err != nil {
 		return err
 	}
-	if err := s.awaitReadable(Linearizable(ctx)); err != nil { // patch the latest version
+	if ctx, err = s.catchUp(ctx); err != nil { // patch the latest version
 		return err
 	}
 	return componentsOf(s).reconciler.Change(ctx, id, uint64(version), fields, by.Name, by.Note)

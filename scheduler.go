@@ -319,6 +319,14 @@ func (s *Scheduler) checkReadable() error {
 	return componentsOf(s).node.Replica.CheckReadable()
 }
 
+// catchUp prepares for a write that is built from local reads; see [node.Replica.CatchUp].
+func (s *Scheduler) catchUp(ctx context.Context) (context.Context, error) {
+	if s == nil {
+		return ctx, errNoClient
+	}
+	return componentsOf(s).node.Replica.CatchUp(ctx)
+}
+
 // awaitReadable waits until the state can be read at the consistency that ctx requires.
 func (s *Scheduler) awaitReadable(ctx context.Context) error {
 	if s == nil {

@@ -180,7 +180,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 	}
 
 	for {
-		if err := s.awaitReadable(Linearizable(ctx)); err != nil { // the leader rejects backfills based on stale state
+		if ctx, err = s.catchUp(ctx); err != nil { // the leader rejects backfills based on stale state
 			return 0, err
 		}
 		b, n, err := componentsOf(s).reconciler.Missing(ctx, id, unixNanos(from), unixNanos(to))
@@ -192,7 +192,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 		if err != nil {
 			return 0, err
 		}
-		if res.Code == store.CodeConflict && ctx.Err() == nil {
+		if res.Code == store.CodeConflict {
 			continue // the schedule changed after its ledger was read
 		}
 		if err := node.ResultError(res); err != nil {

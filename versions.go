@@ -187,7 +187,7 @@ func formatBounds(from, until int64) (text string) {
 func (s *Scheduler) RollbackSchedule(ctx context.Context, id string, version int) error {
 	by, err := authorFromContext(ctx)
 	if err == nil {
-		err = s.awaitReadable(Linearizable(ctx))
+		ctx, err = s.catchUp(ctx)
 	}
 	if err == nil {
 		err = componentsOf(s).reconciler.Rollback(ctx, id, uint64(max(version, 0)), by.Name, by.Note)

@@ -58,6 +58,7 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 
 // revert undoes a proposal's schedule or queue change and closes the proposal.
 func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
+	ctx = scheduler.Linearizable(ctx) // what is read decides a write
 	p := &r.Value
 	if p.Queue != "" {
 		if err := ca.setLimit(ctx, p, p.Set, p.Back, p.revertNote(), by); err != nil {
@@ -165,7 +166,11 @@ func (ca *proposalApplier) execute(ctx context.Context, p *Proposal) (done int, 
 		if p.Action.Do == "cancel" {
 			do = s.Cancel
 		}
-		for _, run := range p.Action.Runs {
+		runs, err := ca.orderRuns(scheduler.Linearizable(ctx), p.Action)
+		if err != nil {
+			return 0, err
+		}
+		for _, run := range runs {
 			opErr := do(ctx, run)
 			if opErr == nil {
 				done++

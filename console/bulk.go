@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -44,11 +45,13 @@ func (f *runsFilter) asTarget() Target {
 // bulkActions defines the permission, effect and exclusions of each bulk action.
 var bulkActions = map[string]struct {
 	action     Action
+	order      node.BulkOrder
 	apply      func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
 	skipReason func(r *scheduler.Run, filterStates []string) string // "" if the action applies to the run
 }{
 	"retry": {
 		Retry,
+		(*node.RunService).RetryBatches,
 		(*scheduler.Scheduler).RetryNow,
 		func(r *scheduler.Run, filterStates []string) string {
 			switch {
@@ -68,6 +71,7 @@ var bulkActions = map[string]struct {
 	},
 	"cancel": {
 		Cancel,
+		(*node.RunService).CancelBatches,
 		(*scheduler.Scheduler).Cancel,
 		func(r *scheduler.Run, _ []string) string {
 			if r.State.Final() || r.Undo || r.Finally { // cleanup steps must still run
@@ -117,7 +121,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 		f.allowed = h.config.runAuthorizer(q.http, spec.action)
 	}
 
-	skipped := make(map[string]int)
+	skipped, debounced := make(map[string]int), internals.Node(h.sched).Runs.DebounceHistory()
 	for r, err := range h.sched.Runs(q.ctx(), f.RunFilter) {
 		if err != nil {
 			return out, err
@@ -126,7 +130,15 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 			continue
 		}
 		out.Matching++
-		if reason := skipReason(in.Action, h.sched, &r, &f, in.State); reason != "" {
+		reason := skipReason(in.Action, h.sched, &r, &f, in.State)
+		if reason == "" && in.Action == "retry" && r.DebounceKey != "" {
+			if superseded, err := debounced.Superseded(q.ctx(), store.RunID(r.ID)); err != nil {
+				return out, err
+			} else if superseded {
+				reason = "superseded"
+			}
+		}
+		if reason != "" {
 			skipped[reason]++
 			continue
 		}

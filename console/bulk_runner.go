@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"sync"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/records"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // A bulkOperation is a bulk retry or cancellation in progress. It can simply be started
@@ -53,7 +55,7 @@ func (op *bulkOperation) snapshot() Operation {
 	return op.state
 }
 
-// run executes a bulk operation, newest runs first, and publishes its outcome.
+// run executes a bulk operation and publishes its outcome.
 func (b *bulkOperationRunner) run(op *bulkOperation, f runMatcher) {
 	err := b.applyAll(op, f)
 	op.finish(err)
@@ -111,46 +113,52 @@ func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
 		f.To = started // exclude runs enqueued after the start
 	}
 
-	var batch []scheduler.RunID
-	for r, err := range b.sched.Runs(op.ctx, f.RunFilter) {
+	selected := func(yield func(node.BulkRun, error) bool) {
+		for r, err := range b.sched.Runs(op.ctx, f.RunFilter) {
+			if err == nil && (!f.matches(&r) || skipReason(op.state.Action, b.sched, &r, &f, op.states) != "") {
+				continue
+			}
+			if !yield(node.BulkRun{ID: store.RunID(r.ID), Keyed: r.Key != "" || r.DebounceKey != ""}, err) {
+				return
+			}
+		}
+	}
+
+	for batch, err := range bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, 0) {
 		if err != nil {
 			return cmp.Or(context.Cause(op.ctx), err)
 		}
-		if !f.matches(&r) || skipReason(op.state.Action, b.sched, &r, &f, op.states) != "" {
-			continue
-		}
-		if batch = append(batch, r.ID); len(batch) == op.batchSize() {
-			if err := b.applyBatch(op, batch); err != nil {
+		for len(batch) > 0 {
+			n := min(op.batchSize(), len(batch))
+			if err := b.applyBatch(op, batch[:n]); err != nil {
 				return err
 			}
-			batch = batch[:0]
+			batch = batch[n:]
 		}
 	}
-	return b.applyBatch(op, batch)
+	return context.Cause(op.ctx)
 }
+
+// sampling reports whether the runs that must succeed first are still being retried.
+func (op *bulkOperation) sampling() bool { return op.state.Done < op.firstBatchSize }
 
 func (op *bulkOperation) batchSize() int {
 	switch {
-	case op.state.Done == 0 && op.firstBatchSize > 0:
-		return op.firstBatchSize
+	case op.sampling():
+		return op.firstBatchSize - op.state.Done
 	case op.rate > 0:
 		return max(1, op.rate/10)
 	default:
-		return 256
+		return math.MaxInt
 	}
 }
 
 // applyBatch retries or cancels the given runs and waits until the next batch may
 // start. Runs whose state changed in the meantime are not counted.
-func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []scheduler.RunID) error {
-	isFirstBatch := op.state.Done == 0 && len(ids) == op.firstBatchSize
-	done, err := node.ChangeMany(op.ctx, func(yield func(scheduler.RunID, error) bool) {
-		for _, id := range ids {
-			if !yield(id, nil) {
-				return
-			}
-		}
-	}, func(ctx context.Context, id scheduler.RunID) error {
+func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []store.RunID) error {
+	sampling := op.sampling()
+	done, err := node.ChangeBatch(op.ctx, ids, func(ctx context.Context, run store.RunID) error {
+		id := scheduler.RunID(run)
 		err := bulkActions[op.state.Action].apply(b.sched, ctx, id)
 		if err == nil && op.state.Action == "retry" {
 			op.mu.Lock()
@@ -170,10 +178,10 @@ func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []scheduler.RunI
 		b.publish(op.ctx, op)
 	}
 
-	if isFirstBatch {
-		return b.awaitSuccess(op, ids)
+	if sampling && !op.sampling() {
+		return b.awaitSuccess(op, op.retried)
 	}
-	if op.rate > 0 && !clock.Sleep(op.ctx, time.Duration(len(ids))*time.Second/time.Duration(op.rate)) {
+	if !sampling && op.rate > 0 && !clock.Sleep(op.ctx, time.Duration(len(ids))*time.Second/time.Duration(op.rate)) {
 		return context.Cause(op.ctx)
 	}
 	return nil
@@ -316,6 +324,11 @@ func (b *bulkOperationRunner) lookup(q *apiRequest, id scheduler.RunID) (*bulkOp
 // stop cancels a bulk operation on this node, or marks its record so that the owning
 // node cancels it when it next publishes progress.
 func (b *bulkOperationRunner) stop(q *apiRequest, in bulkOperationPathParams) (Operation, error) {
+	if b.find(in.ID) == nil { // an operation on this node can be stopped without a leader
+		if err := q.catchUp(b.sched); err != nil {
+			return Operation{}, err
+		}
+	}
 	op, r, err := b.lookup(q, in.ID)
 	if op != nil {
 		op.cancel(errStopped)

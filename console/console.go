@@ -101,6 +101,9 @@ func (rt *router) dispatch(q *apiRequest, i int) (any, error) {
 	if err := v.admit(q, in); err != nil {
 		return nil, err
 	}
+	if q.route.action.isWrite() {
+		return q.handleWrite(in)
+	}
 	return v.routes[i].handle(q, in)
 }
 

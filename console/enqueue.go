@@ -220,6 +220,8 @@ func (h *enqueueHTTPHandler) runSchedule(q *apiRequest, in schedulePathParams) (
 	matchesRequest := func(r *scheduler.Run) bool { return r.Schedule == in.ID }
 	if _, err := h.sched.Get(q.ctx(), id); err == nil {
 		return h.findOriginalRun(q, id, matchesRequest)
+	} else if !errors.Is(err, scheduler.ErrNotFound) {
+		return Run{}, err
 	}
 	runErr := internals.Node(h.sched).Runs.RunNow(q.ctx(), in.ID, store.RunID(id))
 	return h.buildResponse(q, id, id, matchesRequest, internals.Error(runErr, "run schedule %q now", in.ID))

@@ -12,6 +12,9 @@ func headerParameters(r *apiRoute) (params []any) {
 		params = append(params, object{"name": name, "in": "header", "schema": object{"type": typ}, "description": about})
 	}
 	add("Escapement-Index", "integer", "Highest value seen in this response header; a lagging node first catches up")
+	if r.method == http.MethodGet {
+		add("Escapement-Consistency", "string", "With the value linearizable, the response reflects every write acknowledged by any node")
+	}
 
 	upsert := r.in == reflect.TypeFor[upsertScheduleInput]()
 	if r.method == http.MethodPost {

@@ -234,7 +234,6 @@ func (p *queuePathParams) checkVersion(v *apiHandlers, q *apiRequest) error {
 
 // queueForUpdate returns a queue's latest settings, provided they match If-Match.
 func (h *queueHTTPHandler) queueForUpdate(q *apiRequest, in queuePathParams) (scheduler.Queue, error) {
-	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just changed them
 	current, err := h.get(q, in)
 	if err != nil && !errors.Is(err, scheduler.ErrNotFound) {
 		return scheduler.Queue{}, err

@@ -96,8 +96,8 @@ func (h *runHTTPHandler) cancel(q *apiRequest, in runPathParams) (Run, error) {
 	err := h.sched.Cancel(q.ctx(), in.ID)
 	if errors.Is(err, scheduler.ErrConflict) {
 		// Canceling is idempotent.
-		if r, getErr := h.sched.Get(q.ctx(), in.ID); getErr == nil && r.Canceled {
-			err = nil
+		if r, getErr := h.sched.Get(q.ctx(), in.ID); getErr != nil || r.Canceled {
+			err = getErr
 		}
 	}
 	return reloadRun(q, h.sched, in.ID, err)

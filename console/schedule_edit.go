@@ -26,7 +26,6 @@ func (in *upsertScheduleInput) target(*apiHandlers, *apiRequest) (Target, error)
 }
 
 func (h *scheduleWriteHTTPHandler) upsert(q *apiRequest, in upsertScheduleInput) (Schedule, error) {
-	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just created it
 	prev, err := findSchedule(q.ctx(), h.sched, in.id)
 	switch {
 	case errors.Is(err, scheduler.ErrNotFound) && q.http.Header.Get("If-Match") == "":

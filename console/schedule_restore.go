@@ -49,8 +49,7 @@ func (in *restoreScheduleInput) target(v *apiHandlers, q *apiRequest) (Target, e
 // the schedule if it was deleted.
 func (h *scheduleWriteHTTPHandler) restore(q *apiRequest, in restoreScheduleInput) (Schedule, error) {
 	var fields Fields
-	_ = json.Unmarshal(in.historical.Definition(), &fields)      // always valid
-	q.http = q.http.WithContext(scheduler.Linearizable(q.ctx())) // another node may have just recreated it
+	_ = json.Unmarshal(in.historical.Definition(), &fields) // always valid
 	prev, err := findSchedule(q.ctx(), h.sched, in.ID)
 	switch {
 	case errors.Is(err, scheduler.ErrNotFound):

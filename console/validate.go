@@ -55,7 +55,7 @@ func (req *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.S
 		return nil
 	}
 
-	stats, err := sched.Stats(ctx)
+	stats, err := sched.Stats(scheduler.Linearizable(ctx))
 	if err != nil {
 		return err
 	}

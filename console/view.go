@@ -108,6 +108,12 @@ func (v *apiHandlers) admit(q *apiRequest, in any) error {
 		}
 	}
 
+	if _, exempt := in.(leaderDecidedInput); q.route.action.isWrite() && !exempt || q.wantsLatest() {
+		if err := q.catchUp(v.sched); err != nil {
+			return err
+		}
+	}
+
 	var loadErr error
 	if input, ok := in.(authorizationTargetResolver); ok {
 		q.target, loadErr = input.target(v, q)

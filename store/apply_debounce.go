@@ -11,10 +11,10 @@ import "github.com/escapement-go/scheduler/internal/format"
 //
 // Leases and calls are ordered by the log, so every call reaches a run that starts after it.
 //
-// In an ordered queue, a run has the position of its latest call. A blocked follow-up
-// therefore holds up later runs, but no wait cycle can form: a run waits only for runs
-// with earlier positions, whether through its ordered key or its debounce key, and a
-// run that has a follow-up receives no more calls, so it never moves.
+// In an ordered queue, a blocked follow-up has the position of its latest call, and
+// holds up later runs. No wait cycle can form: a run waits only for runs with earlier
+// positions, whether through its ordered key or its debounce key. The current run keeps
+// its position, or steady calls would starve it.
 
 // Debouncing reports whether r is a debounced run whose input can still be replaced.
 func (r *Run) Debouncing() bool {
@@ -93,9 +93,10 @@ func (s *State) BehindFollowUp(r, current *Run) bool {
 	return followUp != nil && followUp.hasQueuePosition() && followUp.KeyID() == r.KeyID() && sortKeyOf(followUp).compare(sortKeyOf(r)) < 0
 }
 
-// tookCall reports whether r, the new version of run old, has merged a debounced call.
-func (r *Run) tookCall(old *Run) bool {
-	return old.DebounceState() != nil && r.More.Debounce.Calls != old.More.Debounce.Calls
+// followUpTookCall reports whether r, the new version of run old, is a blocked follow-up
+// that has merged a call.
+func (r *Run) followUpTookCall(old *Run) bool {
+	return !old.DebouncedBehind().IsZero() && r.More.Debounce.Calls != old.More.Debounce.Calls
 }
 
 // mergeDebounced gives the unstarted, debounced run r the input and options of a later enqueue.

@@ -3,8 +3,6 @@ package store
 import (
 	"iter"
 	"slices"
-
-	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // activeRunLimiter enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
@@ -105,7 +103,7 @@ func (t *runTable) updateAdmission(r, n *Run) {
 
 	limiter := &t.admission
 	from, to := limiter.stateOf(r), limiter.stateOf(n)
-	rejoins := from.ordered() && to.ordered() && n.tookCall(r) && format.DebounceKeepsOrder.Open(t)
+	rejoins := from.ordered() && to.ordered() && n.followUpTookCall(r)
 	switch {
 	case from == to && !rejoins:
 	case from.key == to.key && !rejoins:

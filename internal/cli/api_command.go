@@ -48,7 +48,7 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		if err := a.resolveRunIDFlag(ctx, flags, c.runIDFlag); err != nil {
+		if err := a.resolveRunIDFlag(ctx, flags, c.runIDFlag, r.method != http.MethodGet); err != nil {
 			return err
 		}
 		if err := a.fillFields(r, flags, c.argFields, rest); err != nil {
@@ -96,7 +96,7 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 		}
 		name := args[0]
 		if segments[i-1] == "runs" {
-			if name, err = a.resolveRunID(ctx, name); err != nil {
+			if name, err = a.resolveRunID(ctx, name, r.method != http.MethodGet); err != nil {
 				return nil, err
 			}
 		}
@@ -109,13 +109,13 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 
 // resolveRunIDFlag expands abbreviated run IDs in the flag that sets the named request
 // field. Empty values and JSON arrays are left for fillFields to reject or parse.
-func (a *app) resolveRunIDFlag(ctx context.Context, flags []*apiFlag, field string) (err error) {
+func (a *app) resolveRunIDFlag(ctx context.Context, flags []*apiFlag, field string, forWrite bool) (err error) {
 	for _, f := range flags {
 		for i, text := range f.rawValues {
 			if f.field != field || text == "" || strings.HasPrefix(text, "[") {
 				continue
 			}
-			if f.rawValues[i], err = a.resolveRunID(ctx, text); err != nil {
+			if f.rawValues[i], err = a.resolveRunID(ctx, text, forWrite); err != nil {
 				return err
 			}
 		}

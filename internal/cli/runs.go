@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -76,15 +77,20 @@ func (a *app) runsCommand() *cobra.Command {
 
 // resolveRunID returns the full run ID for text. The console shows only the last
 // characters of an ID, so text may be such a suffix, which is looked up on the server.
-func (a *app) resolveRunID(ctx context.Context, text string) (string, error) {
+// Set forWrite if the ID goes into a write, which must not depend on a node's lag.
+func (a *app) resolveRunID(ctx context.Context, text string, forWrite bool) (string, error) {
 	if id, err := scheduler.ParseRunID(text); err == nil {
 		return id.String(), nil
 	}
 	if strings.Contains(text, ",") { // the server would read a list
 		return "", exitErrorf(exitUsage, "%q is not a run ID", text)
 	}
+	req := newGetRequest("runs", url.Values{"id": {text}})
+	if forWrite {
+		req.header = http.Header{"Escapement-Consistency": {"linearizable"}}
+	}
 	var page runPage
-	if err := a.client.call(ctx, newGetRequest("runs", url.Values{"id": {text}}), &page); err != nil {
+	if err := a.client.call(ctx, req, &page); err != nil {
 		return "", err
 	}
 	switch len(page.Runs) {

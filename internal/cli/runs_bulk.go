@@ -43,7 +43,7 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 // changeRuns applies an action to each run, continuing after failures.
 func (a *app) changeRuns(ctx context.Context, action string, ids []string) (err error) {
 	for i := range ids {
-		if ids[i], err = a.resolveRunID(ctx, ids[i]); err != nil {
+		if ids[i], err = a.resolveRunID(ctx, ids[i], true); err != nil {
 			return err
 		}
 	}

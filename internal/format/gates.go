@@ -16,6 +16,8 @@ const CheckpointProgress Gate = 3
 // commits: a follow-up run joins at once, and a merge moves its run to the back.
 // Before, a follow-up joined when its predecessor finished, and a merged call took the
 // position of the first call.
+// DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
+// an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3
 
 // UndecodableKeepsOrder lets a run with unlimited attempts wait indefinitely for a

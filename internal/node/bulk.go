@@ -14,30 +14,24 @@ import (
 // entries and disk reads.
 const bulkConcurrency = 256
 
-// ChangeMany calls change concurrently for the listed runs and returns the number
-// that succeeded. It skips runs that conflict or no longer exist, and stops at any
-// other error.
-func ChangeMany[ID any](ctx context.Context, list iter.Seq2[ID, error], change func(context.Context, ID) error) (done int, err error) {
-	var batch []ID
-	for id, err := range list {
+// ChangeMany calls change for the runs of each batch concurrently, one batch after the
+// other, and returns the number that succeeded. It skips runs that conflict or no longer
+// exist, and stops at any other error.
+func ChangeMany[ID any](ctx context.Context, batches iter.Seq2[[]ID, error], change func(context.Context, ID) error) (done int, err error) {
+	for batch, err := range batches {
 		if err != nil {
 			return done, err
 		}
-		if batch = append(batch, id); len(batch) < bulkConcurrency {
-			continue
-		}
-
-		n, err := changeBatch(ctx, batch, change)
+		n, err := ChangeBatch(ctx, batch, change)
 		if done += n; err != nil {
 			return done, err
 		}
-		batch = batch[:0]
 	}
-	n, err := changeBatch(ctx, batch, change)
-	return done + n, err
+	return done, nil
 }
 
-func changeBatch[ID any](ctx context.Context, batch []ID, change func(context.Context, ID) error) (done int, err error) {
+// ChangeBatch is [ChangeMany] for one batch.
+func ChangeBatch[ID any](ctx context.Context, batch []ID, change func(context.Context, ID) error) (done int, err error) {
 	errs := make([]error, len(batch))
 	var changing sync.WaitGroup
 	for i, id := range batch {

@@ -12,7 +12,7 @@ import (
 // PutCanary starts a canary rollout of a task's handler, or ends it if c is nil.
 // Errors: [store.ErrUnknownTask].
 func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.CanaryRollout) error {
-	if err := r.CheckTask(task); err != nil {
+	if err := r.Confirm(ctx, func() error { return r.CheckTask(task) }); err != nil {
 		return err
 	}
 	p := store.PutRecord{Record: store.Record{Space: dispatch.Canaries, Key: task}, Delete: c == nil}

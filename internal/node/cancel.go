@@ -23,6 +23,9 @@ func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
 			return err
 		}
 		run, lookupErr := r.Latest(ctx, id)
+		if lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
+			return lookupErr
+		}
 		if lookupErr != nil || run.ID == id {
 			return err
 		}

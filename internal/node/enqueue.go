@@ -84,18 +84,8 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 			}
 		}
 
-		_, now := r.replica.Now()
-		r.replica.View(func(st *store.State) {
-			if res = st.Admits(e, now); res.Code != store.CodeQuota {
-				return
-			}
-			q, limit := st.Queue(res.Of), int(st.Bounds(res.Of).MaxWaiting)
-			if excess := q.Waiting + len(e.Runs) - limit; limit > 0 && excess > 0 { // otherwise it hit a rate limit, whose delay is exact
-				res.N = uint64(r.retryAfter.estimate(&q, excess, now))
-			}
-		})
-		if res.Code != store.OK {
-			return res, ResultError(res)
+		if err := r.replica.Confirm(ctx, func() error { return r.checkQuotas(e) }); err != nil {
+			return res, err
 		}
 
 		if res, err = r.replica.Propose(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e}); err == nil {
@@ -108,6 +98,22 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 			return res, err
 		}
 	}
+}
+
+// checkQuotas rejects an enqueue that exceeds a quota, which saves a log entry.
+func (r *RunService) checkQuotas(e *store.Enqueue) error {
+	var res store.Result
+	_, now := r.replica.Now()
+	r.replica.View(func(st *store.State) {
+		if res = st.Admits(e, now); res.Code != store.CodeQuota {
+			return
+		}
+		q, limit := st.Queue(res.Of), int(st.Bounds(res.Of).MaxWaiting)
+		if excess := q.Waiting + len(e.Runs) - limit; limit > 0 && excess > 0 { // otherwise it hit a rate limit, whose delay is exact
+			res.N = uint64(r.retryAfter.estimate(&q, excess, now))
+		}
+	})
+	return ResultError(res)
 }
 
 // checkUnused verifies that e's run IDs are unused, and returns e with AsOf set to

@@ -173,6 +173,9 @@ func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, e
 		return store.Result{}, err
 	}
 	res, err := r.raft.Call(ctx, c)
+	if err == nil && res.Code == store.OK && c.Kind != store.KindPutRecord {
+		noteCommit(ctx)
+	}
 	return res, callError(err)
 }
 
@@ -266,6 +269,12 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 		ctx = cluster.By(ctx, &store.Author{Name: r.app})
 	}
 	err := r.raft.Remove(ctx, id)
+	if errors.Is(err, cluster.ErrNotMember) { // the answer may have come from a deposed leader
+		if _, err := r.CatchUp(ctx); err != nil {
+			return err
+		}
+		err = r.raft.Remove(ctx, id)
+	}
 	if errors.Is(err, cluster.ErrNotMember) {
 		return store.ErrNotFound
 	}

@@ -213,6 +213,10 @@ func findCurrentHandler(run *store.Run, all []worker.Running) (worker.Running, b
 // Retry makes a pending run due now, or restarts an unsuccessful one. Errors:
 // [store.ErrNotFound]; [store.ErrConflict] if it is running or has succeeded.
 func (r *RunService) Retry(ctx context.Context, id store.RunID) error {
+	ctx, err := r.replica.CatchUp(ctx)
+	if err != nil {
+		return err
+	}
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return err
@@ -241,13 +245,17 @@ func (r *RunService) Pause(ctx context.Context, id store.RunID, pause bool) erro
 func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id store.RunID) error {
 	for {
 		c := store.RunCommand{ID: id}
-		run, err := r.Get(ctx, id)
-		switch {
-		case err != nil:
+		var run *store.Run
+		err := r.replica.Confirm(ctx, func() (err error) {
+			if run, err = r.Get(ctx, id); err == nil && run.State.Final() && (kind != store.KindRetryNow || run.State == store.Succeeded) {
+				return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
+			}
 			return err
-		case run.State.Final() && (kind != store.KindRetryNow || run.State == store.Succeeded):
-			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
-		case run.State.Final():
+		})
+		if err != nil {
+			return err
+		}
+		if run.State.Final() {
 			if c, err = r.finishedRunCommand(ctx, id); err != nil {
 				return err
 			}

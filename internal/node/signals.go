@@ -33,13 +33,19 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		}
 
 		run, lookupErr := r.Latest(Linearizable(ctx), id)
-		if lookupErr != nil {
+		if errors.Is(lookupErr, store.ErrNotFound) {
 			return id, err
+		}
+		if lookupErr != nil {
+			return id, lookupErr
 		}
 		owner := run
 		if run.IsSignalWait() {
-			if parent, err := r.Latest(ctx, run.Step.Parent); err == nil {
+			switch parent, err := r.Latest(ctx, run.Step.Parent); {
+			case err == nil:
 				owner, run = parent, r.currentSignalWait(parent, run)
+			case !errors.Is(err, store.ErrNotFound):
+				return id, err
 			}
 		}
 
@@ -65,6 +71,10 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
+	}
+	ctx, err := r.replica.CatchUp(ctx)
+	if err != nil {
+		return err
 	}
 	var res store.Result
 	if run := r.inMemory(id); run != nil && !run.HasReceived(signal) {
@@ -149,12 +159,18 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 		}
 
 		recipient, err := r.Signal(ctx, id, *e.Signal)
+		if errors.Is(err, store.ErrNotFound) && id != finished { // deleted since the lookup
+			finished = id
+			continue
+		}
 		if !errors.Is(err, store.ErrConflict) || id == finished {
 			return recipient, err
 		}
 		// A run whose handler has returned reads no more signals, but holds its
 		// key until its remaining steps have finished.
-		if run, lookupErr := r.Find(recipient); lookupErr != nil || !run.Becomes().Final() {
+		if run, lookupErr := r.Find(recipient); lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
+			return recipient, lookupErr
+		} else if lookupErr != nil || !run.Becomes().Final() {
 			return recipient, err
 		}
 		if _, err := r.Await(ctx, recipient); err != nil {

@@ -169,7 +169,10 @@ func (c *Client) Cancel(ctx context.Context, id scheduler.RunID) error {
 func (c *Client) cancel(ctx context.Context, id store.RunID) error {
 	uncertain, err := c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Cancel_FullMethodName, &pb.RunRequest{Run: id[:]}, new(pb.CancelResponse))
 	if uncertain && errors.Is(err, scheduler.ErrConflict) { // an earlier try may have canceled it
-		if run, err := c.Get(ctx, scheduler.RunID(id)); err == nil && run.State == scheduler.Canceled {
+		switch run, getErr := c.Get(ctx, scheduler.RunID(id)); {
+		case getErr != nil:
+			return callError(fmt.Errorf("%w: %v", scheduler.ErrOutcomeUnknown, getErr), "cancel run %v", id)
+		case run.State == scheduler.Canceled || run.Canceled:
 			return nil
 		}
 	}

@@ -227,7 +227,7 @@ func (r runsServer) Cancel(ctx context.Context, q *pb.RunRequest) (*pb.CancelRes
 	if err := r.admit(ctx, ""); err != nil {
 		return nil, statusOf(err)
 	}
-	ctx, cancel := context.WithTimeout(scheduler.Linearizable(ctx), serverTimeout)
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	if err := r.s.Cancel(ctx, scheduler.RunID(runID(q.Run))); err != nil {
 		return nil, statusOf(err)

@@ -577,6 +577,7 @@ export const zh = {
   Options: '选项',
   'At most once': '至多一次',
   'outcome unknown': '结果未知',
+  'superseded by a newer run': '已被更新的运行取代',
   'Limits and broadcast': '限制与广播',
   'No, run on one worker': '否，仅在一个工作者上运行',
   'Fail if a worker is lost': '工作者丢失时失败',

@@ -128,7 +128,13 @@ func (r *Reconciler) Change(ctx context.Context, id string, version uint64, fiel
 
 		// Retry the read-modify-write on a conflict, unless the version is pinned.
 		err = r.Put(ctx, d)
-		if version != 0 || !errors.Is(err, store.ErrConflict) || ctx.Err() != nil || !r.changedSince(id, old) {
+		if version != 0 || !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+		if err := r.node.Replica.AwaitOwnWrites(ctx); err != nil {
+			return err
+		}
+		if !r.changedSince(id, old) {
 			return err
 		}
 	}

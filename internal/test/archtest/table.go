@@ -161,7 +161,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/apitest/...", May: []string{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
-			"internal/test/harness", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote",
+			"internal/test/harness", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote", "console", "records",
 		}},
 		{Path: "internal/test/crashtest", May: []string{"."}},
 		{Path: "internal/test/sim", May: []string{

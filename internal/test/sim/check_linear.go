@@ -59,8 +59,7 @@ func checkLinearizable(s *Trace) (b Violations) {
 	histories := make(map[store.RunID][]porcupine.Operation)
 	for i := range s.Calls {
 		c := &s.Calls[i]
-		reads := c.Op == OpGet || c.Outcome == Missing || c.Outcome == Conflict
-		if c.Outcome == Rejected || reads && !c.Linearizable || c.Op == OpGet && c.Outcome == Unknown || c.Work.isWorkflow() {
+		if c.Outcome == Rejected || c.Op == OpGet && (!c.Linearizable || c.Outcome == Unknown) || c.Work.isWorkflow() {
 			continue
 		}
 		end := int64(math.MaxInt64)

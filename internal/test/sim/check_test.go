@@ -141,7 +141,7 @@ func validHistory(t *testing.T) *sim.History {
 	a.report(runID(3), again, store.OutcomeSucceeded)
 	a.commit(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: runID(2)}})
 	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{runID(2)}, Outcome: sim.Done})
-	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{runID(2)}, Outcome: sim.Conflict, Linearizable: true})
+	a.call(sim.ClientCall{Op: sim.OpCancel, Runs: []store.RunID{runID(2)}, Outcome: sim.Conflict})
 	a.enqueue(4, "key", plain) // the key is free again
 	a.report(runID(4), a.lease(runID(4)), store.OutcomeSucceeded)
 	a.commit(store.Command{Kind: store.KindPutSchedule, Schedule: &store.PutSchedule{

@@ -52,7 +52,7 @@ type ClientCall struct {
 	Outcome      CallOutcome
 	Err          string
 	State        store.RunState // OpGet
-	Linearizable bool           // its reads must not be stale
+	Linearizable bool           // OpGet: it must not be stale
 }
 
 // ClientCallKind identifies the API operation of a ClientCall.

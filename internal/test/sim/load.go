@@ -334,7 +334,7 @@ func (c *workloadClient) submit(ctx context.Context, call ClientCall, calls []sc
 	}
 	if res.err == nil || errors.Is(res.err, scheduler.ErrOutcomeUnknown) {
 		c.proc.sim.remember(&c.proc.sim.runs, ids...)
-		c.last = &ClientCall{Op: OpRepeat, Runs: stored(ids...), Work: call.Work, Linearizable: true}
+		c.last = &ClientCall{Op: OpRepeat, Runs: stored(ids...), Work: call.Work}
 	}
 }
 
@@ -395,8 +395,8 @@ func (c *workloadClient) get(ctx context.Context) {
 
 func (c *workloadClient) onRun(ctx context.Context, op ClientCallKind, do func(context.Context, scheduler.RunID) error) {
 	if id, ok := c.proc.sim.pick(&c.proc.sim.runs, c.rng); ok {
-		ctx, atomic := c.maybeLinearizable(ctx)
-		c.do(ClientCall{Op: op, Runs: stored(id), Linearizable: atomic}, func() error { return do(ctx, id) })
+		ctx, _ := c.maybeLinearizable(ctx) // a write is linearizable either way
+		c.do(ClientCall{Op: op, Runs: stored(id)}, func() error { return do(ctx, id) })
 	}
 }
 

@@ -69,8 +69,8 @@ func (c *workloadClient) reschedule(ctx context.Context, id scheduler.RunID) {
 		opts = append(opts, scheduler.InQueue(change.Queue))
 	}
 
-	ctx, atomic := c.maybeLinearizable(ctx)
-	c.do(ClientCall{Op: OpReschedule, Runs: stored(id), Change: change, Linearizable: atomic}, func() error {
+	ctx, _ = c.maybeLinearizable(ctx) // a write is linearizable either way
+	c.do(ClientCall{Op: OpReschedule, Runs: stored(id), Change: change}, func() error {
 		err := c.proc.s.Reschedule(ctx, id, opts...)
 		if errors.Is(err, scheduler.ErrFormatLevel) {
 			return scheduler.ErrNoLeader // a new cluster has not raised its level yet

@@ -103,6 +103,7 @@ const leftWords: Record<string, Key> = {
   succeeded: 'already succeeded',
   step: 'handled with the parent workflow',
   undone: 'already compensated',
+  superseded: 'superseded by a newer run',
   'outcome unknown': 'outcome unknown',
 };
 const leftWord = (reason: string) => word(leftWords[reason] ?? reason);

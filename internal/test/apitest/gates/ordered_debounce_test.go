@@ -54,28 +54,16 @@ func TestOrdered_FollowUpHasPositionOfItsCall(t *testing.T) {
 	}
 }
 
-func TestOrdered_MergedCallMovesRunToBack(t *testing.T) {
-	for level, want := range map[uint16][]string{2: {"new", "plain"}, 3: {"plain", "new"}} {
-		withSlowJobs(t, level, func(f *fixture) {
-			f.must(f.PauseQueue(f.t.Context(), "q"))
-			f.debounce("old", "d", keyA)
-			f.enqueue("plain", keyA)
-			f.debounce("new", "d", keyA)
-			f.restart()
-			f.must(f.ResumeQueue(f.t.Context(), "q"))
-			f.wantAfter(time.Hour, want...)
-		})
-	}
-}
-
-func TestOrdered_MergedCallReleasesRunsBehindIt(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
-		f.enqueue("old", keyA, scheduler.Debounce("d", time.Hour))
-		f.enqueue("plain", keyA)
+func TestOrdered_MergedCallMovesFollowUpToBack(t *testing.T) {
+	withSlowJobs(t, 3, func(f *fixture) {
+		f.debounce("first", "d", keyA)
+		f.debounce("old", "d", keyB)
+		f.enqueue("between", keyB)
 		f.wantAfter(time.Second)
-		f.enqueue("new", keyA, scheduler.Debounce("d", time.Hour))
-		f.wantAfter(time.Second, "plain")
-		f.wantAfter(time.Hour, "new")
+		f.debounce("new", "d", keyB)
+		f.wantAfter(time.Second, "between")
+		f.enqueue("last", keyB)
+		f.wantAfter(time.Hour, "first", "new", "last")
 	})
 }
 
