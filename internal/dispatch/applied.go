@@ -105,6 +105,8 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 		d.runFinished(st, e)
 	case store.EventYielded, store.EventResuming, store.EventResumed:
 		d.tracker.permitChanged(e)
+	case store.EventRunPaused:
+		d.limits.paused(st, e.Run.ID)
 	case store.EventRunResumed:
 		d.timers.resumed(st, e.Run.ID, now)
 

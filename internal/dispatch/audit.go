@@ -67,8 +67,8 @@ func (p *auditPlanner) due(st *store.State, elapsed int64) bool {
 	rows := st.Live() + st.NumSchedules()
 	due := p.requested || invariant.Auditing() && rows <= maxRowsAuditedAlways
 	if elapsed >= p.next {
+		due = due || p.changed && rows <= maxAuditedRows
 		p.next, p.changed = elapsed+auditEvery, false
-		due = due || rows <= maxAuditedRows
 	}
 	p.requested = false
 	return due

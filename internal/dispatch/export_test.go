@@ -112,3 +112,17 @@ func (w *runHeap) where() string {
 	return fmt.Sprintf("blocked by %T, share %v, group %v; positions %d, %d, %d; prefetch %v, correct tier %v%s",
 		w.blockedBy, s.held, g.held, w.at, s.at, g.at, w.prefetch(), w.partition.group.tier(w) == g.tier, fronts)
 }
+
+// Corruptions are bugs that tests inject. Each assumes that the queue "default" has a
+// limit and a pending run.
+var Corruptions = map[string]func(*Dispatcher){
+	"lost run":       func(d *Dispatcher) { d.ready.clear(d.tracker.workers) },
+	"leaked permit":  func(d *Dispatcher) { d.limits.queue("default").permits[store.PlaceHeld]++ },
+	"missed wake-up": func(d *Dispatcher) { d.limits.queue("default").groups[0].block(true) },
+	"leaked slots":   func(d *Dispatcher) { d.index.workers[0].held += 100 },
+	"broken index": func(d *Dispatcher) {
+		for _, p := range d.ready.partitions {
+			p.heaps[store.Normal].entries = nil
+		}
+	},
+}

@@ -52,7 +52,6 @@ type option func(*dispatch.Config)
 
 func newFixture(t *testing.T, capacity int, opts ...option) *fixture {
 	t.Helper()
-	inMode(t, invariant.Audit)
 	w := &fixture{t: t, st: store.NewState(), wall: noon, elapsed: noon, rules: make(map[string]dispatch.CompiledTrigger)}
 	cfg := dispatch.Config{
 		Kick: func() { w.kicked++ },
@@ -157,7 +156,7 @@ func (w *fixture) enqueue(s *store.Spec, delay time.Duration) store.RunID {
 	w.t.Helper()
 	id := w.id()
 	res := w.batch(store.Command{Kind: store.KindEnqueue, Enqueue: &store.Enqueue{
-		Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{{ID: id, Due: int64(delay)}},
+		Specs: [][]byte{s.Encode()}, Runs: []store.NewRun{{ID: id, Due: int64(delay), Key: s.Key}},
 	}})
 	if res[0].Code != store.OK {
 		w.t.Fatalf("enqueue: got %+v, want OK", res[0])

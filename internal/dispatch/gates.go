@@ -304,6 +304,11 @@ var gates = [...]runStartCondition{
 	},
 }
 
+// keyBlocks reports whether any gate of the run's concurrency key is closed.
+func (l *runStartCandidate) keyBlocks() bool {
+	return l.key.full(l.queue.KeyLimit) || l.keyRateLimited() || l.keyAtMaxActive() || l.keyTripped()
+}
+
 func (l *runStartCandidate) keyTripped() bool {
 	return l.key != nil && l.key.breakerState().Until > l.elapsed
 }

@@ -259,7 +259,7 @@ func (g *schedulingPass) pick() leaseCandidate {
 // those back to the timer queue, so that they do not block the runs behind them.
 func (g *schedulingPass) front(t *priorityTier) (*runHeap, runStartCandidate, *runStartCondition) {
 	for {
-		w, lk, closed := g.ready.front(t, g.clockReading)
+		w, lk, closed := g.ready.front(t, g.st, g.clockReading)
 		if w == nil || lk.left() <= releaseAhead {
 			return w, lk, closed
 		}

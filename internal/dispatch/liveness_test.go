@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -27,6 +28,7 @@ type chaosFixture struct {
 // After the faults stop, every run finishes and every schedule ticks. The loop
 // never spins: an empty entry is followed by a sleep.
 func TestDispatcher_NothingGetsStuck(t *testing.T) {
+	inMode(t, invariant.Audit)
 	for seed := range uint64(thorough.Rounds(t, 15, 100)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &chaosFixture{

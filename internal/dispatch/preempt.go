@@ -26,12 +26,12 @@ type preemptionVictim struct {
 }
 
 // critical calls yield for each Critical run that is next in line and waits only
-// for a free worker.
-func (b *readyQueue) critical(now clockReading, yield func(w *runHeap, l *runStartCandidate)) {
+// for a free worker. st is nil outside a pass.
+func (b *readyQueue) critical(st *store.State, now clockReading, yield func(w *runHeap, l *runStartCandidate)) {
 	for _, c := range b.index.groups {
 		for _, aging := range c.aging {
 			for i := range aging.tiers[store.Critical] {
-				w, lk, g := b.front(&aging.tiers[store.Critical][i], now)
+				w, lk, g := b.front(&aging.tiers[store.Critical][i], st, now)
 				if w != nil && g != nil && lk.left() <= 0 && g.name == "worker" {
 					yield(w, &lk)
 				}
@@ -47,7 +47,7 @@ func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
 	if len(d.tracker.victims) == 0 {
 		return sleep
 	}
-	d.ready.critical(now, func(w *runHeap, _ *runStartCandidate) {
+	d.ready.critical(nil, now, func(w *runHeap, _ *runStartCandidate) {
 		at := w.head().since + preemptAfter
 		if looked := d.tracker.lastPreempt; looked >= at {
 			at = looked + int64(time.Second)
@@ -63,7 +63,7 @@ func (d *Dispatcher) preempt(e *logEntryBuilder) {
 		return
 	}
 	d.tracker.lastPreempt = e.elapsed
-	d.ready.critical(e.clockReading, func(w *runHeap, l *runStartCandidate) {
+	d.ready.critical(e.st, e.clockReading, func(w *runHeap, l *runStartCandidate) {
 		if e.elapsed-w.head().since >= preemptAfter {
 			d.tracker.preemptFor(e, l, len(w.entries))
 		}

@@ -66,7 +66,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	d.canaries.propose(e)
 	d.grant(e, calls)
 	d.preempt(e)
-	d.ready.updateReservation(e.clockReading)
+	d.ready.updateReservation(st, e.clockReading)
 	if d.pruner.due(e.elapsed) {
 		d.prune(e)
 	}

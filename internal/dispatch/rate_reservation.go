@@ -47,3 +47,12 @@ func (lim *rateAndConcurrencyLimiter) cancelReservations(r *store.Run) {
 		k.unblock()
 	}
 }
+
+// paused cancels the reservations of a paused run and its steps.
+func (lim *rateAndConcurrencyLimiter) paused(st *store.State, id store.RunID) {
+	for r := range st.Tree(id) {
+		if r.State == store.Scheduled && r.Spec.Cost > 1 {
+			lim.cancelReservations(r)
+		}
+	}
+}

@@ -141,6 +141,7 @@ func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyU
 
 func (b *readyQueue) push(r *store.Run, now clockReading) {
 	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
+	q.contention.maxCost = max(q.contention.maxCost, e.cost)
 	at := q.partitionKeyFor(k, now.elapsed)
 	if e.cost > 1 && q.KeyRate.N > 0 { // partitionKeyFor assumes one unit per run
 		at = k
@@ -163,7 +164,7 @@ func (b *readyQueue) admitKey(key *concurrencyKeyUsage, r *store.Run, l *runStar
 		return true
 	}
 	l.key = key
-	if !l.key.full(l.queue.KeyLimit) && !l.keyRateLimited() && !l.keyAtMaxActive() && !l.keyTripped() {
+	if !l.keyBlocks() {
 		return true
 	}
 	b.partition(b.partitionOf(r, l.queue, key)).heaps[r.Spec.Priority].push(entryOf(r, l.clockReading))
@@ -226,7 +227,10 @@ func (b *readyQueue) ended(st *store.State, r *store.Run) {
 //   - the input for the run's start checks
 //   - the first check that the run fails, such as having no free worker, or nil if
 //     it can start
-func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStartCandidate, *runStartCondition) {
+//
+// st is nil outside a pass. A run that would reserve rate limit tokens is then returned
+// as if it could start, so that a pass examines it.
+func (b *readyQueue) front(t *priorityTier, st *store.State, now clockReading) (*runHeap, runStartCandidate, *runStartCondition) {
 	for len(t.groups) > 0 {
 		w := t.groups[0].shares[0].heaps[0]
 		if own := w.partition.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
@@ -235,6 +239,15 @@ func (b *readyQueue) front(t *priorityTier, now clockReading) (*runHeap, runStar
 		}
 		lk := b.headInput(w, now)
 		g := lk.blocked()
+		if g != nil && lk.reservesAt(g) {
+			switch {
+			case st == nil && g.reserve != nil:
+				return w, lk, nil
+			case st != nil && b.removeUnready(w, st, &lk):
+				continue
+			}
+			g = lk.lastingGate(g)
+		}
 		if g == nil || g.blocker == nil || lk.left() > releaseAhead {
 			return w, lk, g
 		}
@@ -248,7 +261,7 @@ func (b *readyQueue) next(now clockReading) int64 {
 	b.limits.advance(now.elapsed)
 	wait := int64(time.Hour)
 	for t := range b.index.tiers() {
-		w, lk, g := b.front(t, now)
+		w, lk, g := b.front(t, nil, now)
 		switch {
 		case w == nil:
 		case g == nil:

@@ -27,13 +27,13 @@ const firstPhase = int64(30 * time.Second)
 // updateReservation sets a worker aside for the most urgent run that is waiting for
 // worker resources, if any. A reserved worker may sit partly idle, so the reservation is
 // lifted for half of the time, in alternating phases; see [resourceReservation].
-func (b *readyQueue) updateReservation(now clockReading) {
+func (b *readyQueue) updateReservation(st *store.State, now clockReading) {
 	if len(b.index.interned) == 0 {
 		return
 	}
 	first, needs, in := leastUrgent, (*runStartCandidate)(nil), (*pendingRunPartition)(nil)
 	for t := range b.index.tiers() {
-		w, lk, g := b.front(t, now)
+		w, lk, g := b.front(t, st, now)
 		if w == nil || g == nil || g.name != "worker" || lk.left() > 0 || !lk.needsResources() {
 			continue
 		}

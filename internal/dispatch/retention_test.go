@@ -7,7 +7,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -87,7 +86,6 @@ func TestRetention_CostIsIndependentOfHistoryLength(t *testing.T) {
 func TestRetention_SkipsWorkflowScanBelowLimits(t *testing.T) {
 	allocs := func(workflows int) float64 {
 		w := newFixture(t, 1000, func(c *dispatch.Config) {
-			inMode(t, invariant.Strict) // an audit allocates per run
 			c.Retention = dispatch.RetentionPolicy{MaxAge: 1 << 62, MaxRuns: 5000, MaxBytes: 1 << 40}
 		})
 		w.hour(0)

@@ -75,6 +75,8 @@ type queueState struct {
 	behind   int // see [store.AdmissionCounts]
 	groups   []*perQueueReadyRuns
 
+	contention rateContention
+
 	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
 }
