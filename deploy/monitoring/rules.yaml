@@ -32,6 +32,11 @@ groups:
         labels: {severity: critical}
         annotations: {summary: "{{ $labels.instance }} cannot write to its data directory"}
 
+      - alert: DispatcherRebuilt
+        expr: increase(escapement_dispatcher_rebuilds_total[1h]) > 0
+        labels: {severity: warning}
+        annotations: {summary: "{{ $labels.instance }} recovered from an internal error; see its log"}
+
       - alert: DiskSpaceLow
         expr: escapement_disk_free_bytes < 2^30
         for: 5m

@@ -50,6 +50,18 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'escapement_dispatcher_rebuilds_total{instance="a"}', values: 0x10 1x100}
+    alert_rule_test:
+      - {alertname: DispatcherRebuilt, eval_time: 10m}
+      - alertname: DispatcherRebuilt
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "a recovered from an internal error; see its log"}
+      - {alertname: DispatcherRebuilt, eval_time: 90m}
+
+  - interval: 1m
+    input_series:
       - {series: 'escapement_flush_errors_total{instance="a"}', values: 0x10 1+1x20}
     alert_rule_test:
       - {alertname: DiskWriteErrors, eval_time: 10m}

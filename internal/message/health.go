@@ -66,6 +66,8 @@ const (
 	InputUndecodable        = "no worker can decode the input of task %[2]q (%[1]d pending): %[3]s"
 	TaskUnschedulable       = "task %[2]q cannot run (%[1]d pending): %[3]s"
 	TaskNoHandler           = "no live worker has a handler for this task"
+	QueueStalled            = "queue %q is stalled: it has had free capacity for %v but has not started due run %v"
+	DispatcherRebuilt       = "the dispatcher was rebuilt after an internal error (rebuilds: %d, last %v ago): %s"
 	KeyBreakersTripped      = "queue %q has tripped per-key circuit breakers: %d"
 	BreakerProbing          = "circuit breaker of queue %q tripped after %d of %d attempts failed: one probe run starts every %v"
 	CanaryStopped           = "canary version %q of task %q was stopped (failed attempts: %d), last error: %s"
@@ -81,6 +83,7 @@ const (
 // Messages that count the problems omitted from a health report that lists too many.
 const (
 	MoreBreakers           = "additional queues with a tripped circuit breaker: %d"
+	MoreStalledQueues      = "additional stalled queues: %d"
 	MoreCanaries           = "additional failed canaries: %d"
 	MoreBlockedSchedules   = "additional schedules whose trigger is not responding: %d"
 	MoreBlockedTicks       = "additional schedules blocked by MaxWaiting: %d"

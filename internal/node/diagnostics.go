@@ -55,9 +55,28 @@ func (d *diagnosticsCollector) describeStalls() []string {
 		}
 	}
 
-	return slices.Concat(summarize(tripped, message.MoreBreakers), summarize(d.describeFailedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
+	return slices.Concat(d.describeRepairs(), d.describeStalledQueues(), summarize(tripped, message.MoreBreakers), summarize(d.describeFailedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
 		d.describeBlockedTicks(), d.describeUnschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
 		summarize(incompatible, message.MoreIncompatibleRuns), summarize(undecodable, message.MoreUndecodableTasks))
+}
+
+// describeRepairs reports the faults that made this node rebuild its dispatcher, until a
+// day has passed without one.
+func (d *diagnosticsCollector) describeRepairs() []string {
+	r := d.dispatch.Repairs()
+	if r.Count == 0 || r.Ago > 24*time.Hour {
+		return nil
+	}
+	return []string{fmt.Sprintf(message.DispatcherRebuilt, r.Count, r.Ago.Round(time.Second), FirstLine(r.Cause.Error()))}
+}
+
+// describeStalledQueues describes the queues that have due runs and free capacity but
+// make no progress. It returns nil on a follower.
+func (d *diagnosticsCollector) describeStalledQueues() (reasons []string) {
+	for _, q := range d.dispatch.StalledQueues() {
+		reasons = append(reasons, fmt.Sprintf(message.QueueStalled, q.Queue, q.For.Round(time.Second), q.Run))
+	}
+	return summarize(reasons, message.MoreStalledQueues)
 }
 
 // describeBlockedTicks describes the schedules that cannot enqueue a run because their

@@ -60,6 +60,7 @@ func (n *Node) openLog(ctx context.Context) error {
 		Compile:   n.Triggers.compile,
 		Query:     n.Triggers.evaluator.Begin,
 		Random:    rand.Uint64,
+		Repaired:  n.tel.DispatcherRebuilt,
 		Steady:    clock.Steady(n.cfg.Clock),
 		Alarm:     n.alarm,
 		Logger:    n.log,

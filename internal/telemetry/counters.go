@@ -150,3 +150,10 @@ func (t *Telemetry) Leader(leading bool) {
 		t.metrics.leaderChangeCount.n.Add(1)
 	}
 }
+
+// DispatcherRebuilt counts a rebuild of the dispatcher after an internal error.
+func (t *Telemetry) DispatcherRebuilt() {
+	if t != nil && t.metrics != nil {
+		t.metrics.rebuildCount.n.Add(1)
+	}
+}

@@ -24,6 +24,7 @@
 //	escapement.flush.errors             counter    {error}                    flushes that failed
 //	escapement.outbox.duplicates        counter    {row}      task            outbox rows dropped as duplicates
 //	escapement.leader                   updown     {leader}                   1 while this process leads, else 0
+//	escapement.dispatcher.rebuilds      counter    {rebuild}                  times an internal error made this process rebuild its dispatcher
 //	escapement.leader.changes           counter    {change}                   times this process won or lost leadership
 //	escapement.queue.depth              updown     {run}      queue, state    unfinished runs of a queue; from the leader
 //	escapement.queue.oldest_age         gauge      s          queue           wait of a queue's oldest ready run; from the leader

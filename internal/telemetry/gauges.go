@@ -122,6 +122,7 @@ func (m *metricRegistry) reportCounters(_ context.Context, o metric.Observer) er
 	m.ticks.report(o, m.tickRows)
 	m.flushErrors.report(o, m.failedFlushes)
 	m.leaderChangeCount.report(o, m.leaderChanges)
+	m.rebuildCount.report(o, m.dispatcherRebuilds)
 	return nil
 }
 

@@ -11,6 +11,7 @@ type instruments struct {
 	enqueued, started, finished, attempts metric.Int64ObservableCounter
 	leaseEnds, tickRows                   metric.Int64ObservableCounter
 	failedFlushes, leaderChanges          metric.Int64ObservableCounter
+	dispatcherRebuilds                    metric.Int64ObservableCounter
 	outboxDuplicates, failedAttempts      metric.Int64ObservableCounter
 
 	leader         metric.Int64ObservableUpDownCounter
@@ -63,6 +64,7 @@ func (i *instruments) create(b *instrumentBuilder) error {
 	i.leaseEnds = b.counter("leases.ended", "{lease}", "Leases that ended, by outcome.")
 	i.tickRows = b.counter("ticks", "{tick}", "Entries added to the history of schedule ticks, by outcome.")
 	i.failedFlushes = b.counter("flush.errors", "{error}", "Flushes to disk that failed.")
+	i.dispatcherRebuilds = b.counter("dispatcher.rebuilds", "{rebuild}", "Times an internal error made this process rebuild its dispatcher.")
 	i.leaderChanges = b.counter("leader.changes", "{change}", "Times this process won or lost leadership.")
 	i.outboxDuplicates = b.counter("outbox.duplicates", "{row}", "Outbox rows dropped because another run held their unique key.")
 

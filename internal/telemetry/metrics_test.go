@@ -112,6 +112,11 @@ func TestMetrics(t *testing.T) {
 			want{"flush.duration": {"": 1}, "flush.rows": {"": 1}, "flush.errors": {"": 1}},
 		},
 		{
+			"dispatcher rebuilds",
+			func(t *telemetry.Telemetry) { t.DispatcherRebuilt() },
+			want{"dispatcher.rebuilds": {"": 1}},
+		},
+		{
 			"repeated leadership state is not a change",
 			func(t *telemetry.Telemetry) {
 				for _, leading := range []bool{false, true, true, false, true} {

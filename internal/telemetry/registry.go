@@ -21,6 +21,7 @@ type metricRegistry struct {
 	duplicates        *boundedLabelMap[*metricSeries] // outbox rows, by task
 	flushErrors       *metricSeries
 	leaderChangeCount *metricSeries
+	rebuildCount      *metricSeries
 	leading           atomic.Bool
 
 	queues                *boundedLabelMap[*queueMetricAttributes]
@@ -63,6 +64,7 @@ func newMetricRegistry(meter metric.Meter) (*metricRegistry, error) {
 		duplicates:        newBoundedLabelMap(maxLabelValues, func(task string) *metricSeries { return newSeries(attribute.String("task", task)) }),
 		flushErrors:       newSeries(),
 		leaderChangeCount: newSeries(),
+		rebuildCount:      newSeries(),
 		usedSlots:         newSeries(attribute.String("state", "used")),
 		freeSlots:         newSeries(attribute.String("state", "free")),
 		queues:            newBoundedLabelMap(maxLabelValues, newQueueMetricAttributes),

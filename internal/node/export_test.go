@@ -1,0 +1,4 @@
+package node
+
+// PanicInDispatcher makes a dispatcher query panic.
+func (n *Node) PanicInDispatcher() { n.dispatch.Explain(nil) }
