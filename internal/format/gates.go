@@ -12,10 +12,7 @@ const AtMostOnceEffects Gate = 3
 // checkpoint differs from the one that the attempt began with. Before, every
 // checkpoint reset them.
 const CheckpointProgress Gate = 3
-// DebounceKeepsOrder gives each debounced call a position in an ordered queue when it
-// commits: a follow-up run joins at once, and a merge moves its run to the back.
-// Before, a follow-up joined when its predecessor finished, and a merged call took the
-// position of the first call.
+
 // DebounceKeepsOrder gives a debounced follow-up run the position of its latest call in
 // an ordered queue. Before, it joined at the back when its predecessor finished.
 const DebounceKeepsOrder Gate = 3
