@@ -172,6 +172,7 @@ func (l *auditLog) append(class auditRetentionClass, n *Change) {
 	rows := &l.rows[class]
 	if *rows = append(*rows, row); len(*rows) > MaxChanges {
 		l.dirty.Records[(*rows)[0].ID()] = nil
+		(*rows)[0] = nil // the array would keep it in memory
 		*rows = (*rows)[1:]
 	}
 }
