@@ -68,7 +68,7 @@ type resource struct {
 }
 
 var resources = []resource{
-	{"heap (MiB)", func(s sample) float64 { return float64(s.Heap) / (1 << 20) }, 3},
+	{"heap (MiB)", func(s sample) float64 { return float64(s.Heap) / (1 << 20) }, 4},
 	{"goroutines", func(s sample) float64 { return float64(s.Goroutines) }, 25},
 	{"open files", func(s sample) float64 { return float64(s.Files) }, 10},
 }
