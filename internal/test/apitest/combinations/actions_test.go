@@ -40,7 +40,6 @@ var operations = map[string]struct {
 }
 
 func (p *plan) drawActions() {
-	p.odds["deploy"], p.odds["bulk retry"] = pick(p, 0, 0, 0.9), pick(p, 0, 0, 0.9)
 	pace := pick(p, 100*time.Millisecond, 500*time.Millisecond, time.Second)
 	counts := make(map[string]int)
 	add := func(do func(*world)) { p.actions = append(p.actions, action{pace * time.Duration(pick(p, 0, 0, 1, 1, 4)), do}) }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
@@ -69,7 +70,11 @@ func runSeed(t *testing.T, seed uint64) {
 		defer threshold.Shrink(rand.New(rand.NewPCG(seed, 2)).IntN)()
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, seed, newPlan(seed))
-			if w.play(); len(w.violations) > 0 {
+			w.play()
+			if err := invariant.TakeFault(); err != nil {
+				w.violate("indexes", "%v", err)
+			}
+			if len(w.violations) > 0 {
 				t.Error(w.report(seed))
 			}
 		})

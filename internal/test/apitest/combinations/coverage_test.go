@@ -29,7 +29,7 @@ func notDrawn(reason string) guarantee   { return guarantee{reason: reason, notD
 func everySeed(checker string) guarantee { return guarantee{checker: checker, always: true} }
 
 // onlineCheckers report violations while a seed runs, unlike traceCheckers.
-var onlineCheckers = []string{"errors", "fairness", "finish", "found", "gates", "halt", "quotas", "settings", "unique"}
+var onlineCheckers = []string{"errors", "fairness", "finish", "found", "gates", "halt", "indexes", "quotas", "settings", "unique"}
 
 const (
 	noEffect   = "it must not change scheduling, so all other checkers apply"

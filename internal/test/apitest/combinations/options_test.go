@@ -22,7 +22,7 @@ var runValues = map[string][]any{
 	"timeout":        {"700ms", "2500ms", "20s", "none"},
 	"total_timeout":  {"3s", "15s", "2m"},
 	"expire_after":   {"1s", "6s", "40s"},
-	"attempts":       {1, 2, 3, "unlimited"},
+	"attempts":       {1, 2, 3, "unlimited", "unlimited"},
 	"backoff":        {"100ms", "2s"},
 	"max_backoff":    {"1s", "3s"},
 	"backoff_factor": {1.0, 3.0},

@@ -119,16 +119,32 @@ type step struct {
 
 func (s step) cleanup() bool { return slices.Contains(s.opts, "Undo") || slices.Contains(s.opts, "Finally") }
 
+// themes lists features that compete for the same things. Most seeds enable one theme
+// as a whole, which independent choices would almost never do.
+var themes = [][]string{
+	{"Queue.Limit", "Queue.KeyLimit", "workflows", "Undo", "Finally", "steps without keys", "errors", "cancel", "churn"},
+	{"Queue.Limit", "Queue.KeyLimit", "Tenant.Limit", "tenant", "children", "cancel", "churn", "pause", "set queue"},
+	{"Queue.Ordered", "Debounce", "errors", "bulk retry", "retry", "reschedule"},
+	{"Queue.Ordered", "attempts", "errors", "bulk retry", "deploy", "undecodable"},
+	{"Queue.MaxActive", "Queue.KeyMaxActive", "workflows", "children", "snoozes", "set queue"},
+	{"at_most_once", "WithBatch", "children", "tenant", "timeout", "deploy", "bulk retry"},
+	{"Queue.Rate", "Queue.KeyRate", "Tenant.Rate", "cost", "priority", "tenant", "errors", "contest"},
+	{"Uses", "WithConcurrency", "priority", "Preemptible", "slow", "checkpoints", "workflows"},
+}
+
 func newPlan(seed uint64) *plan {
 	p := &plan{rng: rand.New(rand.NewPCG(seed, 0)), odds: make(map[string]float64), drawn: make(map[string]bool), nodes: 1}
-	p.density = pick(p, 0.15, 0.3, 0.3, 0.5)
+	p.density = pick(p, 0.2, 0.35, 0.5)
+	if p.chance(0.6) {
+		p.density /= 2
+		for _, name := range pick(p, themes...) {
+			p.odds[name] = pick(p, 0.5, 0.9, 0.9)
+		}
+	}
 
 	// Most faults need runs that meet in a queue or key.
 	for _, name := range []string{"queue", "key"} {
-		p.odds[name] = pick(p, 0, 0.7, 0.9, 1, 1, 1)
-	}
-	for _, name := range []string{"Queue.Limit", "Queue.KeyLimit", "Queue.Ordered", "workflows", "errors", "Undo", "Finally"} {
-		p.odds[name] = pick(p, 0, 0, 0.5, 0.9)
+		p.odds[name] = pick(p, 0.3, 0.9, 1, 1, 1)
 	}
 
 	p.drawHosts()
