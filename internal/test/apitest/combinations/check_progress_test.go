@@ -28,9 +28,6 @@ func (w *world) settle() {
 		fixed.strict = false
 		w.deploy(&fixed, 0)
 	}
-	if w.everStrict {
-		w.retryMany(scheduler.RunFilter{Retrying: true}) // they may be an hour away
-	}
 	w.awaitAll()
 }
 
@@ -44,6 +41,9 @@ func (w *world) awaitAll() {
 		live := w.list()
 		if len(live) == 0 {
 			return
+		}
+		if w.everStrict && slices.ContainsFunc(live, func(r *run) bool { return r.last.Attempt > 1 && time.Until(r.last.Due) > time.Minute }) {
+			w.retryMany(scheduler.RunFilter{Retrying: true}) // decoding failures have lengthened their backoff
 		}
 		if n := w.progress(live); n != changes {
 			progressed, changes = now(), n

@@ -219,7 +219,7 @@ func steady[T comparable](t *trace, period span, get func(*settings) T) (value T
 		if s.from > covered && (i == 0 || get(t.settings[i-1]) != get(s)) || value != zero && get(s) != value || get(s) == zero {
 			return zero
 		}
-		if value, covered = get(s), s.to; covered >= period.to {
+		if value, covered = get(s), s.to; covered > period.to {
 			return value
 		}
 	}
