@@ -61,9 +61,16 @@ type waitGraph []*waitGraphNode
 type waitGraphNode struct {
 	runWaitEdge
 	needs         []contendedResource // the wait cannot end while any of them is used up
-	holds         []contendedResource // until the wait ends, one element per permit
+	holds         []heldPermit        // until the wait ends
 	hasTimeout    bool                // the run or an enclosing workflow has one
 	interruptible bool                // an enclosing workflow may end the attempt
+}
+
+// A heldPermit is one run's share of a resource. Several handlers hold the same one if
+// they are steps of a workflow that cannot finish without any of them.
+type heldPermit struct {
+	of contendedResource
+	by store.RunID
 }
 
 // compareAsVictims sorts last the handler whose wait should fail first: one with a
@@ -98,9 +105,11 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 // addHolder records that the given run is stuck for as long as handler h waits. It adds
 // that run, and the active run limits that it counts toward, to h.holds.
 func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
-	h.holds = append(h.holds, contendedResource{run: run.ID, capacity: 1})
+	h.holds = append(h.holds, heldPermit{contendedResource{run: run.ID, capacity: 1}, run.ID})
 	if !run.NeedsAdmission() {
-		h.holds = append(h.holds, reachedLimits(st, run)...)
+		for _, limit := range reachedLimits(st, run) {
+			h.holds = append(h.holds, heldPermit{limit, run.ID})
+		}
 	}
 
 	// A timeout does not rule out a deadlock: the run keeps its permits while it is
@@ -112,24 +121,22 @@ func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 		return
 	}
 
-	// A parent workflow that waits for nothing else is stuck too.
-	if parent := st.LiveRun(run.Step.Owner()); parent != nil && waitsOnlyFor(st, parent, run) {
+	// A parent workflow that cannot go on without the step is stuck too.
+	if parent := st.LiveRun(run.Step.Owner()); parent != nil && dependsOn(parent, run) {
 		h.addHolder(st, parent)
 	} else {
 		h.interruptible = true
 	}
 }
 
-// waitsOnlyFor reports whether a workflow is suspended until step has finished.
-func waitsOnlyFor(st *store.State, parent, step *store.Run) bool {
+// dependsOn reports whether a workflow can neither continue nor finish before step has
+// finished. One whose handler has returned waits for all of its steps.
+func dependsOn(parent, step *store.Run) bool {
 	if parent.State != store.Scheduled || !waitsForSteps(parent) {
 		return false
 	}
-	if steps := parent.Steps(); steps.Ending == 0 {
-		return slices.Equal(steps.Awaits, []store.RunID{step.ID})
-	}
-	first, others := st.OpenSteps(parent)
-	return first != nil && first.ID == step.ID && others <= st.LateSteps(parent.ID)
+	steps := parent.Steps()
+	return steps.Ending != 0 || slices.Equal(steps.Awaits, []store.RunID{step.ID})
 }
 
 // maxCyclesPerCheck limits the deadlocks resolved per pass. The rest wait for the next.
@@ -174,11 +181,14 @@ func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
 	return victims
 }
 
+// holders returns, for each resource, one handler per permit that is stuck.
 func (g waitGraph) holders() map[contendedResource]waitGraph {
-	holders := make(map[contendedResource]waitGraph)
+	holders, counted := make(map[contendedResource]waitGraph), make(map[heldPermit]bool)
 	for _, h := range g {
-		for _, r := range h.holds {
-			holders[r] = append(holders[r], h)
+		for _, permit := range h.holds {
+			if !counted[permit] {
+				holders[permit.of], counted[permit] = append(holders[permit.of], h), true
+			}
 		}
 	}
 	return holders

@@ -30,6 +30,10 @@ func waitAs(ctx context.Context, c scheduler.Client, in string) (string, error) 
 		return "ok", nil
 	case "step":
 		return waiter.Step(ctx, "step", rest).Wait(ctx)
+	case "unawaited-steps":
+		waiter.Step(ctx, "first", rest)
+		waiter.Step(ctx, "second", rest)
+		return "ok", nil
 	case "deadline":
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Minute)
@@ -123,6 +127,31 @@ func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 					ids = append(ids, apitest.Enqueue(t, s, waiter, in, options[in]...).ID())
 				}
 				apitest.WantLines(t, "outcomes", outcomes(t, s, ids), strings.Split(c.want, ",")...)
+			})
+		})
+	}
+}
+
+// A workflow whose handler has returned keeps one permit until all its steps finish.
+func TestMaxActive_DetectsDeadlockOfUnawaitedSteps(t *testing.T) {
+	for name, c := range map[string]struct {
+		inputs []string
+		want   string // of each step
+	}{
+		"sole holder": {[]string{"unawaited-steps wait"}, "deadlock"},
+		"busy holder": {[]string{"unawaited-steps wait", "busy"}, "ok"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var s *scheduler.Scheduler
+				s = apitest.Start(t, scheduler.WithQueue("q", scheduler.Queue{MaxActive: len(c.inputs)}),
+					scheduler.WithHandler(waiter, func(ctx context.Context, in string) (string, error) { return waitAs(ctx, s, in) }))
+				runs, err := waiter.EnqueueMany(t.Context(), s, c.inputs)
+				apitest.NoError(t, err)
+				time.Sleep(2 * time.Second)
+
+				steps := apitest.Steps(t, s, runs[0].ID())
+				apitest.WantLines(t, "outcomes", outcomes(t, s, []scheduler.RunID{runs[0].ID(), steps["first"].ID, steps["second"].ID}), "ok", c.want, c.want)
 			})
 		})
 	}
