@@ -143,11 +143,11 @@ func onRun(what string, f func(*scheduler.Scheduler, context.Context, scheduler.
 
 // change performs a retry or a rescheduling, and records it if it may have had an effect.
 func (w *world) change(r *run, c change, what string, f func() error) {
-	c.from = now()
+	w.locked(func() { c.from, c.after = now(), len(w.executions) })
 	err := f()
 	if w.accepted(r, what, err, scheduler.ErrConflict, scheduler.ErrInvalid, scheduler.ErrOverloaded) || errors.Is(err, scheduler.ErrOutcomeUnknown) {
-		c.to, c.revived = now(), c.revived && err == nil
-		w.locked(func() { r.changes = append(r.changes, c) })
+		c.revived = c.revived && err == nil
+		w.locked(func() { w.addChangeLocked(r, c) })
 	}
 }
 
@@ -188,18 +188,19 @@ func (w *world) retryFailed() {
 func (w *world) retryMany(f scheduler.RunFilter) {
 	listed := now()
 	w.list()
-	began := now()
+	c := change{kind: "bulk retry"}
+	w.locked(func() { c.from, c.after = now(), len(w.executions) })
 	n, err := w.client().RetryMany(scheduler.Linearizable(w.context()), f)
 	w.accepted(nil, fmt.Sprintf("RetryMany%s retried %d", nonZero(f), n), err, scheduler.ErrConflict)
 
 	w.locked(func() {
 		during := span{listed - slack, now()}
 		for _, r := range w.order {
-			failed := r.last.State == scheduler.Failed
+			c.revived = r.last.State == scheduler.Failed
 			mayHaveFailed := !r.last.State.Final() && (r.last.Steps > 0 || r.last.Options["total_timeout"] != nil || w.disturbed(during) ||
 				slices.ContainsFunc(r.executions, func(x *execution) bool { return during.contains(x.to) }))
-			if failed || mayHaveFailed || f.Retrying && !r.last.State.Final() {
-				r.changes = append(r.changes, change{span{began, now()}, "bulk retry", failed})
+			if c.revived || mayHaveFailed || f.Retrying && !r.last.State.Final() {
+				w.addChangeLocked(r, c)
 			}
 		}
 	})

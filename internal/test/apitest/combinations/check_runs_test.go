@@ -187,7 +187,7 @@ func (w *world) checkExclusive() {
 
 // interrupted reports whether the side effects of x are unknown.
 func (x *execution) interrupted() bool {
-	return x.killed() || x.outcome == stopped && !errors.Is(x.cause, scheduler.ErrCanceled)
+	return x.killed() || x.outcome == stopped || x.outcome == panics
 }
 
 func (w *world) checkAtMostOnce() {
@@ -214,7 +214,7 @@ func (w *world) checkAtMostOnce() {
 		case r.last.State != scheduler.Failed:
 		case last != nil && last.interrupted() && !r.last.OutcomeUnknown:
 			w.violateLocked("at most once", "%v was interrupted (%v), but its outcome counts as known", last, last.cause)
-		case r.last.OutcomeUnknown && !w.crashed(lifetime) && !r.last.TimedOut && (last == nil || last.to < last.stopAt && !last.process.remote):
+		case r.last.OutcomeUnknown && !w.crashed(lifetime) && !r.last.TimedOut && (last == nil || last.outcome != panics && last.to < last.stopAt && !last.process.remote):
 			w.violateLocked("at most once", "the outcome of %v counts as unknown, but no handler was interrupted", r)
 		}
 	}

@@ -86,6 +86,7 @@ func (w *world) begin(ctx context.Context, p *process, attempt *scheduler.Execut
 		if x.run.call = x.call; !x.view.Parent.IsZero() {
 			x.run.parent = w.runLocked(x.view.Parent)
 		}
+		x.index = len(w.executions)
 		x.run.executions, w.executions = append(x.run.executions, x), append(w.executions, x)
 		w.changes++
 	})

@@ -77,11 +77,13 @@ type change struct {
 	span
 	kind    string // retry, bulk retry or reschedule
 	revived bool   // the run had certainly finished
+	after   int    // the number of executions, of all runs, that had started
 }
 
 // An execution is one call of a handler for one run.
 type execution struct {
 	span
+	index   int
 	run     *run
 	call    *call
 	view    scheduler.Run
@@ -226,12 +228,25 @@ func steady[T comparable](t *trace, period span, get func(*settings) T) (value T
 	return zero
 }
 
+// addChangeLocked records a change that has just been acknowledged.
+func (t *trace) addChangeLocked(r *run, c change) {
+	c.to = now()
+	r.changes = append(r.changes, c)
+	if !c.revived { // executions that started during the call may belong to either life
+		for c.after < len(t.executions) {
+			if c.after++; t.executions[c.after-1].run == r || c.after == len(t.executions) {
+				r.changes = append(r.changes, c)
+			}
+		}
+	}
+}
+
 // changesOf returns the changes of the run and of its workflows, in order.
 func (r *run) changesOf() (all []change) {
 	for ; r != nil; r = r.parent {
 		all = append(all, r.changes...)
 	}
-	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.from, b.from) })
+	slices.SortStableFunc(all, func(a, b change) int { return cmp.Compare(a.after, b.after) })
 	return all
 }
 
@@ -252,7 +267,7 @@ func (t *trace) lives() (all []*life) {
 			if i > 0 {
 				l.began = &changes[i-1]
 			}
-			for len(rest) > 0 && (l.final || rest[0].from < changes[i].from) {
+			for len(rest) > 0 && (l.final || rest[0].index < changes[i].after) {
 				l.executions, rest = append(l.executions, rest[0]), rest[1:]
 			}
 			if len(l.executions) > 0 {
