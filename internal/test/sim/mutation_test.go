@@ -341,6 +341,27 @@ var mutants = []struct {
 	{"historical view includes later history", clusterTests + "TestAt_MatchesEarlierQueries", []patch{
 		{"internal/node/historical_storage.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
 	}},
+	{"rebuilt ready queue keeps discarded heaps", combinations, []patch{
+		{"internal/dispatch/rank.go", `var to *perTenantReadyRuns`, `to := w.share`},
+		{"internal/dispatch/rank.go", `to.heaps.put(w, w.blockedBy == nil)`, `to.heaps.put(w, len(w.entries) > 0 && w.blockedBy == nil)`},
+		{"internal/dispatch/ready_queue.go", `w.entries, w.share = nil, nil`, `w.entries = nil`},
+		{"internal/dispatch/ready_queue.go", `k.loose, k.heaps = 0, nil`, `k.loose = 0`},
+	}},
+	{"blocked handler reserves a permit to resume", combinations, []patch{
+		{"internal/dispatch/usage.go", `return int(u.permits[store.PlaceHeld])`, `return int(u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming])`},
+	}},
+	{"unchanged checkpoint resets the crash count", combinations, []patch{
+		{"store/apply_checkpoint.go", `format.CheckpointProgress.Open(h)`, `false`},
+	}},
+	{"debounced follow-up loses its place in an ordered key", combinations, []patch{
+		{"store/apply_debounce.go", `format.DebounceKeepsOrder.Open(h)`, `false`},
+	}},
+	{"undecodable run gives up its ordered key", combinations, []patch{
+		{"store/table_incompatible.go", `format.UndecodableKeepsOrder.Open(h)`, `false`},
+	}},
+	{"at-most-once timeout has a known outcome", combinations, []patch{
+		{"store/at_most_once.go", `format.AtMostOnceEffects.Open(s)`, `false`},
+	}},
 }
 
 // Tests outside the simulations package are prefixed with their package.
@@ -368,6 +389,8 @@ const (
 
 	elections = "TestSim_SkewAtElection"
 	boots     = "TestSim_SkewAtBoot"
+
+	combinations = "./internal/test/apitest/combinations TestCombinations_Seeds"
 )
 
 // root is the relative path of the module root.
@@ -396,9 +419,12 @@ func TestMutants_AreCaught(t *testing.T) {
 		}
 		t.Run(m.name, func(t *testing.T) {
 			for seed := 1; seed <= maxSeeds; seed++ {
-				run := exec.CommandContext(t.Context(), binaries[pkg], "-test.run", "^"+test+"$")
+				run := exec.CommandContext(t.Context(), binaries[pkg], "-test.failfast", "-test.run", "^"+test+"$")
 				run.Dir = filepath.Join(root, pkg)
 				run.Env = append(os.Environ(), mutantVariable+"="+m.name, fmt.Sprint("ESCAPEMENT_SEED=", seed))
+				if m.test == combinations { // its seeds are much shorter
+					run.Env = append(run.Env, fmt.Sprint("ESCAPEMENT_SEED=", 1+(seed-1)*100), "ESCAPEMENT_SEEDS=100")
+				}
 				out, err := run.CombinedOutput()
 				if err != nil {
 					t.Logf("caught by seed %d: %s", seed, firstViolation(string(out)))
@@ -415,6 +441,9 @@ const simulations = "./internal/test/apitest/cluster"
 
 func firstViolation(out string) string {
 	_, rest, found := strings.Cut(out, "violates invariants:\n")
+	if !found {
+		_, rest, found = strings.Cut(out, "violation of ")
+	}
 	if !found {
 		return "test failed:\n" + out[:min(len(out), 500)]
 	}

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -59,8 +61,24 @@ func TestCombinations_Seeds(t *testing.T) {
 	if os.Getenv(seedEnv) == "" {
 		n = thorough.Rounds(t, fixedSeeds, 400)
 	}
+	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		n = max(n/5, 1)
+	}
 	for seed := range envInt(t, seedsEnv, n) {
 		runSeed(t, uint64(first+seed))
+	}
+}
+
+// These seeds have found bugs. Changing how plans are drawn changes what they do, so
+// each bug also has a test of its own.
+func TestCombinations_RegressionSeeds(t *testing.T) {
+	for _, seed := range []uint64{
+		24, // a resuming handler reserves the permit that a cleanup step needs
+		79, // a debounced follow-up is overtaken in an ordered queue
+		81, // a rebuilt ready queue keeps discarded heaps
+		87, // several unawaited steps deadlock on MaxActive
+	} {
+		runSeed(t, seed)
 	}
 }
 
