@@ -21,7 +21,7 @@ import (
 )
 
 var (
-	update = flag.Bool("update", false, "rewrite the golden recording")
+	record = flag.String("record", "", "save this build's recording to the given new file")
 	day    = flag.Bool("day", false, "measure the replay of a full day")
 )
 
@@ -125,8 +125,14 @@ func wantNoDifference(t *testing.T, file string) {
 	}
 }
 
-// golden is a recording of night by the oldest build whose log must still replay.
+// golden is the oldest recording of night.
 const golden = "testdata/night.log"
+
+// recordings holds a recording of night by each release. They never change.
+var recordings = map[string]string{
+	"d5bda56b": golden,
+	"a098e0ee": "testdata/night-a098e0ee.log",
+}
 
 func TestReplay_CurrentBuild(t *testing.T) {
 	file := night(t)
@@ -136,8 +142,13 @@ func TestReplay_CurrentBuild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if *update {
-		if err := os.WriteFile(golden, data, 0o600); err != nil {
+	if *record != "" {
+		f, err := os.OpenFile(*record, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err == nil {
+			_, err = f.Write(data)
+			err = errors.Join(err, f.Close())
+		}
+		if err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -159,7 +170,11 @@ func TestReplay_CurrentBuild(t *testing.T) {
 	}
 }
 
-func TestReplay_OlderBuild(t *testing.T) { wantNoDifference(t, golden) }
+func TestReplay_OlderBuild(t *testing.T) {
+	for release, file := range recordings {
+		t.Run(release, func(t *testing.T) { wantNoDifference(t, file) })
+	}
+}
 
 // Measures the replay of 20 schedules that fire every minute for a day.
 func TestReplay_FullDay(t *testing.T) {

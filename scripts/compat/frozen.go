@@ -27,6 +27,9 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "d5bda56b", path: "store/boltstore/testdata/format1"},
 	{commit: "d5bda56b", path: "store/testdata/causes.txt"},
 	{commit: "d5bda56b", path: "store/testdata/format1"},
+	{commit: "a098e0ee", path: "internal/backup/objstore/testdata/format1.json"},
+	{commit: "a098e0ee", path: "store/boltstore/testdata/format2"},
+	{commit: "a098e0ee", path: "store/testdata/format2"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 }

@@ -24,10 +24,16 @@ import (
 // time under load. All shutdowns are graceful, so every side effect must happen
 // exactly once.
 func TestUpgrade_FromRelease(t *testing.T) {
-	commit := os.Getenv("ESCAPEMENT_UPGRADE_FROM")
-	if commit == "" {
-		t.Skip("builds a release from Git history; run make upgrade-test")
+	commits := strings.Fields(os.Getenv("ESCAPEMENT_UPGRADE_FROM"))
+	if len(commits) == 0 {
+		t.Skip("builds releases from Git history; run make upgrade-test")
 	}
+	for _, commit := range commits {
+		t.Run(commit, func(t *testing.T) { upgradeFrom(t, commit) })
+	}
+}
+
+func upgradeFrom(t *testing.T, commit string) {
 	released, current := buildVersions(t, commit)
 	d := deploy(t, released)
 	load := startUpgradeLoad(d)

@@ -23,9 +23,13 @@ func TestMain(m *testing.M) { testmain.Run(m) }
 var frozen = map[string]string{
 	"internal/test/releasedata/testdata/a39920b/*":  "fcd1805d36ff71ee",
 	"internal/test/releasedata/testdata/d5bda56b/*": "b083fb41e10b93f0",
+	"internal/test/releasedata/testdata/a098e0ee/*": "8b025946d320c08b",
 	"store/boltstore/testdata/a39920b/*.zip":        "002eb279a38c5e1a",
 	"store/boltstore/testdata/format1/*":            "0f72e3257bd73fd0",
+	"store/boltstore/testdata/format2/*":            "d4cce57ec9232c1b",
 	"store/testdata/format1/*":                      "a2f915af4d1a7b54",
+	"store/testdata/format2/*":                      "fea6cf5963f71b52",
+	"schedulertest/testdata/night-a098e0ee.log":     "dc95102412f0fadf",
 	"cluster/seglog/testdata/v1/*":                  "c7da27687f40b076",
 	"internal/backup/archive/testdata/*":            "74bd4c2f0b10e217",
 }

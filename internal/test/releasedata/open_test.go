@@ -20,16 +20,19 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+// releases maps each release to its format level. The first layout counts as 0.
+var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2}
+
 var phases = []string{"first", "second"} // before and after the generator's last flush
 
 // forEachRelease runs test on a fixture of each release, in virtual time.
 func forEachRelease(t *testing.T, name, kind string, test func(t *testing.T, dir string, a *app)) {
-	for _, release := range []string{"a39920b", "d5bda56b"} {
+	for release, level := range releases {
 		t.Run(release+"/"+name, func(t *testing.T) {
 			t.Parallel()
 			dir, written := extract(t, release, kind)
 			synctest.Test(t, func(t *testing.T) {
-				test(t, dir, &app{written: written, hasWorkflows: release != "a39920b", resume: make(chan struct{})})
+				test(t, dir, &app{written: written, level: level, resume: make(chan struct{})})
 			})
 		})
 	}
@@ -112,10 +115,10 @@ func TestCluster_ConvergesAndFinishesWork(t *testing.T) {
 
 // An app is the upgraded application. Its task handlers block until finishWork.
 type app struct {
-	written      snapshot
-	hasWorkflows bool
-	resume       chan struct{}
-	effects      apitest.LineRecorder
+	written snapshot
+	level   int // of the release
+	resume  chan struct{}
+	effects apitest.LineRecorder
 }
 
 // options configures a node whose clock is age ahead of the fixture's creation.
@@ -136,7 +139,7 @@ func (a *app) options(age time.Duration) []scheduler.Option {
 		}
 		return in, nil
 	}
-	return slices.Concat(declarations(), workflows(func(effect string) { a.effects.Add("%s", effect) }), []scheduler.Option{
+	return slices.Concat(declarations(), workflows(func(effect string) { a.effects.Add("%s", effect) }), level2Workflows(), []scheduler.Option{
 		apitest.Quiet, apitest.WithClock(apitest.ClockAt(a.written.Taken.Add(age))),
 		scheduler.WithHandler(echo, handle), scheduler.WithHandler(flaky, handle), scheduler.WithHandler(hold, handle),
 		scheduler.WithHandler(email, func(ctx context.Context, in map[string]string) (string, error) { return handle(ctx, in["To"]) }),
@@ -147,7 +150,7 @@ var (
 	// derived matches fields that are computed from the current clocks or sessions.
 	derived = regexp.MustCompile(`^run/.*/(Due|Worker)$`)
 	// volatile matches the fields of a pending run that a restart may change.
-	volatile = regexp.MustCompile(`^(run/[^/]+)/(State|Started|Attempt|Fence|Crashes|Interrupts|Error)$`)
+	volatile = regexp.MustCompile(`^(run/[^/]+)/(State|Started|Attempt|Fence|Crashes|FailedAttempts|Interrupts|Error)$`)
 )
 
 // checkContent compares what s returns with what the release returned.
@@ -198,16 +201,24 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 			t.Errorf("order %s: got %q, %v; want %q", r.Input, got, err, "[quote consumed delivered unread invoice]")
 		}
 	}
+	if a.level >= store.Level2 {
+		finishAuctions(ctx, t, s, runs)
+		resumeOrderedQueue(ctx, t, s)
+	}
 	for apitest.Live(t, s) > 0 && ctx.Err() == nil {
 		time.Sleep(time.Second)
 	}
 
-	var want []string
+	var want, ordered []string
 	for _, phase := range phases {
 		want = append(want, phase+"@example.com", "delayed", "retrying", "revived", "running from halfway",
 			"backfill from halfway", "backfill", "backfill", "backfill")
-		if a.hasWorkflows {
+		if a.level >= store.Level1 {
 			want = append(want, phase+"-delivered invoice", phase+"-delivered unlock", phase+"-lost refund", phase+"-lost unlock")
+		}
+		if a.level >= store.Level2 {
+			want = append(want, "debounced", "rescheduled", phase+"-withdrawn release")
+			ordered = append(ordered, "ordered "+phase+" 1", "ordered "+phase+" 2", "ordered "+phase+" 3")
 		}
 
 		// Retention may have dropped the oldest of the three ticks.
@@ -216,6 +227,39 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 			t.Errorf("%s-backfill: got ticks %+v, want two backfilled ones", phase, ticks)
 		}
 	}
-	slices.Sort(want)
-	apitest.WantLines(t, "executed work", slices.Sorted(slices.Values(a.effects.Take())), want...)
+	got := a.effects.Take()
+	apitest.WantLines(t, "executed work", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(append(want, ordered...)))...)
+	apitest.WantLines(t, "ordered work", slices.DeleteFunc(got, func(effect string) bool { return !slices.Contains(ordered, effect) }), ordered...)
+}
+
+// finishAuctions ends each waiting auction as its input says, and checks the result.
+func finishAuctions(ctx context.Context, t *testing.T, s *scheduler.Scheduler, runs []scheduler.Run) {
+	t.Helper()
+	for _, r := range runs {
+		if r.Task != auction.Name() || r.State.Final() {
+			continue
+		}
+		noError(t, bid.WithKey("bid").Send(ctx, s, r.ID, "a repeat, which the stored key rejects"))
+		end, want := hammer, "version 2, winner 1, 100"
+		if strings.Contains(string(r.Input), "withdrawn") {
+			end, want = withdraw, ""
+		}
+		noError(t, end.Send(ctx, s, r.ID, ""))
+		if got, err := auction.Future(s, r.ID).Wait(ctx); got != want || (err != nil) != (want == "") {
+			t.Errorf("auction %s: got %q, %v; want %q", r.Input, got, err, want)
+		}
+		if unread := apitest.Get(t, s, r.ID).UnreadSignals; len(unread) > 0 {
+			t.Errorf("auction %s: got unread signals %v", r.Input, unread)
+		}
+	}
+}
+
+func resumeOrderedQueue(ctx context.Context, t *testing.T, s *scheduler.Scheduler) {
+	t.Helper()
+	stats, err := s.Stats(ctx)
+	noError(t, err)
+	if !slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == "ordered" && q.Queue() == orderedQueue }) {
+		t.Errorf("got queues %+v, want one with the settings %+v", stats.Queues, orderedQueue)
+	}
+	noError(t, s.ResumeQueue(ctx, "ordered"))
 }

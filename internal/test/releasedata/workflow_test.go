@@ -1,6 +1,6 @@
 package releasedata_test
 
-// This file is also compiled into the fixture generator of d5bda56b. The
+// This file is also compiled into the fixture generators from d5bda56b on. The
 // fixtures contain half-done runs of these workflows, so do not change the steps.
 
 import (

@@ -14,8 +14,11 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/src/generate" "$here/../$release"
 git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$release" | tar -x -C "$work/src"
 cp "$here/main.go" "$here/$release.go" "$work/src/generate"
-shared=(snapshot)
-[ "$release" = a39920b ] || shared+=(workflow)
+case $release in
+a39920b) shared=(snapshot) ;;
+d5bda56b) shared=(snapshot workflow) ;;
+*) shared=(snapshot workflow level2) ;;
+esac
 for name in "${shared[@]}"; do
 	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/$name.go"
 done
