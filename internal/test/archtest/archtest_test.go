@@ -215,3 +215,19 @@ func f() {
 		"query.go:4:46: holds the state lock while iterating over all of LiveRuns: use cluster.Walk",
 		"query.go:5:40: holds the state lock while iterating over all of Queues: use cluster.Walk")
 }
+
+func TestCheckLevels(t *testing.T) {
+	fset, sources, err := archtest.ReadSources(fstest.MapFS{
+		"store/level.go":      {Data: []byte("package store\nconst FormatLevel = Level3")},
+		"store/model_spec.go": {Data: []byte("package store\nvar specFeatures = []row{{Level3}}\nvar ok = s.AtLevel(Level3)")},
+		"store/apply_test.go": {Data: []byte("package store\nvar ok = s.AtLevel(Level3)")},
+		"worker/pool.go":      {Data: []byte("package worker\nvar a = s.AtLevel(store.Level2)\nvar b = n >= store.Level3\nvar c = s.AtLevel(3)")},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	check(t, archtest.CheckLevels(fset, sources),
+		"store/model_spec.go:3:20: uses Level3 directly: declare a gate in internal/format",
+		"worker/pool.go:3:20: uses Level3 directly: declare a gate in internal/format",
+		"worker/pool.go:4:9: uses Level3 directly: declare a gate in internal/format")
+}

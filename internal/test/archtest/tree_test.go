@@ -69,6 +69,7 @@ func TestTree_FollowsImportTable(t *testing.T) {
 	report(t, archtest.CheckLinks(archtest.Escapement, pkgs))
 	report(t, archtest.CheckPure(archtest.Escapement, fset, sources))
 	report(t, archtest.CheckLocks(fset, sources))
+	report(t, archtest.CheckLevels(fset, sources))
 }
 
 func TestTree_OnlyPurePackagesSkipRaceDetector(t *testing.T) {
