@@ -85,9 +85,9 @@
 //
 // Programs written against a release keep working: names are deprecated, never
 // removed or changed. Data stored by a release opens in every later one. The
-// formats are the first layout (commit a39920b), level 1 (commit d5bda56b) and
-// the current level 2. Where the APIs of those two commits conflict, d5bda56b
-// wins; docs/compatibility.md has the upgrade steps.
+// formats are the first layout (commit a39920b), level 1 (commit d5bda56b), level 2
+// (commit a098e0ee) and the current level 3. Where the APIs of the first two
+// conflict, d5bda56b wins; docs/compatibility.md has the upgrade steps.
 //
 // A feature that "requires format level 2" returns [ErrFormatLevel] until every
 // node of the cluster has been upgraded to support it.
