@@ -82,8 +82,8 @@ RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges|Reschedule)|Findings_Detect.
 
 .PHONY: race
 race: ## run the tests under the race detector
-	ESCAPEMENT_THOROUGH=once $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=once $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
@@ -109,7 +109,7 @@ fuzz: ## run the fuzz targets matching FUZZ, each for FUZZTIME
 
 .PHONY: fuzz-short
 fuzz-short: ## run each fuzz target for a few seconds
-	@scripts/fuzz.sh "$(or $(FUZZTIME),3s)" "$(or $(FUZZTIME),10s)" "$(FUZZ)"
+	@FUZZ_DEPENDENCIES=0 scripts/fuzz.sh "$(or $(FUZZTIME),3s)" "$(or $(FUZZTIME),10s)" "$(FUZZ)"
 
 # Kills of a single node. Each kind of file corruption gets a quarter as many.
 CRASH_ROUNDS ?= 300
@@ -161,20 +161,24 @@ soak: ## run three nodes and remote workers under a random mix for SOAK, and che
 
 # Compatibility and releases (docs/compatibility.md, docs/releasing.md)
 
-# The latest release.
-BASELINE ?= d5bda56b
+# The releases to compare with and to upgrade from, newest first. The first release,
+# a39920b, supports neither; its data is tested in internal/test/releasedata.
+BASELINE ?= a098e0ee d5bda56b
 
 .PHONY: compat
-compat: ## fail on changes that break the release BASELINE
-	@$(GO) -C scripts/compat run . -repo "$(CURDIR)" -baseline $(BASELINE)
+compat: ## fail on changes that break a release in BASELINE
+	@status=0; for release in $(BASELINE); do \
+		echo "compare with $$release"; \
+		$(GO) -C scripts/compat run . -repo "$(CURDIR)" -baseline $$release || status=1; \
+	done; exit $$status
 
 .PHONY: replay
 replay: ## verify that logs of older builds replay identically
 	$(GO) test -count 1 -v -run Replay ./schedulertest
 
 .PHONY: upgrade-test
-upgrade-test: ## upgrade three nodes and a remote worker from BASELINE under load
-	ESCAPEMENT_UPGRADE_FROM=$(BASELINE) $(GO) test -count 1 -v -run '^TestUpgrade_FromRelease' ./internal/test/harness
+upgrade-test: ## upgrade three nodes and a remote worker from each release in BASELINE under load
+	ESCAPEMENT_UPGRADE_FROM='$(BASELINE)' $(GO) test -count 1 -v -run '^TestUpgrade_FromRelease' ./internal/test/harness
 
 .PHONY: install-check
 install-check: ## install HEAD as a user would and run the README program on released data

@@ -11,15 +11,17 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 // Redocly validates openapi.json, openapi-typescript generates types from it, and
 // testdata/client/client.ts uses them to make the documented calls.
 func TestOpenAPI_GeneratedClient(t *testing.T) {
-	if _, err := exec.LookPath("npm"); err != nil || !thorough.All() {
-		t.Skip("requires npm and ESCAPEMENT_THOROUGH=1")
+	if !thorough.All() {
+		t.Skip("slow test; set ESCAPEMENT_THOROUGH=1 to run it")
 	}
+	prereq.Program(t, "npm")
 
 	type email struct{ To string }
 	s := apitest.StartRealTime(t,

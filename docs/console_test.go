@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 func limitBulkActions(_ *http.Request, action console.Action, on console.Target) error {
@@ -43,9 +44,7 @@ var shell = regexp.MustCompile("(?s)\n```sh\n(api.*?)\n```")
 
 // Runs the shell examples of console.md against a real server.
 func TestConsole_CommandsWork(t *testing.T) {
-	if _, err := exec.LookPath("curl"); err != nil {
-		t.Skip("no curl: ", err)
-	}
+	prereq.Program(t, "curl")
 	send := scheduler.NewJob[struct{ To string }]("email.send")
 	release := scheduler.NewTask[string, string]("release")
 	s, err := scheduler.New(

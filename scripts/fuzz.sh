@@ -3,6 +3,9 @@
 #
 # Runs each fuzz target of the cron parser for PARSER_TIME and every other target
 # for TIME. If TIME is empty, the other targets share ten minutes.
+#
+# With FUZZ_DEPENDENCIES=0, only the coverage of this module guides the fuzzer. That
+# saves recompiling its dependencies, which takes longer than a short run itself.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -29,14 +32,27 @@ if [ -z "$each" ]; then
   each=${each}s
 fi
 
-out=$(mktemp)
-trap 'rm -f "$out"' EXIT
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+out=$work/output
+
+# `go test -fuzz` always instruments every package, so build the test separately.
+fuzz_module_only() { # PACKAGE TARGET TIME
+  local binary=$work/${1//\//_}.test
+  [ -e "$binary" ] || $GO test -c -o "$binary" -gcflags "$($GO list -m)/...=-d=libfuzzer -dwarf=false" "$1" || return
+  (cd "$($GO list -f '{{.Dir}}' "$1")" &&
+    "$binary" -test.run '^$' -test.fuzz "^$2\$" -test.fuzztime "$3" -test.fuzzcachedir "$($GO env GOCACHE)/fuzz/$1")
+}
 
 fuzz() { # PACKAGE TARGET
   local span=$each
   [[ $1 != */engine/cron ]] || span=$parser
   echo "fuzz $2 for $span ($1)"
-  $GO test -run '^$' -fuzz "^$2\$" -fuzztime "$span" "$1" 2>&1 | tee "$out"
+  if [ "${FUZZ_DEPENDENCIES:-1}" = 0 ]; then
+    fuzz_module_only "$1" "$2" "$span"
+  else
+    $GO test -run '^$' -fuzz "^$2\$" -fuzztime "$span" "$1"
+  fi 2>&1 | tee "$out"
 }
 
 # Through Go 1.26, the fuzzer can report its own deadline as a failure, without a

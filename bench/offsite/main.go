@@ -18,6 +18,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/conditions"
 	"github.com/escapement-go/scheduler/bench/internal/program"
 	"github.com/escapement-go/scheduler/bench/internal/spread"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/internal/test/s3test"
 	"github.com/escapement-go/scheduler/offsite"
 	"github.com/escapement-go/scheduler/recovery"
@@ -54,7 +55,7 @@ func main() {
 		if *only != "" && !slices.Contains(names, *only) || *repeat < 1 {
 			return fmt.Errorf("-case must be one of %q, and -repeat at least 1", names)
 		}
-		if !s3test.Installed() {
+		if !s3test.Installed() && !prereq.Required() {
 			fmt.Println("skipped: SeaweedFS (weed) is not installed")
 			return nil
 		}

@@ -22,6 +22,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 // pageTimeout bounds each wait. It is generous so that tests pass on a busy machine.
@@ -147,7 +148,7 @@ func withMouseAndKeyboard(t *testing.T, flow func(t *testing.T, keys bool)) {
 func open(t *testing.T, base string) *page {
 	t.Helper()
 	if browser == nil {
-		t.Skip("no browser is installed: looked for chromium and chrome")
+		prereq.Missing(t, "a browser; looked for chromium and chrome")
 	}
 	p := &page{t: t, base: base}
 	ctx, end := chromedp.NewContext(browser, chromedp.WithListener(p.recordError))

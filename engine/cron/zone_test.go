@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 // zoneNames returns all zones that this machine lists.
@@ -18,7 +19,7 @@ func zoneNames(t *testing.T) []string {
 	t.Helper()
 	f, err := os.Open("/usr/share/zoneinfo/tzdata.zi")
 	if err != nil {
-		t.Skipf("no system zone list: %v", err)
+		prereq.Missing(t, "the zone list of tzdata: %v", err)
 	}
 	defer f.Close()
 	var names []string

@@ -25,6 +25,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/outbox"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -148,8 +149,10 @@ func TestRelay_ExactlyOnceWhenKilled(t *testing.T) {
 	for _, kind := range kinds {
 		t.Run(kind.name, func(t *testing.T) {
 			s, err := newServer(kind.make) // not shared, because the test kills it
-			if err != nil {
-				t.Skip(err)
+			if errors.Is(err, exec.ErrNotFound) {
+				prereq.Missing(t, "%v", err)
+			} else if err != nil {
+				t.Fatal(err)
 			}
 			defer s.close()
 			p := newFixture(t, s)

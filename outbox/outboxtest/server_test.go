@@ -23,6 +23,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 	_ "modernc.org/sqlite"
 
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/outbox"
 )
 
@@ -240,7 +241,7 @@ func shared(tb testing.TB, name string, begin func(dir string) (*server, error))
 		servers.started[name], servers.faults[name] = newServer(begin)
 	}
 	if err := servers.faults[name]; errors.Is(err, exec.ErrNotFound) {
-		tb.Skip(err)
+		prereq.Missing(tb, "%v", err)
 	} else if err != nil {
 		tb.Fatal(err)
 	}

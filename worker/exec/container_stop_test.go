@@ -3,7 +3,6 @@ package exec_test
 import (
 	"fmt"
 	"net/http"
-	osexec "os/exec"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/worker/exec"
 )
 
@@ -50,8 +50,8 @@ func testStopSignals(t *testing.T, socket string) {
 		"grace expires":      {"localhost/busybox", "trap '' TERM; ", 100 * time.Millisecond, false, 137},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if _, err := osexec.LookPath("catatonit"); err != nil && c.init {
-				t.Skipf("requires Podman's init: %v", err)
+			if c.init {
+				prereq.Program(t, "catatonit") // Podman's init
 			}
 			task, p := exec.Command("t"), shell(c.trap+printNameAndIdle)
 			p.Grace = c.grace

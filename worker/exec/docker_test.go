@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -20,9 +21,11 @@ import (
 func newDocker(t *testing.T) (socket string) {
 	t.Helper()
 	thorough.Only(t)
-	busybox, err := osexec.LookPath("busybox")
-	if _, missing := osexec.LookPath("dockerd"); err != nil || missing != nil || os.Geteuid() != 0 {
-		t.Skip("requires root, dockerd and busybox-static")
+	busybox := prereq.Program(t, "busybox") // must be linked statically
+	prereq.Program(t, "dockerd")
+	prereq.Program(t, "unshare")
+	if os.Geteuid() != 0 {
+		prereq.CannotRun(t, "dockerd", "it requires root")
 	}
 	dir, err := os.MkdirTemp("", "docker") //nolint:usetesting // socket paths must be short
 	if err != nil {
@@ -41,7 +44,7 @@ func newDocker(t *testing.T) (socket string) {
 		"--storage-driver=vfs", "--bridge=none", "--iptables=false", "--ip-forward=false")
 	daemon.Stderr, daemon.WaitDelay = &output, time.Second
 	if err := daemon.Start(); err != nil {
-		t.Skipf("Docker cannot start: %v", err)
+		prereq.CannotRun(t, "dockerd", "%v", err)
 	}
 	exited := make(chan struct{})
 	go func() { _ = daemon.Wait(); close(exited) }()
@@ -52,11 +55,11 @@ func newDocker(t *testing.T) (socket string) {
 			break
 		}
 		if strings.Contains(err.Error(), "too old") {
-			t.Skipf("the tests use API version 1.41: %v", err)
+			prereq.CannotRun(t, "dockerd", "the tests use API version 1.41: %v", err)
 		}
 		select {
 		case <-exited:
-			t.Skipf("Docker cannot start: %s", &output)
+			prereq.CannotRun(t, "dockerd", "%s", &output)
 		case <-time.After(50 * time.Millisecond):
 		}
 	}

@@ -18,6 +18,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 // A fakeEngine serves the Docker Engine API on a Unix socket, running containers as
@@ -207,9 +209,7 @@ func (c *fakeContainer) start() error {
 func newPodman(t *testing.T) (socket string) {
 	t.Helper()
 	for _, program := range []string{"podman", "runc", "conmon", "busybox"} {
-		if _, err := osexec.LookPath(program); err != nil {
-			t.Skipf("requires podman, runc, conmon and busybox-static: %v", err)
-		}
+		prereq.Program(t, program)
 	}
 	dir, err := os.MkdirTemp("", "podman") //nolint:usetesting // socket paths must be short
 	if err != nil {
@@ -234,7 +234,7 @@ func newPodman(t *testing.T) (socket string) {
 		podman("run", "--rm", "--network=none", "localhost/busybox", "true"),
 	} {
 		if output, err := step.CombinedOutput(); err != nil {
-			t.Skipf("Podman cannot start containers: %v: %s", err, output)
+			prereq.CannotRun(t, "podman", "%v: %s", err, output)
 		}
 	}
 

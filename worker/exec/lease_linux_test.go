@@ -3,23 +3,20 @@ package exec
 import (
 	"context"
 	"os"
-	osexec "os/exec"
 	"os/user"
 	"path/filepath"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
 // Losing the lease must cut short a grace period that a timeout started.
 func TestCommand_LeaseLossEndsGrace(t *testing.T) {
-	shell, err := osexec.LookPath("sh")
-	if err != nil {
-		t.Skip("sh not found")
-	}
+	shell := prereq.Program(t, "sh")
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)

@@ -7,21 +7,20 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 // findPython returns an interpreter with gRPC. The first on PATH may lack the
 // system packages.
 func findPython(t *testing.T) string {
 	t.Helper()
-	if _, err := exec.LookPath("protoc"); err != nil {
-		t.Skip("protoc not found")
-	}
+	prereq.Program(t, "protoc")
 	for _, python := range []string{"python3", "/usr/bin/python3"} {
 		if exec.CommandContext(t.Context(), python, "-c", "import grpc, google.protobuf").Run() == nil {
 			return python
 		}
 	}
-	t.Skip("Python has no gRPC")
+	prereq.Missing(t, "Python with gRPC")
 	return ""
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 )
 
 const nginxConfig = `
@@ -40,15 +41,10 @@ func StartNginx(t *testing.T, params, locations string) (address string) {
 }
 
 // TryNginx runs nginx with the given server directives until the test's cleanup, and
-// reports whether it started. It skips the test if nginx is not installed.
+// reports whether it started. nginx must be on the PATH; see [prereq.Program].
 func TryNginx(t *testing.T, server string) bool {
 	t.Helper()
-	binary, err := exec.LookPath("nginx")
-	if err != nil {
-		if binary, err = exec.LookPath("/usr/sbin/nginx"); err != nil {
-			t.Skip("this test needs a real reverse proxy; install nginx to run it")
-		}
-	}
+	binary := prereq.Program(t, "nginx")
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "nginx.conf"), fmt.Appendf(nil, nginxConfig, server), 0o600); err != nil {
 		t.Fatal(err)

@@ -155,13 +155,14 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/archtest"},
 		{Path: "internal/test/thorough"},
 		{Path: "internal/test/golden"},
-		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/thorough"}},
+		{Path: "internal/test/prereq"},
+		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/soak"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/apitest/...", May: []string{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
-			"internal/test/harness", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote", "console", "records",
+			"internal/test/harness", "internal/test/prereq", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote", "console", "records",
 		}},
 		{Path: "internal/test/crashtest", May: []string{"."}},
 		{Path: "internal/test/sim", May: []string{

@@ -18,6 +18,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/test/prereq"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -48,9 +49,7 @@ func Installed() bool {
 func Start(t *testing.T) (url string) {
 	t.Helper()
 	thorough.Only(t)
-	if !Installed() {
-		t.Skip("SeaweedFS (weed) is not installed")
-	}
+	prereq.Program(t, "weed")
 	url, stop, err := Serve(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
