@@ -137,7 +137,7 @@ var mutants = []struct {
 		{"store/table_limit_usage.go", `u.permits--; t.idle(u)`, `u.permits -= r.Attempt & 1; t.idle(u)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
-		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
+		{"internal/dispatch/fair_share.go", `t.used += t.chargedSlots() *`, `t.used += 0 *`},
 	}},
 	{"restart resets rate limits", singleNode, []patch{
 		{"store/state.go", `s.queueTable.usage.load(r); return nil`, `return nil`},
@@ -158,7 +158,6 @@ var mutants = []struct {
 	}`, `		s.finalizer.propagate()
 	}
 	s.attempts.resumeHandlers()`},
-		{"internal/dispatch/usage.go", `u.permits[store.PlaceHeld] + u.permits[store.PlaceResuming]`, `u.permits[store.PlaceHeld]`},
 	}},
 	{"tick runs as soon as it is decided", singleNode, []patch{
 		{"store/apply_tick.go", `r.Due += ahead`, `_ = ahead`},

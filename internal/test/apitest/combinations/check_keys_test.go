@@ -31,7 +31,7 @@ func (w *world) checkOrder() {
 				w.violateLocked("order", "%v started before %v had finished", b.first(), a.run)
 				return
 			}
-			if precedes(a, b) && began < a.last().from && !w.uncertain {
+			if w.precedes(a, b) && began < a.last().from && !w.uncertain {
 				w.violateLocked("order", "%v overtook %v", b.first(), a.last())
 				return
 			}
@@ -40,7 +40,7 @@ func (w *world) checkOrder() {
 }
 
 // precedes reports whether a certainly joined the line before b did.
-func precedes(a, b *life) bool {
+func (w *world) precedes(a, b *life) bool {
 	position := func(l *life) (span, bool) {
 		if l.began != nil {
 			return l.began.span, l.began.revived && (l.began.kind == "retry" || l.run.last.DebounceKey == "")
@@ -48,7 +48,7 @@ func precedes(a, b *life) bool {
 		if l.run.enqueue == nil {
 			return span{}, false
 		}
-		return l.run.enqueue.span, true
+		return w.position(l.run.enqueue), true
 	}
 	first, known := position(a)
 	second, alsoKnown := position(b)
@@ -62,6 +62,23 @@ func precedes(a, b *life) bool {
 	// One call enqueued or retried both.
 	untouched := func(l *life) bool { return l.run.enqueue != nil && (l.began == nil || l.run.changes[0] == *l.began) }
 	return untouched(a) && untouched(b) && a.run.enqueue.index < b.run.enqueue.index
+}
+
+// position returns the period in which the run that e created joined its line. A
+// debounced follow-up moves back with each call while its predecessor is unfinished.
+func (w *world) position(e *enqueue) span {
+	period := e.span
+	in, _ := e.call.debounceScope()
+	for _, merged := range w.enqueues[e.index+1:] {
+		if merged.run == e.run && slices.ContainsFunc(w.enqueues, func(o *enqueue) bool {
+			same, ok := o.call.debounceScope()
+			mayBeLive := instantOf(o.run.last.Finished) >= merged.from || !o.run.last.ContinuedAs.IsZero()
+			return ok && same == in && o.run != e.run && o.index < merged.index && mayBeLive
+		}) {
+			period.to = merged.to
+		}
+	}
+	return period
 }
 
 type debounceScope struct{ task, queue, tenant, key string }
