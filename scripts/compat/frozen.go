@@ -32,6 +32,8 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "a098e0ee", path: "store/testdata/format2"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
+	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
+	{commit: "58e6269b", path: "schedulertest/testdata/night-a098e0ee.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
