@@ -16,9 +16,9 @@ import (
 // and then returned an unrelated error. Make sure the follow-up was not a fallback:
 // if a second card has already paid, repeating the declined payment charges twice.
 //
-// An [AtMostOnce] step has an unknown outcome if it was interrupted, or canceled after
-// it started. A retry that would repeat such a step is rejected unless RetrySteps names
-// the step. Check the side effects of each one, even a [Finally] step, and pass them all.
+// A retry that would repeat an [AtMostOnce] step with [Run].OutcomeUnknown is rejected
+// unless RetrySteps names the step. Check the side effects of each one, even a [Finally]
+// step, and pass them all.
 //
 // Errors: those of RetryNow, [ErrFormatLevel], and:
 //   - [ErrInvalid] for no steps, more than 10,000 steps, or a step of another run.

@@ -40,10 +40,11 @@
 //
 // # Shutdown
 //
-// [Pool.Drain] releases attempts that have not started and lets handlers run until
-// its context is done. It then cancels them with [ErrShutdown], and allows
-// Config.Grace for them to return and again for their reports. It is idempotent and
-// may be called before or after [Pool.Run].
+// [Pool.Drain] releases attempts that have not started, including those that wait
+// for a [Batch] to fill, and lets handlers run until its context is done.
+// It then cancels them with [ErrShutdown], and allows Config.Grace for them to
+// return and again for their reports. It is idempotent and may be called before
+// or after [Pool.Run].
 //
 // # Compatibility
 //

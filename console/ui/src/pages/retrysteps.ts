@@ -22,13 +22,6 @@ export function retryStepsButton(run: Run, reload: () => unknown): Kids {
   return resumable && can('retry') && button(t('Retry steps …'), open);
 }
 
-// hasUnknownOutcome reports whether an at-most-once step was interrupted, or was
-// canceled or timed out after it started.
-function hasUnknownOutcome(step: Run): boolean {
-  const stopped = step.state === 'canceled' || (step.state === 'failed' && !!step.timed_out);
-  return !!step.outcome_unknown || (!!step.options?.at_most_once && !!step.attempt && stopped);
-}
-
 // fetchSteps returns a workflow's steps in order, except those that a retry has replaced.
 async function fetchSteps(workflow: Run, signal: AbortSignal): Promise<Run[]> {
   const steps: Run[] = [];
@@ -56,7 +49,7 @@ async function findRetryable(workflow: Run, signal: AbortSignal, unknownOnly = f
 
     const path = step.step ?? step.task;
     const retryable = !unknownOnly && !step.finally && !step.undo && unsuccessful.includes(step.state);
-    if (retryable || hasUnknownOutcome(step)) found.push({ step, path });
+    if (retryable || step.outcome_unknown) found.push({ step, path });
     if (step.steps && (retryable || childrenMayRestart)) {
       const nested = await findRetryable(step, signal, !retryable, childrenMayRestart);
       found.push(...nested.map((child) => ({ step: child.step, path: `${path} / ${child.path}` })));
@@ -106,14 +99,14 @@ function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknow
       'li',
       { key: step.id },
       h('label.row.grow', h('input', { type: 'checkbox', checked, onchange }), h('span.id.break', path)),
-      hasUnknownOutcome(step) ? h('span.chip', t('outcome unknown')) : state(step.state),
+      step.outcome_unknown ? h('span.chip', t('outcome unknown')) : state(step.state),
     );
   };
 
   return [
     dialogBody(
       h('p', t('The selected steps run again, along with those that an ordinary retry repeats. Do not select a step if a fallback has already done its work.')),
-      steps.value?.some(({ step }) => hasUnknownOutcome(step)) &&
+      steps.value?.some(({ step }) => step.outcome_unknown) &&
         note('amber', 'warn', t('An at-most-once step with an unknown outcome may already have taken effect. Check its side effects before selecting it.')),
       !steps.value && !error.value && h('p.muted', t('Loading …')),
       steps.value && (steps.value.length ? h('ul.entries', steps.value.map(row)) : h('p.muted', t('There are no steps to select. Use Retry instead.'))),
