@@ -26,7 +26,7 @@ type Preview struct {
 // LeftAlone counts the runs that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // "step" (retried or canceled through its workflow), "undone" (already compensated), "outcome unknown" (an interrupted at-most-once run), "superseded" (a newer run has its debounce key), "not allowed", or the run's state
+	Reason string `json:"reason"` // "step" (retried or canceled through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state
 }
 
 type bulkActionInput struct {

@@ -14,9 +14,9 @@ func (r *Run) OutcomeUnknown() bool {
 		return r.More.Effects == EffectsUnknown
 	}
 
-	// The run predates [format.AtMostOnceEffects], inherited its outcome or never started.
+	// The run predates [format.AtMostOnceEffects] or never started.
 	if last := r.lastAttempt(); last != nil && last.Fence == r.Fence {
-		return last.Outcome.abandoned() || last.Outcome == OutcomeTimedOut || last.Panicked
+		return last.Outcome.abandoned() || last.Panicked
 	}
 	return r.Attempt > 0 && r.AcceptsLateSteps(r.Fence)
 }

@@ -162,7 +162,7 @@ type InheritedOutcome struct {
 	State    RunState `msg:"s,omitempty"` // final
 	Error    string   `msg:"e,omitempty"`
 	TimedOut bool     `msg:"t,omitempty"` // see [RunMore]
-	Crash    *Attempt `msg:"c,omitempty"` // the last attempt, if it lost its worker or has an unknown outcome
+	Crash    *Attempt `msg:"c,omitempty"` // the last attempt, if it lost its worker
 
 	Result []byte  `msg:"v,omitempty"` // if State is Succeeded
 	Signal *Signal `msg:"g,omitempty"` // that a [StepSignal] received; see [Run.Answer]

@@ -34,12 +34,17 @@ func (c *handlerContext) Err() error {
 		return nil
 	}
 
-	std := c.std()
-	err := std.Err()
-	if err != nil && c.batch.Load() != nil && errors.Is(context.Cause(std), ErrTimeout) {
-		return context.DeadlineExceeded // a batch member's timeout is not a deadline of std
+	err := c.std().Err()
+	if err != nil && c.batch.Load() != nil && errors.Is(c.firstCause(), ErrTimeout) {
+		return context.DeadlineExceeded // a batch member's timeout is a timer, not a deadline
 	}
 	return err
+}
+
+func (c *handlerContext) firstCause() error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.cause
 }
 
 // Value returns the Execution or a value from the context passed to Pool.Run.

@@ -266,7 +266,9 @@ func (t *StepTracker) inheritOutcomeLocked(ctx context.Context, step *store.Step
 	switch {
 	case r.State != store.Succeeded:
 		outcome.Error, outcome.TimedOut = r.More.Error, r.More.TimedOut
-		outcome.Crash = inheritedAttempt(r)
+		if attempts := r.More.Attempts; len(attempts) > 0 && attempts[len(attempts)-1].Outcome == store.OutcomeCrashed {
+			outcome.Crash = new(attempts[len(attempts)-1])
+		}
 		t.history.inherited.add(found.id)
 	case r.Answer() != nil:
 		if slices.ContainsFunc(r.Step.Needs, func(id store.RunID) bool { return !t.history.policies[t.declared[id]].KeepDependents }) {
@@ -326,23 +328,4 @@ func (t *StepTracker) inheritedWinnerLocked(ctx context.Context, name string, ra
 	}
 	winner, _ := t.recordedWinnerLocked(marker, ids) // -1 if the code has changed
 	return winner, t.activateWaitsLocked(ctx, ids)
-}
-
-// inheritedAttempt returns the attempt that a copy of the unsuccessful step r needs in
-// order to give the same error as r, or nil.
-func inheritedAttempt(r *store.Run) *store.Attempt {
-	var last store.Attempt
-	if n := len(r.More.Attempts); n > 0 {
-		last = r.More.Attempts[n-1]
-	}
-	switch {
-	case r.OutcomeUnknown():
-		if last.Fence != r.Fence || last.Outcome != store.OutcomeCrashed && last.Outcome != store.OutcomeInterrupted {
-			last = store.Attempt{Number: r.Attempt, Finished: r.Finished, Outcome: store.OutcomeTimedOut} // no answer came
-		}
-		last.Fence = 0 // that of the copy, which is never leased
-	case last.Outcome != store.OutcomeCrashed:
-		return nil
-	}
-	return &last
 }

@@ -313,3 +313,27 @@ func TestRestartedChild_DecodesInheritedRecords(t *testing.T) {
 		f.wantResult("wallet")
 	})
 }
+
+func TestRestartedChild_DoesNotRepeatTimedOutAtMostOnceStep(t *testing.T) {
+	wire := scheduler.NewTask[string, string]("wire", scheduler.AtMostOnce(), scheduler.Timeout(time.Second))
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			session := effect.Step(ctx, "session", "session")
+			effect.Step(ctx, "logout", "logout", scheduler.Needs(session), scheduler.Finally())
+			method, err := child.Step(ctx, "payment", "", scheduler.RepeatWithNeeds(), scheduler.Needs(session)).Wait(ctx)
+			if err == nil {
+				_, err = step(ctx, "ship")
+			}
+			return method, err
+		}, f.idempotentHandler(), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			_, err := wire.Step(ctx, "wire", "").Wait(ctx)
+			return orWallet(ctx, err, scheduler.ErrInterrupted)
+		}), scheduler.WithHandler(wire, func(ctx context.Context, _ string) (string, error) {
+			<-ctx.Done()
+			return "", ctx.Err()
+		}))
+		f.wantState(scheduler.Failed)
+		apitest.WantErr(t, "RetryNow", f.s.RetryNow(t.Context(), f.id), scheduler.ErrConflict)
+	})
+}
