@@ -106,8 +106,12 @@ func (id RunID) String() string { return store.RunID(id).String() }
 // MarshalText implements [encoding.TextMarshaler].
 func (id RunID) MarshalText() ([]byte, error) { return store.RunID(id).MarshalText() }
 
-// UnmarshalText implements [encoding.TextUnmarshaler].
+// UnmarshalText implements [encoding.TextUnmarshaler]. Unlike [ParseRunID], it accepts
+// the zero RunID, so that an unset field of an input or result can be decoded.
 func (id *RunID) UnmarshalText(text []byte) (err error) {
+	if *id = (RunID{}); string(text) == id.String() {
+		return nil
+	}
 	*id, err = ParseRunID(string(text))
 	return err
 }

@@ -376,3 +376,10 @@ func TestBulk_SlowFirstBatchCanBeWatchedAndStoppedFromAnotherNode(t *testing.T) 
 		}
 	})
 }
+
+// A zero ID would otherwise count as no filter, and select every run.
+func TestBulkRetry_RejectsZeroParent(t *testing.T) {
+	withPartner(t, func(w *fixture, _ *atomic.Bool) {
+		w.wantProblem(400, "POST runs/retry?parent=00000000-0000-0000-0000-000000000000", `{}`)
+	})
+}

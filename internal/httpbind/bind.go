@@ -201,7 +201,12 @@ func parseScalar(v reflect.Value, text string) error {
 		*dst = t
 		return err
 	case encoding.TextUnmarshaler:
-		return dst.UnmarshalText([]byte(text))
+		if err := dst.UnmarshalText([]byte(text)); err != nil {
+			return err
+		}
+		if z, ok := dst.(interface{ IsZero() bool }); ok && z.IsZero() { // it would read as an omitted filter
+			return errors.New("must not be zero")
+		}
 	case *string:
 		*dst = text
 	case *int:
