@@ -179,6 +179,9 @@ func referencedResult(ctx context.Context, client Client, ref []byte) ([]byte, e
 	if err == nil {
 		run, err = run.withDecodedResult(ctx, client)
 	}
+	if err == nil && len(run.Result) == 0 { // a result of type None is not stored
+		return []byte("null"), nil
+	}
 	return run.Result, err
 }
 
