@@ -321,7 +321,7 @@ func TotalTimeout(d time.Duration) RunOption {
 func ExpireAfter(d time.Duration) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckPositive("expiry", d))
-		s.spec.ExpireAfter = int64(d)
+		s.spec.ExpireAfter = max(int64(d), 1) // a wait for a signal accepts a deadline that has passed
 	})
 }
 

@@ -55,7 +55,8 @@ func (sig Signal[T]) Name() string { return sig.name }
 
 // Receive declares a step of the given name that waits for the oldest unread
 // signal of this type. With [ExpireAfter], its future fails with [ErrExpired] if
-// none arrives in time. It must be called in a handler.
+// none arrives in time, and at once if the duration is not positive. It must be
+// called in a handler.
 func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOption) Future[T] {
 	f, err := currentWorkflow(ctx)
 	if err != nil {
