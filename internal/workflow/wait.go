@@ -223,7 +223,8 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 }
 
 // earliest returns the position in runs of the step that finished first in Raft log
-// order, or -1 if none has. Ties go by signal arrival or finish time, then by position.
+// order, or -1 if none has. Ties go by signal arrival or finish time, then by deadline if
+// both steps reached one, as after an outage, and then by position.
 func earliest(runs []*store.Run) int {
 	at := func(r *store.Run) int64 {
 		if answer := r.Answer(); answer != nil {
@@ -233,11 +234,33 @@ func earliest(runs []*store.Run) int {
 	}
 	first := -1
 	for i, r := range runs {
-		if r.State.Final() && (first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(at(r), at(runs[first]))) < 0) {
+		if !r.State.Final() {
+			continue
+		}
+		if first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(at(r), at(runs[first])), compareDeadlines(r, runs[first])) < 0 {
 			first = i
 		}
 	}
 	return first
+}
+
+// compareDeadlines orders two finished steps by the deadlines that ended them. It returns
+// 0 unless a deadline ended both.
+func compareDeadlines(a, b *store.Run) int {
+	deadline := func(r *store.Run) int64 {
+		switch {
+		case r.More == nil:
+		case r.More.TimedOut:
+			return r.More.EndBy
+		case r.State == store.Expired, r.State == store.Succeeded && r.Step.Kind == store.StepSleep:
+			return r.More.ExpireAt
+		}
+		return 0
+	}
+	if x, y := deadline(a), deadline(b); x != 0 && y != 0 {
+		return cmp.Compare(x, y)
+	}
+	return 0
 }
 
 // block waits for one of the steps in runs to finish, stores its final record in runs
