@@ -156,6 +156,8 @@ func (c Call) mergedSettings() *runSettings {
 	return &merged
 }
 
+// check validates everything but the size of the input, which is limited after the
+// codec has encoded it.
 func (c Call) check(maxPayload int) error {
 	switch {
 	case c.err != nil:
@@ -163,7 +165,7 @@ func (c Call) check(maxPayload int) error {
 	case c.settings == nil:
 		return fmt.Errorf("uninitialized Call; use Task.With: %w", ErrInvalid)
 	}
-	return runspec.CheckPayload(c.input, c.settings.meta, maxPayload)
+	return runspec.CheckPayload(nil, c.settings.meta, maxPayload)
 }
 
 // checkJSON rejects structs that would encode as {} because all their fields are

@@ -173,10 +173,16 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
 	n.Step.Name, n.Step.Delay = name, int64(set.delay)
 	n.Step.Needs = append(n.Step.Needs, findFutureIDs(call.input)...)
+	plainSize := len(call.input)
 	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {
 		return n, nil, err
 	}
 	n.Run.Input, err = f.encodeInput(ctx, name, call)
+	// An input that only the codec takes over the limit stays accepted, or workflows that
+	// have recorded such a step would fail on replay.
+	if err == nil && min(plainSize, len(n.Run.Input)) > f.maxPayload {
+		return n, nil, runspec.PayloadTooLarge("input", len(n.Run.Input), f.maxPayload)
+	}
 	return n, &set.spec, f.Check(ctx, err)
 }
 

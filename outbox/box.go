@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
 )
 
 // root lets this package reach the internals behind package scheduler's public types.
@@ -22,11 +23,11 @@ var root = bridge.Of[*scheduler.Scheduler, scheduler.Option, scheduler.Call, sch
 
 // A Box is an outbox table in your database. It is safe for concurrent use.
 type Box struct {
-	database     Database
-	table        string
-	notify       bool
-	encodeInputs func(context.Context, *store.Enqueue) error // encodes inputs; nil without a codec
-	err          error                                       // configuration error, returned by every call
+	database Database
+	table    string
+	notify   bool
+	codec    worker.Codec // may be nil
+	err      error        // configuration error, returned by every call
 
 	ids       node.IDGenerator
 	onceCalls idempotencyKeyTracker
@@ -57,8 +58,7 @@ func Codec(c scheduler.Codec) Option {
 			b.err = fmt.Errorf("outbox: codec is nil: %w", scheduler.ErrInvalid)
 			return
 		}
-		codec := root.Codec(scheduler.WithCodec(c))
-		b.encodeInputs = func(ctx context.Context, e *store.Enqueue) error { return node.EncodeInputs(ctx, codec, e, maxPayload) }
+		b.codec = root.Codec(scheduler.WithCodec(c))
 	}
 }
 
@@ -136,10 +136,8 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 	if err != nil {
 		return nil, fmt.Errorf("outbox: %w", err)
 	}
-	if b.encodeInputs != nil {
-		if err := b.encodeInputs(ctx, e); err != nil {
-			return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[0].Task(), err)
-		}
+	if err := node.EncodeInputs(ctx, b.codec, e, maxPayload); err != nil {
+		return nil, fmt.Errorf("outbox: enqueue %q: %w", calls[0].Task(), err)
 	}
 
 	ids, args := make([]scheduler.RunID, len(calls)), make([]any, 0, 3*len(calls))
