@@ -240,13 +240,12 @@ func (b *readyQueue) front(t *priorityTier, st *store.State, now clockReading) (
 		lk := b.headInput(w, now)
 		g := lk.blocked()
 		if g != nil && lk.reservesAt(g) {
-			switch {
+			switch g = lk.lastingGate(g); {
 			case st == nil && g.reserve != nil:
 				return w, lk, nil
 			case st != nil && b.removeUnready(w, st, &lk):
 				continue
 			}
-			g = lk.lastingGate(g)
 		}
 		if g == nil || g.blocker == nil || lk.left() > releaseAhead {
 			return w, lk, g

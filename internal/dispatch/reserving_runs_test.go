@@ -33,6 +33,9 @@ func TestReservation_BlockedRunReservesNoTokens(t *testing.T) {
 
 			enqueue(w, spec(func(s *store.Spec) { s.Cost = 100 }))
 			w.wantGranted(w.enqueue(spec(), 0))
+			if w.batch(); w.d.Next() <= 0 {
+				t.Error("the loop does not sleep after an empty entry")
+			}
 		})
 	}
 }
