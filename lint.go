@@ -23,7 +23,7 @@ const (
 	RuleRefused   = forecast.RuleRefused   // a declaration would be rejected
 	RuleSilenced  = forecast.RuleSilenced  // a stuck run causes ticks to be skipped
 	RuleCalendar  = forecast.RuleCalendar  // an iCalendar file probably excludes the wrong days
-	RuleForgotten = forecast.RuleForgotten // the application no longer declares the schedule
+	RuleForgotten = forecast.RuleForgotten // the application no longer declares the schedule, queue or tenant
 )
 
 // A Severity ranks a [Finding].
@@ -62,6 +62,8 @@ func (f Finding) String() string {
 //   - minutes in the next week in which many schedules fire
 //   - runs that outlast the tick interval, based on jitter and the last 10,000 runs
 //   - catch-up policies that would start a burst of runs after a one-day outage
+//   - queue and tenant settings that are no longer declared, and limits of a queue that
+//     defeat each other
 //
 // To check schedules without applying them, pass [WithSchedule], [WithCron],
 // [WithScheduleFile] or [WithScheduleSource] options. Lint also reports those that

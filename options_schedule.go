@@ -80,8 +80,11 @@ func WithApp(name string, generation uint64) Option {
 // Existing runs continue, except that catch-up runs that have never started are
 // canceled and reported to [WithOnMissed].
 //
+// It also removes the settings of a deleted [WithQueue] or [WithTenant], unless they were
+// changed at run time or another tenant inherits them. The runs stay, and so does a pause.
+//
 // Each node prunes against its own declarations, so all nodes of an application
-// must declare the same schedules. Schedules declared by a newer release (a higher
+// must declare the same schedules, queues and tenants. Those declared by a newer release (a higher
 // generation in [WithApp]) are kept. To allow rollback, nothing is pruned while a
 // node of an older release is a cluster member.
 func WithPrune() Option {

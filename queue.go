@@ -312,6 +312,7 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 // WithQueue declares a queue's configuration at startup. Only a new or changed
 // declaration is applied, so [Scheduler.SetQueue] changes survive restarts. An older
 // release of the application (see [WithApp]) does not overwrite a newer declaration.
+// Deleting the option leaves the settings in force; see [WithPrune].
 func WithQueue(name string, q Queue) Option {
 	rec, err := q.toStored(name)
 	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })

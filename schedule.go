@@ -226,6 +226,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 	return &reconcile.Config{
 		App: c.App, Generation: c.Generation, Prune: c.prune, Zone: c.zone, MaxPayload: c.MaxPayload,
 		Schedules: c.schedules, File: c.scheduleFile, Sources: c.sources, StrictFiles: c.strictFiles, Calendars: c.calendars,
+		Queues: c.Queues, Tenants: c.Tenants,
 		Task: func(name string) *reconcile.TaskDefaults {
 			base := c.taskDefaults[name]
 			if base == nil {

@@ -133,7 +133,7 @@ const (
 	QueueAll     QueuePart = iota
 	QueueConfig            // all settings, such as limits and rates
 	QueuePause             // only Paused; CodeNotFound for an unknown queue unless Known is set
-	QueueDeclare           // like QueueConfig, if it differs from the last declaration
+	QueueDeclare           // like QueueConfig, if it differs from the last declaration, which must be Declared if that is set
 	QueueShut              // only Shut, the circuit breaker state
 	QueueKeyShut           // like QueueShut, for the key whose [KeyID.Name] is in Name; level 2
 )

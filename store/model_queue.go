@@ -132,6 +132,11 @@ func (q *Queue) settingsHash() uint64 {
 	return xxhash.Sum64(data) | 1
 }
 
+// FromDeclaration reports whether q has settings, and they are those last declared in code.
+func (q *Queue) FromDeclaration() bool {
+	return q.Declared != 0 && q.Declared == q.settingsHash() && q.Declared != new(Queue).settingsHash()
+}
+
 // Keyed reports whether the queue has limits or routing by concurrency key.
 func (q *Queue) Keyed() bool {
 	return q.KeyLimit > 0 || q.KeyRate.N > 0 || q.KeyMaxActive > 0 || q.KeyBreaker.Min > 0 || q.Routing == RouteByKey

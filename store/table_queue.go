@@ -6,6 +6,8 @@ import (
 	"iter"
 	"slices"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // queueTable holds the configuration and run counts of queues and tenants. Every
@@ -218,6 +220,9 @@ func (t *queueTable) put(q *Queue, part QueuePart) Result {
 		// until the declaration changes.
 		if current.App == q.App && q.Gen < current.Gen {
 			return Result{}
+		}
+		if q.Declared != 0 && format.ConditionalQueueDeclaration.Open(t) && (current.App != q.App || current.Declared != q.Declared || !current.FromDeclaration()) {
+			return Result{Code: CodeConflict}
 		}
 		if current.Declared != q.settingsHash() {
 			rec.configure(q)

@@ -21,3 +21,8 @@ const DebounceKeepsOrder Gate = 3
 // worker that can decode its input, if it or an enclosing workflow holds an ordered
 // key. Before, it failed after 25 decoding failures and the next run started.
 const UndecodableKeepsOrder Gate = 3
+
+// ConditionalQueueDeclaration makes a queue declaration that sets Declared apply only if
+// the stored settings are still that declaration's, so that pruning cannot overwrite a
+// concurrent change. Before, the field was ignored.
+const ConditionalQueueDeclaration Gate = 3

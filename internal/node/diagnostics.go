@@ -55,7 +55,7 @@ func (d *diagnosticsCollector) describeStalls() []string {
 		}
 	}
 
-	return slices.Concat(d.describeRepairs(), d.describeStalledQueues(), summarize(tripped, message.MoreBreakers), summarize(d.describeFailedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
+	return slices.Concat(d.describeRepairs(), d.describeStalledQueues(), d.describeStarvedQueues(), summarize(tripped, message.MoreBreakers), summarize(d.describeFailedCanaries(), message.MoreCanaries), summarize(blocked, message.MoreBlockedSchedules),
 		d.describeBlockedTicks(), d.describeUnschedulable(), summarize(skipping, message.MoreSkippingSchedules), summarize(noUpstream, message.MoreMissingUpstream),
 		summarize(incompatible, message.MoreIncompatibleRuns), summarize(undecodable, message.MoreUndecodableTasks))
 }

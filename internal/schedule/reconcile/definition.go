@@ -112,7 +112,7 @@ func checkCatchUp(sc *store.Schedule) error {
 type Config struct {
 	App        string // "" for an unnamed application
 	Generation uint64 // application version; an older one never overrides a newer one's schedules
-	Prune      bool   // delete schedules that are no longer declared
+	Prune      bool   // delete schedules and queue settings that are no longer declared
 	Zone       string // default for cron expressions; "" is UTC
 	MaxPayload int    // bytes
 
@@ -121,6 +121,8 @@ type Config struct {
 	Sources     []ScheduleFileSource
 	StrictFiles bool // fail Start if the files or sources are rejected
 	Calendars   map[string][]store.Exclusion
+
+	Queues, Tenants map[string]store.Queue // by name; the node stores them
 
 	// Task returns the defaults of a task with a local handler, or nil.
 	Task func(name string) *TaskDefaults

@@ -27,7 +27,7 @@ const ruleScheduleFile = "schedule-file"
 type Plan struct {
 	Wall      int64                  // when the plan was computed, in Unix nanoseconds
 	Schedules []forecast.Schedule    // sorted by ID
-	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread
+	Rejected  []forecast.LintFinding // declarations that would be rejected, ignored or misread, and doubtful queue settings
 	History   forecast.LintRuntimeData
 }
 
@@ -89,6 +89,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	}
 	slices.SortFunc(p.Schedules, byID)
 
+	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = *undeclared
 	}

@@ -82,10 +82,7 @@ const maxUndeclaredWarnings = 20
 // pruneOnce deletes or logs undeclared schedules, and reports whether a deletion
 // was deferred and must be retried.
 func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedScheduleFile, warn bool) (deferred bool, err error) {
-	olderNodeRunning := false
-	for session := range node.Walk(r.node, (*store.State).Sessions) {
-		olderNodeRunning = olderNodeRunning || !session.Ended && session.App == r.cfg.App && session.Gen < r.cfg.Generation
-	}
+	olderNodeRunning := r.olderNodeRunning()
 
 	list := findUndeclared(r.declaredSchedules(), r.cfg.InCode(), files)
 	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(orphan orphanedSchedule) bool { return orphan.owner.Prune }) {
@@ -119,6 +116,16 @@ func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, so
 	}
 	r.undeclared.Store(&ids)
 	return deferred, nil
+}
+
+// olderNodeRunning reports whether any node runs an older version of this application.
+func (r *Reconciler) olderNodeRunning() bool {
+	for session := range node.Walk(r.node, (*store.State).Sessions) {
+		if !session.Ended && session.App == r.cfg.App && session.Gen < r.cfg.Generation {
+			return true
+		}
+	}
+	return false
 }
 
 // confirmUndeclared rereads the schedule files and returns the schedules in list

@@ -70,6 +70,9 @@ func (r *Reconciler) Start(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := r.pruneQueues(ctx); err != nil {
+		return err
+	}
 
 	if r.cfg.File == "" && len(r.sources) == 0 {
 		err = r.prune(ctx, new(DeclaredSchedules)) // the empty owner covers declarations from before the application was named

@@ -1,0 +1,17 @@
+package message
+
+// Lint findings about queue and tenant settings.
+const (
+	LintQueueUndeclared     = "queue %q keeps settings that the application no longer declares: remove them with SetQueue or scheduler.WithPrune()"
+	LintTenantUndeclared    = "tenant %q keeps settings that the application no longer declares: remove them with SetTenant or scheduler.WithPrune()"
+	LintKeyHoldsPermits     = "one key suspended by the KeyBreaker of queue %q can hold all of its MaxActive permits: set KeyMaxActive below MaxActive"
+	LintBreakerTripsFirst   = "one failing key can trip the Breaker of queue %q, which stops all keys: raise its Min above that of KeyBreaker"
+	LintBreakerUnreachable  = "the %[2]s of queue %[1]q needs more attempts within its window than %[3]s allows: lower Min or raise Within"
+	LintKeyLimitUnreachable = "the %[2]s of queue %[1]q has no effect, because %[3]s is lower"
+)
+
+// SuspendedKeysHoldPermits is a health reason.
+const SuspendedKeysHoldPermits = "queue %q is at its MaxActive limit, and keys suspended by KeyBreaker hold %d of its %d permits: set a lower KeyMaxActive, or raise MaxActive"
+
+// MoreStarvedQueues counts the [SuspendedKeysHoldPermits] reasons omitted from a health report.
+const MoreStarvedQueues = "additional queues whose permits are held by suspended keys: %d"

@@ -1,0 +1,30 @@
+package node
+
+import (
+	"fmt"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// describeStarvedQueues describes the queues in which MaxActive defeats KeyBreaker. A run
+// stays active while it waits to retry, so suspended keys can use up the permits that
+// healthy keys need.
+func (d *diagnosticsCollector) describeStarvedQueues() (reasons []string) {
+	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
+		if q.TrippedKeys == 0 || q.MaxActive == 0 || q.Active < int(q.MaxActive) {
+			continue
+		}
+		held := 0
+		d.replica.View(func(st *store.State) {
+			for key := range st.TrippedKeys(q.Name) {
+				held += st.KeyActive(key)
+			}
+		})
+		if 2*held > q.Active {
+			reasons = append(reasons, fmt.Sprintf(message.SuspendedKeysHoldPermits, q.Name, held, q.Active))
+		}
+	}
+	return summarize(reasons, message.MoreStarvedQueues)
+}
