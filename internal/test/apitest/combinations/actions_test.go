@@ -112,6 +112,7 @@ func (w *world) enqueue(calls []*call) {
 		w.note(e.run, "enqueued as %v", c)
 		w.checkUnique(e)
 	}
+	w.checkMaxDelay(w.enqueues[len(w.enqueues)-1])
 	w.checkQuotas(calls, began)
 }
 

@@ -114,9 +114,6 @@ func (w *world) checkDebounce() {
 			case previous != nil && previous.run != x.run && x.from < w.ownedUntil(previous):
 				w.violateLocked("debounce", "%v overlaps %v", x, previous)
 			}
-			if limit := calls[at].call.opts.duration("DebounceMaxDelay"); limit > 0 && !w.dueInTime(x, limit) {
-				w.violateLocked("debounce", "%v was due at %v, more than %v after its first call", x, instantOf(x.view.Due), limit)
-			}
 			if previous = x; !byHand {
 				newest = max(newest, at)
 			}
@@ -130,21 +127,16 @@ func (w *world) checkDebounce() {
 	}
 }
 
-// dueInTime reports whether a debounced run was due within its maximum delay, or as
-// soon as its last call or its predecessor allowed.
-func (w *world) dueInTime(x *execution, maxDelay time.Duration) bool {
-	if x.view.Attempt > 1 || x != x.run.executions[0] || len(x.run.changes) > 0 || x.view.Steps > 0 || w.disturbed(span{x.run.enqueue.from, x.from}) {
-		return true
+// checkMaxDelay checks that the run of a debounced call is due within its maximum delay.
+func (w *world) checkMaxDelay(e *enqueue) {
+	limit := e.call.opts.duration("DebounceMaxDelay")
+	if limit == 0 || len(e.run.changes) > 0 || w.disturbed(span{e.run.enqueue.from, now()}) {
+		return
 	}
-	latest := x.run.enqueue.to + maxDelay
-	for _, e := range w.enqueues {
-		if e.run == x.run {
-			latest = max(latest, e.to)
-		} else if e.run.last.DebounceKey == x.view.DebounceKey && e.index < x.run.enqueue.index {
-			latest = max(latest, instantOf(e.run.last.Finished))
-		}
+	v := w.get(e.run)
+	if due := instantOf(v.Due); v.State == scheduler.Scheduled && v.Fence == 0 && !v.Due.IsZero() && due > max(e.run.enqueue.to+limit, now())+slack {
+		w.violate("debounce", "%v is due at %v, more than %v after its first call", e.run, due, limit)
 	}
-	return instantOf(x.view.Due) <= latest+slack
 }
 
 func sameUniqueKey(a, b *call) bool {
