@@ -55,7 +55,8 @@ func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 }
 
 // A waitGraph lists the handlers that are waiting for other runs, sorted by
-// [compareAsVictims].
+// [compareAsVictims]. It also lists their workflows that are suspended until any of
+// several steps finishes.
 type waitGraph []*waitGraphNode
 
 type waitGraphNode struct {
@@ -64,6 +65,10 @@ type waitGraphNode struct {
 	holds         []heldPermit        // until the wait ends
 	hasTimeout    bool                // the run or an enclosing workflow has one
 	interruptible bool                // an enclosing workflow may end the attempt
+
+	// These runs can end the wait, unless they are stuck too.
+	workflow store.RunID   // an enclosing workflow that also awaits other steps, or zero
+	steps    []store.RunID // for such a workflow's own node, the steps that it awaits
 }
 
 // A heldPermit is one run's share of a resource. Several handlers hold the same one if
@@ -96,10 +101,30 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 		h.addHolder(st, run)
 		g = append(g, h)
 	}
+	g = g.withSuspendedWorkflows(st)
 
 	// A remote worker that reconnects may briefly wait on two nodes.
 	slices.SortFunc(g, compareAsVictims)
 	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
+}
+
+// withSuspendedWorkflows adds a node for each enclosing workflow that awaits any of
+// several steps. Such a workflow is stuck only if all of those steps are.
+func (g waitGraph) withSuspendedWorkflows(st *store.State) waitGraph {
+	added := make(map[store.RunID]bool)
+	for i := 0; i < len(g); i++ { // the added workflows may be steps themselves
+		id := g[i].workflow
+		if id.IsZero() || added[id] {
+			continue
+		}
+		added[id] = true
+		run := st.LiveRun(id)
+		awaited := run.Steps().Awaits
+		h := &waitGraphNode{runWaitEdge: runWaitEdge{Run: id}, needs: []contendedResource{{run: awaited[0], capacity: 1}}, steps: awaited}
+		h.addHolder(st, run)
+		g = append(g, h)
+	}
+	return g
 }
 
 // addHolder records that the given run is stuck for as long as handler h waits. It adds
@@ -121,22 +146,21 @@ func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 		return
 	}
 
-	// A parent workflow that cannot go on without the step is stuck too.
-	if parent := st.LiveRun(run.Step.Owner()); parent != nil && dependsOn(parent, run) {
-		h.addHolder(st, parent)
-	} else {
+	// A parent workflow that cannot go on without the step is stuck too. One whose
+	// handler has returned waits for all of its steps.
+	parent := st.LiveRun(run.Step.Owner())
+	if parent == nil || parent.State != store.Scheduled || !waitsForSteps(parent) {
 		h.interruptible = true
+		return
 	}
-}
-
-// dependsOn reports whether a workflow can neither continue nor finish before step has
-// finished. One whose handler has returned waits for all of its steps.
-func dependsOn(parent, step *store.Run) bool {
-	if parent.State != store.Scheduled || !waitsForSteps(parent) {
-		return false
+	switch steps := parent.Steps(); {
+	case steps.Ending == 0 && !slices.Contains(steps.Awaits, run.ID):
+		h.interruptible = true
+	case steps.Ending == 0 && steps.AwaitsAny && len(steps.Awaits) > 1:
+		h.workflow = parent.ID
+	default:
+		h.addHolder(st, parent)
 	}
-	steps := parent.Steps()
-	return steps.Ending != 0 || slices.Equal(steps.Awaits, []store.RunID{step.ID})
 }
 
 // maxCyclesPerCheck limits the deadlocks resolved per pass. The rest wait for the next.
@@ -161,7 +185,7 @@ func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
 		holders, before := g.holders(), len(g)
 		g = slices.DeleteFunc(g, func(h *waitGraphNode) bool {
 			_, blocked := h.findBlocker(holders)
-			return !blocked
+			return !blocked || h.mayBeWoken(holders)
 		})
 		if len(g) < before {
 			continue
@@ -192,6 +216,12 @@ func (g waitGraph) holders() map[contendedResource]waitGraph {
 		}
 	}
 	return holders
+}
+
+// mayBeWoken reports whether a run that is not stuck can end h's wait.
+func (h *waitGraphNode) mayBeWoken(holders map[contendedResource]waitGraph) bool {
+	free := func(id store.RunID) bool { return len(holders[contendedResource{run: id, capacity: 1}]) == 0 }
+	return !h.workflow.IsZero() && free(h.workflow) || slices.ContainsFunc(h.steps, free)
 }
 
 func (h *waitGraphNode) findBlocker(holders map[contendedResource]waitGraph) (_ contendedResource, ok bool) {

@@ -34,6 +34,20 @@ func waitAs(ctx context.Context, c scheduler.Client, in string) (string, error) 
 		waiter.Step(ctx, "first", rest)
 		waiter.Step(ctx, "second", rest)
 		return "ok", nil
+	case "race", "race-timer":
+		futures := []scheduler.Future[string]{waiter.Step(ctx, "first", rest), waiter.Step(ctx, "second", rest)}
+		rivals := []scheduler.AnyFuture{futures[0], futures[1]}
+		if verb == "race-timer" {
+			rivals = append(rivals, scheduler.Timer(ctx, "timer", time.Hour))
+		}
+		winner, err := scheduler.WaitAny(ctx, "race", rivals...)
+		if err != nil || winner >= len(futures) {
+			return "gave up", err
+		}
+		return futures[winner].Wait(ctx)
+	case "all":
+		outs, err := scheduler.WaitAll(ctx, []scheduler.Future[string]{waiter.Step(ctx, "first", rest), waiter.Step(ctx, "second", rest)})
+		return strings.Join(outs, " "), err
 	case "deadline":
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, time.Minute)
@@ -99,6 +113,10 @@ func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 		"sole holder of a key":      {scheduler.Queue{KeyMaxActive: 1}, "wait", "deadlock"},
 		"sole holder with timeout":  {one, "timeout", "deadlock"},
 		"step of the holder":        {one, "step wait", "deadlock"},
+		"several steps":             {one, "all wait", "deadlock deadlock"},
+		"all steps of a race":       {one, "race wait", "deadlock"},
+		"race with a busy holder":   {two, "race wait,busy", "ok,ok"},
+		"race with a timer":         {one, "race-timer wait", "running"},
 		"through another queue":     {one, "other-queue wait", "deadlock"},
 		"chain of holders":          {two, "wait wait", "deadlock"},
 		"all holders":               {two, "wait,wait", "ok,deadlock"},
