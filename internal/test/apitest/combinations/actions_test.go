@@ -23,8 +23,10 @@ var operations = map[string]struct {
 	limit int
 	draw  func(*plan) func(*world)
 }{
-	"cancel":      {12, onRun("Cancel", (*scheduler.Scheduler).Cancel)},
-	"send signal": {8, onRun("Send", func(s *scheduler.Scheduler, ctx context.Context, id scheduler.RunID) error { return nudge.Send(ctx, s, id, 1) })},
+	"cancel": {12, onRun("Cancel", (*scheduler.Scheduler).Cancel)},
+	"send signal": {8, onRun("Send", func(s *scheduler.Scheduler, ctx context.Context, id scheduler.RunID) error {
+		return nudge.Send(ctx, s, id, 1)
+	})},
 	"retry":       {6, func(*plan) func(*world) { return (*world).retry }},
 	"bulk retry":  {3, func(*plan) func(*world) { return (*world).retryFailed }},
 	"bulk cancel": {2, drawBulkCancel},
@@ -42,7 +44,9 @@ var operations = map[string]struct {
 func (p *plan) drawActions() {
 	pace := pick(p, 100*time.Millisecond, 500*time.Millisecond, time.Second)
 	counts := make(map[string]int)
-	add := func(do func(*world)) { p.actions = append(p.actions, action{pace * time.Duration(pick(p, 0, 0, 1, 1, 4)), do}) }
+	add := func(do func(*world)) {
+		p.actions = append(p.actions, action{pace * time.Duration(pick(p, 0, 0, 1, 1, 4)), do})
+	}
 
 	rounds := 15 + p.rng.IntN(25)
 	for round := range rounds {

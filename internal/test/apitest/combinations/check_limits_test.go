@@ -142,7 +142,9 @@ func (w *world) batchLeased(x *execution) instant {
 
 // mayRefund reports whether an interrupted start may have been refunded in the period.
 func (w *world) mayRefund(in scope, period span) bool {
-	preempted := func(x *execution) bool { return errors.Is(x.cause, scheduler.ErrPreempted) && period.overlaps(span{x.to, x.to + slack}) }
+	preempted := func(x *execution) bool {
+		return errors.Is(x.cause, scheduler.ErrPreempted) && period.overlaps(span{x.to, x.to + slack})
+	}
 	if !w.disturbed(period) && !slices.ContainsFunc(w.executions, preempted) {
 		return false
 	}

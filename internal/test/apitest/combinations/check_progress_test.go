@@ -151,7 +151,9 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 
 	switch g.Name {
 	case "paused", "tenant_paused":
-		return slices.ContainsFunc(w.pauses, func(p *pause) bool { return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant) })
+		return slices.ContainsFunc(w.pauses, func(p *pause) bool {
+			return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant)
+		})
 	case "queue_limit":
 		return reaches(count(inQueue, (*run).holdsPermit), q.Limit)
 	case "tenant_limit":

@@ -54,9 +54,6 @@ const fixedSeeds = 40
 
 // The seeds run one at a time, because thresholds are process-wide.
 func TestCombinations_Seeds(t *testing.T) {
-	if os.Getenv(seedEnv) == "" {
-		t.Skip("run make combinations")
-	}
 	first, n := envInt(t, seedEnv, 1), 1
 	if os.Getenv(seedEnv) == "" {
 		n = thorough.Rounds(t, fixedSeeds, 400)
@@ -73,10 +70,12 @@ func TestCombinations_Seeds(t *testing.T) {
 // each bug also has a test of its own.
 func TestCombinations_RegressionSeeds(t *testing.T) {
 	for _, seed := range []uint64{
-		24, // a resuming handler reserves the permit that a cleanup step needs
-		79, // a debounced follow-up is overtaken in an ordered queue
-		81, // a rebuilt ready queue keeps discarded heaps
-		87, // several unawaited steps deadlock on MaxActive
+		24,  // a resuming handler reserves the permit that a cleanup step needs
+		79,  // a debounced follow-up is overtaken in an ordered queue
+		81,  // a rebuilt ready queue keeps discarded heaps
+		87,  // several unawaited steps deadlock on MaxActive
+		315, // the dispatcher spins while a costly run lacks tokens and a worker
+		453, // the shards of a broadcast deadlock on ordered keys
 	} {
 		runSeed(t, seed)
 	}

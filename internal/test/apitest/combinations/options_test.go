@@ -57,7 +57,9 @@ var prerequisites = map[string]string{"unique_for": "Unique", "unique_per_tenant
 
 // stepOptions lists the options of workflow steps. previous is the step before, if any.
 var stepOptions = map[string]func(previous []interface{ ID() scheduler.RunID }) scheduler.StepOption{
-	"Needs":           func(previous []interface{ ID() scheduler.RunID }) scheduler.StepOption { return scheduler.Needs(previous...) },
+	"Needs": func(previous []interface{ ID() scheduler.RunID }) scheduler.StepOption {
+		return scheduler.Needs(previous...)
+	},
 	"Optional":        always(scheduler.Optional()),
 	"Undo":            always(scheduler.Undo()),
 	"Finally":         always(scheduler.Finally()),

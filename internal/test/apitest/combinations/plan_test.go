@@ -117,7 +117,9 @@ type step struct {
 	async bool // awaited after the other steps
 }
 
-func (s step) cleanup() bool { return slices.Contains(s.opts, "Undo") || slices.Contains(s.opts, "Finally") }
+func (s step) cleanup() bool {
+	return slices.Contains(s.opts, "Undo") || slices.Contains(s.opts, "Finally")
+}
 
 // themes lists features that compete for the same things. Most seeds enable one theme
 // as a whole, which independent choices would almost never do.

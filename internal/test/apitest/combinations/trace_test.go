@@ -47,7 +47,7 @@ type trace struct {
 	notes      []note
 	logs       []string // warnings and errors, with -v
 	violations []violation
-	changes    int // counts what handlers do, to detect progress
+	changes    int  // counts what handlers do, to detect progress
 	uncertain  bool // the outcome of a call by the client is unknown
 }
 
