@@ -2,6 +2,7 @@ package node
 
 import (
 	"fmt"
+	"iter"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -17,11 +18,9 @@ func (d *diagnosticsCollector) describeStarvedQueues() (reasons []string) {
 			continue
 		}
 		held := 0
-		d.replica.View(func(st *store.State) {
-			for key := range st.TrippedKeys(q.Name) {
-				held += st.KeyActive(key)
-			}
-		})
+		for key := range cluster.Walk(d.replica.raft, func(st *store.State) iter.Seq[store.KeyID] { return st.TrippedKeys(q.Name) }) {
+			d.replica.View(func(st *store.State) { held += st.KeyActive(key) })
+		}
 		if 2*held > q.Active {
 			reasons = append(reasons, fmt.Sprintf(message.SuspendedKeysHoldPermits, q.Name, held, q.Active))
 		}

@@ -12,6 +12,11 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
+const (
+	keyKind = "kind" // "queue" or "tenant"
+	keyName = "name"
+)
+
 // storedQueues returns the stored settings of all queues and tenants, sorted by name.
 func (r *Reconciler) storedQueues() (all []store.Queue) {
 	for q := range node.Walk(r.node, (*store.State).AllQueues) {
@@ -67,7 +72,7 @@ func (r *Reconciler) pruneQueues(ctx context.Context) error {
 		if r.undeclaredQueue(r.cfg, &q) && !slices.Contains(prunable, q) && warnings < maxUndeclaredWarnings {
 			warnings++
 			kind, name := describeQueue(&q)
-			r.log.Warn("settings are no longer declared but still apply; remove them with SetQueue, SetTenant or WithPrune", kind, name)
+			r.log.Warn("settings are no longer declared but still apply; remove them with SetQueue, SetTenant or WithPrune", keyKind, kind, keyName, name)
 		}
 	}
 	if len(prunable) == 0 {
@@ -95,7 +100,7 @@ func (r *Reconciler) pruneQueuesOnce(ctx context.Context) (done bool, _ error) {
 		kind, name := describeQueue(&q)
 		switch err := r.node.Replica.PutQueue(ctx, empty, store.QueueDeclare); {
 		case err == nil:
-			r.log.Info("settings removed because they are no longer declared", kind, name)
+			r.log.Info("settings removed because they are no longer declared", keyKind, kind, keyName, name)
 		case !errors.Is(err, store.ErrConflict): // ignore concurrent changes
 			return false, fmt.Errorf("remove the settings of %s %q: %w", kind, name, err)
 		}
