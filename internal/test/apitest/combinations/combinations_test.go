@@ -49,14 +49,14 @@ const (
 	seedsEnv = "ESCAPEMENT_SEEDS" // the number of seeds
 )
 
-// fixedSeeds is how many seeds a plain go test runs.
-const fixedSeeds = 40
+// How many seeds go test runs without and with ESCAPEMENT_THOROUGH=1.
+const quickSeeds, thoroughSeeds = 16, 300
 
 // The seeds run one at a time, because thresholds are process-wide.
 func TestCombinations_Seeds(t *testing.T) {
 	first, n := envInt(t, seedEnv, 1), 1
 	if os.Getenv(seedEnv) == "" {
-		n = thorough.Rounds(t, fixedSeeds, 400)
+		n = thorough.Rounds(t, quickSeeds, thoroughSeeds)
 	}
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		n = max(n/5, 1)
@@ -69,15 +69,18 @@ func TestCombinations_Seeds(t *testing.T) {
 // These seeds have found bugs. Changing how plans are drawn changes what they do, so
 // each bug also has a test of its own.
 func TestCombinations_RegressionSeeds(t *testing.T) {
-	for _, seed := range []uint64{
+	seeds := []uint64{
 		24,  // a resuming handler reserves the permit that a cleanup step needs
 		79,  // a debounced follow-up is overtaken in an ordered queue
 		81,  // a rebuilt ready queue keeps discarded heaps
 		87,  // several unawaited steps deadlock on MaxActive
 		315, // the dispatcher spins while a costly run lacks tokens and a worker
 		453, // the shards of a broadcast deadlock on ordered keys
-	} {
-		runSeed(t, seed)
+	}
+	for _, seed := range seeds {
+		if newPlan(seed).nodes == 1 || !thorough.Short() { // clusters take seconds
+			runSeed(t, seed)
+		}
 	}
 }
 

@@ -177,7 +177,7 @@ func TestOptions_HaveGuarantees(t *testing.T) {
 
 func TestOptions_AreDrawn(t *testing.T) {
 	drawn := make(map[string]bool)
-	for seed := range fixedSeeds {
+	for seed := range thoroughSeeds {
 		maps.Copy(drawn, newPlan(uint64(1+seed)).drawn)
 	}
 	for _, name := range slices.Concat(allOptions(t), slices.Sorted(maps.Keys(operations))) {

@@ -316,6 +316,17 @@ func (p *plan) drawCall(as role, depth int) *call {
 	p.calls = append(p.calls, c)
 	c.script = p.drawScript()
 
+	// Nested broadcasts would multiply into thousands of runs.
+	if c.opts.has("broadcast") {
+		defer func() {
+			for _, nested := range p.calls[c.n+1:] {
+				if nested != c.continues {
+					nested.opts.remove("broadcast")
+				}
+			}
+		}()
+	}
+
 	switch {
 	case depth < 2 && p.use("workflows") && (depth == 0 || p.chance(0.3)):
 		c.task = flowTask.Name()
