@@ -33,6 +33,7 @@ func (d *Dispatcher) apply(st *store.State, b *store.Batch, results []store.Resu
 	d.followAdmissions(st, now)
 	d.tracker.assign()
 	d.tracker.followRevoked(st, now.elapsed)
+	d.tracker.updateResuming(now.elapsed)
 	d.limits.setSlots(st.Slots())
 
 	if d.needsRebuild || d.correcting && !st.CorrectingLeap() {
@@ -117,11 +118,13 @@ func (d *Dispatcher) handleEvent(st *store.State, e *store.Event, now clockReadi
 	case store.EventCalendarSet:
 		d.timers.calendarSet(st, e.Calendar.Name)
 	case store.EventQueueSet:
+		d.tracker.limitsChanged = true
 		if d.ready.setQueue(st, e.Queue) {
 			d.needsRebuild = true
 		}
 
 	case store.EventTenantSet:
+		d.tracker.limitsChanged = true
 		d.ready.setTenant(st, e.Queue)
 
 	case store.EventSessionOpened, store.EventClusterSet:

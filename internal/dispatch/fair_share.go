@@ -43,8 +43,6 @@ type tenantState struct {
 	order float64 // see [tenantState.orderAt]
 	asOf  int64   // when order was computed, elapsed ns
 
-	metered int32 // occupied slots that accrue no usage; see [queueState.meteredCharge]
-
 	moving []*perTenantReadyRuns // scratch buffer
 
 	holding bool // some shares are blocked
@@ -61,17 +59,15 @@ func (t *tenantState) name() string {
 
 func (t *tenantState) weight() float64 { return float64(max(t.Weight, 1)) }
 
-func (t *tenantState) chargedSlots() float64 { return float64(t.permits[store.PlaceHeld] - t.metered) }
-
 // orderAt returns the tenant's fair-share rank at a time; lower goes first.
 func (t *tenantState) orderAt(elapsed int64) float64 {
-	return t.used + t.chargedSlots()*(float64(elapsed-t.since)/1e9+1)/t.weight()
+	return t.used + float64(t.permits[store.PlaceHeld])*(float64(elapsed-t.since)/1e9+1)/t.weight()
 }
 
 // accrue charges the tenant for the time its runs have occupied worker slots since
 // the last call. Call it before the number of occupied slots changes.
 func (t *tenantState) accrue(elapsed int64) {
-	t.used += t.chargedSlots() * float64(elapsed-t.since) / 1e9 / t.weight()
+	t.used += float64(t.permits[store.PlaceHeld]) * float64(elapsed-t.since) / 1e9 / t.weight()
 	t.since = elapsed
 }
 

@@ -196,7 +196,7 @@ var gates = [...]runStartCondition{
 		permit:  true,
 		blocker: tenantBlocker,
 		blocks: func(l *runStartCandidate) bool {
-			return l.tenant.full(l.tenant.Limit) && !l.tenant.limitExceedsSlots(l)
+			return l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)
 		},
 		reason: func(l *runStartCandidate) string {
 			return fmt.Sprintf(message.TenantAtLimit, l.at.tenant, l.tenant.Limit, l.tenant.executing(l.slots))
@@ -209,7 +209,7 @@ var gates = [...]runStartCondition{
 		name:    "queue_limit",
 		permit:  true,
 		blocker: queueBlocker,
-		blocks:  func(l *runStartCandidate) bool { return l.queue.full(l.queue.Limit) && !l.queue.limitExceedsSlots(l) },
+		blocks:  func(l *runStartCandidate) bool { return l.queue.atLimit() && !l.queue.limitExceedsSlots(l) },
 		reason: func(l *runStartCandidate) string {
 			text := fmt.Sprintf(message.QueueAtLimit, l.at.queue, l.queue.Limit, l.queue.executing(l.slots))
 			if n := l.queue.permits[store.PlaceResuming]; n > 0 {

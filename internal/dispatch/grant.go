@@ -75,7 +75,8 @@ func (d *Dispatcher) newSchedulingPass(e *logEntryBuilder) *schedulingPass {
 // grant assigns runs to workers and adds the leases to e, the log entry being built.
 // Besides queued runs, it considers runs that this entry will create, which saves
 // them a second commit. The calls argument holds the entry's client commands.
-func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
+// It returns false if the entry is full, so that more runs may be able to start.
+func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) (complete bool) {
 	g := d.newSchedulingPass(e)
 	for i := range calls {
 		if c := calls[i].Enqueue; c != nil {
@@ -90,6 +91,7 @@ func (d *Dispatcher) grant(e *logEntryBuilder, calls []store.Command) {
 	}
 	g.grantWaiting(leastUrgent)
 	g.finish()
+	return g.left > 0
 }
 
 // finish ends the pass by adding its assignments to the Raft log entry being built.
@@ -176,7 +178,8 @@ func (g *schedulingPass) grantFresh(r uncommittedRun) {
 	}
 
 	l := g.ready.partitions[g.input.at]
-	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || g.input.blocked() != nil {
+	takesTurns := g.fair.contested() && g.input.queue.rateShare.active(g.elapsed) // see [rateShare]
+	if l != nil && len(l.heaps[r.spec.Priority].entries) > 0 || takesTurns || g.input.blocked() != nil {
 		if g.input.left() <= 0 && g.input.at.key == nil {
 			g.held = r.spec
 		}
@@ -247,8 +250,8 @@ func (g *schedulingPass) pick() leaseCandidate {
 		if w == nil || closed != nil && len(prefetching) == 0 {
 			continue
 		}
-		if u := g.fair.urgencyOf(w, g.elapsed); u.before(&best.runSortKey) {
-			best = leaseCandidate{w, lk, u, prefetching}
+		if c := (leaseCandidate{w, lk, g.fair.urgencyOf(w, g.elapsed), prefetching}); c.precedes(&best) {
+			best = c
 		}
 	}
 	return best

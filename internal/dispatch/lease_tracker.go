@@ -34,6 +34,9 @@ type leaseTracker struct {
 	revoked  map[uint64]int64                     // by session: ns elapsed at which its revoked leases end unless its worker is attached
 	heldKeys map[store.RunID]*concurrencyKeyUsage // see [store.Run.HoldsKey]
 
+	resuming      map[store.RunID]*resumeReservation
+	limitsChanged bool // resuming may be incomplete
+
 	victims     map[store.RunID]*preemptionVictim
 	lastPreempt int64 // last preemption check, elapsed ns
 
@@ -62,6 +65,7 @@ func (r *leaseTracker) reset() {
 	r.leases, r.victims = make(map[store.RunID]leaseState), make(map[store.RunID]*preemptionVictim)
 	r.took = make(map[string]time.Duration)
 	r.revoked, r.heldKeys = make(map[uint64]int64), make(map[store.RunID]*concurrencyKeyUsage)
+	r.resuming, r.limitsChanged = make(map[store.RunID]*resumeReservation), true
 	r.redeliver = make(map[uint64]bool)
 	r.dead = make(map[uint64]bool)
 	r.silent = make(map[uint64]int64)
@@ -338,6 +342,7 @@ func (r *leaseTracker) permitChanged(e *store.Event) {
 	r.limits.count(&l, +1)
 	l.unblock()
 	r.leases[e.Run.ID] = l
+	r.trackResuming(e.Run.ID, &l)
 }
 
 // ended stops tracking a finished attempt's lease. It also cancels the handler if that
@@ -530,6 +535,7 @@ func (r *leaseTracker) next(now clockReading, sleep int64) int64 {
 	if len(r.deliveries.unstarted)+len(r.deliveries.lost) > 0 {
 		return 0
 	}
+	sleep = r.nextResuming(now.elapsed, sleep)
 	for _, o := range r.orphans {
 		sleep = min(sleep, o.due-now.elapsed)
 	}

@@ -137,7 +137,7 @@ func (lim *rateAndConcurrencyLimiter) block(w *runHeap, l *runStartCandidate, g 
 		g.reserve(lim, w)
 	}
 	if g.name == "queue_rate" {
-		l.queue.contention.blocked(lim.elapsed, g.opens(l))
+		l.queue.rateShare.blocked(lim.elapsed, g.opens(l))
 	}
 	if g.opens != nil {
 		lim.reopenTimers.Set(g.opens(l), by)
@@ -174,8 +174,7 @@ type leaseState struct {
 	activates bool   // see [queueState.activates]
 	cost      uint32 // [store.Spec].Cost
 
-	loadedBytes int32   // see maxLoadedBytes
-	metered     float32 // see [queueState.meteredCharge]
+	loadedBytes int32 // see maxLoadedBytes
 }
 
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }
@@ -183,8 +182,10 @@ func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l
 // start counts a new lease, not yet committed, toward the concurrency and rate limits
 // of the run's queue, tenant and concurrency key.
 func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
-	l.metered = float32(l.queue.meteredCharge(l.cost, lim.elapsed, lim.fair.maxLead()))
-	l.tenant.used += l.charge()
+	l.tenant.used += shortRun / l.tenant.weight()
+	if s := &l.queue.rateShare; s.active(lim.elapsed) {
+		s.charge(l.tenant, l.cost)
+	}
 	lim.count(l, +1)
 	l.countProposed(+1)
 	if state := l.key.breakerState(); state.Pause > 0 {
@@ -202,14 +203,6 @@ func (lim *rateAndConcurrencyLimiter) start(l *leaseState, run store.RunID) {
 	}
 }
 
-// charge returns the fair-share usage that the lease costs its tenant up front.
-func (l *leaseState) charge() float64 {
-	if l.metered > 0 {
-		return float64(l.metered) / l.tenant.weight()
-	}
-	return shortRun / l.tenant.weight()
-}
-
 // count adds n (+1 or -1) to the concurrency in use by the lease's queue, tenant and key.
 func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	lim.fair.accrue(l.tenant)
@@ -221,9 +214,6 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 	if l.key != nil {
 		l.key.permits[l.place] += int32(n)
 	}
-	if l.metered > 0 && l.place == store.PlaceHeld {
-		l.tenant.metered += int32(n)
-	}
 	if lim.fair.contested() {
 		l.tenant.reorder(lim.elapsed)
 	}
@@ -231,9 +221,6 @@ func (lim *rateAndConcurrencyLimiter) count(l *leaseState, n int) {
 
 // end releases a lease, and refunds its rate limit tokens if Raft never committed it.
 func (lim *rateAndConcurrencyLimiter) end(l *leaseState) {
-	if l.fence == 0 && l.metered > 0 {
-		l.tenant.used -= l.charge()
-	}
 	lim.count(l, -1)
 	l.countProposed(-1)
 	if l.fence == 0 {

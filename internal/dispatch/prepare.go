@@ -27,7 +27,6 @@ func (d *Dispatcher) Prepare(b *store.Batch, st *store.State) {
 func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	e := &logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st}
 	d.limits.advance(e.elapsed)
-	d.checkStalls(st, e.clockReading)
 	if d.auditIfDue(st, e.clockReading); d.repairs.pending != nil {
 		return
 	}
@@ -41,6 +40,7 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	if d.correcting { // due times and deadlines are still wrong
 		return
 	}
+	d.tracker.updateResuming(e.elapsed)
 	d.limits.proposeBreakers(e)
 	d.tracker.assignAgain(st)
 	e.addUnblocked(calls)
@@ -64,7 +64,9 @@ func (d *Dispatcher) prepare(b *store.Batch, st *store.State) {
 	}
 
 	d.canaries.propose(e)
-	d.grant(e, calls)
+	if complete := d.grant(e, calls); complete {
+		d.checkStalls(st, e.clockReading)
+	}
 	d.preempt(e)
 	d.ready.updateReservation(st, e.clockReading)
 	if d.pruner.due(e.elapsed) {

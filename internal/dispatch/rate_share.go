@@ -2,38 +2,71 @@ package dispatch
 
 import "time"
 
-// Tenants normally compete for worker slots, and are charged for slot time. While a
-// rate limit with weighted runs ([store.Spec].Cost) is the bottleneck, they compete for
-// its tokens instead. A run of that queue is then metered: it is charged the time that
-// the limit takes to refill its tokens, and nothing for its slot.
+// A rateShare divides a weighted rate limit ([store.Spec].Cost) among tenants. While
+// that limit is the bottleneck of its queue, the next run is that of the tenant that has
+// used the fewest tokens for its weight. Otherwise slot time decides, as in other queues.
 //
-// Such a queue charges one second per second in total, like one busy slot, so it barely
-// affects its tenants' share of the slots in other queues.
+// The two accounts are separate. With a common one, a tenant that is busy in another
+// queue would get no tokens, and one that uses up a rate limit would get no slots.
+//
+// The method is start-time fair queuing, so an idle tenant earns no credit.
+type rateShare struct {
+	weighted bool  // a run with a cost has been queued
+	until    int64 // the limit is the bottleneck until then, elapsed ns
 
-// A rateContention records whether a queue's rate limit is the bottleneck.
-type rateContention struct {
-	until   int64  // elapsed ns
-	maxCost uint32 // highest cost of a run that was queued or leased
+	level   float64            // the turn of the run that started last
+	turns   map[string]float64 // weighted tokens at which each tenant may start next
+	highest float64            // of turns
 }
+
+const (
+	// maxContention limits how long (ns) a rate limit counts as the bottleneck after it opens.
+	maxContention = int64(24 * time.Hour)
+	// maxTurns is the number of tenants at which a rateShare starts over. A stream of new
+	// tenants would otherwise use unlimited memory and starve the others.
+	maxTurns = 1 << 14
+)
 
 // blocked records that the rate limit holds back a run until opens. The limit counts as
 // the bottleneck for as long again, which covers the runs that then share the tokens.
-func (c *rateContention) blocked(elapsed, opens int64) {
+func (s *rateShare) blocked(elapsed, opens int64) {
 	wait := min(opens-elapsed, maxContention)
-	c.until = max(c.until, opens+max(wait, int64(time.Second)))
+	s.until = max(s.until, opens+max(wait, int64(time.Second)))
 }
 
-const maxContention = int64(24 * time.Hour) // ns
+// active reports whether tokens, rather than slot time, order the queue's tenants.
+func (s *rateShare) active(elapsed int64) bool { return s.weighted && elapsed <= s.until }
 
-// meteredCharge returns the usage, in seconds, for starting a run of the given cost, or
-// 0 if the run pays for its slot time. See [fairShareScheduler.maxLead] for maxLead.
-func (q *queueState) meteredCharge(cost uint32, elapsed int64, maxLead float64) float64 {
-	c := &q.contention
-	if c.maxCost = max(c.maxCost, cost); q.Rate.N == 0 || c.maxCost <= 1 || elapsed > c.until {
-		return 0
+func (s *rateShare) turn(t *tenantState) float64 { return max(s.turns[t.own.Name], s.level) }
+
+// charge records the start of one of t's runs.
+func (s *rateShare) charge(t *tenantState, cost uint32) {
+	if s.turns == nil || len(s.turns) >= maxTurns {
+		s.turns, s.level = make(map[string]float64), s.highest
 	}
-	// Scale a slow rate down. Usage is compared only within maxLead, so a larger
-	// charge would be forgotten.
-	perToken := min(float64(q.Rate.Per)/float64(q.Rate.N)/1e9, maxLead/2/float64(c.maxCost))
-	return float64(max(cost, 1)) * perToken
+	s.level = s.turn(t)
+	next := s.level + float64(max(cost, 1))/t.weight()
+	s.turns[t.own.Name], s.highest = next, max(s.highest, next)
+}
+
+// first returns the heap in g whose tenant is next. Ties go to the longest wait. The cost
+// is linear in the number of tenants, which is affordable at the pace of a rate limit.
+func (s *rateShare) first(g *perQueueReadyRuns) *runHeap {
+	best, least := g.shares[0], s.turn(g.shares[0].tenant)
+	for _, other := range g.shares[1:] {
+		if turn := s.turn(other.tenant); turn < least || turn == least && other.head().before(best.head()) {
+			best, least = other, turn
+		}
+	}
+	return best.heaps[0]
+}
+
+// precedes reports whether a should be leased before b, which may be no run.
+func (a *leaseCandidate) precedes(b *leaseCandidate) bool {
+	if q := a.input.queue; b.heap != nil && q == b.input.queue && q.rateShare.active(a.input.elapsed) {
+		if x, y := q.rateShare.turn(a.input.tenant), q.rateShare.turn(b.input.tenant); x != y {
+			return x < y
+		}
+	}
+	return a.before(&b.runSortKey)
 }

@@ -93,3 +93,25 @@ func TestFairShare_UsingUpRateKeepsShareOfSlots(t *testing.T) {
 	w.backlog("default", "b", 0, 1500)
 	wantRatio(t, w.execute(time.Second, time.Second, 120)["default"], "a", "b", 1)
 }
+
+func TestFairShare_SlotTimeElsewhereKeepsShareOfRate(t *testing.T) {
+	w := newFixture(t, 0)
+	w.reopen(16, 16)
+	w.backlog("default", "busy", 0, 4)
+	w.take() // they never finish
+	w.setQueue(store.Queue{Name: "llm", Rate: store.Rate{N: 10, Per: second, Burst: 100}})
+	w.backlog("llm", "busy", 10, 500)
+	w.backlog("llm", "other", 100, 500)
+	wantRatio(t, w.execute(time.Second, time.Second, 300)["llm"], "busy", "other", 1)
+}
+
+func TestFairShare_DividesRateAcrossPriorities(t *testing.T) {
+	w := newFixture(t, 0)
+	w.reopen(64, 64)
+	w.setQueue(store.Queue{Name: "default", Rate: store.Rate{N: 10, Per: second, Burst: 100}})
+	w.backlog("default", "small", 5, 800)
+	for range 100 {
+		w.enqueue(spec(of("large"), func(s *store.Spec) { s.Cost, s.Priority = 100, store.High }), 0)
+	}
+	wantRatio(t, w.execute(time.Second, time.Second, 400)["default"], "small", "large", 1)
+}

@@ -95,7 +95,7 @@ func (b *readyQueue) setQueue(st *store.State, set *store.Queue) (again bool) {
 		b.limits.key(id) // synchronized below
 	}
 	if was.Rate != set.Rate {
-		q.next = st.NextStart(store.KeyID{Queue: q.Name})
+		q.next, q.rateShare.until = st.NextStart(store.KeyID{Queue: q.Name}), 0
 	}
 
 	for k := range b.limits.keys.All() {
@@ -141,7 +141,7 @@ func (b *readyQueue) partitionOf(r *store.Run, q *queueState, k *concurrencyKeyU
 
 func (b *readyQueue) push(r *store.Run, now clockReading) {
 	e, q, k := entryOf(r, now), b.limits.queue(r.Spec.Queue), b.limits.keyOf(r)
-	q.contention.maxCost = max(q.contention.maxCost, e.cost)
+	q.rateShare.weighted = q.rateShare.weighted || e.cost > 1
 	at := q.partitionKeyFor(k, now.elapsed)
 	if e.cost > 1 && q.KeyRate.N > 0 { // partitionKeyFor assumes one unit per run
 		at = k
@@ -236,6 +236,9 @@ func (b *readyQueue) front(t *priorityTier, st *store.State, now clockReading) (
 		if own := w.partition.tenant; own.asOf != b.limits.elapsed && b.fair.contested() {
 			b.fair.reorder(own) // it may no longer be first
 			continue
+		}
+		if s := &w.partition.queue.rateShare; s.active(now.elapsed) {
+			w = s.first(t.groups[0])
 		}
 		lk := b.headInput(w, now)
 		g := lk.blocked()

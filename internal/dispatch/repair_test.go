@@ -171,20 +171,17 @@ func TestRepair_RepeatedQueryFaultsNeverHalt(t *testing.T) {
 	w.wantRepairs(3)
 }
 
-// The stall survives rebuilds, as one caused by a wrong rule would.
 func TestStalledQueues_ReportsDueRunWithFreeCapacity(t *testing.T) {
 	w := newRepairingFixture(t, 0)
 	id := w.enqueueWithoutCapacity()
-	for range 300 {
-		dispatch.Corruptions["leaked permit"](w.d)
-		w.wall, w.elapsed = w.wall+second, w.elapsed+second
-		w.prepare() // dropped, so that the lease which follows a rebuild has no effect
-		w.d.Dropped(w.st)
-	}
+	dispatch.Corruptions["leaked permit"](w.d)
+	inFlight := w.prepare(store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: "other"}}) // postpones audits
+	w.idle(6 * time.Minute)
 	if got := w.d.StalledQueues(); len(got) != 1 || got[0].Queue != "default" || got[0].Run != id || got[0].For < 4*time.Minute {
 		t.Errorf("got %+v, want run %v of the default queue for over four minutes", got, id)
 	}
 
+	w.apply(inFlight)
 	w.batch()
 	if w.wantGranted(id); len(w.d.StalledQueues()) > 0 {
 		t.Errorf("after a run started: got %+v, want none", w.d.StalledQueues())
@@ -211,5 +208,20 @@ func TestStalledQueues_IgnoresRunsThatWaitWithCause(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// Each token goes to the older backlog in the other queue.
+func TestStalledQueues_IgnoresQueueThatLosesSharedCapacity(t *testing.T) {
+	w := newFixture(t, 0)
+	w.reopen(1000, 1000)
+	w.setQueue(store.Queue{Name: store.TenantQueue("a"), Rate: store.Rate{N: 1, Per: second}})
+	w.backlog("first", "a", 0, 400)
+	w.pass(time.Second)
+	w.backlog("second", "a", 0, 1)
+	for range 300 {
+		if w.pass(time.Second); len(w.d.StalledQueues()) > 0 {
+			t.Fatalf("got %+v, want none", w.d.StalledQueues())
+		}
 	}
 }

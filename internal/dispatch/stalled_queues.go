@@ -10,6 +10,9 @@ import (
 // stallCheckEvery is the time (ns) between checks for stalled queues.
 const stallCheckEvery = int64(30 * time.Second)
 
+// maxStallPartitions limits how long a check blocks dispatch. Above it, checks sample.
+const maxStallPartitions = 10_000
+
 // A StalledQueue has a due run and the capacity to start it, but starts nothing.
 type StalledQueue struct {
 	Queue string
@@ -46,8 +49,8 @@ func (d *Dispatcher) StalledQueues() (stalled []StalledQueue) {
 	return stalled
 }
 
-// checkStalls updates the stalled queues if a check is due. Call it at the start of a
-// pass, when the previous pass has leased all that it could.
+// checkStalls updates the stalled queues if a check is due. Call it after a pass that
+// has leased all that it could.
 func (d *Dispatcher) checkStalls(st *store.State, now clockReading) {
 	s := &d.stalls
 	if now.elapsed < s.next {
@@ -56,7 +59,7 @@ func (d *Dispatcher) checkStalls(st *store.State, now clockReading) {
 
 	before := s.suspects
 	s.suspects = make(map[string]stallSuspect)
-	for name, run := range d.ready.startableByQueue(st, now) {
+	for name, run := range d.ready.startableByQueue(st, d.tracker.proposedPermits(), now) {
 		found := stallSuspect{run: run, since: now.elapsed}
 		if was, ok := before[name]; ok {
 			found.since, found.confirmed = was.since, true
@@ -79,19 +82,22 @@ func (s *stallDetector) changed(elapsed int64) {
 
 // startableByQueue returns, for each queue, a run that has been due for a while and
 // that nothing should keep from starting.
-func (b *readyQueue) startableByQueue(st *store.State, now clockReading) map[string]store.RunID {
-	runs := make(map[string]store.RunID)
+func (b *readyQueue) startableByQueue(st *store.State, proposed permitCounts, now clockReading) map[string]store.RunID {
+	runs, examined := make(map[string]store.RunID), 0
 	for at, p := range b.partitions {
+		if examined++; examined > maxStallPartitions {
+			break
+		}
 		for c := range p.heaps {
 			w := &p.heaps[c]
 			if _, found := runs[at.queue]; found || len(w.entries) == 0 {
 				continue
 			}
 			l := b.headInput(w, now)
-			if -l.left() < stallCheckEvery || !l.shouldStart(st) {
+			if -l.left() < stallCheckEvery || !l.shouldStart(st, proposed) {
 				continue
 			}
-			if r := st.LiveRun(w.head().id); w.isCurrent(w.head(), r) && st.PausedBy(r) == nil && !st.AwaitsTurn(r) && keyHasRoom(st, r) {
+			if r := st.LiveRun(w.head().id); w.isCurrent(w.head(), r) && st.PausedBy(r) == nil && !st.AwaitsTurn(r) && b.keyHasRoom(st, proposed, r) {
 				runs[at.queue] = r.ID
 			}
 		}
@@ -101,7 +107,7 @@ func (b *readyQueue) startableByQueue(st *store.State, now clockReading) map[str
 
 // shouldStart reports whether the run passes every gate, judging the concurrency
 // limits of its queue and tenant by st. The caller checks the limit of its key.
-func (l *runStartCandidate) shouldStart(st *store.State) bool {
+func (l *runStartCandidate) shouldStart(st *store.State, proposed permitCounts) bool {
 	for i := range gates {
 		if g := &gates[i]; !g.permit && g.blocks(l) {
 			return false
@@ -109,10 +115,29 @@ func (l *runStartCandidate) shouldStart(st *store.State) bool {
 	}
 	return !slices.ContainsFunc([]*queueState{l.queue, &l.tenant.queueState}, func(q *queueState) bool {
 		stats := st.Queue(q.Name)
-		return freePermits(q.Limit, stats.Leased-stats.Yielded) == 0
+		return freePermits(q.Limit, stats.Leased-stats.Yielded+proposed[&q.rateAndConcurrencyUsage]+q.reservedPermits) == 0
 	})
 }
 
-func keyHasRoom(st *store.State, r *store.Run) bool {
-	return r.Key == "" || freePermits(st.Queue(r.Spec.Queue).KeyLimit, st.KeyAtWork(r.KeyID())) > 0
+func (b *readyQueue) keyHasRoom(st *store.State, proposed permitCounts, r *store.Run) bool {
+	k := b.limits.keys.Get(r.KeyID())
+	return k == nil || freePermits(st.Queue(r.Spec.Queue).KeyLimit, st.KeyAtWork(r.KeyID())+proposed[&k.rateAndConcurrencyUsage]) > 0
+}
+
+type permitCounts map[*rateAndConcurrencyUsage]int
+
+// proposedPermits counts the leases that are not yet in the state.
+func (r *leaseTracker) proposedPermits() permitCounts {
+	counts := make(permitCounts)
+	for _, l := range r.leases {
+		if l.fence != 0 {
+			continue
+		}
+		counts[&l.queue.rateAndConcurrencyUsage]++
+		counts[&l.tenant.rateAndConcurrencyUsage]++
+		if l.key != nil {
+			counts[&l.key.rateAndConcurrencyUsage]++
+		}
+	}
+	return counts
 }

@@ -35,7 +35,7 @@ func (u *rateAndConcurrencyUsage) full(limit uint32) bool {
 // A handler that asks for its permit back does not count until it has it, because
 // another of its limits may be held by the very run that needs this one. It still
 // precedes new runs: State.Apply resumes it as soon as it fits all its limits, and
-// rejects a lease that was proposed for the same permit.
+// rejects a lease that was proposed for the same permit. See also [resumeReservation].
 func (u *rateAndConcurrencyUsage) busy() int { return int(u.permits[store.PlaceHeld]) }
 
 // freePermits returns how many more runs a concurrency limit allows when busy
@@ -75,11 +75,15 @@ type queueState struct {
 	behind   int // see [store.AdmissionCounts]
 	groups   []*perQueueReadyRuns
 
-	contention rateContention
+	rateShare       rateShare
+	reservedPermits int // see [resumeReservation]
 
 	turns map[uint64]float64 // see [queueState.turn]; by session
 	last  float64            // turn of the most recently chosen worker
 }
+
+// atLimit reports whether a new run finds no permit.
+func (q *queueState) atLimit() bool { return freePermits(q.Limit, q.busy()+q.reservedPermits) == 0 }
 
 func (q *queueState) mayBlock() bool {
 	return q.Limit > 0 || q.Rate.N > 0 || q.Paused || q.Breaker.Min > 0 || q.MaxActive > 0

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 )
 
@@ -136,4 +137,38 @@ func TestKeyLimit_BlockedRunsSurviveManyCancellations(t *testing.T) {
 			apitest.WantState(t, s, r.ID(), scheduler.Succeeded)
 		}
 	})
+}
+
+// Other tenants keep the queue full, and the handler's tenant keeps its own limit full in
+// another queue. The two limits never have room at the same instant.
+func TestResume_HandlerDoesNotStarveBetweenTwoLimits(t *testing.T) {
+	for name, took := range map[string]time.Duration{"short runs": 7 * time.Second, "long runs": 100 * time.Second} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log apitest.LineRecorder
+				s := startScripted(t, &log, map[string]func(context.Context) error{
+					"waits": func(ctx context.Context) error {
+						f, err := job.Enqueue(ctx, scheduler.Current(ctx).Client(), "child", scheduler.InQueue("other"), scheduler.ForTenant("other"), scheduler.In(time.Second))
+						if err == nil {
+							_, err = f.Wait(ctx)
+						}
+						return err
+					},
+					"slow": func(ctx context.Context) error { clock.Sleep(ctx, took); return nil },
+				}, scheduler.WithQueue("q", scheduler.Queue{Limit: 1}), scheduler.WithTenant("acme", scheduler.Tenant{Limit: 1}))
+				acme := scheduler.ForTenant("acme")
+				waiting := apitest.Enqueue(t, s, job, "waits", acme)
+				for _, opts := range [][]scheduler.RunOption{nil, {acme, scheduler.InQueue("other")}} {
+					time.Sleep(100 * time.Millisecond)
+					for range 10 {
+						apitest.Enqueue(t, s, job, "slow", opts...)
+					}
+				}
+
+				time.Sleep(5 * took)
+				apitest.WantState(t, s, waiting.ID(), scheduler.Succeeded)
+				time.Sleep(time.Hour)
+			})
+		})
+	}
 }
