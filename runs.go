@@ -211,7 +211,7 @@ func changeMany(
 			}
 		}
 	}
-	return node.ChangeMany(ctx, order(n.Runs, ctx, selected, limit), func(ctx context.Context, id store.RunID) error { return change(ctx, RunID(id)) })
+	return node.ChangeMany(ctx, order(n.Runs, ctx, selected, node.BulkSize{Total: limit}), func(ctx context.Context, id store.RunID) error { return change(ctx, RunID(id)) })
 }
 
 // RunAgain enqueues a new run with the task, input and options of an existing run

@@ -124,16 +124,12 @@ func (b *bulkOperationRunner) applyAll(op *bulkOperation, f runMatcher) error {
 		}
 	}
 
-	for batch, err := range bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, 0) {
+	for batch, err := range bulkActions[op.state.Action].order(internals.Node(b.sched).Runs, op.ctx, selected, node.BulkSize{Batch: op.batchSize}) {
 		if err != nil {
 			return cmp.Or(context.Cause(op.ctx), err)
 		}
-		for len(batch) > 0 {
-			n := min(op.batchSize(), len(batch))
-			if err := b.applyBatch(op, batch[:n]); err != nil {
-				return err
-			}
-			batch = batch[n:]
+		if err := b.applyBatch(op, batch); err != nil {
+			return err
 		}
 	}
 	return context.Cause(op.ctx)

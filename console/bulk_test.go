@@ -383,3 +383,23 @@ func TestBulkRetry_RejectsZeroParent(t *testing.T) {
 		w.wantProblem(400, "POST runs/retry?parent=00000000-0000-0000-0000-000000000000", `{}`)
 	})
 }
+
+func TestBulkRetry_PacedSkipsRunSupersededMeanwhile(t *testing.T) {
+	withPartner(t, func(w *fixture, available *atomic.Bool) {
+		var old []scheduler.RunID
+		for i := range 10 {
+			old = append(old, apitest.Enqueue(w.T, w.s, partner, i, scheduler.InQueue("pages"), scheduler.Debounce(fmt.Sprint(i), 0)).ID())
+			time.Sleep(time.Second)
+		}
+		available.Store(true)
+
+		var o console.Operation
+		w.mustDo(&o, "POST runs/retry?queue=pages&state=failed", `{"rate": 1}`)
+		time.Sleep(3 * time.Second)
+		apitest.Enqueue(w.T, w.s, partner, 0, scheduler.InQueue("pages"), scheduler.Debounce("0", 0))
+		if o = w.awaitOperation(o.ID); o.Done != 9 {
+			t.Errorf("got %+v, want 9 done", o)
+		}
+		apitest.WantState(w.T, w.s, old[0], scheduler.Failed)
+	})
+}

@@ -21,12 +21,21 @@ type BulkRun struct {
 	Uncounted bool // it does not count toward the operation's limit
 }
 
+// BulkSize limits a bulk operation. The zero value means no limits.
+type BulkSize struct {
+	Total int // runs, or 0 for all
+	// Batch, if set, returns the most runs that the next batch may have. A consumer that
+	// pauses must not split batches itself, because each is checked just before it is yielded.
+	Batch func() int
+}
+
 // A BulkOrder is [RunService.RetryBatches] or [RunService.CancelBatches].
-type BulkOrder func(r *RunService, ctx context.Context, selected iter.Seq2[BulkRun, error], limit int) iter.Seq2[[]store.RunID, error]
+type BulkOrder func(r *RunService, ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error]
 
 // batcher groups run IDs into batches and yields them.
 type batcher struct {
 	yield   func([]store.RunID, error) bool
+	size    BulkSize
 	batch   []store.RunID
 	stopped bool
 }
@@ -34,7 +43,7 @@ type batcher struct {
 // add and flush report whether the consumer wants more batches.
 func (b *batcher) add(ids ...store.RunID) bool {
 	for _, id := range ids {
-		if b.batch = append(b.batch, id); len(b.batch) == bulkConcurrency {
+		if b.batch = append(b.batch, id); len(b.batch) == bulkConcurrency || b.size.Batch != nil && len(b.batch) >= b.size.Batch() {
 			b.flush()
 		}
 	}
@@ -49,11 +58,11 @@ func (b *batcher) flush() bool {
 	return !b.stopped
 }
 
-// CancelBatches yields up to limit of the selected runs, or all if limit is 0. Runs that
-// hold up others come last, so that canceling them starts no other selected run.
-func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun, error], limit int) iter.Seq2[[]store.RunID, error] {
+// CancelBatches yields the selected runs in batches. Runs that hold a key or permit come
+// last, so that canceling them starts no other selected run.
+func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
-		out, count := batcher{yield: yield}, 0
+		out, count := batcher{yield: yield, size: size}, 0
 		var followUps, holders []store.RunID
 		for c, err := range selected {
 			if err != nil {
@@ -76,7 +85,7 @@ func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun
 			case !out.add(c.ID):
 				return
 			}
-			if count++; count == limit {
+			if count++; count == size.Total {
 				break
 			}
 		}
@@ -89,15 +98,15 @@ func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun
 	}
 }
 
-// RetryBatches yields up to limit of the selected runs, or all if limit is 0.
+// RetryBatches yields the selected runs in batches.
 //
 // A retried run goes to the back of its ordered key, so the finished runs of such a key
 // come in separate batches, oldest first, and a limit leaves out the newest. They are
 // held in memory until the selection ends. Superseded debounced runs are left out.
-func (r *RunService) RetryBatches(ctx context.Context, selected iter.Seq2[BulkRun, error], limit int) iter.Seq2[[]store.RunID, error] {
+func (r *RunService) RetryBatches(ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
-		p := retryPlanner{runs: r, history: r.DebounceHistory(), byKey: make(map[store.KeyID]*retryLine), limit: limit}
-		out := batcher{yield: func(batch []store.RunID, _ error) bool {
+		p := retryPlanner{runs: r, history: r.DebounceHistory(), byKey: make(map[store.KeyID]*retryLine), limit: size.Total}
+		out := batcher{size: size, yield: func(batch []store.RunID, _ error) bool {
 			batch, err := p.history.dropSuperseded(ctx, batch)
 			return yield(batch, err) && err == nil
 		}}
