@@ -122,8 +122,10 @@ func (w *world) checkRate(what string, scopeOf func(*execution) (scope, bool), c
 			if rate.N == 0 || w.mayRefund(in, span{first.from, x.from}) {
 				break
 			}
+
+			// A run in a batch may have been leased before others that started earlier.
 			burst := max(rate.Burst, 1)
-			if needed := time.Duration(units+min(cost(x), burst)-burst) * rate.Per / time.Duration(rate.N); x.from-leased < needed {
+			if needed := time.Duration(units+min(cost(x), burst)-burst) * rate.Per / time.Duration(rate.N); x.from-leased < needed && x.batch == nil {
 				w.violateLocked("rates", "%s is %v, but %d units were used from %v until %v", what, rate, units, first, x)
 				return
 			}
@@ -282,7 +284,9 @@ func (w *world) checkDeclared(previous *release) {
 		}
 		findings, err := w.client().Lint(scheduler.Linearizable(w.context()))
 		w.must("Lint", err)
-		if w.release.prune && w.nodes == 1 || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool { return strings.Contains(f.String(), name) }) {
+
+		// With several processes, pruning waits in the background for the older ones.
+		if w.release.prune && len(w.hosts) == 1 || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool { return strings.Contains(f.String(), name) }) {
 			w.violate("settings", "queue %s is no longer declared, but keeps its limits (WithPrune: %t; Lint: %v)", name, w.release.prune, findings)
 		}
 	}

@@ -145,6 +145,7 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 	inQueue := func(r *run) bool { return r.last.Queue == v.Queue }
 	ofTenant := func(r *run) bool { return r.last.Tenant == v.Tenant }
 	hasKey := func(r *run) bool { return inQueue(r) && ofTenant(r) && r.last.Key == v.Key }
+	permitted := func(r *run) bool { return r.holdsPermit() || w.mayAwaitSlot(r) }
 	reaches := func(n, limit int) bool { return limit > 0 && n >= limit }
 	timed := g.Until.After(time.Now().Add(-slack))
 	q, t := w.current().queues[v.Queue], w.current().tenants[v.Tenant]
@@ -155,11 +156,11 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 			return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant)
 		})
 	case "queue_limit":
-		return reaches(count(inQueue, (*run).holdsPermit), q.Limit)
+		return reaches(count(inQueue, permitted), q.Limit)
 	case "tenant_limit":
-		return reaches(count(ofTenant, (*run).holdsPermit), t.Limit)
+		return reaches(count(ofTenant, permitted), t.Limit)
 	case "key_limit":
-		return reaches(count(hasKey, func(r *run) bool { return r.holdsPermit() || r.mayBeCleaningUp() }), q.KeyLimit)
+		return reaches(count(hasKey, func(r *run) bool { return permitted(r) || r.mayBeCleaningUp() }), q.KeyLimit)
 	case "queue_active":
 		return reaches(count(inQueue, w.mayBeActive), q.MaxActive)
 	case "key_active":
@@ -202,6 +203,20 @@ func (r *run) holdsPermit() bool {
 	}
 	leased := r.last.State == scheduler.Running || r.last.State == scheduler.Assigned
 	return leased && r.last.Fence > 0 && !r.last.Due.IsZero() // its handler has not been called yet
+}
+
+// mayAwaitSlot reports whether r's handler may have regained its permit, but no slot.
+func (w *world) mayAwaitSlot(r *run) bool {
+	if len(r.executions) == 0 {
+		return false
+	}
+	x, busy := r.executions[len(r.executions)-1], 0
+	for _, o := range w.executions {
+		if o.process == x.process && o.to == never && !o.waiting() {
+			busy++
+		}
+	}
+	return x.waiting() && busy >= x.process.slots
 }
 
 func (r *run) mayBeCleaningUp() bool {

@@ -220,7 +220,7 @@ func (w *world) batch(ctx context.Context, p *process, ins []input) ([]result, e
 	xs, acts, work := make([]*execution, len(ins)), make([]act, len(ins)), time.Duration(0)
 	for i, in := range ins {
 		x, end := w.begin(ctx, p, attempts[i], in)
-		defer end()
+		defer end() //nolint:revive // the runs of a batch end together
 		xs[i] = x
 		w.locked(func() { x.batch = xs[0] })
 	}

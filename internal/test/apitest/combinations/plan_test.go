@@ -415,19 +415,19 @@ func (p *plan) String() string {
 }
 
 func (c *call) String() string {
-	text := fmt.Sprintf("#%d %s %v", c.n, c.task, strings.TrimPrefix(fmt.Sprint(map[string]any(c.opts)), "map"))
+	parts := []string{fmt.Sprintf("#%d %s %v", c.n, c.task, strings.TrimPrefix(fmt.Sprint(map[string]any(c.opts)), "map"))}
 	if c.legacy {
-		text += " legacy"
+		parts = append(parts, "legacy")
 	}
 	if c.child != nil {
-		text += fmt.Sprintf(" child=#%d await=%t", c.child.n, c.await)
+		parts = append(parts, fmt.Sprintf("child=#%d await=%t", c.child.n, c.await))
 	}
 	for _, s := range c.steps {
-		if text += " step=" + s.kind; s.call != nil {
-			text += fmt.Sprintf("#%d%v", s.call.n, s.opts)
+		if parts = append(parts, "step="+s.kind); s.call != nil {
+			parts[len(parts)-1] += fmt.Sprintf("#%d%v", s.call.n, s.opts)
 		}
 	}
-	return text
+	return strings.Join(parts, " ")
 }
 
 // nonZero formats the fields of a struct that are set.

@@ -327,6 +327,7 @@ func (w *world) stopAll() {
 // disturb records that f causes a fault.
 func (w *world) disturb(graceful bool, f func()) {
 	period := &fault{span{now(), never}, graceful}
+	leasesPending := !graceful || w.crashed(span{now(), now()}) // a new leader restarts their timeouts
 	w.locked(func() { w.faults = append(w.faults, period) })
 	f()
 
@@ -334,7 +335,7 @@ func (w *world) disturb(graceful bool, f func()) {
 	if len(w.hosts) > 1 {
 		recovery = 5 * time.Second // workers reconnect
 	}
-	if len(w.hosts) > 1 && !graceful {
+	if len(w.hosts) > 1 && leasesPending {
 		recovery = 25 * time.Second // leases expire
 	}
 	w.locked(func() { period.to = now() + recovery })
