@@ -115,9 +115,7 @@ func (s *State) execute(c *Command) Result {
 	case KindRearm:
 		return s.scheduleHandler.rearm(c.Rearm)
 	case KindPutQueue:
-		res := s.queueTable.put(c.Queue, c.QueuePart)
-		s.admission.rebuildIfStale(s.ScanRuns())
-		return res
+		return s.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession:
 		return s.sessionTable.open(c.Open)
 	case KindEndSession:

@@ -3,6 +3,8 @@ package store
 import (
 	"iter"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // activeRunLimiter enforces [Queue].Ordered, MaxActive and KeyMaxActive. Unlike
@@ -258,6 +260,35 @@ func (t *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 		}
 	}
 	return true
+}
+
+// putQueue changes a queue and brings the admission of runs up to date.
+func (s *State) putQueue(q *Queue, part QueuePart) Result {
+	controlled := s.queueTable.peek(q.Name).ControlsAdmission()
+	res := s.queueTable.put(q, part)
+	s.admission.rebuildIfStale(s.ScanRuns())
+	if now := s.queueTable.peek(q.Name); !controlled && now.ControlsAdmission() && now.waiting+now.leased > 0 && format.NewLimitExemptsSteps.Open(s) {
+		s.exemptPendingSteps()
+	}
+	return res
+}
+
+// exemptPendingSteps exempts the steps that await admission although, after a change of
+// settings, one of their workflows is active; see [State.StepNeedsAdmission].
+func (t *runTable) exemptPendingSteps() {
+	var ids []RunID
+	for r := range t.ScanRuns() {
+		if r.Step != nil && r.NeedsAdmission() && r.hasQueuePosition() && !t.StepNeedsAdmission(r.Step.Owner(), r.Spec) {
+			ids = append(ids, r.ID)
+		}
+	}
+	slices.SortFunc(ids, RunID.Compare)
+	for _, id := range ids {
+		r := t.LiveRun(id)
+		n := r.mutableCopy()
+		n.More.OwnAdmission = false
+		t.publishMoved(r, &n)
+	}
 }
 
 // AwaitsTurn reports whether the pending run r, in an ordered queue, must wait for

@@ -26,3 +26,8 @@ const UndecodableKeepsOrder Gate = 3
 // the stored settings are still that declaration's, so that pruning cannot overwrite a
 // concurrent change. Before, the field was ignored.
 const ConditionalQueueDeclaration Gate = 3
+
+// NewLimitExemptsSteps exempts the pending steps of a queue's runs from Ordered,
+// MaxActive and KeyMaxActive when the queue first gets one of those settings. Before,
+// such steps stayed subject to them while their workflows held permits, and could deadlock.
+const NewLimitExemptsSteps Gate = 3

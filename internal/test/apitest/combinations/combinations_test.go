@@ -70,12 +70,13 @@ func TestCombinations_Seeds(t *testing.T) {
 // each bug also has a test of its own.
 func TestCombinations_RegressionSeeds(t *testing.T) {
 	seeds := []uint64{
-		24,  // a resuming handler reserves the permit that a cleanup step needs
-		79,  // a debounced follow-up is overtaken in an ordered queue
-		81,  // a rebuilt ready queue keeps discarded heaps
-		87,  // several unawaited steps deadlock on MaxActive
-		315, // the dispatcher spins while a costly run lacks tokens and a worker
-		453, // the shards of a broadcast deadlock on ordered keys
+		24,            // a resuming handler reserves the permit that a cleanup step needs
+		79,            // a debounced follow-up is overtaken in an ordered queue
+		81,            // a rebuilt ready queue keeps discarded heaps
+		87,            // several unawaited steps deadlock on MaxActive
+		315,           // the dispatcher spins while a costly run lacks tokens and a worker
+		453,           // the shards of a broadcast deadlock on ordered keys
+		1798259166403, // a new limit makes workflows active while their steps await admission
 	}
 	for _, seed := range seeds {
 		if newPlan(seed).nodes == 1 || !thorough.Short() { // clusters take seconds

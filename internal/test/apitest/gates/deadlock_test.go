@@ -3,6 +3,7 @@ package gates_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -185,6 +186,26 @@ func TestMaxActive_DetectsDeadlockAfterLimitIsLowered(t *testing.T) {
 		apitest.WantErr(t, "SetQueue", s.SetQueue(t.Context(), "q", scheduler.Queue{MaxActive: 1}), nil)
 		apitest.WantLines(t, "outcomes", outcomes(t, s, ids), "ok", "deadlock")
 	})
+}
+
+// The workflow's step waits for the permit of a run that will wait for the workflow's.
+func TestMaxActive_NewLimitExemptsPendingSteps(t *testing.T) {
+	for level, want := range map[uint16]string{2: "running", 3: "ok"} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var s *scheduler.Scheduler
+				flow := scheduler.NewTask[string, string]("flow", scheduler.InQueue("other"))
+				s = apitest.Start(t, apitest.WithMaxLevel(level), scheduler.WithQueue("q", scheduler.Queue{MaxActive: 1}),
+					scheduler.WithHandler(waiter, func(ctx context.Context, in string) (string, error) { return waitAs(ctx, s, in) }),
+					scheduler.WithHandler(flow, func(ctx context.Context, _ string) (string, error) { return waiter.Step(ctx, "step", "").Wait(ctx) }))
+				ids := []scheduler.RunID{apitest.Enqueue(t, s, waiter, "other-queue").ID(), apitest.Enqueue(t, s, flow, "").ID()}
+				time.Sleep(500 * time.Millisecond)
+
+				apitest.NoError(t, s.SetQueue(t.Context(), "other", scheduler.Queue{MaxActive: 1}))
+				apitest.WantLines(t, "outcomes", outcomes(t, s, ids), want, want)
+			})
+		})
+	}
 }
 
 func TestMaxActive_DetectsDeadlockAcrossNodes(t *testing.T) {
