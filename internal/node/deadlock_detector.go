@@ -22,7 +22,8 @@ const (
 )
 
 // A deadlockDetector fails waits that cannot end because the awaited run needs a
-// MaxActive or KeyMaxActive permit, and the permit holders are waiting too.
+// MaxActive or KeyMaxActive permit, or an ordered or debounce key, and the holders are
+// waiting too.
 //
 // Waits are not replicated. While a local handler waits for a run that is blocked by
 // such a limit, the node periodically collects the waits of its peers. Missing

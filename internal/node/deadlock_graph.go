@@ -8,16 +8,20 @@ import (
 )
 
 // A contendedResource is something that handlers can deadlock waiting for. One kind is a
-// limit on active runs, such as MaxActive. The other kind is an awaited run. That is
+// limit on active runs, such as MaxActive or a debounce key. The other kind is an awaited run. That is
 // modeled as a lock (capacity 1) that the run holds until it finishes.
 type contendedResource struct {
 	limit    store.KeyID // only Queue is set for MaxActive; zero for a run
 	run      store.RunID
+	debounce store.RunID // for a debounce key, the run that has it
 	capacity int
 }
 
 // String describes the limit for a deadlock error, as in `MaxActive (2) of queue "q"`.
 func (r contendedResource) String() string {
+	if !r.debounce.IsZero() {
+		return "the limit of one started run per debounce key"
+	}
 	if r.limit.Key == "" {
 		return fmt.Sprintf("MaxActive (%d) of queue %q", r.capacity, r.limit.Queue)
 	}
@@ -44,14 +48,18 @@ func reachedLimits(st *store.State, run *store.Run) (limits []contendedResource)
 	return limits
 }
 
-// blockingLimits returns the MaxActive and KeyMaxActive limits that could keep run from
+// blockingLimits returns the active run limits and debounce key that could keep run from
 // ever starting, and so deadlock a handler that awaits it. run may be nil.
 func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 	// A workflow step or a run with a deadline can end without ever starting.
 	if run == nil || run.Step != nil || !run.NeedsAdmission() || run.More != nil && (run.More.ExpireAt != 0 || run.More.EndBy != 0) {
 		return nil
 	}
-	return reachedLimits(st, run)
+	limits := reachedLimits(st, run)
+	if behind := run.DebouncedBehind(); !behind.IsZero() {
+		limits = append(limits, contendedResource{debounce: behind, capacity: 1})
+	}
+	return limits
 }
 
 // A waitGraph lists the handlers that are waiting for other runs, sorted by
@@ -131,6 +139,9 @@ func (g waitGraph) withSuspendedWorkflows(st *store.State) waitGraph {
 // that run, and the active run limits that it counts toward, to h.holds.
 func (h *waitGraphNode) addHolder(st *store.State, run *store.Run) {
 	h.holds = append(h.holds, heldPermit{contendedResource{run: run.ID, capacity: 1}, run.ID})
+	if run.DebounceState() != nil {
+		h.holds = append(h.holds, heldPermit{contendedResource{debounce: run.ID, capacity: 1}, run.ID})
+	}
 	if !run.NeedsAdmission() {
 		for _, limit := range reachedLimits(st, run) {
 			h.holds = append(h.holds, heldPermit{limit, run.ID})

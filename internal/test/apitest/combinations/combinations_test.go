@@ -77,6 +77,7 @@ func TestCombinations_RegressionSeeds(t *testing.T) {
 		315,           // the dispatcher spins while a costly run lacks tokens and a worker
 		453,           // the shards of a broadcast deadlock on ordered keys
 		1798259166403, // a new limit makes workflows active while their steps await admission
+		1798259166832, // a wait cycle includes a debounce key
 	}
 	for _, seed := range seeds {
 		if newPlan(seed).nodes == 1 || !thorough.Short() { // clusters take seconds

@@ -55,6 +55,8 @@ func waitAs(ctx context.Context, c scheduler.Client, in string) (string, error) 
 		defer cancel()
 	case "expiring":
 		opts = append(opts, scheduler.ExpireAfter(time.Minute))
+	case "debounce-x", "debounce-y":
+		opts = append(opts, scheduler.Debounce(strings.TrimPrefix(verb, "debounce-"), 0))
 	case "other-key":
 		opts = append(opts, keyB)
 	case "other-queue":
@@ -105,6 +107,7 @@ func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 	options := map[string][]scheduler.RunOption{
 		"timeout": {scheduler.Timeout(time.Minute)}, "long-timeout": {scheduler.Timeout(time.Hour)},
 		"total-timeout": {scheduler.TotalTimeout(time.Minute)}, "outsider": {scheduler.InQueue("other")},
+		"debounce-x": {scheduler.Debounce("y", 0)}, "debounce-y": {scheduler.Debounce("x", 0)}, "busy x": {scheduler.Debounce("x", 0)},
 	}
 	for name, c := range map[string]struct {
 		queue        scheduler.Queue
@@ -118,6 +121,8 @@ func TestMaxActive_FailsOnlyWaitsThatCannotEnd(t *testing.T) {
 		"all steps of a race":       {one, "race wait", "deadlock"},
 		"race with a busy holder":   {two, "race wait,busy", "ok,ok"},
 		"race with a timer":         {one, "race-timer wait", "running"},
+		"crossed debounce keys":     {scheduler.Queue{}, "debounce-x,debounce-y", "ok,deadlock"},
+		"busy debounce key":         {scheduler.Queue{}, "debounce-x,busy x", "ok,ok"},
 		"through another queue":     {one, "other-queue wait", "deadlock"},
 		"chain of holders":          {two, "wait wait", "deadlock"},
 		"all holders":               {two, "wait,wait", "ok,deadlock"},
