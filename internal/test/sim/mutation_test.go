@@ -84,7 +84,7 @@ var mutants = []struct {
 	}},
 	{"tenant limit is ignored", singleNode, []patch{
 		{"store/table_queue.go", `t.hasCapacity(queue, priority) && t.hasCapacity(queues[1], priority)`, `t.hasCapacity(queue, priority)`},
-		{"internal/dispatch/gates.go", `l.tenant.full(l.tenant.Limit)`, `l.tenant.full(0)`},
+		{"internal/dispatch/gates.go", `l.tenant.atLimit() && !l.tenant.limitExceedsSlots(l)`, `false`},
 	}},
 	{"lock survives a partition of its holder", clusterTests + "TestLock_HolderLost", []patch{
 		{"internal/node/locks.go", `Exclusive: true,`, ``},
@@ -137,7 +137,7 @@ var mutants = []struct {
 		{"store/table_limit_usage.go", `u.permits--; t.idle(u)`, `u.permits -= r.Attempt & 1; t.idle(u)`},
 	}},
 	{"tenant usage is not counted", shares, []patch{
-		{"internal/dispatch/fair_share.go", `t.used += t.chargedSlots() *`, `t.used += 0 *`},
+		{"internal/dispatch/fair_share.go", `t.used += float64(t.permits[store.PlaceHeld]) *`, `t.used += 0 *`},
 	}},
 	{"restart resets rate limits", singleNode, []patch{
 		{"store/state.go", `s.queueTable.usage.load(r); return nil`, `return nil`},
