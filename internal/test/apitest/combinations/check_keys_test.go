@@ -55,12 +55,14 @@ func (w *world) precedes(a, b *life) bool {
 	switch {
 	case !known || !alsoKnown:
 		return false
-	case first != second:
-		return first.to <= second.from
+	case a.began == nil && b.began == nil:
+		return a.run.enqueue.index < b.run.enqueue.index && (first == a.run.enqueue.span || first.to < second.from)
+	case a.began == nil || b.began == nil || *a.began != *b.began || a.began.kind != "bulk retry":
+		return first.to < second.from // with real files, several calls take no virtual time
 	}
 
-	// One call enqueued or retried both.
-	untouched := func(l *life) bool { return l.run.enqueue != nil && (l.began == nil || l.run.changes[0] == *l.began) }
+	// One call retried both.
+	untouched := func(l *life) bool { return l.run.enqueue != nil && l.run.changes[0] == *l.began }
 	return untouched(a) && untouched(b) && a.run.enqueue.index < b.run.enqueue.index
 }
 
