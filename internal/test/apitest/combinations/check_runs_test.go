@@ -283,7 +283,7 @@ func (w *world) checkWorkflows() {
 		}
 		for _, x := range w.executions {
 			sibling := x.run == flow || x.run.parent == flow && x.run != r
-			if sibling && x.from <= first.from && first.from < x.to && x.batch == nil && len(x.run.changes) == 0 && !w.disturbed(x.span) && !(x.run.last.Canceled && (x.run.last.Undo || x.run.last.Finally)) {
+			if sibling && x.index < first.index && first.from < x.to && x.batch == nil && len(x.run.changes) == 0 && !w.disturbed(x.span) && !(x.run.last.Canceled && (x.run.last.Undo || x.run.last.Finally)) {
 				w.violateLocked("workflows", "the cleanup step %v started while %v was executing", first, x)
 			}
 		}
