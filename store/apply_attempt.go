@@ -1,6 +1,10 @@
 package store
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // attemptCommandHandler applies the commands that start, suspend and end attempts.
 //
@@ -221,7 +225,8 @@ func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 		n.Due = min(h.elapsedAt(r.Clock, r.Due), n.Due)
 	}
 	n.Asked = outcome == OutcomeSnoozed || outcome == OutcomeRetryAfter || outcome == OutcomeReleased
-	if n.More != nil && n.More.ExpireAt != 0 { // it met its start deadline
+	unstarted := outcome == OutcomeReleased && format.ReleaseKeepsExpiry.Open(h)
+	if n.More != nil && n.More.ExpireAt != 0 && !unstarted { // it met its start deadline
 		n.More = n.cloneMore()
 		n.More.ExpireAt = 0
 	}

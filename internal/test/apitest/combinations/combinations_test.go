@@ -78,6 +78,7 @@ func TestCombinations_RegressionSeeds(t *testing.T) {
 		453,           // the shards of a broadcast deadlock on ordered keys
 		1798259166403, // a new limit makes workflows active while their steps await admission
 		1798259166832, // a wait cycle includes a debounce key
+		1798260632210, // a run that a worker releases loses its start deadline
 	}
 	for _, seed := range seeds {
 		if newPlan(seed).nodes == 1 || !thorough.Short() { // clusters take seconds
