@@ -225,7 +225,7 @@ func (h *attemptCommandHandler) reschedule(r, n *Run, outcome Outcome, delay int
 		n.Due = min(h.elapsedAt(r.Clock, r.Due), n.Due)
 	}
 	n.Asked = outcome == OutcomeSnoozed || outcome == OutcomeRetryAfter || outcome == OutcomeReleased
-	unstarted := outcome == OutcomeReleased && format.ReleaseKeepsExpiry.Open(h)
+	unstarted := (outcome == OutcomeReleased || outcome == OutcomeUnreadable) && format.UnstartedKeepsExpiry.Open(h)
 	if n.More != nil && n.More.ExpireAt != 0 && !unstarted { // it met its start deadline
 		n.More = n.cloneMore()
 		n.More.ExpireAt = 0

@@ -32,6 +32,7 @@ const ConditionalQueueDeclaration Gate = 3
 // such steps stayed subject to them while their workflows held permits, and could deadlock.
 const NewLimitExemptsSteps Gate = 3
 
-// ReleaseKeepsExpiry keeps the start deadline of a run that a worker returns unstarted.
-// Before, a release with a delay, as for resources that are still in use, removed it.
-const ReleaseKeepsExpiry Gate = 3
+// UnstartedKeepsExpiry keeps the start deadline of a run that its handler has not
+// received. Before, undecodable input or a release with a delay, as for resources that
+// are still in use, removed it.
+const UnstartedKeepsExpiry Gate = 3

@@ -30,3 +30,16 @@ func TestExpireAfter_SurvivesRelease(t *testing.T) {
 		})
 	}
 }
+
+func TestExpireAfter_SurvivesUndecodableInput(t *testing.T) {
+	for level, want := range map[uint16]scheduler.RunState{2: scheduler.Failed, 3: scheduler.Expired} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := apitest.Start(t, apitest.WithMaxLevel(level), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+				run := apitest.Enqueue(t, s, scheduler.NewJob[int](apitest.Echo.Name()), 1, scheduler.ExpireAfter(time.Minute))
+				time.Sleep(24 * time.Hour)
+				apitest.WantState(t, s, run.ID(), want)
+			})
+		})
+	}
+}
