@@ -147,7 +147,7 @@ func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop f
 		l.phase = stopping
 		var drain context.Context
 		drain, l.cancelDrain = context.WithCancelCause(context.WithoutCancel(ctx))
-		stop(drainContext{drain, ctx.Deadline})
+		stop(drainContext{drain, ctx.Deadline}) //nolint:contextcheck // drain derives from ctx
 	default:
 	}
 	cancelDrain := l.cancelDrain
