@@ -82,6 +82,7 @@ func (w *world) checkContexts() {
 			w.violateLocked("contexts", "%v timed out after %v with a timeout of %v", x, lasted, timeout)
 		case errors.Is(x.cause, scheduler.ErrPreempted) && (!x.call.opts.has("Preemptible") || lasted < 10*time.Second-slack-x.process.batchWait):
 			w.violateLocked("contexts", "%v was preempted after %v", x, lasted)
+		case errors.Is(x.cause, scheduler.ErrLeaseLost) && x.saved == unknownCheckpoint: // its rejection overtook the notice of a cancellation
 		case errors.Is(x.cause, scheduler.ErrLeaseLost) && !w.disturbed(x.span):
 			w.violateLocked("contexts", "%v lost its lease without a fault", x)
 		case errors.Is(x.cause, scheduler.ErrShutdown) && x.stopAt < x.process.stoppedAt+x.process.drain-slack && (len(x.busy) == 1 && x.busy[0].to >= x.stopAt && x.call.child == nil && x.call.steps == nil || x.call.opts.has("at_most_once")):
