@@ -98,7 +98,10 @@ func (d *deadlockDetector) localWaits() (waits []runWaitEdge) {
 }
 
 func (d *deadlockDetector) needsPermit(w runWaitEdge) (needs bool) {
-	d.replica.View(func(st *store.State) { needs = len(blockingLimits(st, st.LiveRun(w.Awaited))) > 0 })
+	d.replica.View(func(st *store.State) {
+		awaited := st.LiveRun(w.Awaited)
+		needs = len(blockingLimits(st, awaited)) > 0 || len(blockedSteps(st, awaited)) > 0
+	})
 	return needs
 }
 

@@ -63,8 +63,8 @@ func blockingLimits(st *store.State, run *store.Run) []contendedResource {
 }
 
 // A waitGraph lists the handlers that are waiting for other runs, sorted by
-// [compareAsVictims]. It also lists their workflows that are suspended until any of
-// several steps finishes.
+// [compareAsVictims]. It also has nodes without a handler: their workflows that are
+// suspended until any of several steps finishes, and the blocked steps of awaited workflows.
 type waitGraph []*waitGraphNode
 
 type waitGraphNode struct {
@@ -109,12 +109,51 @@ func newWaitGraph(st *store.State, waits []runWaitEdge) (g waitGraph) {
 		h.addHolder(st, run)
 		g = append(g, h)
 	}
-	g = g.withSuspendedWorkflows(st)
+	g = g.withBlockedSteps(st).withSuspendedWorkflows(st)
 
 	// A remote worker that reconnects may briefly wait on two nodes.
 	slices.SortFunc(g, compareAsVictims)
 	return slices.CompactFunc(g, func(a, b *waitGraphNode) bool { return a.Run == b.Run })
 }
+
+// maxCheckedSteps limits the steps of one awaited workflow that a check examines.
+const maxCheckedSteps = 1000
+
+// withBlockedSteps adds the blocked steps of the awaited workflows.
+func (g waitGraph) withBlockedSteps(st *store.State) waitGraph {
+	seen := make(map[store.RunID]bool)
+	for _, h := range g {
+		if !seen[h.Awaited] {
+			seen[h.Awaited] = true
+			g = append(g, blockedSteps(st, st.LiveRun(h.Awaited))...)
+		}
+	}
+	return g
+}
+
+// blockedSteps returns a node for each step of a suspended workflow that an active run
+// limit keeps from starting. It omits steps that a deadline will end. run may be nil.
+func blockedSteps(st *store.State, run *store.Run) (steps waitGraph) {
+	if run == nil || !waitsForSteps(run) {
+		return nil
+	}
+	examined := 0
+	for step := range st.Tree(run.ID) {
+		if examined++; examined > maxCheckedSteps {
+			break
+		}
+		if step.Step == nil || !step.NeedsAdmission() || step.Due == store.Never || step.Deadline() != 0 {
+			continue
+		}
+		h := &waitGraphNode{runWaitEdge: runWaitEdge{Run: step.ID}, needs: reachedLimits(st, step)}
+		if h.addHolder(st, step); len(h.needs) > 0 && !h.hasTimeout {
+			steps = append(steps, h)
+		}
+	}
+	return steps
+}
+
+func (h *waitGraphNode) isHandler() bool { return !h.Awaited.IsZero() }
 
 // withSuspendedWorkflows adds a node for each enclosing workflow that awaits any of
 // several steps. Such a workflow is stuck only if all of those steps are.
@@ -185,7 +224,7 @@ func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
 	// Interrupting a handler can unblock others, but cannot make its own wait succeed.
 	g = slices.DeleteFunc(g, func(h *waitGraphNode) bool {
 		blocker, blocksItself := h.findBlocker(waitGraph{h}.holders())
-		if blocksItself && blocker.run.IsZero() {
+		if blocksItself && blocker.run.IsZero() && h.isHandler() {
 			victims[h.runWaitEdge] = blocker
 		}
 		return blocksItself || h.interruptible
@@ -204,16 +243,30 @@ func (g waitGraph) chooseVictims() map[runWaitEdge]contendedResource {
 
 		// Failing a handler that is merely queued behind the cycle would not break it.
 		cycle := findCycle(g[len(g)-1], holders)
-		for _, h := range cycle {
-			if blocker, _ := h.findBlocker(holders); blocker.run.IsZero() {
-				victims[h.runWaitEdge] = blocker
-				break
-			}
+		if victim, limit := chooseVictim(cycle, holders); victim != nil {
+			victims[victim.runWaitEdge] = limit
 		}
 		g = slices.DeleteFunc(g, func(h *waitGraphNode) bool { return slices.Contains(cycle, h) })
 		cycles++
 	}
 	return victims
+}
+
+// chooseVictim returns the first handler in a cycle that a limit blocks, directly or
+// through a step of the awaited workflow, and that limit. It returns nil if none is blocked.
+func chooseVictim(cycle []*waitGraphNode, holders map[contendedResource]waitGraph) (*waitGraphNode, contendedResource) {
+	for _, h := range cycle {
+		for next := h; h.isHandler() && (next == h || !next.isHandler()); {
+			blocker, _ := next.findBlocker(holders)
+			if blocker.run.IsZero() {
+				return h, blocker
+			}
+			if next = holders[blocker][len(holders[blocker])-1]; next == h {
+				break
+			}
+		}
+	}
+	return nil, contendedResource{}
 }
 
 // holders returns, for each resource, one handler per permit that is stuck.

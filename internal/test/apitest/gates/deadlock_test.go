@@ -230,3 +230,34 @@ func TestMaxActive_DetectsDeadlockAcrossNodes(t *testing.T) {
 		apitest.WantLines(t, "outcomes", slices.Sorted(slices.Values(outcomes(t, s, ids))), "deadlock", "ok", "ok")
 	})
 }
+
+func TestMaxActive_BreaksDeadlockThroughStepOfAwaitedWorkflow(t *testing.T) {
+	for limit, want := range map[int]error{1: scheduler.ErrInvalid, 2: nil} {
+		synctest.Test(t, func(t *testing.T) {
+			var log apitest.LineRecorder
+			waited := make(chan error, 1)
+			s := startScripted(t, &log, map[string]func(context.Context) error{
+				"waits": func(ctx context.Context) error {
+					f, err := job.Enqueue(ctx, scheduler.Current(ctx).Client(), "flow", scheduler.InQueue("other"))
+					if err == nil {
+						_, err = f.Wait(ctx)
+					}
+					waited <- err
+					return nil
+				},
+				"flow": func(ctx context.Context) error {
+					_, err := job.Step(ctx, "step", "step", scheduler.InQueue("q"), scheduler.In(2*time.Minute)).Wait(ctx)
+					return err
+				},
+			}, scheduler.WithQueue("q", scheduler.Queue{MaxActive: limit}))
+			apitest.Enqueue(t, s, job, "waits")
+
+			time.Sleep(3 * time.Minute)
+			if len(waited) == 0 {
+				t.Fatalf("MaxActive %d: the handler still waits", limit)
+			}
+			apitest.WantErr(t, "Wait", <-waited, want)
+			apitest.WantLines(t, "executed", log.Take(), "step")
+		})
+	}
+}
