@@ -44,6 +44,11 @@ func (b *readyQueue) critical(st *store.State, now clockReading, yield func(w *r
 // argument if that is shorter. Both are in ns. Preemption is retried every second,
 // because a run can be preempted only after it has executed for a while.
 func (d *Dispatcher) nextPreempt(now clockReading, sleep int64) int64 {
+	for _, w := range d.index.workers {
+		if w.kept > 0 && now.elapsed <= w.keptUntil { // other runs may then use the slots
+			sleep = min(sleep, w.keptUntil+1-now.elapsed)
+		}
+	}
 	if len(d.tracker.victims) == 0 {
 		return sleep
 	}

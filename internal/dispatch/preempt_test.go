@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -183,4 +184,21 @@ func TestDrainingWorker_IsNeitherPreemptedNorReserved(t *testing.T) {
 	w.pass(time.Second)
 	w.enqueue(spec(gpus(1)), 0)
 	w.wantGranted()
+}
+
+func TestPreempt_WakesWhenUnusedSlotIsReleased(t *testing.T) {
+	w := newFixture(t, 1, func(c *dispatch.Config) { c.Steady = true })
+	victim := w.wantGranted(w.enqueue(spec(preemptible), 0))[0]
+	w.idle(time.Minute + time.Second)
+	critical := w.enqueue(spec(urgent), 0)
+	w.idle(time.Second)
+	w.batch(store.Command{Kind: store.KindCancel, Run: &store.RunCommand{ID: critical}})
+	w.complete(victim, store.OutcomeInterrupted)
+	w.wantGranted()
+
+	if sleep := w.d.Next(); sleep > 10*time.Second {
+		t.Errorf("the loop sleeps for %v, past the end of the reservation", sleep)
+	}
+	w.idle(10 * time.Second)
+	w.wantGranted(victim.Run.ID)
 }
