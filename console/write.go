@@ -30,7 +30,7 @@ func (q *apiRequest) catchUp(sched *scheduler.Scheduler) error {
 	return nil
 }
 
-// wantsLatest reports whether the client has asked a query of the present state to catch
+// wantsLatest reports whether the client requested that a query of the present state catch
 // up, as it must if it builds a write from the response.
 func (q *apiRequest) wantsLatest() bool {
 	return q.http.Header.Get("Escapement-Consistency") == "linearizable" && q.authorizeLive == nil

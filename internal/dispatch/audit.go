@@ -24,7 +24,7 @@ const (
 )
 
 // An auditPlanner decides when to audit. The dispatcher is ahead of the state while
-// it has entries in flight, so an audit must wait until there are none.
+// it has entries in flight, so an audit must wait until all are applied.
 type auditPlanner struct {
 	inFlight  []entryID // oldest first; may include entries that were dropped
 	next      int64     // earliest routine audit, elapsed ns

@@ -3,7 +3,7 @@ package dispatch
 import "time"
 
 // A rateShare divides a weighted rate limit ([store.Spec].Cost) among tenants. While
-// that limit is the bottleneck of its queue, the next run is that of the tenant that has
+// that limit is the bottleneck of its queue, the next run belongs to the tenant that has
 // used the fewest tokens for its weight. Otherwise slot time decides, as in other queues.
 //
 // The two accounts are separate. With a common one, a tenant that is busy in another

@@ -19,7 +19,7 @@ import (
 // Rebuilding is futile if the fault recurs at once. The panic then reaches the caller,
 // which halts the node so that another can lead.
 
-// recurrenceWindow is how soon (ns) after a rebuild a fault counts as a recurrence,
+// recurrenceWindow is the time (ns) after a rebuild in which a fault is a recurrence,
 // unless an entry was applied in between.
 const recurrenceWindow = int64(time.Second)
 

@@ -2,7 +2,7 @@ package dispatch
 
 import "github.com/escapement-go/scheduler/store"
 
-// A run at the front of its tier may reserve what it waits for, at the expense of
+// A run at the front of its tier may reserve capacity, at the expense of
 // others: rate limit tokens ([rateLimitReservation]), worker resources
 // ([resourceReservation]) or, by preemption, a slot. It may do so only if it could use
 // them. The gates alone do not establish that, because they stop at the first closed

@@ -7,7 +7,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// obstacles are reasons why a run could not start even if it got what it waits for.
+// obstacles are reasons why a run could not start even with its reservation.
 // Each function enqueues such a run.
 var obstacles = map[string]func(w *fixture, s *store.Spec){
 	"no worker": func(w *fixture, s *store.Spec) {

@@ -50,7 +50,7 @@ func (d *Dispatcher) StalledQueues() (stalled []StalledQueue) {
 }
 
 // checkStalls updates the stalled queues if a check is due. Call it after a pass that
-// has leased all that it could.
+// has leased every eligible run.
 func (d *Dispatcher) checkStalls(st *store.State, now clockReading) {
 	s := &d.stalls
 	if now.elapsed < s.next {

@@ -102,7 +102,7 @@ func (r *RunService) CancelBatches(_ context.Context, selected iter.Seq2[BulkRun
 //
 // A retried run goes to the back of its ordered key, so the finished runs of such a key
 // come in separate batches, oldest first, and a limit leaves out the newest. They are
-// held in memory until the selection ends. Superseded debounced runs are left out.
+// held in memory until the selection ends. Superseded debounced runs are skipped.
 func (r *RunService) RetryBatches(ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
 	return func(yield func([]store.RunID, error) bool) {
 		p := retryPlanner{runs: r, history: r.DebounceHistory(), byKey: make(map[store.KeyID]*retryLine), limit: size.Total}
@@ -155,7 +155,7 @@ type retryLine struct {
 func (p *retryPlanner) full() bool { return p.limit > 0 && p.count == p.limit }
 
 // add reports whether c is to be retried in no particular order. Otherwise c has either
-// joined its key's line or been left out.
+// joined its key's line or been skipped.
 func (p *retryPlanner) add(ctx context.Context, c BulkRun) (independent bool, _ error) {
 	key, order, err := p.inspect(ctx, c)
 	if errors.Is(err, errSuperseded) || errors.Is(err, store.ErrNotFound) {
@@ -245,8 +245,8 @@ func (a enqueueOrder) compare(b enqueueOrder) int {
 }
 
 // A DebounceHistory finds the newest run of each debounce key. Finished runs are not
-// indexed by that key, so it reads all runs of a task, queue and tenant when first asked
-// about one of them. It is not safe for concurrent use.
+// indexed by that key, so it reads all runs of a task, queue and tenant at the first
+// lookup of one of them. It is not safe for concurrent use.
 type DebounceHistory struct {
 	runs    *RunService
 	scopes  map[debounceScope]*newestDebounced
@@ -305,7 +305,7 @@ func (h *DebounceHistory) check(ctx context.Context, run *store.Run) error {
 	return nil
 }
 
-// maxIDAge is how long before its enqueue a run's ID is assumed to have been created.
+// maxIDAge is the assumed maximum age of a run's ID when the run is enqueued.
 const maxIDAge = time.Minute
 
 // read adds the runs enqueued since the last call.

@@ -11,7 +11,7 @@ import (
 //   - By State.Apply alone. This needs no read, and is preferred.
 //   - By a local check that can only reject it, made with [Replica.Confirm]. This costs
 //     nothing unless the check fails.
-//   - From the state after [Replica.CatchUp], if what is read goes into the command.
+//   - From the state after [Replica.CatchUp], if the data goes into the command.
 
 type caughtUpContextKey struct{}
 

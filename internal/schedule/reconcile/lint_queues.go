@@ -14,7 +14,7 @@ import (
 // ruleLimits is the lint rule for limits of a queue that defeat each other.
 const ruleLimits = "limits"
 
-// lintQueues checks the queue and tenant settings that would be in force with proposed.
+// lintQueues checks the queue and tenant settings that would apply with proposed.
 func (r *Reconciler) lintQueues(proposed *Config, started bool) (found []forecast.LintFinding) {
 	queues := make(map[string]store.Queue)
 	if started {

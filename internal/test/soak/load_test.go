@@ -24,7 +24,7 @@ const (
 	maxBacklog = 12
 )
 
-// A load makes one process's calls: those of an application and, on a node, those of
+// A load makes one process's calls: as an application and, on a node, also as
 // an operator.
 type load struct {
 	*process
@@ -65,7 +65,7 @@ func (l *load) start(ctx context.Context) {
 		actions = append(actions, l.operatorActions()...)
 	}
 
-	// An action that has begun completes, so that nothing stays paused.
+	// An action that has started completes, so that nothing stays paused.
 	running, stop := context.WithCancel(ctx)
 	l.stopActions = stop
 	for _, a := range actions {

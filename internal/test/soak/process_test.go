@@ -27,7 +27,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-// retention is how long finished runs are kept.
+// retention is the maximum age of finished runs.
 const retention = time.Minute
 
 type processArgs struct {
@@ -76,7 +76,7 @@ type process struct {
 	problems int
 }
 
-// A client is what nodes and remote clients have in common.
+// A client has the methods common to nodes and remote clients.
 type client interface {
 	scheduler.Client
 	EnqueueEach(ctx context.Context, calls []scheduler.Call) ([]scheduler.EnqueueResult, error)
@@ -270,7 +270,7 @@ func (w logWatcher) WithGroup(name string) slog.Handler {
 	return logWatcher{w.Handler.WithGroup(name), w.p}
 }
 
-// withoutNumbers drops the words that contain a digit, so that similar texts are equal.
+// withoutNumbers drops the words that contain a digit, so that similar messages are equal.
 func withoutNumbers(text string) string {
 	return strings.Join(slices.DeleteFunc(strings.Fields(text), func(word string) bool {
 		return strings.ContainsFunc(word, unicode.IsDigit)

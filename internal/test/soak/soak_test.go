@@ -24,10 +24,10 @@ const (
 	deployedWorker = "deployed" // is replaced throughout the test
 
 	// patience bounds every wait, including that for a run to finish. It is well below
-	// the ten minutes after which the scheduler breaks some waits by itself.
+	// the ten minutes after which the scheduler breaks some waits automatically.
 	patience = 5 * time.Minute
 
-	// A shorter soak has too few samples to show a trend, or retention at work.
+	// A shorter soak has too few samples to show a trend, or the effect of retention.
 	minTrendDuration = 3 * time.Minute
 
 	samplesPerSoak = 120

@@ -31,7 +31,7 @@ func (s *strictInput) UnmarshalJSON(data []byte) error {
 	return errors.New("legacy input")
 }
 
-// The results are raw because that of a broadcast is a list.
+// The results are raw because a broadcast returns a list.
 type result = json.RawMessage
 
 var (

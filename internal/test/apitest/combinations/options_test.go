@@ -159,7 +159,7 @@ func (o options) number(name string, otherwise float64) float64 {
 	return otherwise
 }
 
-// attempts returns how many handler errors fail the run.
+// attempts returns the number of handler errors that fail the run.
 func (o options) attempts() int {
 	switch {
 	case o.has("at_most_once"):

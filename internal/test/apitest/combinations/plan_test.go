@@ -81,7 +81,7 @@ type call struct {
 	continues *call // see [scheduler.Task.ContinueAsNew]
 }
 
-// An act is what a handler does in one execution.
+// An act describes the behavior of a handler in one execution.
 type act struct {
 	work       time.Duration
 	linger     time.Duration // how long it ignores cancellation

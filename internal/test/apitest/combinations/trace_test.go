@@ -106,7 +106,7 @@ func (x *execution) waiting() bool { return x.to == never && x.busy[len(x.busy)-
 // killed reports whether its process died first.
 func (x *execution) killed() bool { return x.process.killedAt <= x.to }
 
-// settings holds the limits that were in force during a period.
+// settings holds the limits that applied during a period.
 type settings struct {
 	span
 	queues  map[string]scheduler.Queue

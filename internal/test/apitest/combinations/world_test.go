@@ -341,7 +341,7 @@ func (w *world) disturb(graceful bool, f func()) {
 	w.locked(func() { period.to = now() + recovery })
 }
 
-// requestCrash asks the client to kill a process, if it is not busy for long.
+// requestCrash signals the client to kill a process, if it is not busy for long.
 func (w *world) requestCrash(p *process) {
 	select {
 	case w.poisoned <- p:
@@ -349,7 +349,7 @@ func (w *world) requestCrash(p *process) {
 	}
 }
 
-// sleep lets time pass, and meanwhile kills the processes that ask for it.
+// sleep lets time pass, and kills the processes that request a crash.
 func (w *world) sleep(d time.Duration) {
 	if d == 0 {
 		return

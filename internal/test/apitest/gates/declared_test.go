@@ -28,7 +28,7 @@ func storedQueue(s *scheduler.Scheduler, name string) (q store.Queue) {
 	return q
 }
 
-// findings returns the texts of the lint findings of a rule.
+// findings returns the messages of the lint findings of a rule.
 func findings(t *testing.T, s *scheduler.Scheduler, rule cron.Rule) (texts []string) {
 	t.Helper()
 	found, err := s.Lint(t.Context())

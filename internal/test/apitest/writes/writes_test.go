@@ -52,7 +52,7 @@ func byName(method func(*scheduler.Scheduler, ctx, string) error) func(ctx, *fx)
 	return func(c ctx, f *fx) error { return method(f.follower, c, f.name) }
 }
 
-// wantNotFound accepts the answer of the leader that a resource does not exist.
+// wantNotFound accepts the leader's response that a resource does not exist.
 func wantNotFound(f *fx, err error) error {
 	if errors.Is(err, scheduler.ErrNotFound) && !f.Net.Path(f.leaderID, f.followerID).Cut {
 		return nil
