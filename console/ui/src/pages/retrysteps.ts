@@ -68,7 +68,7 @@ function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknow
     const request = new AbortController();
     findRetryable(run, request.signal).then(
       (found) => {
-        steps.value = found.sort((a, b) => Number(hasUnknownOutcome(b.step)) - Number(hasUnknownOutcome(a.step)));
+        steps.value = found.sort((a, b) => Number(!!b.step.outcome_unknown) - Number(!!a.step.outcome_unknown));
       },
       (err: unknown) => {
         error.value = complaint(err);
