@@ -58,7 +58,7 @@ func (ca *proposalApplier) activate(ctx context.Context, r records.Record[Propos
 
 // revert undoes a proposal's schedule or queue change and closes the proposal.
 func (ca *proposalApplier) revert(ctx context.Context, r records.Record[Proposal], by, why string) (Proposal, error) {
-	ctx = scheduler.Linearizable(ctx) // what is read decides a write
+	ctx = forWrite(ctx)
 	p := &r.Value
 	if p.Queue != "" {
 		if err := ca.setLimit(ctx, p, p.Set, p.Back, p.revertNote(), by); err != nil {

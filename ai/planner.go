@@ -26,7 +26,7 @@ type proposalPlanner struct {
 }
 
 func (pl *proposalPlanner) propose(ctx context.Context, d Draft) (p Proposal, err error) {
-	ctx = scheduler.Linearizable(ctx) // what is read decides a write
+	ctx = forWrite(ctx)
 	ctx = throttle(ctx, pl.budget)
 	now := time.Now().UTC().Round(0)
 	p = Proposal{

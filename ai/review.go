@@ -22,7 +22,7 @@ type proposalReviewer struct {
 }
 
 func (rv *proposalReviewer) approve(ctx context.Context, id, digest, by string, try bool) (Proposal, error) {
-	ctx = scheduler.Linearizable(ctx) // what is read decides a write
+	ctx = forWrite(ctx)
 	r, err := rv.proposals.getOpen(ctx, id, by)
 	if err != nil {
 		return r.Value, err
@@ -81,7 +81,7 @@ func (rv *proposalReviewer) checkNoOtherChange(ctx context.Context, p *Proposal)
 }
 
 func (rv *proposalReviewer) reject(ctx context.Context, id, by, why string) (Proposal, error) {
-	ctx = scheduler.Linearizable(ctx) // what is read decides a write
+	ctx = forWrite(ctx)
 	r, err := rv.proposals.getOpen(ctx, id, by)
 	if err != nil {
 		return r.Value, err
@@ -137,7 +137,7 @@ func (rv *proposalReviewer) apply(ctx context.Context, r records.Record[Proposal
 }
 
 func (rv *proposalReviewer) revert(ctx context.Context, id, by string) (Proposal, error) {
-	ctx = scheduler.Linearizable(ctx) // what is read decides a write
+	ctx = forWrite(ctx)
 	r, err := rv.proposals.records.Get(ctx, id)
 	if err != nil {
 		return r.Value, err

@@ -26,6 +26,11 @@ func throttle(ctx context.Context, budget *cpubudget.Budget) context.Context {
 	return budget.Context(scheduler.Relaxed(ctx))
 }
 
+// forWrite returns a context for reads that decide a write, and so must not be stale.
+func forWrite(ctx context.Context) context.Context {
+	return cpubudget.Derive(ctx, scheduler.Linearizable)
+}
+
 // scanRuns is like [scheduler.Scheduler.Runs], but pauses between runs as needed to
 // stay within the advisor's CPU budget.
 func scanRuns(ctx context.Context, sched *scheduler.Scheduler, filter scheduler.RunFilter) iter.Seq2[scheduler.Run, error] {

@@ -48,6 +48,15 @@ func IsMetered(ctx context.Context) bool {
 	return ok
 }
 
+// Derive returns with(ctx), which stays metered if ctx is. Otherwise it could be metered
+// a second time, and each meter would count the other's pauses as work.
+func Derive(ctx context.Context, with func(context.Context) context.Context) context.Context {
+	if c, ok := ctx.(*cpuLimitedContext); ok {
+		return c.budget.Context(with(c.Context)) //nolint:contextcheck // the parent of ctx
+	}
+	return with(ctx)
+}
+
 type cpuLimitedContext struct {
 	context.Context //nolint:containedctx // this type is a context
 	budget          *Budget
