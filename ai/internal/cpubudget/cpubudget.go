@@ -52,7 +52,7 @@ func IsMetered(ctx context.Context) bool {
 // a second time, and each meter would count the other's pauses as work.
 func Derive(ctx context.Context, with func(context.Context) context.Context) context.Context {
 	if c, ok := ctx.(*cpuLimitedContext); ok {
-		return c.budget.Context(with(c.Context)) //nolint:contextcheck // the parent of ctx
+		return c.budget.Context(with(c.Context))
 	}
 	return with(ctx)
 }
