@@ -267,12 +267,13 @@ func callFromStored(spec *store.Spec, n *store.NewRun) Call {
 }
 
 // Get returns a run's current state. It returns [ErrNotFound] for an unknown or
-// deleted run and [ErrCorrupt] for an unreadable record.
+// deleted run and [ErrCorrupt] for an unreadable record. For a deleted run whose
+// [Task.ContinueAsNew] chain is unfinished, it returns the chain's current run.
 func (s *Scheduler) Get(ctx context.Context, id RunID) (Run, error) {
 	err := s.checkAndSyncRun(ctx, id)
 	var r *store.Run
 	if err == nil {
-		r, err = componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
+		r, err = componentsOf(s).node.Runs.Resolve(ctx, store.RunID(id))
 	}
 	if err != nil {
 		return Run{}, opError(err, "get run %v", id)

@@ -308,7 +308,11 @@ func Version(ctx context.Context, change string, latest int) (version int, err e
 // The new run starts once the remaining steps, including [Finally], have finished.
 // It inherits the options, [Unique] key, [Meta], paused state, unread signals and
 // signal idempotency keys. Its [TotalTimeout] starts over. [Run].ContinuedAs links
-// the runs. Signals, Cancel and [Future.Wait] follow that link; other calls do not.
+// the runs.
+//
+// While this chain is unfinished, each of its IDs addresses it. Signals, [Future.Wait],
+// Cancel, PauseRun, ResumeRun, RetryNow and Reschedule apply to the current run. Get,
+// Await and Explain describe the given run until it is deleted, and then the current one.
 //
 // In a workflow step or a scheduled run, ContinueAsNew returns a [Permanent]
 // [ErrInvalid] instead. If some node does not support the feature yet, it returns

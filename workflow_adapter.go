@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/escapement-go/scheduler/internal/chainid"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
@@ -260,7 +261,9 @@ func (f *workflowAttempt) newContinuation(ctx context.Context, call Call) (*cont
 	if err := runspec.CheckPayload(input, nil, f.maxPayload); err != nil {
 		return nil, Permanent(err)
 	}
-	return &continueAsNewError{store.Continuation{Run: store.RunID(NewRunID()), Fence: f.attempt.Fence(), Input: input}}, nil
+	run := f.attempt.Run()
+	next := chainid.Next(cmp.Or(run.Waits().Origin, run.ID), run.ID, store.RunID(NewRunID()))
+	return &continueAsNewError{store.Continuation{Run: next, Fence: f.attempt.Fence(), Input: input}}, nil
 }
 
 // finish completes the attempt after its handler has returned err. continued

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"github.com/escapement-go/scheduler/internal/chainid"
 )
 
 // canceledWithParent is the error of a step whose workflow failed or was canceled.
@@ -243,18 +245,24 @@ func (f *runFinalizer) cancelSuccessor(r *Run, reason string) {
 	})
 }
 
-// countSuccessor maintains the map from the first run of each continue-as-new chain
-// to its current run. It adds r if delta is positive, and otherwise removes it.
+// countSuccessor maintains the map from each continue-as-new chain to its current
+// run. It adds r if delta is positive, and otherwise removes it.
 func (t *runTable) countSuccessor(r *Run, delta int) {
 	switch origin := r.Waits().Origin; {
 	case origin.IsZero():
 	case delta > 0:
-		t.successors[origin] = r.ID
+		t.successors[chainid.Of(origin)] = r.ID
 	default:
-		delete(t.successors, origin)
+		delete(t.successors, chainid.Of(origin))
 	}
 }
 
-// LiveSuccessor returns the unfinished run that now carries on the work of run origin,
-// after one or more ContinueAsNew handovers. It returns nil if there is none.
-func (t *runTable) LiveSuccessor(origin RunID) *Run { return t.LiveRun(t.successors[origin]) }
+// LiveSuccessor returns the unfinished run that now carries on the work of run id,
+// after one or more ContinueAsNew handovers. That may be run id itself, unless it is the
+// first of its chain. It returns nil if there is none.
+func (t *runTable) LiveSuccessor(id RunID) *Run {
+	if r := t.LiveRun(t.successors[chainid.Of(id)]); r != nil && r.Waits().Origin == id {
+		return r
+	}
+	return t.LiveRun(t.successors[chainid.In(id)])
+}

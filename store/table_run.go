@@ -3,6 +3,8 @@ package store
 import (
 	"bytes"
 	"iter"
+
+	"github.com/escapement-go/scheduler/internal/chainid"
 )
 
 // runTable holds the unfinished runs and tracks which must be written to disk. To
@@ -24,14 +26,14 @@ type runTable struct {
 	undecodable  map[string]Unread  // by task, see [State.Unread]
 	paused       int                // number of directly paused runs
 
-	successors map[RunID]RunID // by [Waits].Origin
+	successors map[chainid.Tag]RunID // see [runTable.countSuccessor]
 	admission  activeRunLimiter
 }
 
 func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
-		successors: make(map[RunID]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
+		successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
 	}
 }
 

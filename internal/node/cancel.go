@@ -2,7 +2,6 @@ package node
 
 import (
 	"context"
-	"errors"
 	"iter"
 	"time"
 
@@ -14,23 +13,13 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
 func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
-	for {
+	return r.changeLatest(ctx, id, func(id store.RunID) error {
 		err := r.proposeChange(ctx, store.KindCancel, id)
 		if err == nil {
 			r.awaitCanceledHandler(ctx, id)
 		}
-		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
-			return err
-		}
-		run, lookupErr := r.Latest(ctx, id)
-		if lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
-			return lookupErr
-		}
-		if lookupErr != nil || run.ID == id {
-			return err
-		}
-		id = run.ID
-	}
+		return err
+	})
 }
 
 // canceledHandlerWait limits how long Cancel waits for a handler to return.

@@ -38,7 +38,7 @@ func (e *RunStateExplanation) setBlocked(name, reason string) {
 // Errors: [store.ErrNotFound]; [cluster.ErrNotLeader] if no leader responds before
 // ctx is done.
 func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExplanation, error) {
-	run, err := r.Get(ctx, id)
+	run, err := r.Resolve(ctx, id)
 	if err != nil {
 		return nil, err
 	}

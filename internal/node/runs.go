@@ -90,11 +90,21 @@ func (r *RunService) Finished(ids []store.RunID) []*store.Run {
 	return all
 }
 
-// Await waits for a run to finish and returns it. Errors: [store.ErrNotFound];
-// [store.ErrInvalid] for a deadlock; [cluster.ErrParked] if the node has halted; the
-// cause of ctx.
+// Await waits for the run that [RunService.Resolve] returns to finish, and returns it.
+// Errors: [store.ErrNotFound]; [store.ErrInvalid] for a deadlock; [cluster.ErrParked] if
+// the node has halted; the cause of ctx.
 func (r *RunService) Await(ctx context.Context, id store.RunID) (*store.Run, error) {
-	return r.awaitUntil(ctx, id, nil)
+	for {
+		run, err := r.awaitUntil(ctx, id, nil)
+		if !errors.Is(err, store.ErrNotFound) {
+			return run, err
+		}
+		next := r.liveSuccessor(id)
+		if next == nil || next.ID == id {
+			return nil, err
+		}
+		id = next.ID
+	}
 }
 
 var errAwaitTimeout = errors.New("timed out waiting for the run")
@@ -217,6 +227,10 @@ func (r *RunService) Retry(ctx context.Context, id store.RunID) error {
 	if err != nil {
 		return err
 	}
+	return r.changeLatest(ctx, id, func(id store.RunID) error { return r.retry(ctx, id) })
+}
+
+func (r *RunService) retry(ctx context.Context, id store.RunID) error {
 	run, err := r.Get(ctx, id)
 	if err != nil {
 		return err
@@ -239,7 +253,7 @@ func (r *RunService) Pause(ctx context.Context, id store.RunID, pause bool) erro
 	if pause {
 		kind = store.KindPauseRun
 	}
-	return r.proposeChange(ctx, kind, id)
+	return r.changeLatest(ctx, id, func(id store.RunID) error { return r.proposeChange(ctx, kind, id) })
 }
 
 func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id store.RunID) error {
@@ -295,6 +309,14 @@ func (r *RunService) finishedRunCommand(ctx context.Context, id store.RunID) (st
 // Reschedule changes a pending run. Errors: [store.ErrNotFound]; [store.ErrConflict]
 // if its state does not allow the change.
 func (r *RunService) Reschedule(ctx context.Context, c *store.Reschedule) error {
+	return r.changeLatest(ctx, c.ID, func(id store.RunID) error {
+		change := *c // the log may still read the previous command
+		change.ID = id
+		return r.reschedule(ctx, &change)
+	})
+}
+
+func (r *RunService) reschedule(ctx context.Context, c *store.Reschedule) error {
 	for {
 		err := r.replica.Call(ctx, store.Command{Kind: store.KindReschedule, Reschedule: c})
 		if !errors.Is(err, store.ErrNotFound) {

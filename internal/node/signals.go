@@ -103,30 +103,6 @@ func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 	return wait
 }
 
-// Latest returns the last run of the continue-as-new chain that id belongs to.
-// While the chain is unfinished, the ID of its first run works even after retention
-// has deleted that run.
-func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
-	if err := r.replica.Read(ctx); err != nil {
-		return nil, err
-	}
-	for origin := id; ; {
-		if run := r.liveSuccessor(origin); run != nil {
-			return r.load(run)
-		}
-		run, err := r.Find(id)
-		if err != nil || run.Waits().ContinuedAs.IsZero() {
-			return run, err
-		}
-		id, origin = run.Waits().ContinuedAs, run.Waits().Origin
-	}
-}
-
-func (r *RunService) liveSuccessor(origin store.RunID) (run *store.Run) {
-	r.replica.View(func(st *store.State) { run = st.LiveSuccessor(origin) })
-	return run
-}
-
 // ErrStillFinishing means that SignalOrStart had no effect. A run that is finishing
 // accepts no signals, yet its unique key or ID keeps a new run from starting.
 // SignalOrStart waits for such a run to finish, and returns this error if waiting fails.

@@ -39,7 +39,7 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid",
 		}},
 
 		// The node wires the components together.
@@ -61,9 +61,10 @@ var Escapement = ImportPolicy{
 		{Path: "engine/cron", Pure: true, But: []string{"sync"}, May: []string{"internal/message", "internal/suggest"}},
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
+		{Path: "internal/chainid", Pure: true},
 		{Path: "internal/format", Pure: true},
 		{Path: "internal/threshold", Pure: true},
-		{Path: "store", Pure: true, May: []string{"dag", "internal/format", "internal/threshold"}},
+		{Path: "store", Pure: true, May: []string{"dag", "internal/chainid", "internal/format", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/textparse", Pure: true},

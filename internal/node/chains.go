@@ -1,0 +1,68 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A continue-as-new chain is a series of runs, of which at most the last is unfinished.
+// Changes go to the last run, whichever ID of the chain they name. Queries return the
+// run that they name for as long as it is retained, and then the unfinished run.
+
+// Latest returns the last run of the chain that id belongs to. While the chain is
+// unfinished, id works even after retention has deleted its run.
+func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
+	if err := r.replica.Read(ctx); err != nil {
+		return nil, err
+	}
+	for origin := id; ; {
+		if run := r.liveSuccessor(origin); run != nil {
+			return r.load(run)
+		}
+		run, err := r.Find(id)
+		if err != nil || run.Waits().ContinuedAs.IsZero() {
+			return run, err
+		}
+		id, origin = run.Waits().ContinuedAs, cmp.Or(run.Waits().Origin, id)
+	}
+}
+
+// Resolve is like [RunService.Get], but if retention has deleted the run, it returns
+// the unfinished run of its chain.
+func (r *RunService) Resolve(ctx context.Context, id store.RunID) (*store.Run, error) {
+	run, err := r.Get(ctx, id)
+	if errors.Is(err, store.ErrNotFound) {
+		if next := r.liveSuccessor(id); next != nil {
+			return r.load(next)
+		}
+	}
+	return run, err
+}
+
+// changeLatest calls change for run id. If that run has finished or is gone, it calls
+// change for the last run of its chain instead. change must return
+// [store.ErrNotFound] or [store.ErrConflict] for such a run, after a linearizable read.
+func (r *RunService) changeLatest(ctx context.Context, id store.RunID, change func(store.RunID) error) error {
+	for {
+		err := change(id)
+		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
+			return err
+		}
+		run, lookupErr := r.Latest(ctx, id)
+		if lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
+			return lookupErr
+		}
+		if lookupErr != nil || run.ID == id {
+			return err
+		}
+		id = run.ID
+	}
+}
+
+func (r *RunService) liveSuccessor(id store.RunID) (run *store.Run) {
+	r.replica.View(func(st *store.State) { run = st.LiveSuccessor(id) })
+	return run
+}
