@@ -369,6 +369,12 @@ func (w *world) deploy(next *release, downtime time.Duration) {
 				w.note(nil, "%s has started", p.name)
 			}
 		})
+
+		// A node prunes in the background once the sessions of the older release have ended.
+		if w.release.prune && len(w.hosts) > 1 {
+			recovered := w.faults[len(w.faults)-1].to
+			time.Sleep(recovered - now() + 10*time.Second)
+		}
 	})
 	w.checkDeclared(previous)
 }

@@ -285,8 +285,7 @@ func (w *world) checkDeclared(previous *release) {
 		findings, err := w.client().Lint(scheduler.Linearizable(w.context()))
 		w.must("Lint", err)
 
-		// With several processes, pruning waits in the background for the older ones.
-		if w.release.prune && len(w.hosts) == 1 || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool { return strings.Contains(f.String(), name) }) {
+		if w.release.prune || !slices.ContainsFunc(findings, func(f scheduler.Finding) bool { return strings.Contains(f.String(), name) }) {
 			w.violate("settings", "queue %s is no longer declared, but keeps its limits (WithPrune: %t; Lint: %v)", name, w.release.prune, findings)
 		}
 	}
