@@ -59,6 +59,38 @@ func (m Mutex) Lock(ctx context.Context) error {
 // Unlock releases m.
 func (m Mutex) Unlock() { <-m }
 
+// A Locker is a [sync.Locker] that may be held across I/O. Unlike a [Mutex], it cannot
+// be canceled, and its zero value is ready to use and allocates only under contention.
+type Locker struct {
+	mu      sync.Mutex
+	held    bool
+	waiters []chan struct{} // in order of arrival
+}
+
+// Lock acquires l.
+func (l *Locker) Lock() {
+	l.mu.Lock()
+	if !l.held {
+		l.held = true
+		l.mu.Unlock()
+		return
+	}
+	turn := make(chan struct{})
+	l.waiters = append(l.waiters, turn)
+	l.mu.Unlock()
+	<-turn
+}
+
+// Unlock passes l to the goroutine that has waited longest, or releases it.
+func (l *Locker) Unlock() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.held = len(l.waiters) > 0; l.held {
+		close(l.waiters[0])
+		l.waiters = l.waiters[1:]
+	}
+}
+
 // A Broadcast wakes all waiting goroutines. To avoid missing a change, call Next
 // before checking the condition. The zero value is ready to use.
 type Broadcast struct {

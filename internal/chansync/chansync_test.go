@@ -3,7 +3,10 @@ package chansync_test
 import (
 	"context"
 	"errors"
+	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 )
@@ -37,4 +40,23 @@ func TestBroadcast_WakesOnlyEarlierWaiters(t *testing.T) {
 	if chansync.IsClosed(b.Next()) {
 		t.Error("Send woke a waiter that arrived after it")
 	}
+}
+
+func TestLocker_ExcludesInVirtualTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var l chansync.Locker
+		var wg sync.WaitGroup
+		start := time.Now()
+		for range 10 {
+			wg.Go(func() {
+				l.Lock()
+				defer l.Unlock()
+				time.Sleep(time.Second)
+			})
+		}
+		wg.Wait()
+		if got := time.Since(start); got != 10*time.Second {
+			t.Errorf("ten holders of one second took %v", got)
+		}
+	})
 }

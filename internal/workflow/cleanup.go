@@ -60,15 +60,13 @@ func (t *StepTracker) inlineDone() {
 // is suspended. If the attempt was interrupted, Exit waits for steps that the handler
 // runs on other goroutines, so that cleanup steps cannot overlap them.
 func (t *StepTracker) Exit(ctx context.Context, succeeded bool) {
-	defer t.validator.Wait()
+	defer t.validator.wait()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for t.executing > 0 && t.attempt.Ended() {
 		t.inlineReturned.Wait()
 	}
-	if t.stopValidator != nil && !t.exited {
-		close(t.stopValidator)
-	}
+	t.validator.stop()
 	if t.replay != nil {
 		t.replay.exit(t.declared, succeeded, t.attempt.Left() && !t.attempt.Ended() && len(t.batch.steps) == 0)
 	}

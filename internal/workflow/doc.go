@@ -9,7 +9,7 @@
 //     and history.go selects the steps that a retry repeats. An error that is
 //     not an outcome ends the attempt instead, see [StepTracker.Check].
 //   - A signal reaches exactly one wait. The state machine delivers it to one
-//     step, and signals.go withdraws the steps that the handler does not read.
+//     step, and signal_waits.go withdraws those that the handler does not read.
 //   - A declared step exists before any call that blocks or refers to it, see
 //     barrier.go.
 package workflow

@@ -154,7 +154,7 @@ func (t *StepTracker) Fail(ctx context.Context) error {
 
 func (t *StepTracker) discardLocked() lazySet[store.RunID] {
 	if t.batch.sent == 0 {
-		t.signals.withdrawing, t.signals.rejecting = nil, nil
+		t.signals.discard()
 	}
 	t.publisher.pending = nil
 	return t.batch.discard()
@@ -171,7 +171,7 @@ func (t *StepTracker) succeedLocked(ctx context.Context, next *store.Continuatio
 	if err := t.releaseUnreadLocked(ctx); err != nil {
 		return err
 	}
-	if t.stopValidator != nil { // signals that still await validation would be accepted unchecked
+	if t.validator.started() { // signals that still await validation would be accepted unchecked
 		if err := t.validateSignalsLocked(ctx); err != nil {
 			return err
 		}

@@ -48,6 +48,8 @@ type fixture struct {
 	opts   []scheduler.Option
 	stop   func()
 
+	network *sim.Network // to the remote worker
+
 	mu      sync.Mutex
 	broken  []string
 	effects []string
@@ -80,6 +82,7 @@ func (f *fixture) start() {
 
 	f.s = apitest.Start(f.t, append(f.node, scheduler.WithConcurrency(scheduler.NoWorkers))...)
 	network := sim.NewNetwork(1, sim.LinkConfig{Latency: time.Millisecond})
+	f.network = network
 	listener, err := network.Host("node").Listen("node:rpc")
 	f.must(err)
 	server := grpc.NewServer()

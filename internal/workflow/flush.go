@@ -83,9 +83,7 @@ func (t *StepTracker) sendLargeWithdrawalsLocked(ctx context.Context, u *store.W
 		if outdated || err != nil {
 			return outdated, err
 		}
-		for _, w := range part.Withdraw {
-			t.signals.withdrawn = t.signals.withdrawn.With(w.Number)
-		}
+		t.signals.markStored(part.Withdraw)
 		u.Withdraw, size = u.Withdraw[:i], 0
 	}
 	return false, nil
@@ -112,7 +110,7 @@ func (t *StepTracker) updateWaitsLocked(ctx context.Context, u store.WaitUpdate)
 }
 
 func (t *StepTracker) hasBufferedLocked() bool {
-	return len(t.batch.steps)+len(t.batch.resume)+len(t.signals.withdrawing) > 0 || t.batch.next != nil
+	return len(t.batch.steps)+len(t.batch.resume) > 0 || t.signals.needsFlush() || t.batch.next != nil
 }
 
 // buildCommandLocked builds an AddSteps command from the buffered changes. The data it
@@ -151,7 +149,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	for _, id := range b.resume {
 		update.Resume = append(update.Resume, store.RunCommand{ID: id})
 	}
-	update.Withdraw, err = t.withdrawalsLocked(ctx)
+	update.Withdraw, err = t.signals.withdrawals(ctx, t.log, t.outcomes.handled)
 	first := b.written == 0 && len(add.Steps) > 0 // a non-nil Waits shows that the run records its handled failures
 	if first && err == nil {
 		update.InheritUnread, err = t.inheritsUnreadLocked(ctx)

@@ -119,7 +119,7 @@ func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 	if len(scope.positions) > 0 {
 		n.Step.More = &store.StepMore{Positions: slices.Clone(scope.positions)}
 	}
-	t.signals.withdrawAbandoned(func(w *signalWaiter) bool { return w.scope == scope }) // a replay would not find them
+	t.signals.withdrawScope(scope)
 	t.addLocked(n, t.host.ValueSpec())
 }
 

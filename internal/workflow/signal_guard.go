@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/store"
@@ -19,14 +20,14 @@ const signalValidationInterval = time.Second
 // signal. Call it before another step depends on id, so that an undecodable signal
 // cannot start the dependent step. A signal already received is validated too.
 func (t *StepTracker) enableValidationLocked(ctx context.Context, id store.RunID) error {
-	w := t.signals.byStep[id]
+	w := t.signals.find(id)
 	if w == nil || w.used || t.attempt.Ended() {
 		return nil
 	}
 	if ok, err := t.atLevel2Locked(ctx); !ok {
 		return err
 	}
-	t.startValidatorLocked(ctx)
+	t.validator.start(ctx, t.pollSignals)
 
 	for {
 		if err := t.resendLocked(ctx); err != nil {
@@ -73,7 +74,7 @@ func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		at := slices.IndexFunc(run.Waits().Held, func(h store.HeldSignal) bool { return t.signals.byStep[h.Step] != nil && !done[h.Number] })
+		at := slices.IndexFunc(run.Waits().Held, func(h store.HeldSignal) bool { return t.signals.find(h.Step) != nil && !done[h.Number] })
 		if at < 0 {
 			return nil
 		}
@@ -90,39 +91,64 @@ func (t *StepTracker) validateSignalsLocked(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		verdict := store.SignalVerdict{Number: held.Number, Rejected: !t.signals.byStep[held.Step].decoder.accepts(value)}
+		verdict := store.SignalVerdict{Number: held.Number, Rejected: !t.signals.find(held.Step).decoder.accepts(value)}
 		if err := t.updateWaitsLocked(ctx, store.WaitUpdate{Verdict: &verdict}); err != nil {
 			return err
 		}
 	}
 }
 
-// startValidatorLocked starts a goroutine that accepts incoming signals if they can be
-// decoded and rejects them otherwise. It keeps signals from being held up while the
-// handler is busy or blocked. [StepTracker.Exit] stops the goroutine.
-func (t *StepTracker) startValidatorLocked(ctx context.Context) {
-	if t.stopValidator != nil || t.exited {
+// pollSignals validates the signals that have arrived while the handler is busy or
+// blocked. It looks for them without t.mu, so that an unreachable node does not block
+// the handler. After an error, the next poll or replay tries again.
+func (t *StepTracker) pollSignals(ctx context.Context) {
+	if run, err := t.log.Step(ctx, t.run.ID); err != nil || len(run.Waits().Held) == 0 {
 		return
 	}
-	stop := make(chan struct{})
-	t.stopValidator = stop
-	t.validator.Go(func() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.exited && t.batch.sent == 0 {
+		_ = t.validateSignalsLocked(ctx)
+	}
+}
+
+// A signalPoller owns the goroutine that validates an attempt's incoming signals. Its
+// methods other than wait require the tracker's mutex.
+type signalPoller struct {
+	cancel  context.CancelFunc // nil until it starts
+	stopped bool
+	wg      sync.WaitGroup
+}
+
+// start calls poll periodically until stop is called. Further calls have no effect.
+func (p *signalPoller) start(ctx context.Context, poll func(context.Context)) {
+	if p.started() || p.stopped {
+		return
+	}
+	ctx, p.cancel = context.WithCancel(ctx)
+	p.wg.Go(func() {
 		ticker := time.NewTicker(signalValidationInterval)
 		defer ticker.Stop()
 		for {
 			select {
-			case <-stop:
+			case <-ctx.Done():
 				return
 			case <-ticker.C:
+				poll(ctx)
 			}
-			t.mu.Lock()
-			if !t.exited && t.batch.sent == 0 {
-				_ = t.validateSignalsLocked(ctx) // the next tick or replay retries
-			}
-			t.mu.Unlock()
 		}
 	})
 }
+
+func (p *signalPoller) started() bool { return p.cancel != nil }
+
+func (p *signalPoller) stop() {
+	if p.stopped = true; p.started() {
+		p.cancel()
+	}
+}
+
+func (p *signalPoller) wait() { p.wg.Wait() }
 
 // A SignalPayloadValidator validates the payloads of signals that a workflow awaits.
 type SignalPayloadValidator struct {

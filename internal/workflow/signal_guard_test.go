@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -169,4 +170,25 @@ func TestSignal_DoesNotReplayReturnedHandler(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Validation polls the node while the handler runs. A poll that cannot reach the node
+// must not keep the handler from going on.
+func TestSignal_ValidationDoesNotBlockHandlerDuringOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t, remote: true}
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			paid := payAfter[time.Time](ctx)
+			time.Sleep(5 * time.Second)
+			effect.Step(ctx, "later", "later")
+			_, _ = f.do(ctx, "declared")
+			return paid.Wait(ctx)
+		})
+		f.network.SetCut("worker", "node", true)
+		time.Sleep(5 * time.Second)
+		f.wantEffects("declared")
+		f.network.Heal()
+		f.rawReply(`"2000-01-01T00:00:00Z"`)
+		f.wantResult("pay")
+	})
 }

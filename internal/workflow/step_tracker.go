@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -24,19 +25,18 @@ type StepTracker struct {
 	attempt *worker.Execution
 	run     *store.Run // as leased
 
-	validator sync.WaitGroup // the goroutine that validates signal payloads
-
-	mu       sync.Mutex             // guards all below
-	declared map[store.RunID]string // step names used by this attempt
-	history  stepHistory
-	batch    uncommittedStepBuffer
-	outcomes stepFailureTracker
-	signals  signalWaiterSet
-	scopes   workflowWaitSequencer
-	level    uint16 // the cluster's data format version; 0 until queried
-	abortErr error  // overrides the handler's result
-	mismatch bool   // aborted because the code does not match the recorded steps
-	follows  bool   // a step's result will be the workflow's result
+	mu        chansync.Locker        // guards all below; held during calls to the log
+	declared  map[store.RunID]string // step names used by this attempt
+	history   stepHistory
+	batch     uncommittedStepBuffer
+	outcomes  stepFailureTracker
+	signals   signalWaiterSet
+	validator signalPoller
+	scopes    workflowWaitSequencer
+	level     uint16 // the cluster's data format version; 0 until queried
+	abortErr  error  // overrides the handler's result
+	mismatch  bool   // aborted because the code does not match the recorded steps
+	follows   bool   // a step's result will be the workflow's result
 
 	idleTimers lazySet[store.RunID] // sleep steps to cancel when the handler returns
 	canceled   lazySet[store.RunID] // by the handler
@@ -45,7 +45,6 @@ type StepTracker struct {
 	versions   map[string]int
 
 	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
-	stopValidator chan struct{}                 // nil until the validator starts
 
 	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // a cleanup step was written without buffering
@@ -68,7 +67,7 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	waits := run.Waits()
 	f.batch.written = f.history.total
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
-	f.signals.withdrawn = waits.Withdrawn
+	f.signals = newSignalWaiterSet(waits)
 	f.usesInline = waits.Inline
 	return f
 }

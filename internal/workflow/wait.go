@@ -352,9 +352,7 @@ func (t *StepTracker) observeFailedWaitLocked(waitErr *returnedStepError, runs [
 // ignored step cannot fail the workflow, and retrying the workflow does not rerun it.
 func (t *StepTracker) abandonLocked(runs []*store.Run) (tasks []stepRef) {
 	for _, r := range runs {
-		if w := t.signals.byStep[r.ID]; w != nil {
-			t.signals.abandon(w)
-		} else if r.Step.Kind == store.StepTask {
+		if t.signals.abandon(r.ID); r.Step.Kind == store.StepTask {
 			tasks = append(tasks, stepRef{r.ID, r.Step.Number})
 		}
 	}
@@ -376,11 +374,8 @@ func (t *StepTracker) observe(ctx context.Context, r *store.Run) (stepErr error)
 
 func (t *StepTracker) observeLocked(ctx context.Context, r *store.Run) (stepErr, err error) {
 	delete(t.idleTimers, r.ID)
-	if w := t.signals.byStep[r.ID]; w != nil {
-		w.used = true
-		if !t.outcomes.handled.Has(r.Step.Number) {
-			t.outcomes.unsaved.add(r.Step.Number) // does not force a flush
-		}
+	if t.signals.use(r.ID) && !t.outcomes.handled.Has(r.Step.Number) {
+		t.outcomes.unsaved.add(r.Step.Number) // does not force a flush
 	}
 	if r.State == store.Succeeded {
 		return nil, nil
