@@ -56,7 +56,7 @@ func (d *diskMonitor) metric() *overloadMetric {
 		return nil
 	}
 
-	// The database never shrinks, so pruning frees only pages inside it. An input
+	// Pruning frees pages inside the database, which shrinks only later. An input
 	// takes up to twice its size both there and in the preallocated log.
 	s, unflushed := *latest, d.unflushed.Load()
 	available := max(s.Free+s.Reusable-4*unflushed, 1)

@@ -7,11 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"runtime"
-	"sync/atomic"
-	"syscall"
 
 	"github.com/cespare/xxhash/v2"
 	"go.etcd.io/bbolt"
@@ -29,91 +26,50 @@ const (
 )
 
 // Backup writes a consistent snapshot to w and returns its Meta and cluster
-// configuration. It first copies the database to a temporary file in the data
-// directory, so that a slow w holds no transaction open. Commits continue
-// meanwhile; [Store.Close] aborts the copy.
+// configuration. It first copies the rows of the database to a temporary file in the
+// data directory, so that the snapshot has no free pages and a slow w holds no
+// transaction open. Commits continue meanwhile; [Store.Close] aborts the copy.
 //
 // Backup fails with ENOSPC if the copy would take over three quarters of the free
 // space, because the Raft log usually shares the disk. It fails with [ErrCorrupt] if a
 // node could not start from the snapshot, so that an unusable backup never displaces a
 // good one. Corrupt history rows are copied unchanged.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
-	temp, err := createTempFile(s.dir)
-	if err != nil {
-		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
-	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // the next Open removes leftovers
-	defer temp.Close()           //nolint:errcheck // the file is discarded
-
-	var h databaseHeader
-	var size int64
-	err = s.view(func(tx *bbolt.Tx) (err error) {
-		if h.meta, err = readMetaRow(tx); err != nil {
-			return err
-		}
-		config, err := lookup(tx.Bucket([]byte(configBucket)), configBucket, configKey)
-		if err != nil {
-			return err
-		}
-		h.config = bytes.Clone(config)
-
-		size = tx.Size()
-		if free := Free(s.dir); size > free/4*3 {
-			return fmt.Errorf("need %d bytes plus a reserve, have %d free: %w", size, free, syscall.ENOSPC)
-		}
-
-		_, err = tx.WriteTo(&cancelableFileWriter{temp, &s.closing})
-		return err
-	})
-
-	if err == nil {
-		err = s.verifyStaged(temp.Name())
-	}
-	if err == nil {
-		err = writeBackup(w, io.NewSectionReader(temp, 0, size)) // on Windows, verifying extends the file
-	}
+	h, err := s.backup(w)
 	if err != nil {
 		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
 	}
 	return h.meta, h.config, nil
 }
 
-type cancelableFileWriter struct {
-	f    *os.File
-	stop *atomic.Bool
-}
-
-// copyChunkBytes is how much a cancelableFileWriter copies between checks of its stop flag.
-const copyChunkBytes = 16 << 20
-
-func (w *cancelableFileWriter) Write(b []byte) (int, error) {
-	if w.stop.Load() {
-		return 0, ErrClosed
+func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
+	running := s.backups.begin()
+	defer s.backups.end(running)
+	if err := s.checkOpen(); err != nil {
+		return nil, err
 	}
-	return w.f.Write(b)
-}
-
-// ReadFrom implements [io.ReaderFrom] to allow in-kernel file copies.
-func (w *cancelableFileWriter) ReadFrom(r io.Reader) (n int64, err error) {
-	from := io.LimitedReader{R: r, N: math.MaxInt64}
-	if limited, ok := r.(*io.LimitedReader); ok { // expose the underlying file to os.File.ReadFrom
-		from = *limited
+	c, err := s.newCopy(s.checkOpen)
+	if err != nil {
+		return nil, err
 	}
+	defer c.discard()
+	c.file.db.NoSync, c.file.db.NoGrowSync = true, true // the file is discarded after a crash
 
-	for from.N > 0 && err == nil {
-		if w.stop.Load() {
-			return n, ErrClosed
+	var size int64
+	err = s.longView(func(tx *bbolt.Tx, h *databaseHeader) error {
+		header = h
+		if err := c.copyAll(tx, h); err != nil {
+			return err
 		}
-		var copied int64
-		copied, err = io.CopyN(w.f, from.R, min(from.N, copyChunkBytes))
-		from.N -= copied
-		n += copied
+		if err := c.finish(tx, h); err != nil {
+			return err
+		}
+		return c.file.db.View(func(tx *bbolt.Tx) error { size = tx.Size(); return nil })
+	})
+	if err != nil {
+		return nil, err
 	}
-
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return n, err
+	return header, writeBackup(w, io.NewSectionReader(c.file.f, 0, size))
 }
 
 func writeBackup(w io.Writer, r io.Reader) error {

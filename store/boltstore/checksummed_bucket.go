@@ -10,6 +10,8 @@ type checksummedBucket struct {
 	b    *bbolt.Bucket
 	sum  bucketChecksum
 	last []byte // upper bound of the keys; nil if empty
+
+	changed map[string]struct{} // receives the changed keys, unless nil; see changeLog
 }
 
 // put stores a value and updates the bucket checksum. row must not change until commit.
@@ -20,6 +22,7 @@ func (c *checksummedBucket) put(key, row []byte) error {
 		c.sum.remove(key, old)
 	}
 	c.sum.add(key, row)
+	c.noteChange(key)
 	return c.b.Put(key, row)
 }
 
@@ -32,5 +35,12 @@ func (c *checksummedBucket) delete(key []byte) error {
 		return nil
 	}
 	c.sum.remove(key, old)
+	c.noteChange(key)
 	return c.b.Delete(key)
+}
+
+func (c *checksummedBucket) noteChange(key []byte) {
+	if c.changed != nil {
+		c.changed[string(key)] = struct{}{}
+	}
 }

@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"go.etcd.io/bbolt"
-	berrors "go.etcd.io/bbolt/errors"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,6 +27,7 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	if err := s.commit(f, configuration); err != nil {
 		return &CommitError{Index: f.Meta.Index, Err: err}
 	}
+	chansync.Notify(s.committed)
 	return nil
 }
 
@@ -97,7 +98,7 @@ const releasePagesEvery = 16
 // memory-mapped file prevented the rollback, so that bbolt's locks are still held.
 func (s *Store) write(next *databaseHeader, change func(*stateWriteTransaction) error) (w *stateWriteTransaction, stuck bool, err error) {
 	w = &stateWriteTransaction{
-		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next,
+		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next, changes: s.changes,
 		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
 
@@ -120,6 +121,7 @@ func (s *Store) write(next *databaseHeader, change func(*stateWriteTransaction) 
 
 		// Invalidate before committing, so that no reader caches stale live runs.
 		s.tallies.invalidateLive(tx.ID(), w.changedHours)
+		s.file.limitGrowth(tx)
 		return tx.Commit()
 	})
 	if err != nil {
@@ -137,6 +139,7 @@ type stateWriteTransaction struct {
 	rows    *rowArena
 	oldSums map[string]bucketChecksum // before this transaction
 	next    *databaseHeader
+	changes *changeLog // nil unless a compaction is in progress
 	// buckets holds the buckets used so far, by path; nil if dropped.
 	buckets      map[string]*checksummedBucket
 	journalBytes int64
@@ -165,17 +168,12 @@ func (w *stateWriteTransaction) openBucket(path string, fill float64) (*checksum
 	if bucket := w.buckets[path]; bucket != nil {
 		return bucket, nil
 	}
-	parent, child := splitPath(path)
-	b := w.tx.Bucket([]byte(parent))
-	if child != "" {
-		var err error
-		if b, err = b.CreateBucketIfNotExists([]byte(child)); err != nil {
-			return nil, err
-		}
+	b, err := createBucketAt(w.tx, path, fill)
+	if err != nil {
+		return nil, err
 	}
 
-	b.FillPercent = fill
-	bucket := &checksummedBucket{b: b, sum: w.currentChecksum(path)}
+	bucket := &checksummedBucket{b: b, sum: w.currentChecksum(path), changed: w.changes.keysOf(path)}
 	if k, _ := b.Cursor().Last(); k != nil {
 		bucket.last = bytes.Clone(k)
 	}
@@ -205,12 +203,12 @@ func (w *stateWriteTransaction) dropSegments(f *store.Flush) error {
 }
 
 func (w *stateWriteTransaction) dropBucket(path string) error {
-	parent, child := splitPath(path)
-	err := w.tx.Bucket([]byte(parent)).DeleteBucket([]byte(child))
-	if err != nil && !errors.Is(err, berrors.ErrBucketNotFound) {
+	if err := deleteBucketAt(w.tx, path); err != nil {
 		return err
 	}
 	w.buckets[path] = nil
+	w.changes.drop(path)
+	parent, child := splitPath(path)
 	if parent != historyBucket {
 		return nil
 	}

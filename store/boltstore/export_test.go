@@ -98,3 +98,15 @@ func Migrate(path string, batchBytes int, progress func()) error {
 	}
 	return (&migration{batchBytes: batchBytes, progress: progress}).replace(f, path)
 }
+
+// OnStep makes the store call f between the steps of its maintenance. canCommit is false
+// during the steps that block commits.
+func (s *Store) OnStep(f func(canCommit bool)) {
+	s.onStep = func() {
+		free := s.writeMu.TryLock()
+		if free {
+			s.writeMu.Unlock()
+		}
+		f(free)
+	}
+}

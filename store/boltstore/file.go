@@ -1,6 +1,7 @@
 package boltstore
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"math/bits"
@@ -41,22 +42,54 @@ type databaseFile struct {
 
 // openFile locks, validates and opens a database. Errors: [ErrInUse],
 // [CorruptError], I/O errors.
-func openFile(path string) (f *databaseFile, err error) {
+func openFile(path string) (*databaseFile, error) { return openWithLargestMapping(path, openMapped) }
+
+func openWithLargestMapping(path string, open func(path string, mapSize int) (*databaseFile, error)) (f *databaseFile, err error) {
 	for _, size := range mapSizes() {
-		if f, err = openMapped(path, size); err == nil || !outOfAddressSpace(err) {
+		if f, err = open(path, size); err == nil || !outOfAddressSpace(err) {
 			break
 		}
 	}
 	return f, err
 }
 
-func openMapped(path string, mapSize int) (*databaseFile, error) {
+// openEmpty makes a database without buckets of an empty file.
+func openEmpty(path string, mapSize int) (*databaseFile, error) {
+	f, err := os.OpenFile(path, os.O_RDWR, 0)
+	if err != nil {
+		return nil, err
+	}
+	db, err := openBolt(f, mapSize)
+	if err != nil {
+		_ = f.Close() // bbolt may have closed it
+		return nil, err
+	}
+	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize}, nil
+}
+
+// openLocked opens and locks a file. Errors: [ErrInUse], I/O errors.
+func openLocked(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return nil, err
 	}
 	if err := lockFile(f); err != nil {
 		return nil, errors.Join(err, f.Close())
+	}
+
+	// The owner may have replaced the file, and unlocked the old one, since it was opened.
+	locked, lockedErr := f.Stat()
+	current, err := os.Stat(path)
+	if lockedErr != nil || err != nil || !os.SameFile(locked, current) {
+		return nil, errors.Join(cmp.Or(lockedErr, err, ErrInUse), f.Close())
+	}
+	return f, nil
+}
+
+func openMapped(path string, mapSize int) (*databaseFile, error) {
+	f, err := openLocked(path)
+	if err != nil {
+		return nil, err
 	}
 
 	summary, err := checkFile(f)
@@ -89,7 +122,21 @@ func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
 	if errors.Is(err, berrors.ErrTimeout) {
 		err = ErrInUse
 	}
+	if err == nil {
+		db.AllocSize = minGrowth
+	}
 	return db, err
+}
+
+// The bounds of the steps in which a database file grows. Each step costs an fsync.
+const (
+	minGrowth = 1 << 20
+	maxGrowth = 16 << 20
+)
+
+// limitGrowth keeps the write transaction tx from extending a small file by a large step.
+func (f *databaseFile) limitGrowth(tx *bbolt.Tx) {
+	f.db.AllocSize = int(min(max(tx.Size()/8, minGrowth), maxGrowth))
 }
 
 // createFile atomically creates an empty database, unless one exists, and opens it.

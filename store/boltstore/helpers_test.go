@@ -221,3 +221,10 @@ func editDatabase(t *testing.T, dir string, edit func(*bbolt.Tx) error) {
 	noError(t, err)
 	noError(t, errors.Join(db.Update(edit), db.Close()))
 }
+
+func wantNoTempFiles(t *testing.T, dir string) {
+	t.Helper()
+	if left, _ := filepath.Glob(filepath.Join(dir, "state.new-*")); len(left) > 0 {
+		t.Errorf("temporary files remain: %v", left)
+	}
+}

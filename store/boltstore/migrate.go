@@ -72,15 +72,6 @@ func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader,
 func (m *migration) replace(old *databaseFile, path string) error {
 	defer old.close(false) //nolint:errcheck // it was only read
 
-	// Another process may have replaced the file between our open and our lock.
-	locked, err := old.f.Stat()
-	if err != nil {
-		return err
-	}
-	if current, err := os.Stat(path); err != nil || !os.SameFile(locked, current) {
-		return cmp.Or(err, ErrInUse)
-	}
-
 	dir := filepath.Dir(path)
 	if filepath.Base(path) == fileName {
 		removeTempFiles(dir) // reclaim the space of an interrupted attempt

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -54,13 +53,6 @@ func TestMigration_SurvivesFaultAtEveryStep(t *testing.T) {
 				break
 			}
 		}
-	}
-}
-
-func wantNoTempFiles(t *testing.T, dir string) {
-	t.Helper()
-	if left, _ := filepath.Glob(filepath.Join(dir, "state.new-*")); len(left) > 0 {
-		t.Errorf("temporary files remain: %v", left)
 	}
 }
 

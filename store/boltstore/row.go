@@ -88,6 +88,12 @@ func (s *bucketChecksum) remove(key, row []byte) {
 	s.digest -= xxhash.Sum64(row)
 }
 
+// sameRows reports whether both checksums describe the same rows.
+func (s *bucketChecksum) sameRows(o bucketChecksum) bool {
+	o.runs = s.runs
+	return *s == o
+}
+
 func (s *bucketChecksum) append(b []byte) []byte {
 	b = binary.LittleEndian.AppendUint64(b, s.rows)
 	b = binary.LittleEndian.AppendUint64(b, s.bytes)

@@ -1,5 +1,7 @@
 package boltstore
 
+import "go.etcd.io/bbolt"
+
 // Space describes a [Store]'s disk usage and remaining capacity.
 type Space struct {
 	Free         int64 // bytes available on the file system; see [Free]
@@ -13,6 +15,7 @@ type Space struct {
 // disk I/O.
 func (s *Store) Space() Space {
 	space := Space{Free: Free(s.dir)}
+	_, space.Reusable = s.pageUsage()
 
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -25,10 +28,17 @@ func (s *Store) Space() Space {
 			space.HistoryBytes += int64(sum.bytes)
 		}
 	}
-	if s.file != nil {
+	return space
+}
+
+// pageUsage returns the bytes in the used and the free pages of state.db.
+func (s *Store) pageUsage() (used, free int64) {
+	_ = s.view(func(tx *bbolt.Tx) error {
 		// Unlike FreeAlloc, these counts are set before the first commit.
 		stats := s.file.db.Stats()
-		space.Reusable = int64(stats.FreePageN+stats.PendingPageN) * int64(s.file.pageSize)
-	}
-	return space
+		free = int64(stats.FreePageN+stats.PendingPageN) * int64(s.file.pageSize)
+		used = tx.Size() - free
+		return nil
+	})
+	return used, free
 }

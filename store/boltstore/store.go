@@ -6,10 +6,11 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
-	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -18,14 +19,22 @@ type Store struct {
 	dir  string
 	opts Options
 
+	// Lock order: maintenance, writeMu, mu.
+	maintenance chansync.Mutex // serializes background work
+	committed   chan struct{}  // wakes Maintain
+	onStep      func()         // called between the steps of maintenance; for tests
+
 	writeMu     sync.Mutex // serializes modifying and replacing the file
 	chunks      sync.Pool  // arena chunks, garbage collected while idle
 	commits     uint       // commits attempted
 	needsReopen bool       // reopen the file before the next write
+	changes     *changeLog // nil unless a compaction is in progress
 	tallyCursor []byte     // last history bucket visited by persistTallies
 
-	closing atomic.Bool // aborts a backup in progress
-	tallies runCountsCache
+	closed    chan struct{} // closed first by Close, to abort backups and maintenance
+	closeOnce sync.Once
+	backups   runningBackups
+	tallies   runCountsCache
 
 	mu     sync.RWMutex  // guards the fields below; read-locked during read transactions
 	file   *databaseFile // nil once closed, and after a failed reopen
@@ -41,7 +50,7 @@ type Store struct {
 //
 // Errors: [ErrInUse], [ErrCorrupt] as a *[CorruptError], [ErrNewer], I/O errors.
 func Open(dir string, opts Options) (*Store, error) {
-	s := &Store{dir: dir, opts: opts.withDefaults()}
+	s := &Store{dir: dir, opts: opts.withDefaults(), maintenance: chansync.NewMutex(), committed: make(chan struct{}, 1), closed: make(chan struct{})}
 	if err := s.open(); err != nil {
 		return nil, fmt.Errorf("open %s: %w", dir, err)
 	}
@@ -66,6 +75,11 @@ func (s *Store) open() error {
 	f, head, err := readOrMigrate(f, s.path())
 	if err != nil {
 		return err
+	}
+
+	// The rename that put this file in place may not be durable yet.
+	if err := disk.SyncDir(s.dir); err != nil {
+		return errors.Join(err, f.close(false))
 	}
 
 	removeTempFiles(s.dir)
@@ -94,10 +108,12 @@ func (s *Store) reopen(stuck bool) error {
 	return nil
 }
 
-// Close aborts any [Store.Backup], waits for other calls and unlocks the directory.
+// Close aborts backups and maintenance, waits for other calls and unlocks the directory.
 // Later calls return [ErrClosed]. Close is idempotent.
 func (s *Store) Close() error {
-	s.closing.Store(true)
+	s.closeOnce.Do(func() { close(s.closed) })
+	s.maintenance <- struct{}{}
+	defer s.maintenance.Unlock()
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
 	s.mu.Lock()
@@ -108,6 +124,14 @@ func (s *Store) Close() error {
 		return nil
 	}
 	return f.close(false)
+}
+
+// checkOpen returns [ErrClosed] once Close has been called.
+func (s *Store) checkOpen() error {
+	if chansync.IsClosed(s.closed) {
+		return ErrClosed
+	}
+	return nil
 }
 
 // Configuration returns the cluster configuration of the last commit, nil if there
@@ -170,4 +194,35 @@ func (s *Store) viewLocked(fn func(*bbolt.Tx) error) error {
 		defer tx.Rollback()
 		return fn(tx)
 	})
+}
+
+// longView is like view, but does not hold s.mu, for which every commit waits. fn also
+// receives the header as of its transaction. It must take none of the store's locks, because
+// their holders may be waiting for the transaction to end.
+func (s *Store) longView(fn func(*bbolt.Tx, *databaseHeader) error) error {
+	return recoverFaults(func() error {
+		tx, err := s.begin()
+		if err != nil {
+			return err
+		}
+		defer tx.Rollback()
+
+		var h databaseHeader
+		if h.meta, err = readMetaRow(tx); err != nil {
+			return err
+		}
+		if err := h.readChecksums(tx); err != nil {
+			return err
+		}
+		return fn(tx, &h)
+	})
+}
+
+func (s *Store) begin() (*bbolt.Tx, error) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	if s.file == nil {
+		return nil, s.err
+	}
+	return s.file.db.Begin(false)
 }

@@ -2,7 +2,6 @@ package boltstore
 
 import (
 	"context"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -26,37 +25,6 @@ func (s *Store) Verify(ctx context.Context) error {
 		}
 		return nil
 	})
-}
-
-// verifyStaged checks that a node could start from the database copy at path. The
-// check covers only current state, not history, and is interrupted by [Store.Close].
-func (s *Store) verifyStaged(path string) (err error) {
-	f, err := openFile(path)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, f.close(false)) }()
-	h, err := readHeader(f)
-	if err != nil {
-		return err
-	}
-
-	interrupted := func() error {
-		if s.closing.Load() {
-			return ErrClosed
-		}
-		return nil
-	}
-	for _, bucket := range liveBuckets {
-		if bucket == versionsBucket { // the history of schedules
-			continue
-		}
-		verify := func(tx *bbolt.Tx) error { return verifyBucket(tx, bucket, h.sums[bucket], interrupted) }
-		if err := recoverFaults(func() error { return f.db.View(verify) }); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // verifyResidentBytes is how much a verification reads before it releases the
