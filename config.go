@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/telemetry"
@@ -111,7 +112,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
 	}
 	p.Declare = func(ctx context.Context) error { return componentsOf(s).reconciler.Start(ctx) }
-	p.Undeclared = func() []string { return componentsOf(s).reconciler.Problems() }
+	p.Undeclared = func() []health.Problem { return componentsOf(s).reconciler.Problems() }
 
 	if c.router != nil {
 		p.Background = append(p.Background, func(ctx context.Context) error {

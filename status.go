@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -23,11 +24,23 @@ type Health struct {
 	Volatile    bool      `json:"volatile,omitzero"`     // state is in memory only
 	Applied     uint64    `json:"applied,omitzero"`      // index of the last applied log entry
 	Level       int       `json:"level,omitzero"`        // active format level: the highest that all nodes support
-	Reasons     []string  `json:"reasons,omitempty"`
-	Pressure    string    `json:"pressure,omitzero"` // backpressure: yellow or red when the leader rejects some or most new runs
+	Reasons     []string  `json:"reasons,omitempty"`     // the Reason of each of the Problems
+	Pressure    string    `json:"pressure,omitzero"`     // backpressure: yellow or red when the leader rejects some or most new runs
+
+	Problems []HealthProblem `json:"problems,omitempty"`
 
 	Backup  BackupHealth  `json:"backup,omitzero"`
 	Offsite OffsiteHealth `json:"offsite,omitzero"`
+}
+
+// A HealthProblem is an error, warning or notice in a node's [Health]. Kind and Subject
+// identify it for as long as it lasts. Match on those, because Reason may be reworded.
+// docs/reference/health.md lists the kinds; later releases may add more.
+type HealthProblem struct {
+	Kind     string `json:"kind"`             // such as backup_failed or task_unschedulable
+	Subject  string `json:"subject,omitzero"` // what it concerns, such as the name of a task, queue, schedule or node
+	Severity string `json:"severity"`         // error (the node is not ready), warning or info
+	Reason   string `json:"reason"`           // a description in English
 }
 
 // OffsiteHealth is the status of the continuous backup to S3-compatible storage, which
@@ -46,14 +59,18 @@ type BackupHealth struct {
 	Since time.Time `json:"since,omitzero"` // start of the gap-free range available to [Scheduler.At] and [RestoreAt]; zero until a backup begins one
 }
 
-// Health returns the node's status, with any problems described in Reasons. A disk
+// Health returns the node's status, including any problems. A disk
 // write that takes more than 5 seconds counts as a failure. Health can be called at
 // any time; during [Scheduler.Start] it reports what startup is waiting for.
 func (s *Scheduler) Health(context.Context) Health {
 	h := componentsOf(s).node.Health()
+	var problems []HealthProblem
+	for _, p := range h.Problems {
+		problems = append(problems, HealthProblem{Kind: p.Kind, Subject: p.Subject, Severity: string(p.Severity), Reason: p.Reason})
+	}
 	return Health{
 		Node: h.Node, Role: h.Role, Leader: h.Leader, LeaderSince: h.LeaderSince, OK: h.OK, Volatile: h.Volatile, Applied: h.Applied, Level: h.Level,
-		Reasons: h.Reasons, Pressure: h.Pressure, Backup: BackupHealth(h.Backup), Offsite: OffsiteHealth(h.Offsite),
+		Reasons: health.Reasons(h.Problems), Problems: problems, Pressure: h.Pressure, Backup: BackupHealth(h.Backup), Offsite: OffsiteHealth(h.Offsite),
 	}
 }
 

@@ -5,16 +5,15 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
 )
 
 type alertRuleInput struct {
 	now           time.Time
-	health        scheduler.Health
+	health        []node.MemberHealth
 	causes        []Cause        // failures in the last 15 minutes
 	baseline      map[string]int // failures by cause in the last 24 hours
 	schedules     []Schedule     // with their recent ticks
@@ -48,42 +47,17 @@ func evaluateAlerts(in *alertRuleInput) []Need {
 
 // covers reports whether one alert (a [Need]) makes another redundant. The other alert
 // is redundant in two cases:
-//   - It is a health warning that names the task or schedule that alert n is about.
+//   - It is a health warning about the same task or schedule as the workload alert n.
 //   - It reports failed scheduled runs of a task, and alert n says why that task fails.
 func (n *Need) covers(other *Need) bool {
 	switch other.Kind {
 	case "health":
-		return other.Level == "warn" && n.mentionedIn(other.Text)
+		v := &other.Values
+		return n.Kind != "health" && other.Level == "warn" && (v.Task != "" && v.Task == n.Values.Task || v.Schedule != "" && v.Schedule == n.Values.Schedule)
 	case "ticks":
 		return n.Kind == "cause" && other.Values.Outcome == "failed" && n.Values.Task == other.Values.Task
 	}
 	return false
-}
-
-func (n *Need) mentionedIn(reason string) bool {
-	for _, name := range []string{n.Values.Task, n.Values.Schedule} {
-		if name != "" && strings.Contains(reason, strconv.Quote(name)) {
-			return true
-		}
-	}
-	return false
-}
-
-func healthAlerts(in *alertRuleInput) (alerts []Need) {
-	if in.health.Role == "past" { // a historical view's health is not actionable
-		return nil
-	}
-	level := "warn"
-	if !in.health.OK {
-		level = "failed"
-	}
-	for _, reason := range in.health.Reasons {
-		if reason == message.ClockUnverified { // not actionable
-			continue
-		}
-		alerts = append(alerts, Need{Kind: "health", Level: level, Title: "Node " + in.health.Node + " reports a problem", Text: reason, Values: NeedAbout{Node: in.health.Node}})
-	}
-	return alerts
 }
 
 const (

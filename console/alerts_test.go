@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/test/golden"
 )
 
@@ -20,14 +22,18 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		return Queue{QueueStats: q, Longest: waits.String(), Oldest: &Run{Run: scheduler.Run{Due: now.Add(-waits)}}}
 	}
 	person := func(signal string) Run { return Run{Run: scheduler.Run{Signal: signal, Created: now}} }
+	reports := func(ok bool, problems ...health.Problem) []node.MemberHealth {
+		return []node.MemberHealth{{Node: "a", OK: ok, Problems: problems}}
+	}
+	renamed := []Run{{Run: scheduler.Run{Task: "mail"}}}
 
 	examples := []struct {
 		name  string
 		input alertRuleInput
 	}{
-		{"healthy", alertRuleInput{health: scheduler.Health{OK: true}, schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
-		{"a node without a leader", alertRuleInput{health: scheduler.Health{Node: "a", Reasons: []string{"no leader: calls block and no runs can start"}}}},
-		{"a node with a late backup", alertRuleInput{health: scheduler.Health{Node: "a", OK: true, Reasons: []string{"the last backup failed: disk full"}}}},
+		{"healthy", alertRuleInput{health: reports(true, health.ClockUnverified.New("")), schedules: []Schedule{schedule("daily", false, skipped, ran)}}},
+		{"a node without a leader", alertRuleInput{health: reports(false, health.NoLeader.New(""))}},
+		{"a node with a late backup", alertRuleInput{health: reports(true, health.BackupFailed.New("", "disk full"))}},
 		{"19 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 19, Failed: 19}}, baseline: map[string]int{"c": 19 * 96}}},
 		{"20 failures at the baseline rate", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 20, Failed: 20}}, baseline: map[string]int{"c": 20 * 96}}},
 		{"five retrying runs with a new cause", alertRuleInput{causes: []Cause{{Cause: "c", Task: "mail", N: 5, Retrying: 5}}}},
@@ -43,6 +49,10 @@ func TestAlerts_MatchGoldenFile(t *testing.T) {
 		{"a queue that is paused", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Paused: true, Waiting: 1}, time.Hour)}}},
 		{"a short wait", alertRuleInput{now: now, queues: []Queue{queue(scheduler.QueueStats{Name: "mail", Waiting: 5}, 59*time.Second)}}},
 		{"a task without a handler", alertRuleInput{unschedulable: []Run{{Run: scheduler.Run{Task: "old.name"}}}}},
+		{"a warning about a task that already has an alert", alertRuleInput{unschedulable: renamed, health: reports(true, health.TaskUnschedulable.New("mail", 1, "mail", "no worker"))}},
+		{"the same from an earlier release", alertRuleInput{unschedulable: renamed, health: reports(true, health.FromReason(`task "mail" cannot run (1 pending): no worker`))}},
+		{"warnings that only quote that task's name", alertRuleInput{unschedulable: renamed, health: reports(true,
+			health.KeyBreakersTripped.New("mail", "mail", 2), health.BackupFailed.New("", `cannot open "mail"`))}},
 		{"three waits on two signals", alertRuleInput{signalWaits: []Run{person("editors"), person("editors"), person("legal")}}},
 		{"a proposal", alertRuleInput{proposals: []unreviewedAIProposal{{Created: now}}}},
 	}

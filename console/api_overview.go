@@ -29,6 +29,16 @@ type Need struct {
 	Text   string    `json:"text,omitempty"`
 	Proof  string    `json:"proof,omitempty"` // the underlying error message
 	Values NeedAbout `json:"values"`
+
+	Message *NeedMessage `json:"message,omitempty"` // for health alerts; not sent to webhooks
+}
+
+// A NeedMessage holds the parts of an alert's Text, from which the console builds a
+// translation. Unlike the kind of a problem, they may change between releases.
+type NeedMessage struct {
+	ID     string   `json:"id"`
+	Args   []string `json:"args,omitempty"`
+	Advice string   `json:"advice,omitempty"` // English text that follows the message
 }
 
 // NeedAbout holds the details of an alert ([Need]), such as the affected task or queue.
@@ -47,6 +57,9 @@ type NeedAbout struct {
 	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit
 	Wait     string          `json:"wait,omitempty"`  // longest queue wait; for ticks, the age of the run that blocks them
 	Usual    string          `json:"usual,omitempty"` // for ticks, the median run duration
+
+	Problem string `json:"problem,omitempty"` // for health, the kind of problem, such as backup_failed
+	Subject string `json:"subject,omitempty"` // for health, the subject of the problem
 }
 
 // Figures holds run metrics for the last 15 minutes.

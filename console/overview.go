@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
 )
 
 type overviewHTTPHandler struct {
@@ -32,9 +33,9 @@ const overviewWindow = 15 * time.Minute
 func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) {
 	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
-	s := &alertRuleInput{now: h.now(), health: h.sched.Health(ctx)}
-	if !q.scope.unrestricted() {
-		s.health.Reasons = nil // they may name out-of-scope tasks and schedules
+	s, self := &alertRuleInput{now: h.now()}, h.sched.Health(ctx)
+	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
+		s.health = []node.MemberHealth{internals.Node(h.sched).LocalHealth()}
 	}
 
 	var err error
@@ -51,7 +52,7 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 	out.Needs = evaluateAlerts(s)
 
 	if out.Next = nextTicks(s.schedules); q.scope.unrestricted() {
-		if out.Nodes, err = clusterMembers(q, h.sched, &s.health); err != nil {
+		if out.Nodes, err = clusterMembers(q, h.sched, &self); err != nil {
 			return out, err
 		}
 	}

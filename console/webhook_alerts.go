@@ -5,13 +5,12 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/http"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/notify"
 )
 
@@ -39,14 +38,14 @@ func newAlertEvaluator(s *scheduler.Scheduler) *alertEvaluator {
 }
 
 // observeReadiness reports a problem if this node is not ready, except during shutdown.
-func (e *alertEvaluator) observeReadiness(ctx context.Context) (active notify.ActiveProblems[Need], _ error) {
-	switch h := e.sched.Health(ctx); {
-	case slices.Contains(h.Reasons, message.NodeShuttingDown):
+func (e *alertEvaluator) observeReadiness(context.Context) (active notify.ActiveProblems[Need], _ error) {
+	switch h := internals.Node(e.sched).LocalHealth(); {
+	case slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return p.Is(health.NodeShuttingDown) }):
 		active.KeepOpen = func(string, Need) bool { return true }
 	case !h.OK:
-		active.Problems = map[string]Need{"readiness": {
-			Kind: "health", Level: "failed", Title: "Node " + h.Node + " is not ready", Text: h.Reasons[0], Values: NeedAbout{Node: h.Node},
-		}}
+		alert := newHealthAlert(h.Node, h.Problems[0])
+		alert.Level, alert.Title = "failed", "Node "+h.Node+" is not ready"
+		active.Problems = map[string]Need{"readiness": alert.forWebhook()}
 	}
 	return active, nil
 }
@@ -60,7 +59,7 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 	unavailable := make(map[string]bool)
 	for _, h := range internals.Node(e.sched).MemberHealth(ctx) {
 		if unavailable[h.Node] = !h.OK; h.OK {
-			alerts = append(alerts, healthAlerts(&alertRuleInput{health: scheduler.Health{Node: h.Node, OK: true, Reasons: h.Reasons}})...)
+			alerts = append(alerts, healthAlerts(&alertRuleInput{health: []node.MemberHealth{h}})...)
 		}
 	}
 
@@ -71,14 +70,13 @@ func (e *alertEvaluator) observeCluster(ctx context.Context) (active notify.Acti
 		key := a.key()
 		present[key] = true
 		if !slices.ContainsFunc(alerts, func(other Need) bool { return other.covers(&a) }) {
-			a.Text, a.Proof = fmt.Sprintf("%.1000s", maskText(a.Text)), fmt.Sprintf("%.1000s", a.Proof)
-			active.Problems[key] = a
+			active.Problems[key] = a.forWebhook()
 		}
 	}
 	active.KeepOpen = func(key string, a Need) bool {
-		// A warning that names no task, schedule or peer concerns the reporting
-		// node, so only that node can clear it.
-		return present[key] || unavailable[a.Values.Node] && !strings.Contains(reasonSubject.FindString(a.Text), `"`)
+		// Only the reporting node can clear a warning about itself.
+		resource, _ := a.problem().About()
+		return present[key] || unavailable[a.Values.Node] && resource == health.Self
 	}
 	return active, nil
 }
@@ -109,14 +107,17 @@ func (e *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err
 	return alerts, nil
 }
 
-// reasonSubject matches the part of a health reason that stays the same while the
-// problem lasts: the words and quoted names before the first number or detail.
-var reasonSubject = regexp.MustCompile(`^(?:"(?:\\.|[^"\\])*"|[^":;(0-9])*`)
+// forWebhook returns a copy of n with its text masked and shortened.
+func (n *Need) forWebhook() Need {
+	out := *n
+	out.Text, out.Proof, out.Message = fmt.Sprintf("%.1000s", maskText(n.Text)), fmt.Sprintf("%.1000s", n.Proof), nil
+	return out
+}
 
 // key identifies the problem behind an alert, regardless of counts and times.
 func (n *Need) key() string {
 	subject := map[string]string{
-		"health": reasonSubject.FindString(n.Text), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
+		"health": n.problem().Key(), "cause": n.Values.Cause, "ticks": n.Values.Schedule,
 		"no_worker": n.Values.Task, "queue": n.Values.Queue, "person": n.Values.Signal,
 	}[n.Kind]
 	return fmt.Sprintf("%s.%.12x", n.Kind, sha256.Sum256([]byte(subject)))

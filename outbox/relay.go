@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -43,9 +43,9 @@ type relay struct {
 
 	localTime, dbTime time.Time // simultaneous readings of the two clocks
 
-	mu       sync.Mutex // guards the fields below
-	stalled  string     // why delivery is stalled, if it is
-	rejected []string   // health messages about rejected rows
+	mu       sync.Mutex       // guards the fields below
+	stalled  error            // why delivery is stalled, if it is
+	rejected []health.Problem // about rejected rows
 }
 
 // Relay delivers committed outbox rows to a scheduler or remote client until ctx is
@@ -86,7 +86,7 @@ func (b *Box) Relay(ctx context.Context, db *sql.DB, to scheduler.Client) error 
 		if root.Node(s).Dir() == "" {
 			r.log.Warn("outbox is relaying to an in-memory scheduler; runs are lost on exit without WithDataDir")
 		}
-		unregister := root.Node(s).AddHealthCheck(r.healthMessages)
+		unregister := root.Node(s).AddHealthCheck(r.problems)
 		defer unregister()
 		select {
 		case <-s.Ready():
@@ -201,14 +201,14 @@ func (r *relay) maintain(ctx context.Context) error {
 	}
 	defer rows.Close() //nolint:errcheck // Err reports the error
 
-	var rejected []string
+	var rejected []health.Problem
 	for rows.Next() {
 		var id, task, reason string
 		var tries int
 		if err := rows.Scan(&id, &task, &tries, &reason); err != nil {
 			return err
 		}
-		rejected = append(rejected, fmt.Sprintf(message.OutboxRejected,
+		rejected = append(rejected, health.OutboxRejected.New(task,
 			task, tries, reason, id))
 	}
 	if err := rows.Err(); err != nil {
@@ -217,7 +217,7 @@ func (r *relay) maintain(ctx context.Context) error {
 
 	more, err := r.pruneResults(ctx, now.Add(-resultRetention).UnixMilli())
 	if err != nil {
-		rejected = append(rejected, "cannot delete expired outbox.Once results: "+err.Error())
+		rejected = append(rejected, health.OutboxNotPruned.New("", err))
 	}
 	if r.nextMaintenance = time.Now(); !more {
 		r.nextMaintenance = r.nextMaintenance.Add(maintenanceInterval)
@@ -258,30 +258,26 @@ const (
 // setStatus stores the latest delivery error, or nil, and logs when delivery stalls
 // or recovers.
 func (r *relay) setStatus(err error) {
-	stalled := ""
-	if err != nil {
-		stalled = fmt.Sprintf(message.OutboxStalled, err)
-	}
 	r.mu.Lock()
 	before := r.stalled
-	r.stalled = stalled
+	r.stalled = err
 	r.mu.Unlock()
 
 	switch {
-	case stalled != "" && before == "":
+	case err != nil && before == nil:
 		r.log.Warn("outbox delivery failed; retrying every second", keyError, err)
-	case stalled == "" && before != "":
+	case err == nil && before != nil:
 		r.log.Warn("outbox delivery recovered")
 	}
 }
 
-func (r *relay) healthMessages() []string {
+func (r *relay) problems() []health.Problem {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.stalled == "" {
+	if r.stalled == nil {
 		return r.rejected
 	}
-	return append([]string{r.stalled}, r.rejected...)
+	return append([]health.Problem{health.OutboxStalled.New("", r.stalled)}, r.rejected...)
 }
 
 // isUnavailable reports whether err means that the scheduler cannot accept any runs

@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
@@ -53,7 +54,7 @@ type logArchiver struct {
 
 	verifiedAt    time.Time // owned by the backup goroutine, like badSegment
 	badSegment    string    // path of the segment that failed verification
-	verifyFailure atomic.Pointer[string]
+	verifyFailure atomic.Pointer[health.Problem]
 }
 
 const (
@@ -339,42 +340,43 @@ func (a *logArchiver) verify(ctx context.Context) {
 		a.verifyFailure.Store(nil)
 		return
 	}
-	text := fmt.Sprintf(message.ArchiveUnverified,
+	problem := health.ArchiveUnverified.New("",
 		segment.From.Format(time.RFC3339), segment.To.Format(time.RFC3339), err)
 	a.badSegment = segment.Path
-	a.verifyFailure.Store(&text)
+	a.verifyFailure.Store(&problem)
 	a.log.Warn("daily archive verification failed", keyError, err)
 	a.requestBackup()
 }
 
 // status returns the start of the unbroken restorable period that extends to the
-// present (zero if there is none), and a message for each problem with the archive.
-func (a *logArchiver) status() (since time.Time, reasons []string) {
+// present (zero if there is none), and the archive's problems.
+func (a *logArchiver) status() (since time.Time, problems []health.Problem) {
 	if failure := a.failure.Load(); failure != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ArchivingFailed, *failure))
+		problems = append(problems, health.ArchivingFailed.New("", *failure))
 	}
 	if problem := a.verifyFailure.Load(); problem != nil {
-		reasons = append(reasons, *problem+"; "+message.VerifyBackups)
+		problems = append(problems, problem.With(message.VerifyBackups))
 	}
 	all := a.files.Load()
 	if all == nil {
-		return since, reasons
+		return since, problems
 	}
 
 	for _, f := range all.BadSegments {
-		reasons = append(reasons, fmt.Sprintf(message.ArchiveCorrupt, f.Err.Error())+"; "+message.VerifyBackups)
+		problems = append(problems, health.ArchiveCorrupt.New("", f.Err.Error()).With(message.VerifyBackups))
 	}
 	spans := all.Spans()
 	for i := 1; i < len(spans); i++ {
-		reasons = append(reasons, fmt.Sprintf(message.ArchiveGap,
+		problems = append(problems, health.ArchiveGap.New("",
 			spans[i-1].To.Format(time.RFC3339), spans[i].From.Format(time.RFC3339)))
 	}
 	if restorable := all.Restorable(); len(restorable) > 0 && restorable[len(restorable)-1].To.IsZero() {
 		since = restorable[len(restorable)-1].From
 	} else if len(spans) > 1 {
-		reasons[len(reasons)-1] += "; " + message.ArchiveNeedsBackup
+		last := &problems[len(problems)-1]
+		*last = last.With(message.ArchiveNeedsBackup)
 	}
-	return since, reasons
+	return since, problems
 }
 
 // catchUpTo ensures that the archive extends to t.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -21,8 +22,8 @@ type OffsiteUploader interface {
 	// Close uploads the remaining changes, giving up when ctx is done. It may
 	// be called without Start.
 	Close(ctx context.Context)
-	// Status returns the progress and a message for each problem. It never blocks on I/O.
-	Status() (status OffsiteUploadStatus, problems []string)
+	// Status returns the progress and the current problems. It never blocks on I/O.
+	Status() (status OffsiteUploadStatus, problems []health.Problem)
 }
 
 // A NodeToBackUp is the node being backed up.

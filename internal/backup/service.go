@@ -4,7 +4,6 @@ package backup
 
 import (
 	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"path/filepath"
@@ -16,7 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -86,8 +85,8 @@ func (s *Service) Run(ctx context.Context) {
 // Archived returns the index up to which the Raft log may be truncated.
 func (s *Service) Archived() uint64 { return s.archiver.archived() }
 
-// Status returns the latest backup and a message for each current problem.
-func (s *Service) Status() (status Status, problems []string) {
+// Status returns the latest backup and the current problems.
+func (s *Service) Status() (status Status, problems []health.Problem) {
 	last := s.last.Load()
 	if last == nil {
 		return status, nil
@@ -95,7 +94,7 @@ func (s *Service) Status() (status Status, problems []string) {
 	status = *last
 	status.Since, problems = s.archiver.status()
 	if status.Error != "" {
-		problems = slices.Insert(problems, 0, fmt.Sprintf(message.BackupFailed, status.Error))
+		problems = slices.Insert(problems, 0, health.BackupFailed.New("", status.Error))
 	}
 	return status, problems
 }

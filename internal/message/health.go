@@ -74,6 +74,7 @@ const (
 	HandlerStuck            = "handler of task %q is ignoring context cancellation (run %v, since %s); see the log for its stack trace"
 	OutboxRejected          = "outbox cannot enqueue task %q (attempts: %d): %s (run %v)"
 	OutboxStalled           = "outbox relay is stalled: %s"
+	OutboxNotPruned         = "cannot delete expired outbox.Once results: %s"
 	BackgroundFailed        = "a WithBackground function failed: %s"
 	ScheduleFilesRejected   = "schedule files were not applied: %s"
 	SchedulesUnchanged      = "a WithScheduleSource function failed, so the schedules that it last returned stay active: %s"

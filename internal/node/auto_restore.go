@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -142,9 +143,9 @@ func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 	histories, _ := backup.DirSource(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
 	for _, h := range histories {
 		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
-			reason := fmt.Sprintf(message.BackupsIgnored, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
-			n.log.Error("node started with an empty data directory although backups exist", keyReason, reason)
-			n.AddHealthCheck(func() []string { return []string{reason} })
+			problem := health.BackupsIgnored.New(h.ID, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
+			n.log.Error("node started with an empty data directory although backups exist", keyReason, problem.Reason)
+			n.AddHealthCheck(func() []health.Problem { return []health.Problem{problem} })
 		}
 	}
 }

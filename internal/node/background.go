@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -25,7 +25,7 @@ type backgroundTaskGroup struct {
 	failed  chan struct{}           // signaled when a function fails before shutdown
 
 	mu       sync.Mutex
-	failures []string
+	failures []health.Problem
 }
 
 // backgroundGrace is the minimum time that WithBackground functions get to return,
@@ -58,7 +58,7 @@ func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 
 	b.log.Error("background function failed", keyError, err)
 	b.mu.Lock()
-	b.failures = append(b.failures, fmt.Sprintf(message.BackgroundFailed, FirstLine(err.Error())))
+	b.failures = append(b.failures, health.BackgroundFailed.New("", FirstLine(err.Error())))
 	b.mu.Unlock()
 	chansync.Notify(b.failed)
 	return fmt.Errorf("background function: %w", err)
@@ -74,7 +74,7 @@ func (b *backgroundTaskGroup) call(ctx context.Context, f func(ctx context.Conte
 	return f(ctx)
 }
 
-func (b *backgroundTaskGroup) failureMessages() []string {
+func (b *backgroundTaskGroup) problems() []health.Problem {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return slices.Clone(b.failures)

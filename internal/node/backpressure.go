@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
@@ -50,6 +51,7 @@ func (l overloadLevel) String() string { return [...]string{"", "yellow", "red"}
 // An overloadSample is a load sample taken while the node is overloaded.
 type overloadSample struct {
 	level      overloadLevel
+	resource   string
 	reason     string
 	retryAfter time.Duration   // estimated time to recover
 	overShare  map[string]bool // tenant queues with over twice their share of pending runs
@@ -57,6 +59,7 @@ type overloadSample struct {
 
 type overloadMetric struct {
 	value, yellow, red float64
+	resource           string // the subject of its health problem
 	reason             string
 	retryAfter         time.Duration
 }
@@ -91,10 +94,10 @@ const (
 func (c *backpressureController) metrics() []overloadMetric {
 	latency := c.replica.raft.Strain()
 	all := []overloadMetric{{
-		latency.Seconds(), 1, 10, fmt.Sprintf(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
+		latency.Seconds(), 1, 10, health.LogLatency, fmt.Sprintf(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, overloadMetric{used, 0.7, 0.85, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
+		all = append(all, overloadMetric{used, 0.7, 0.85, health.Memory, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := c.disk.metric(); disk != nil {
 		all = append(all, *disk)
@@ -138,7 +141,7 @@ func (c *backpressureController) sample() *overloadSample {
 		c.current.Store(nil)
 		return nil
 	}
-	r := &overloadSample{c.level, worst.reason, worst.retryAfter, c.overShare()}
+	r := &overloadSample{c.level, worst.resource, worst.reason, worst.retryAfter, c.overShare()}
 	c.current.Store(r)
 	return r
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -62,8 +63,8 @@ type Config struct {
 	// Declare stores the schedules and other settings declared in the application's
 	// code. It runs after the node has joined and before it accepts calls.
 	Declare func(ctx context.Context) error
-	// Undeclared returns a [Node.Health] message for each declaration not yet applied.
-	Undeclared func() []string
+	// Undeclared returns a [Node.Health] problem for each declaration not yet applied.
+	Undeclared func() []health.Problem
 
 	// Optional callbacks for a permanently failed run, a schedule's first success
 	// after failures, and a tick that started no run.

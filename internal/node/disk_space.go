@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -68,7 +69,7 @@ func (d *diskMonitor) metric() *overloadMetric {
 	}
 	return &overloadMetric{
 		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
-		reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
+		resource: health.DiskSpace, reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
 	}
 }
 

@@ -2,13 +2,13 @@ package node
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -16,11 +16,11 @@ import (
 type Health struct {
 	Node, Role, Leader string
 	LeaderSince        time.Time
-	OK                 bool     // calls are accepted and runs are executed
-	Volatile           bool     // everything is in memory
-	Applied            uint64   // index of the last applied log entry
-	Level              int      // active data format version
-	Reasons            []string // problems and warnings
+	OK                 bool             // calls are accepted and runs are executed
+	Volatile           bool             // everything is in memory
+	Applied            uint64           // index of the last applied log entry
+	Level              int              // active data format version
+	Problems           []health.Problem // errors precede the others
 	Backup             backup.Status
 	Offsite            backup.OffsiteUploadStatus
 	Pressure           string // "yellow", "red", or empty without backpressure
@@ -48,7 +48,7 @@ func (n *Node) Health() Health {
 
 	if n.Replica.historical {
 		h.Role, h.Applied = "past", st.Applied
-		h.Reasons = []string{fmt.Sprintf(message.HistoricalView, n.Replica.clock.Now().UTC().Format(time.RFC3339))}
+		h.Problems = []health.Problem{health.HistoricalView.New("", n.Replica.clock.Now().UTC().Format(time.RFC3339))}
 		return h
 	}
 
@@ -59,58 +59,58 @@ func (n *Node) Health() Health {
 	meta := n.Replica.meta()
 	h.Level = int(meta.Level)
 
-	h.Reasons = append(h.Reasons, blockingProblems(st)...)
-	h.OK = len(h.Reasons) == 0
+	h.Problems = append(h.Problems, blockingProblems(st)...)
+	h.OK = len(h.Problems) == 0
 
 	if meta.Leap != nil {
-		h.Reasons = append(h.Reasons, message.ClockUnverified)
+		h.Problems = append(h.Problems, health.ClockUnverified.New(""))
 	}
 	if r := n.backpressure.sample(); r != nil {
 		h.Pressure = r.level.String()
-		format := message.SheddingLow
+		shedding := health.SheddingLow
 		if r.level == red {
-			format = message.SheddingAll
+			shedding = health.SheddingAll
 		}
-		h.Reasons = append(h.Reasons, fmt.Sprintf(format, r.reason))
+		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
 	}
-	h.Reasons = append(h.Reasons, unreachableVoters(n.Replica.raft.Members())...)
+	h.Problems = append(h.Problems, unreachableVoters(n.Replica.raft.Members())...)
 	if n.cfg.Undeclared != nil {
-		h.Reasons = append(h.Reasons, n.cfg.Undeclared()...)
+		h.Problems = append(h.Problems, n.cfg.Undeclared()...)
 	}
-	var backupReasons, offsiteReasons []string
+	var backupProblems, offsiteProblems []health.Problem
 	if n.cfg.Offsite != nil {
-		h.Offsite, offsiteReasons = n.cfg.Offsite.Status()
+		h.Offsite, offsiteProblems = n.cfg.Offsite.Status()
 	}
-	h.Backup, backupReasons = n.backups.Status()
-	h.Reasons = slices.Concat(h.Reasons, backupReasons, offsiteReasons, n.background.failureMessages(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
+	h.Backup, backupProblems = n.backups.Status()
+	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
 	n.healthChecks.Range(func(_, check any) bool {
-		h.Reasons = append(h.Reasons, check.(func() []string)()...)
+		h.Problems = append(h.Problems, check.(func() []health.Problem)()...)
 		return true
 	})
 	return h
 }
 
-func blockingProblems(st cluster.Status) (reasons []string) {
+func blockingProblems(st cluster.Status) (problems []health.Problem) {
 	if st.Parked != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ApplyStopped, WithRemedy(st.Parked, "").Error()))
+		problems = append(problems, health.ApplyStopped.New("", WithRemedy(st.Parked, "").Error()))
 	}
 	if st.Fault != nil {
-		reasons = append(reasons, fmt.Sprintf(message.DiskUnwritable, WithRemedy(st.Fault, "").Error()))
+		problems = append(problems, health.DiskUnwritable.New("", WithRemedy(st.Fault, "").Error()))
 	} else if st.LeaderID == "" { // a disk failure reopens Raft, which implies no leader
-		reasons = append(reasons, message.NoLeader)
+		problems = append(problems, health.NoLeader.New(""))
 	}
 	if st.Waits != "" {
-		reasons = append(reasons, fmt.Sprintf(message.NodeWaiting, st.Waits))
+		problems = append(problems, health.NodeWaiting.New("", st.Waits))
 	}
 	if st.Skewed {
-		reasons = append(reasons, message.ClockSkewed)
+		problems = append(problems, health.ClockSkewed.New(""))
 	}
-	return reasons
+	return problems
 }
 
 // unreachableVoters reports voters out of contact with the leader, and any risk to
 // the quorum.
-func unreachableVoters(members []cluster.Member) (reasons []string) {
+func unreachableVoters(members []cluster.Member) (problems []health.Problem) {
 	const threshold = 10 * time.Second // tolerates restarts during a deploy
 
 	members = slices.DeleteFunc(members, func(m cluster.Member) bool { return !m.Voter })
@@ -118,20 +118,20 @@ func unreachableVoters(members []cluster.Member) (reasons []string) {
 	for _, m := range members {
 		if m.Silent >= threshold {
 			tolerableFailures--
-			reasons = append(reasons, fmt.Sprintf(message.NodeUnreachable, m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
+			problems = append(problems, health.NodeUnreachable.New(m.ID, m.ID, time.Now().Add(-m.Silent).UTC().Format("2006-01-02 15:04:05 MST")))
 		}
 	}
-	for i := range reasons {
+	for i := range problems {
 		if tolerableFailures <= 0 {
-			reasons[i] += "; " + message.QuorumAtRisk
+			problems[i] = problems[i].With(message.QuorumAtRisk)
 		}
 	}
-	return reasons
+	return problems
 }
 
-// AddHealthCheck adds f's messages to Health until the returned function is called.
+// AddHealthCheck adds f's problems to Health until the returned function is called.
 // f must not block.
-func (n *Node) AddHealthCheck(f func() []string) (remove func()) {
+func (n *Node) AddHealthCheck(f func() []health.Problem) (remove func()) {
 	key := new(byte)
 	n.healthChecks.Store(key, f)
 	return func() { n.healthChecks.Delete(key) }
@@ -150,27 +150,18 @@ func (n *Node) lifecycleHealth() (h Health, available bool) {
 	h.Role = "stopped"
 	switch phase {
 	case idle:
-		h.Reasons = []string{message.NodeNotStarted}
+		h.Problems = []health.Problem{health.NodeNotStarted.New("")}
 	case starting:
-		h.Role, h.Reasons = "starting", []string{fmt.Sprintf(message.NodeStarting, step)}
+		h.Role, h.Problems = "starting", []health.Problem{health.NodeStarting.New("", step)}
 		if raft != nil {
 			st := raft.Status()
-			h.Node, h.Leader, h.Applied, h.Reasons = st.ID, st.LeaderID, st.Applied, []string{fmt.Sprintf(message.NodeStarting, cmp.Or(st.Waits, step))}
+			h.Node, h.Leader, h.Applied, h.Problems = st.ID, st.LeaderID, st.Applied, []health.Problem{health.NodeStarting.New("", cmp.Or(st.Waits, step))}
 		}
 	case running:
 	case stopping:
-		h.Reasons = []string{message.NodeShuttingDown}
+		h.Problems = []health.Problem{health.NodeShuttingDown.New("")}
 	case stopped:
-		h.Reasons = []string{message.NodeShutDown}
+		h.Problems = []health.Problem{health.NodeShutDown.New("")}
 	}
 	return h, available
-}
-
-func summarize(reasons []string, moreFormat string) []string {
-	const limit = 10
-	slices.Sort(reasons)
-	if n := len(reasons) - limit; n > 0 {
-		reasons = append(reasons[:limit], fmt.Sprintf(moreFormat, n))
-	}
-	return reasons
 }

@@ -1,18 +1,17 @@
 package node
 
 import (
-	"fmt"
 	"iter"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // describeStarvedQueues describes the queues in which MaxActive defeats KeyBreaker. A run
 // stays active while it waits to retry, so suspended keys can use up the permits that
 // healthy keys need.
-func (d *diagnosticsCollector) describeStarvedQueues() (reasons []string) {
+func (d *diagnosticsCollector) describeStarvedQueues() (problems []health.Problem) {
 	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
 		if q.TrippedKeys == 0 || q.MaxActive == 0 || q.Active < int(q.MaxActive) {
 			continue
@@ -22,8 +21,8 @@ func (d *diagnosticsCollector) describeStarvedQueues() (reasons []string) {
 			d.replica.View(func(st *store.State) { held += st.KeyActive(key) })
 		}
 		if 2*held > q.Active {
-			reasons = append(reasons, fmt.Sprintf(message.SuspendedKeysHoldPermits, q.Name, held, q.Active))
+			problems = append(problems, health.SuspendedKeysHoldPermits.New(q.Name, q.Name, held, q.Active))
 		}
 	}
-	return summarize(reasons, message.MoreStarvedQueues)
+	return health.Summarize(problems, health.MoreStarvedQueues)
 }

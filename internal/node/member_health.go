@@ -3,17 +3,20 @@ package node
 import (
 	"context"
 	"sync"
+
+	"github.com/escapement-go/scheduler/internal/health"
 )
 
 // MemberHealth is the part of [Health] that nodes report to each other.
 type MemberHealth struct {
-	Node    string   `json:"-"`
-	OK      bool     `json:"ok,omitempty"`
-	Reasons []string `json:"reasons,omitempty"`
+	Node     string           `json:"-"`
+	OK       bool             `json:"ok,omitempty"`
+	Reasons  []string         `json:"reasons,omitempty"` // all that releases up to format level 2 send and read
+	Problems []health.Problem `json:"problems,omitempty"`
 }
 
 // MemberHealth queries every cluster member, including this node. A member that
-// does not respond is not OK and has no reasons.
+// does not respond is not OK and has no problems.
 func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
 	members := n.Replica.Members()
 	all := make([]MemberHealth, len(members))
@@ -22,18 +25,34 @@ func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
 	for i, m := range members {
 		wg.Go(func() {
 			if m.ID == n.Replica.id {
-				all[i] = n.localHealth()
+				all[i] = n.LocalHealth()
 			} else {
 				all[i] = n.Peers.tryRequest(ctx, m.ID, peerRequest{Health: true}).Health
 			}
 			all[i].Node = m.ID
+			all[i].addReleasedProblems()
 		})
 	}
 	wg.Wait()
 	return all
 }
 
-func (n *Node) localHealth() MemberHealth {
+// LocalHealth returns what this node reports to the other members.
+func (n *Node) LocalHealth() MemberHealth {
 	h := n.Health()
-	return MemberHealth{OK: h.OK, Reasons: h.Reasons}
+	return MemberHealth{Node: h.Node, OK: h.OK, Reasons: health.Reasons(h.Problems), Problems: h.Problems}
+}
+
+// addReleasedProblems fills in Problems for a member that sent only Reasons.
+func (h *MemberHealth) addReleasedProblems() {
+	if len(h.Problems) > 0 {
+		return
+	}
+	for i, reason := range h.Reasons {
+		p := health.FromReason(reason)
+		if i == 0 && !h.OK {
+			p.Severity = health.Error
+		}
+		h.Problems = append(h.Problems, p)
+	}
 }

@@ -53,7 +53,7 @@ type Node struct {
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
-	healthChecks   sync.Map            // of func() []string; see AddHealthCheck
+	healthChecks   sync.Map            // of func() []health.Problem; see AddHealthCheck
 	live           *Node               // the live node, if this is a historical view
 	throttle       *throttle.CPUBudget // shared by all work on the archive
 

@@ -12,7 +12,7 @@ import (
 // Readiness returns the main reason why the node is unhealthy, or nil.
 func (n *Node) Readiness() error {
 	if h := n.Health(); !h.OK {
-		return errors.New(h.Reasons[0]) // blocking problems precede warnings
+		return errors.New(h.Problems[0].Reason) // blocking problems precede warnings
 	}
 	return nil
 }

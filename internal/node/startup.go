@@ -89,7 +89,7 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.localHealth, deadlocks: n.Runs.deadlocks,
+		health: n.LocalHealth, deadlocks: n.Runs.deadlocks,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.id,

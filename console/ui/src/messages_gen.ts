@@ -205,6 +205,7 @@ export const patterns = [
   { id: 'CronQuestionRequired', stored: false, pattern: /^exactly one of the two day fields must be \?$/ },
   { id: 'CronWField', stored: false, pattern: /^W is only allowed in the day-of-month field$/ },
   { id: 'ModifiedSinceRead', stored: false, pattern: /^the resource was modified after it was read$/ },
+  { id: 'OutboxNotPruned', stored: false, pattern: /^cannot delete expired outbox\.Once results: (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'AwaitingBootstrap', stored: false, pattern: /^waiting for node (?<a>"(?:[^"\\]|\\.)*"|'.+?') to bootstrap the cluster$/ },
   { id: 'CalendarExcludes', stored: false, pattern: /^this time is excluded by a calendar until (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'CronWraps', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?) wraps around the end of the field's range$/ },

@@ -374,6 +374,7 @@ export const messagesZh: Record<MessageID, string> = {
   CanaryStopped: '任务 {b} 的版本 {a} 不再获得运行：已有 {c} 次尝试失败，最后一次：{d}',
   HandlerStuck: '任务 {a} 的处理函数不理会上下文已结束：运行 {b}，自 {c} 起；日志中有它的调用栈',
   OutboxRejected: '发件箱无法提交任务 {a}（已尝试 {b} 次）：{c}（运行 {d}）',
+  OutboxNotPruned: '无法删除过期的 outbox.Once 结果：{a}',
   OutboxStalled: '发件箱转发已停滞：{a}',
   BackgroundFailed: 'WithBackground 的函数失败：{a}',
   ScheduleFilesRejected: '计划文件没有生效：{a}',

@@ -348,9 +348,17 @@ export type Health = {
   offsite?: OffsiteHealth;
   ok: boolean;
   pressure?: string;
+  problems?: Array<HealthProblem>;
   reasons?: Array<string>;
   role?: string;
   volatile?: boolean;
+};
+
+export type HealthProblem = {
+  kind: string;
+  reason: string;
+  severity: string;
+  subject?: string;
 };
 
 export type LeftAlone = {
@@ -410,6 +418,7 @@ export type Minute = {
 export type Need = {
   kind: string;
   level: string;
+  message?: NeedMessage;
   proof?: string;
   since?: string;
   text?: string;
@@ -424,14 +433,22 @@ export type NeedAbout = {
   limit?: number;
   node?: string;
   outcome?: string;
+  problem?: string;
   queue?: string;
   retrying?: number;
   run?: string;
   schedule?: string;
   signal?: string;
+  subject?: string;
   task?: string;
   usual?: string;
   wait?: string;
+};
+
+export type NeedMessage = {
+  advice?: string;
+  args?: Array<string>;
+  id: string;
 };
 
 export type NextTick = {

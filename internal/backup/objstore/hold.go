@@ -2,11 +2,10 @@ package objstore
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -45,11 +44,11 @@ func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalo
 
 // describeHolds returns a warning for each backup that [Uploader.holdDivergedStreams]
 // put on hold. Such a backup cannot expire until an operator releases it.
-func (c backupCatalog) describeHolds(b Bucket) (messages []string) {
+func (c backupCatalog) describeHolds(b Bucket) (problems []health.Problem) {
 	for _, s := range c {
 		if s.held {
-			messages = append(messages, fmt.Sprintf(message.OffsiteHeld, s.id, b, s.holdKey()))
+			problems = append(problems, health.OffsiteHeld.New(s.id, s.id, b, s.holdKey()))
 		}
 	}
-	return messages
+	return problems
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -93,7 +94,7 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 		if plan.Warnings, err = lineage.unrestorableChanges(until); err != nil {
 			return nil, err
 		}
-		plan.Warnings = append(plan.Warnings, lineage.describeHolds(src.Bucket)...)
+		plan.Warnings = append(plan.Warnings, health.Reasons(lineage.describeHolds(src.Bucket))...)
 	}
 
 	for _, s := range slices.Backward(candidates) {

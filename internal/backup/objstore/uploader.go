@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 )
 
 // An UploadPolicy specifies how often an [Uploader] writes and what it retains. All
@@ -42,7 +41,7 @@ type uploadStatus struct {
 	streaming        bool
 	snapshot, synced time.Time
 	errs             [numOperationKinds]error
-	otherWriters     []string // health messages
+	otherWriters     []health.Problem
 }
 
 // A backupOperationKind is a backup activity whose failures are tracked separately.
@@ -164,16 +163,16 @@ func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
 		switch {
 		case s.id == own.id, s.lineage == own.lineage && s.lastWrite() < own.started:
 		case s.lastWrite() <= lineageStart:
-			problems = append(problems, fmt.Sprintf(message.BackupsIgnored, u, s.lineage, utc(s.lastWrite()).Format(time.RFC3339)))
+			problems = append(problems, health.BackupsIgnored.New(s.lineage, u, s.lineage, utc(s.lastWrite()).Format(time.RFC3339)))
 		default:
-			problems = append(problems, fmt.Sprintf(message.OffsiteShared, u, s.id))
+			problems = append(problems, health.OffsiteShared.New(s.id, u, s.id))
 		}
 	}
 
 	u.updateStatus(func(s *uploadStatus) {
 		for _, problem := range problems {
-			if !slices.Contains(s.otherWriters, problem) {
-				u.node.Logger.Error("off-site location holds another instance's backups", keyReason, problem)
+			if !slices.Contains(health.Reasons(s.otherWriters), problem.Reason) {
+				u.node.Logger.Error("off-site location holds another instance's backups", keyReason, problem.Reason)
 			}
 		}
 		s.otherWriters = problems
@@ -181,19 +180,19 @@ func (u *Uploader) reportOtherWriters(c backupCatalog, own *leaderTermBackup) {
 }
 
 // Status implements [backup.OffsiteUploader].
-func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []string) {
+func (u *Uploader) Status() (status backup.OffsiteUploadStatus, problems []health.Problem) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 
 	s := &u.status
 	if err := cmp.Or(s.errs[:]...); err != nil {
 		status.Error = err.Error()
-		problems = append(problems, fmt.Sprintf(message.OffsiteFailed, status.Error))
+		problems = append(problems, health.OffsiteFailed.New("", status.Error))
 	}
 	if !s.snapshot.IsZero() {
 		status.Snapshot, status.Synced = s.snapshot, s.synced
 	} else if s.streaming {
-		problems = append(problems, message.OffsiteNeedsSnapshot)
+		problems = append(problems, health.OffsiteNeedsSnapshot.New(""))
 	}
 	return status, append(problems, s.otherWriters...)
 }

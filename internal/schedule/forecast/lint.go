@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
@@ -113,7 +114,7 @@ func (sc *Schedule) lint(now time.Time, longestRun time.Duration, out lintFindin
 		return
 	}
 	if sc.Skips >= store.ManySkips {
-		out.report(cron.Warning, RuleSilenced, DescribeSkips(sc.Schedule, sc.BlockingStep))
+		out.report(cron.Warning, RuleSilenced, DescribeSkips(sc.Schedule, sc.BlockingStep).Reason)
 	}
 
 	exhausted := false // the cron linter already reported that no ticks remain
@@ -149,15 +150,15 @@ func LintTrigger(rule *trigger.CompiledTrigger, now time.Time) (findings []cron.
 // DescribeSkips explains that sc is skipping ticks because an earlier run has not
 // finished, and suggests an option to limit that run's duration. step is the
 // workflow step that the run is waiting for, or nil.
-func DescribeSkips(sc *store.Schedule, step *store.Run) string {
+func DescribeSkips(sc *store.Schedule, step *store.Run) health.Problem {
 	run := sc.Live[0]
 	if step != nil {
 		if step.Step.When != store.StepNow { // the run's own TotalTimeout excludes its cleanup
-			return fmt.Sprintf(message.SkippedForCleanup, sc.ID, sc.Skips, run, step.Step.Name)
+			return health.SkippedForCleanup.New(sc.ID, sc.ID, sc.Skips, run, step.Step.Name)
 		}
-		return fmt.Sprintf(message.SkippedForStep, sc.ID, sc.Skips, run, step.Step.Name)
+		return health.SkippedForStep.New(sc.ID, sc.ID, sc.Skips, run, step.Step.Name)
 	}
-	return fmt.Sprintf(message.SkippedInARow,
+	return health.SkippedInARow.New(sc.ID,
 		sc.ID, sc.Skips, run, run.Time().UTC().Format("2006-01-02 15:04 MST"))
 }
 

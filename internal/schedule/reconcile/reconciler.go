@@ -10,7 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -92,19 +92,19 @@ func (r *Reconciler) Start(ctx context.Context) error {
 }
 
 // Problems describes the declared schedules that could not be applied.
-func (r *Reconciler) Problems() (reasons []string) {
+func (r *Reconciler) Problems() (problems []health.Problem) {
 	if cause := r.filesErr.Load(); cause != nil {
-		reasons = append(reasons, fmt.Sprintf(message.ScheduleFilesRejected, (*cause).Error()))
+		problems = append(problems, health.ScheduleFilesRejected.New("", (*cause).Error()))
 	}
 	if cause := r.sourcesErr.Load(); cause != nil {
-		reasons = append(reasons, fmt.Sprintf(message.SchedulesUnchanged, (*cause).Error()))
+		problems = append(problems, health.SchedulesUnchanged.New("", (*cause).Error()))
 	}
 	for _, status := range []*atomic.Pointer[error]{&r.codeDeferred, &r.filesDeferred} {
 		if cause := status.Load(); cause != nil {
-			reasons = append(reasons, fmt.Sprintf(message.DeclarationPending, (*cause).Error()))
+			problems = append(problems, health.DeclarationPending.New("", (*cause).Error()))
 		}
 	}
-	return reasons
+	return problems
 }
 
 // declareCalendars creates the declared calendars that do not exist yet.

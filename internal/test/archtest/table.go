@@ -62,6 +62,7 @@ var Escapement = ImportPolicy{
 		{Path: "dag", Pure: true},
 		{Path: "internal/message", Pure: true},
 		{Path: "internal/chainid", Pure: true},
+		{Path: "internal/health", Pure: true, May: []string{"internal/message"}},
 		{Path: "internal/format", Pure: true},
 		{Path: "internal/threshold", Pure: true},
 		{Path: "store", Pure: true, May: []string{"dag", "internal/chainid", "internal/format", "internal/threshold"}},
@@ -92,7 +93,7 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/ledger", Pure: true, May: []string{"internal/message", "store", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
+		{Path: "internal/schedule/forecast", Pure: true, May: []string{"internal/health", "internal/message", "store", "engine/cron", "internal/schedule/trigger"}},
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
@@ -177,7 +178,7 @@ var Escapement = ImportPolicy{
 		}},
 	},
 
-	Everyone: []string{"internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
+	Everyone: []string{"internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []ModuleImportRule{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},

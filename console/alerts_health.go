@@ -1,0 +1,62 @@
+package console
+
+import (
+	"cmp"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
+)
+
+// healthAlerts raises an alert for each of the nodes' errors and warnings.
+func healthAlerts(in *alertRuleInput) (alerts []Need) {
+	for _, h := range in.health {
+		for _, p := range h.Problems {
+			if p.Severity == health.Info {
+				continue
+			}
+			alert := newHealthAlert(h.Node, p)
+			if !h.OK {
+				alert.Level = "failed"
+			}
+			alerts = append(alerts, alert)
+		}
+	}
+	return alerts
+}
+
+func newHealthAlert(node string, p health.Problem) Need {
+	n := Need{
+		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: p.Reason,
+		Values: NeedAbout{Node: node, Problem: p.Kind, Subject: p.Subject},
+	}
+	if p.Message != "" {
+		n.Message = &NeedMessage{ID: p.Message, Args: p.Args, Advice: p.Advice}
+	}
+
+	run := p.Run
+	switch resource, name := p.About(); resource {
+	case health.Task:
+		n.Values.Task = name
+	case health.Schedule:
+		n.Values.Schedule = name
+	case health.Queue:
+		n.Values.Queue = name
+	case health.Run:
+		run = cmp.Or(run, name)
+	case health.Self, health.Peer:
+	}
+	if id, err := scheduler.ParseRunID(run); err == nil {
+		n.Values.Run = id
+	}
+	return n
+}
+
+// problem returns the problem behind a health alert. An alert that an earlier
+// release stored has only its text.
+func (n *Need) problem() health.Problem {
+	p := health.Problem{Kind: n.Values.Problem, Subject: n.Values.Subject, Reason: n.Text}
+	if n.Message != nil {
+		p.Args = n.Message.Args
+	}
+	return p
+}

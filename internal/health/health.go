@@ -1,0 +1,165 @@
+// Package health gives each problem in a node's health report an identity: a
+// kind and a subject. Alerts, their suppression and their translation depend on
+// that identity, so the English text can be reworded.
+//
+// To report a new problem, add its text to package message, define its kind in
+// kinds.go, and call [Definition.New].
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A Problem is one entry of a health report. Nodes exchange it as JSON.
+type Problem struct {
+	Kind     string   `json:"kind"` // empty if it came from [FromReason]
+	Subject  string   `json:"subject,omitempty"`
+	Severity Severity `json:"severity"`
+	Reason   string   `json:"reason"` // the English text
+
+	// The parts of Reason, for translation.
+	Message string   `json:"message,omitempty"` // the ID of the Definition
+	Args    []string `json:"args,omitempty"`    // the formatted arguments
+	Advice  string   `json:"advice,omitempty"`  // a message that follows the main one
+
+	Run string `json:"run,omitempty"` // the ID of an affected run, if one is known
+}
+
+// Severity says whether a problem needs an operator.
+type Severity string
+
+// The severities.
+const (
+	Error   Severity = "error"   // the node is not ready
+	Warning Severity = "warning" // the node works, but something needs attention
+	Info    Severity = "info"    // expected, and raises no alert
+)
+
+// A Resource is the type of thing that a problem concerns.
+type Resource uint8
+
+// For every resource but Self, the subject of a problem is its name or ID.
+const (
+	Self Resource = iota // the reporting node; a subject may tell several such problems apart
+	Peer
+	Task
+	Schedule
+	Queue
+	Run
+)
+
+// A Definition binds a kind of problem to its text.
+type Definition struct {
+	id       string
+	severity Severity
+	resource Resource
+	format   string
+}
+
+var definitions = make(map[string]*Definition) // by ID
+
+// define registers a kind. If a kind has several texts, their IDs are "kind/variant".
+func define(id string, severity Severity, resource Resource, format string) *Definition {
+	d := &Definition{id, severity, resource, format}
+	if definitions[id] != nil {
+		panic("health: duplicate definition " + id)
+	}
+	definitions[id] = d
+	return d
+}
+
+// Kind returns the name that identifies d's problems in the public API.
+func (d *Definition) Kind() string {
+	kind, _, _ := strings.Cut(d.id, "/")
+	return kind
+}
+
+// New returns a problem whose text is d's format applied to args. The subject must
+// stay the same while the problem lasts, and may be empty if the resource is [Self].
+func (d *Definition) New(subject string, args ...any) Problem {
+	return Problem{
+		Kind: d.Kind(), Subject: subject, Severity: d.severity, Reason: fmt.Sprintf(d.format, args...),
+		Message: d.id, Args: formatArgs(d.format, args),
+	}
+}
+
+// With returns p with a further message, which takes no arguments, after its text.
+func (p Problem) With(advice string) Problem {
+	p.Reason += "; " + advice
+	if p.Advice != "" {
+		advice = p.Advice + "; " + advice
+	}
+	p.Advice = advice
+	return p
+}
+
+// Is reports whether p has the kind of d.
+func (p Problem) Is(d *Definition) bool { return p.Kind == d.Kind() }
+
+// About returns the resource that p concerns, and its name. A kind that only a later
+// release defines concerns [Self].
+func (p Problem) About() (resource Resource, name string) {
+	if p.Kind == "" {
+		return resourceIn(p.Reason)
+	}
+	for _, d := range definitions {
+		if p.Is(d) {
+			return d.resource, p.Subject
+		}
+	}
+	return Self, p.Subject
+}
+
+// Key identifies p for as long as it lasts, on every node and in every release.
+func (p Problem) Key() string {
+	if key, ok := p.releasedKey(); ok {
+		return key
+	}
+	return p.Kind + "\x00" + p.Subject
+}
+
+// Reasons returns the text of each problem.
+func Reasons(problems []Problem) (reasons []string) {
+	for _, p := range problems {
+		reasons = append(reasons, p.Reason)
+	}
+	return reasons
+}
+
+// Summarize sorts problems and keeps the first ten. It counts the rest in a problem
+// of definition more, whose subject is that definition's variant.
+func Summarize(problems []Problem, more *Definition) []Problem {
+	const limit = 10
+	slices.SortFunc(problems, func(a, b Problem) int { return cmp.Compare(a.Reason, b.Reason) })
+	if n := len(problems) - limit; n > 0 {
+		_, variant, _ := strings.Cut(more.id, "/")
+		problems = append(problems[:limit], more.New(variant, n))
+	}
+	return problems
+}
+
+// formatVerb matches a printf verb, and captures its argument index and the rest.
+var formatVerb = regexp.MustCompile(`%(?:\[(\d)\])?((?:\.\d)?[a-z%])`)
+
+// formatArgs formats each argument with its verb in format.
+func formatArgs(format string, args []any) []string {
+	if len(args) == 0 {
+		return nil
+	}
+	formatted := make([]string, len(args))
+	i := 0
+	for _, verb := range formatVerb.FindAllStringSubmatch(format, -1) {
+		if verb[1] != "" {
+			i = int(verb[1][0] - '1')
+		}
+		if verb[2] != "%" && i < len(args) {
+			formatted[i] = fmt.Sprintf("%"+verb[2], args[i])
+			i++
+		}
+	}
+	return formatted
+}

@@ -1,0 +1,102 @@
+package health
+
+import "github.com/escapement-go/scheduler/internal/message"
+
+// The names of kinds are public API: never change one. List each in
+// docs/reference/health.md.
+
+// The node's lifecycle and its place in the cluster.
+var (
+	NodeNotStarted   = define("not_started", Error, Self, message.NodeNotStarted)
+	NodeStarting     = define("starting", Error, Self, message.NodeStarting)
+	NodeShuttingDown = define("shutting_down", Error, Self, message.NodeShuttingDown)
+	NodeShutDown     = define("shut_down", Error, Self, message.NodeShutDown)
+	HistoricalView   = define("historical_view", Info, Self, message.HistoricalView)
+	ApplyStopped     = define("apply_stopped", Error, Self, message.ApplyStopped)
+	NoLeader         = define("no_leader", Error, Self, message.NoLeader)
+	NodeWaiting      = define("not_ready", Error, Self, message.NodeWaiting)
+	ClockSkewed      = define("clock_skewed", Error, Self, message.ClockSkewed)
+	ClockUnverified  = define("clock_unverified", Info, Self, message.ClockUnverified)
+	NodeUnreachable  = define("node_unreachable", Warning, Peer, message.NodeUnreachable)
+)
+
+// Storage and backpressure.
+var (
+	DiskUnwritable = define("disk_unwritable", Error, Self, message.DiskUnwritable)
+	SheddingLow    = define("overloaded/low", Warning, Self, message.SheddingLow)
+	SheddingAll    = define("overloaded/all", Warning, Self, message.SheddingAll)
+)
+
+// The subjects of [SheddingLow] and [SheddingAll].
+const (
+	LogLatency = "log_latency"
+	Memory     = "memory"
+	DiskSpace  = "disk_space"
+)
+
+// Backups.
+var (
+	BackupFailed         = define("backup_failed", Warning, Self, message.BackupFailed)
+	BackupsIgnored       = define("backups_ignored", Warning, Self, message.BackupsIgnored)
+	ArchivingFailed      = define("archiving_failed", Warning, Self, message.ArchivingFailed)
+	ArchiveCorrupt       = define("archive_corrupt", Warning, Self, message.ArchiveCorrupt)
+	ArchiveUnverified    = define("archive_unverified", Warning, Self, message.ArchiveUnverified)
+	ArchiveGap           = define("archive_gap", Warning, Self, message.ArchiveGap)
+	OffsiteFailed        = define("offsite_failed", Warning, Self, message.OffsiteFailed)
+	OffsiteNeedsSnapshot = define("offsite_needs_snapshot", Warning, Self, message.OffsiteNeedsSnapshot)
+	OffsiteHeld          = define("offsite_held", Warning, Self, message.OffsiteHeld)
+	OffsiteShared        = define("offsite_shared", Warning, Self, message.OffsiteShared)
+)
+
+// Schedules.
+var (
+	ScheduleBlocked         = define("schedule_blocked", Warning, Schedule, message.ScheduleBlocked)
+	TickAwaitsQueue         = define("schedule_over_quota/queue", Warning, Schedule, message.TickAwaitsQueue)
+	TickAwaitsTenant        = define("schedule_over_quota/tenant", Warning, Schedule, message.TickAwaitsTenant)
+	SkippedInARow           = define("schedule_skipping", Warning, Schedule, message.SkippedInARow)
+	SkippedForStep          = define("schedule_skipping/step", Warning, Schedule, message.SkippedForStep)
+	SkippedForCleanup       = define("schedule_skipping/cleanup", Warning, Schedule, message.SkippedForCleanup)
+	ScheduleMissingUpstream = define("schedule_missing_dependency", Warning, Schedule, message.ScheduleMissingUpstream)
+	ScheduleFilesRejected   = define("schedule_files_rejected", Warning, Self, message.ScheduleFilesRejected)
+	SchedulesUnchanged      = define("schedule_source_failed", Warning, Self, message.SchedulesUnchanged)
+	DeclarationPending      = define("schedules_not_applied", Warning, Self, message.DeclarationPending)
+)
+
+// Runs, tasks and queues.
+var (
+	StepsIncompatible        = define("workflow_incompatible", Warning, Run, message.StepsIncompatible)
+	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
+	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
+	CanaryStopped            = define("canary_stopped", Warning, Task, message.CanaryStopped)
+	HandlerStuck             = define("handler_stuck", Warning, Task, message.HandlerStuck)
+	QueueStalled             = define("queue_stalled", Warning, Queue, message.QueueStalled)
+	BreakerProbing           = define("breaker_tripped", Warning, Queue, message.BreakerProbing)
+	KeyBreakersTripped       = define("key_breakers_tripped", Warning, Queue, message.KeyBreakersTripped)
+	SuspendedKeysHoldPermits = define("permits_held", Warning, Queue, message.SuspendedKeysHoldPermits)
+)
+
+// The node's other components.
+var (
+	WorkerStalled     = define("worker_stalled", Warning, Self, message.WorkerStalled)
+	DispatcherRebuilt = define("dispatcher_rebuilt", Warning, Self, message.DispatcherRebuilt)
+	BackgroundFailed  = define("background_failed", Warning, Self, message.BackgroundFailed)
+	OutboxStalled     = define("outbox_stalled", Warning, Self, message.OutboxStalled)
+	OutboxRejected    = define("outbox_rejected", Warning, Task, message.OutboxRejected)
+	OutboxNotPruned   = define("outbox_not_pruned", Warning, Self, message.OutboxNotPruned)
+)
+
+// Counts of the problems that [Summarize] omitted.
+var (
+	MoreBreakers           = define("omitted/breaker_tripped", Warning, Self, message.MoreBreakers)
+	MoreStalledQueues      = define("omitted/queue_stalled", Warning, Self, message.MoreStalledQueues)
+	MoreStarvedQueues      = define("omitted/permits_held", Warning, Self, message.MoreStarvedQueues)
+	MoreCanaries           = define("omitted/canary_stopped", Warning, Self, message.MoreCanaries)
+	MoreBlockedSchedules   = define("omitted/schedule_blocked", Warning, Self, message.MoreBlockedSchedules)
+	MoreBlockedTicks       = define("omitted/schedule_over_quota", Warning, Self, message.MoreBlockedTicks)
+	MoreSkippingSchedules  = define("omitted/schedule_skipping", Warning, Self, message.MoreSkippingSchedules)
+	MoreMissingUpstream    = define("omitted/schedule_missing_dependency", Warning, Self, message.MoreMissingUpstream)
+	MoreIncompatibleRuns   = define("omitted/workflow_incompatible", Warning, Self, message.MoreIncompatibleRuns)
+	MoreUndecodableTasks   = define("omitted/input_undecodable", Warning, Self, message.MoreUndecodableTasks)
+	MoreUnschedulableTasks = define("omitted/task_unschedulable", Warning, Self, message.MoreUnschedulableTasks)
+	MoreStuckHandlers      = define("omitted/handler_stuck", Warning, Self, message.MoreStuckHandlers)
+)
