@@ -184,7 +184,7 @@ func TestRun_TranslatesExplanation(t *testing.T) {
 
 	p := open(t, address)
 	p.visit("runs/" + run.ID().String() + "?lang=zh")
-	p.waitForText(`；1 步中已结束 0 步，"pay" 还没有`)
+	p.waitForText(`；1 步中已结束 0 步，"pay" 尚未结束`)
 }
 
 // An ordinary step is retried through its workflow, so only the workflow has a

@@ -18,8 +18,8 @@ func TestTranslate_ComposedMessages(t *testing.T) {
 	f := fmt.Sprintf
 	for _, tc := range []struct{ name, english, want string }{
 		{"nested", f(message.WaitingFor, f(message.AndMore, f(message.NamedStep, "pay"), 2)), `等待步骤 "pay" 和另外 2 个`},
-		{"indexed arguments", f(message.TaskUnschedulable, 3, "pay", message.TaskNoHandler), `任务 "pay" 的 3 个运行在等待：没有在线的工作者能处理`},
-		{"joined", f(message.WithRun, f(message.TickNotRun, "skipped")+": "+message.TickOverlapped, "r1"), "没有执行（跳过）：较早的运行尚未结束（运行 r1）"},
+		{"indexed arguments", f(message.TaskUnschedulable, 3, "pay", message.TaskNoHandler), `任务 "pay" 的 3 个运行在等待：没有在线的 worker 能处理`},
+		{"joined", f(message.WithRun, f(message.TickNotRun, "skipped")+": "+message.TickOverlapped, "r1"), "未执行（跳过）：之前的运行尚未结束（运行 r1）"},
 		{"joined with a name", f(message.WaitingFor, f(message.NamedStep, "a")) + "; " + f(message.SignalNeverRead, "b"), `等待步骤 "a"；信号 "b" 从未被读取`},
 		{"joined with a colon inside", f(message.NoTickNextAt, "03:00") + "; " + f(message.ClockMovesForward, "Europe/Berlin", "1h", "02:00"), "这不是计划的触发时刻：下一次在 03:00；Europe/Berlin 的时钟在 02:00 拨快 1h"},
 		{"leading argument", f(message.SheddingAll, f(message.MemoryUsed, 90.0)), "内存已用 90%：本节点担任领导者期间只接受 Critical 级的新运行"},
