@@ -2,11 +2,11 @@ package node_test
 
 import (
 	"slices"
-	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/invariant"
 	"github.com/escapement-go/scheduler/internal/node"
 )
@@ -24,15 +24,15 @@ func TestHealth_ReportsDispatcherRebuildForOneDay(t *testing.T) {
 			if !h.OK {
 				t.Errorf("Health = %+v, want OK", h)
 			}
-			return slices.ContainsFunc(h.Reasons, func(r string) bool { return strings.Contains(r, "dispatcher was rebuilt") })
+			return slices.ContainsFunc(h.Problems, func(p health.Problem) bool { return p.Is(health.DispatcherRebuilt) })
 		}
 
 		n.PanicInDispatcher()
 		if synctest.Wait(); !reported() {
-			t.Errorf("reasons = %q, want the rebuild", n.Health().Reasons)
+			t.Errorf("problems = %+v, want the rebuild", n.Health().Problems)
 		}
 		if time.Sleep(25 * time.Hour); reported() {
-			t.Errorf("a day later, reasons = %q", n.Health().Reasons)
+			t.Errorf("a day later, problems = %+v", n.Health().Problems)
 		}
 	})
 }

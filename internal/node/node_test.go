@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/store"
@@ -97,7 +98,7 @@ func TestHealth_ReportsStartupStep(t *testing.T) {
 			}
 		}()
 		time.Sleep(30 * time.Second)
-		if got := strings.Join(n.Health().Reasons, "; "); got != "node is starting: applying the configured queues and schedules" {
+		if got := strings.Join(health.Reasons(n.Health().Problems), "; "); got != "node is starting: applying the configured queues and schedules" {
 			t.Errorf("Reasons = %q, want the declaration step", got)
 		}
 		<-n.Ready()
