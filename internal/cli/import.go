@@ -23,22 +23,22 @@ type importOptions struct {
 
 func (a *app) importCommand() *cobra.Command {
 	var opts importOptions
-	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules.yaml and commands.go", func(_ context.Context, paths []string) error {
-		return a.importFiles(paths, opts)
+	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules.yaml and commands.go", func(ctx context.Context, paths []string) error {
+		return a.importFiles(ctx, paths, opts)
 	})
 	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
 
 	flags := cmd.Flags()
 	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the two files, which must not exist yet")
 	flags.StringVar(&opts.pkg, "package", "main", "Go package name")
-	flags.StringVar(&opts.format, "format", importer.Auto, "crontab, system-crontab (with user names) or kubernetes")
+	flags.StringVar(&opts.format, "format", importer.Auto, "crontab, system-crontab (with user names), busybox (% is plain text) or kubernetes")
 	flags.StringVar(&opts.zone, "zone", "", "time zone of jobs that do not specify one")
 	flags.StringVar(&opts.user, "user", "", "user who runs the commands of a user crontab")
 	flags.BoolVar(&opts.dryRun, "dry-run", false, "report the result without writing files")
 	return cmd
 }
 
-func (a *app) importFiles(paths []string, opts importOptions) error {
+func (a *app) importFiles(ctx context.Context, paths []string, opts importOptions) error {
 	if !token.IsIdentifier(opts.pkg) {
 		return exitErrorf(exitUsage, "--package must be a Go identifier, got %q", opts.pkg)
 	}
@@ -55,7 +55,9 @@ func (a *app) importFiles(paths []string, opts importOptions) error {
 		if path == "-" {
 			path = "stdin"
 		}
-		if err := im.Add(path, string(text), opts.format); err != nil {
+		if err := im.Add(ctx, path, string(text), opts.format); ctx.Err() != nil {
+			return context.Cause(ctx)
+		} else if err != nil {
 			return &exitError{err, exitUsage}
 		}
 	}
@@ -69,7 +71,7 @@ func (a *app) importFiles(paths []string, opts importOptions) error {
 		Schedules []*importer.ImportedJob    `json:"schedules,omitempty"`
 		Issues    []importer.ConversionIssue `json:"issues,omitempty"`
 	}{im.Jobs, im.Issues}
-	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {
+	if err := a.print(result, table("schedules", "source", "id", "cron", "zone", "user", "paused"), table("issues", "source", "effect", "issue=text")); err != nil {
 		return err
 	}
 	switch {

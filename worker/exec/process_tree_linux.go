@@ -65,8 +65,12 @@ func (c *commandRunner) execute(ctx context.Context, cmd *osexec.Cmd) (end termi
 			t.terminate(stopGrace(ctx, c.Grace), worker.Current(ctx).Lost())
 		}
 	}
-	if !end.stopped && !t.awaitBackground(ctx, c.Grace) {
+	switch {
+	case end.stopped:
+	case !t.awaitBackground(ctx, c.Grace):
 		logger(ctx).Warn("killing background processes that outlived the grace period; their output may be incomplete")
+	case t.alive():
+		logger(ctx).Warn("killing daemons that the program left running; start long-lived processes through a service manager")
 	}
 	t.kill(context.WithoutCancel(ctx))
 	<-exited

@@ -446,3 +446,19 @@ func TestCommand_RunsAsUser(t *testing.T) {
 		t.Errorf("got %+v, %v", exit, err)
 	}
 }
+
+func TestCommand_LogsThatItKillsDaemons(t *testing.T) {
+	forEachTracking(t, func(t *testing.T) {
+		task := exec.Command("t")
+		s, _ := start(t, exec.WithCommand(task, sh(`setsid sh -c 'touch ready; exec sleep 1000' & while [ ! -e ready ]; do sleep 0.01; done`)))
+		run, _, err := runTask(t, s, task, exec.Args{})
+		apitest.NoError(t, err)
+
+		for line, err := range s.Logs(t.Context(), run.ID, scheduler.LogFilter{Follow: true}) {
+			if apitest.NoError(t, err); strings.Contains(line.Text, "killing daemons") {
+				return
+			}
+		}
+		t.Error("the run log does not mention the daemon")
+	})
+}

@@ -17,6 +17,7 @@ import (
 
 // Kubernetes defaults.
 const (
+	defaultNamespace           = "default"
 	defaultBackoffLimit uint32 = 6
 	defaultGraceSeconds uint32 = 30
 )
@@ -35,20 +36,25 @@ var bookkeepingFields = []string{
 
 type cronJobConverter struct {
 	*Importer
-	job *ImportedJob
+	job       *ImportedJob
+	namespace string
 }
+
+// An objectRef identifies a Kubernetes object of a given kind.
+type objectRef struct{ namespace, name string }
 
 func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 	var manifest cronJob
-	if err := decode(node, &manifest); err != nil {
+	if err := cmp.Or(checkRendered(node), decode(node, &manifest)); err != nil {
 		return err
 	}
 	spec, run := &manifest.Spec, &manifest.Spec.JobTemplate.Spec
 	pod := &run.Template.Spec
 
-	name := manifest.Metadata.Name
-	if namespace := manifest.Metadata.Namespace; namespace != "" && namespace != "default" {
-		name = namespace + "." + name
+	ref := objectRef{cmp.Or(manifest.Metadata.Namespace, defaultNamespace), manifest.Metadata.Name}
+	name := ref.name
+	if ref.namespace != defaultNamespace {
+		name = ref.namespace + "." + name
 	}
 	switch {
 	case manifest.Metadata.Name == "" || !objectName.MatchString(name):
@@ -68,7 +74,7 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 	if strings.Contains(job.Cron, "TZ=") || strings.HasPrefix(job.Cron, "@every") {
 		job.Zone = ""
 	}
-	c := cronJobConverter{im, job}
+	c := cronJobConverter{im, job, ref.namespace}
 	if *cmp.Or(run.Completions, new(1)) != 1 || *cmp.Or(run.Parallelism, new(1)) != 1 {
 		c.pausef("completions and parallelism are not supported; each tick runs one container")
 	}
@@ -76,16 +82,29 @@ func (im *Importer) addCronJob(source string, node *yaml.Node) error {
 		return err
 	}
 	c.reportDropped(&manifest)
-	return im.addJob(job, name)
+	if err := im.addJob(job, name); err != nil {
+		return err
+	}
+
+	if earlier := im.objects[ref]; earlier != nil {
+		im.pausef(earlier, "%s defines CronJob %q again, and Kubernetes keeps only the last definition", source, name)
+	}
+	if im.objects == nil {
+		im.objects = make(map[objectRef]*ImportedJob)
+	}
+	im.objects[ref] = job
+	return nil
 }
 
-// cronJobExpression converts a Kubernetes cron expression by replacing "*/1" and
-// "?" with "*". Kubernetes treats all three as unrestricted, which affects how the
+var everyValue = regexp.MustCompile(`(^|,)[*?](/0*1)?(,|$)`)
+
+// cronJobExpression converts a Kubernetes cron expression. Kubernetes treats a field as
+// unrestricted if any item of its list is "*", "?" or "*/1", which affects how the
 // day-of-month and weekday fields combine.
 func cronJobExpression(schedule string) string {
 	fields := strings.Fields(schedule)
 	for i, field := range fields {
-		if field == "*/1" || field == "?" {
+		if everyValue.MatchString(field) {
 			fields[i] = "*"
 		}
 	}
@@ -99,10 +118,8 @@ func formatSeconds(n uint32) string {
 	return fmt.Sprintf("%ds", n)
 }
 
-// pausef imports the job as paused, and adds the reason to the importer's Issues.
 func (c cronJobConverter) pausef(format string, args ...any) {
-	c.job.Paused = true
-	c.reportf(c.job.Source, Paused, format, args...)
+	c.Importer.pausef(c.job, format, args...)
 }
 
 func (c cronJobConverter) convertPod(pod *podSpec) error {
@@ -115,7 +132,7 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 	*p = commandSpec{
 		image: container.Image, network: "bridge", dir: container.WorkingDir, cpu: cpu, memory: int64(math.Ceil(memory)),
 		graceSeconds: max(*cmp.Or(pod.GracePeriod, new(defaultGraceSeconds)), 1),
-		env:          make(map[string]string), secrets: make(map[string]string),
+		env:          make(map[string]string), secrets: make(map[string]string), optionalSecrets: make(map[string]string),
 	}
 	if user := cmp.Or(container.SecurityContext.User, pod.SecurityContext.User); user != nil {
 		p.user = fmt.Sprint(*user)
@@ -134,10 +151,15 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 	if len(container.Command) > 0 {
 		p.path, p.args = p.args[0], p.args[1:]
 	}
+	volumes := make(map[string]volume)
+	for _, v := range slices.Backward(pod.Volumes) {
+		volumes[v.Name] = v
+	}
 	for _, mount := range container.VolumeMounts {
-		c.convertMount(mount, pod.Volumes)
+		c.convertMount(mount, volumes[mount.Name])
 	}
 	c.reportUnsupported(pod)
+	c.reportPlaceholders(container)
 	return nil
 }
 
@@ -157,64 +179,49 @@ func (c cronJobConverter) reportUnsupported(pod *podSpec) {
 	if !container.SecurityContext.ReadOnlyRoot {
 		c.reportf(c.job.Source, Note, "the container can write only to /tmp and its volumes")
 	}
+
+	if capabilities := container.SecurityContext.Capabilities; len(capabilities.Add) > 0 {
+		c.pausef("capabilities are not supported; run the program on the host with exec.WithCommand")
+	} else if !slices.ContainsFunc(capabilities.Drop, func(name string) bool { return strings.EqualFold(name, "ALL") }) {
+		c.reportf(c.job.Source, Note, "the container has no capabilities, so an entry point that changes its user or a file's owner fails")
+	}
+	if container.PullPolicy == "Always" || container.PullPolicy == "" && isLatest(container.Image) {
+		c.reportf(c.job.Source, Note, "%s is pulled once, not before every run, so a newer push has no effect; use a fixed tag", container.Image)
+	}
 }
 
-var notVariableChar = regexp.MustCompile(`\W`)
+// isLatest reports whether an image has no digest, and no tag other than "latest".
+func isLatest(image string) bool {
+	_, tag, _ := strings.Cut(path.Base(image), ":")
+	return !strings.Contains(image, "@") && cmp.Or(tag, "latest") == "latest"
+}
 
-func (c cronJobConverter) convertEnv(container *containerSpec) {
-	p := &c.job.program
-	if len(container.EnvFrom) > 0 {
-		c.pausef("envFrom is not supported; add its variables to Program.Env or Program.Secrets")
-	}
+// reportPlaceholders pauses a job whose manifest was not fully rendered.
+func (c cronJobConverter) reportPlaceholders(container *containerSpec) {
+	found := cmp.Or(findPlaceholder(container.Image, container.WorkingDir), findPlaceholder(slices.Concat(container.Command, container.Args)...))
 	for _, v := range container.Env {
-		secret, isSecret := v.ValueFrom["secretKeyRef"]
-		switch {
-		case isSecret:
-			delete(p.env, v.Name) // the last definition wins
-			p.secrets[v.Name] = strings.ToUpper(notVariableChar.ReplaceAllString(secret.Name+"_"+secret.Key, "_"))
-			c.reportf(c.job.Source, Note, "set %s on the worker to key %q of secret %q", p.secrets[v.Name], secret.Key, secret.Name)
-		case len(v.ValueFrom) > 0:
-			c.pausef("the value of %s is not in the manifest; add it to Program.Env", v.Name)
-		default:
-			p.env[v.Name] = c.expandVariables(v.Value)
-			delete(p.secrets, v.Name)
-			c.checkSecret(c.job.Source, v.Name)
-		}
+		found = cmp.Or(found, findPlaceholder(v.Value))
+	}
+	if strings.Contains(container.Image, "$") { // for envsubst or kustomize
+		found = container.Image
+	}
+	if found != "" {
+		c.pausef("%.80s looks like the placeholder of a template; render the file first", found)
 	}
 }
 
-var variableReference = regexp.MustCompile(`\$\$|\$\([^)]*\)`)
-
-// expandVariables replaces $(NAME) and $$ as Kubernetes does. Unknown names are unchanged.
-func (c cronJobConverter) expandVariables(text string) string {
-	return variableReference.ReplaceAllStringFunc(text, func(ref string) string {
-		if ref == "$$" {
-			return "$"
-		}
-		name := ref[2 : len(ref)-1]
-		if value, ok := c.job.program.env[name]; ok {
-			return value
-		}
-		if c.job.program.secrets[name] != "" {
-			c.pausef("%s refers to a secret and cannot be expanded; read the variable in a shell instead", ref)
-		}
-		return ref
-	})
-}
-
-func (c cronJobConverter) convertMount(mount volumeMount, volumes []volume) {
-	var source volume
-	if i := slices.IndexFunc(volumes, func(v volume) bool { return v.Name == mount.Name }); i >= 0 {
-		source = volumes[i]
-	}
+func (c cronJobConverter) convertMount(mount volumeMount, source volume) {
 	switch {
+	case c.expanded > maxExpandedBytes: // the import fails
 	case source.EmptyDir != nil && path.Clean(mount.MountPath) == "/tmp": // every container has one
 	case source.HostPath.Path != "" && len(mount.Other) == 0:
 		bind := path.Join(source.HostPath.Path, mount.SubPath) + ":" + mount.MountPath
 		if mount.ReadOnly {
 			bind += ":ro"
 		}
-		c.job.program.volumes = append(c.job.program.volumes, bind)
+		if c.reserve(len(bind)) {
+			c.job.program.volumes = append(c.job.program.volumes, bind)
+		}
 	default:
 		c.pausef("volume %q is not supported; mount %s with Container.Volumes", mount.Name, mount.MountPath)
 	}

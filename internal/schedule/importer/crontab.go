@@ -2,10 +2,10 @@ package importer
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -16,12 +16,17 @@ import (
 var (
 	assignmentLine = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s*=\s*(.*)$`)
 	entryLine      = regexp.MustCompile(`^-?(@\w+|[\d*~]\S*(?:\s+\S+){4})\s+(.+)$`) // a leading "-" only disables syslog
+	anacronLine    = regexp.MustCompile(`^(\d+|@\w+)\s+\d+\s+[A-Za-z][\w.-]*\s+\S`) // period, delay, name and command
 	leadingUser    = regexp.MustCompile(`^([A-Za-z_][\w.-]*)\s+(.+)$`)
 	logOptions     = regexp.MustCompile(`^(-[nq]\s+)+`) // control only mail and syslog
-	notCommand     = regexp.MustCompile(`^(-|([\d*?][\d*/,-]*|(\d+[hms])+)(\s|$))`)
-	randomItem     = regexp.MustCompile(`^(\d*)~(\d*)$`)
-	fullName       = regexp.MustCompile(`(?i)\b([a-z]{3})[a-z]+`) // of a month or weekday
+	notCommand     = regexp.MustCompile(`^(-|([\d*?][\d*/,-]*|(\d+[hms])+|(?i:(sun|mon|tue|wed|thu|fri|sat)([,#/-]\w+)*))(\s|$))`)
 	unicodeSpace   = regexp.MustCompile(`[^\P{Zs} ]`)
+)
+
+// Names of files in cron.d. Debian's cron reads only some of those that cronie reads.
+var (
+	ignoredByEveryCron = regexp.MustCompile(`^[.#]|(~|\.rpmsave|\.rpmorig|\.rpmnew)$`)
+	readByEveryCron    = regexp.MustCompile(`^[\w-]+$`)
 )
 
 // systemUsers are common user names, used to recognize a system crontab.
@@ -32,32 +37,64 @@ var systemUsers = []string{"root", "www-data", "nobody", "daemon", "apache"}
 type crontabReader struct {
 	*Importer
 	format       string
+	fromPath     bool // the file's path chose the format
+	mayBeIgnored bool // Debian's cron does not read the file
 	env          map[string]string
+	placeholder  string // in any variable so far
 	zone, jitter string
 }
 
-func (im *Importer) addCrontab(name, text, format string) error {
-	if abs, _ := filepath.Abs(name); format == Auto && (filepath.Base(filepath.Dir(abs)) == "cron.d" || strings.HasSuffix(filepath.ToSlash(abs), "/etc/crontab")) {
-		format = SystemCrontab
-	}
-	r := &crontabReader{Importer: im, format: format, zone: im.Zone, env: map[string]string{"SHELL": "/bin/sh"}}
-	firstJob := len(im.Jobs)
+func inCronD(name string) bool {
+	abs, _ := filepath.Abs(name)
+	return filepath.Base(filepath.Dir(abs)) == "cron.d"
+}
 
-	for i, line := range strings.Split(text, "\n") {
-		source, line := fmt.Sprintf("%s:%d", name, i+1), strings.TrimSpace(line)
-		if line == "" || line[0] == '#' {
+func (im *Importer) addCrontab(ctx context.Context, name, text, format string) error {
+	r := &crontabReader{Importer: im, format: format, zone: im.Zone, env: map[string]string{"SHELL": "/bin/sh"}}
+	if abs, _ := filepath.Abs(name); format == Auto && (inCronD(name) || strings.HasSuffix(filepath.ToSlash(abs), "/etc/crontab")) {
+		r.format, r.fromPath = SystemCrontab, true
+	}
+	r.mayBeIgnored = inCronD(name) && !readByEveryCron.MatchString(filepath.Base(name))
+	firstJob, number := len(im.Jobs), 0
+
+	for line := range strings.Lines(text) {
+		if number, line = number+1, strings.TrimSpace(line); line == "" || line[0] == '#' {
 			continue
 		}
-		if space := unicodeSpace.FindString(line); space != "" {
-			r.reportf(source, Note, "the line has the non-ASCII space %+q, which does not separate fields or arguments", space)
+		source := fmt.Sprintf("%s:%d", name, number)
+		if len(line) > maxLineBytes {
+			return fmt.Errorf("%s: the line is longer than %d KiB", source, maxLineBytes>>10)
 		}
-		if m := assignmentLine.FindStringSubmatch(line); m != nil {
-			r.assign(source, m[1], unquote(m[2]))
-		} else if err := r.addEntry(source, line); err != nil {
-			im.reportf(source, Skipped, "%v", err)
+		r.addLine(source, line)
+		if err := im.checkLimits(ctx, source); err != nil {
+			return err
 		}
 	}
-	return r.checkAssumptions(name, im.Jobs[firstJob:])
+
+	jobs := im.Jobs[firstJob:]
+	if err := r.checkFormat(name, jobs); err != nil {
+		return err
+	}
+	r.reportAssumptions(name, jobs)
+	return nil
+}
+
+func (r *crontabReader) addLine(source, line string) {
+	if space := unicodeSpace.FindString(line); space != "" {
+		r.reportf(source, Note, "the line has the non-ASCII space %+q, which does not separate fields or arguments", space)
+	}
+	if m := assignmentLine.FindStringSubmatch(line); m != nil {
+		r.assign(source, m[1], unquote(m[2]))
+		return
+	}
+
+	switch err := r.addEntry(source, line); {
+	case err == nil:
+	case anacronLine.MatchString(line):
+		r.reportf(source, Skipped, "%.80q looks like an anacron entry, which has no time of day; write a schedule for it", line)
+	default:
+		r.reportf(source, Skipped, "%v", err)
+	}
 }
 
 func unquote(value string) string {
@@ -70,7 +107,7 @@ func unquote(value string) string {
 // assign sets a crontab variable for the lines that follow. Every variable is added
 // to the commands' environment, even a cron setting such as CRON_TZ.
 func (r *crontabReader) assign(source, name, value string) {
-	r.env[name] = value
+	r.env[name], r.placeholder = value, cmp.Or(r.placeholder, findPlaceholder(value))
 	switch name {
 	case "CRON_TZ":
 		r.zone = cmp.Or(value, r.Zone)
@@ -95,84 +132,145 @@ func (r *crontabReader) assign(source, name, value string) {
 }
 
 func (r *crontabReader) addEntry(source, line string) error {
-	m := entryLine.FindStringSubmatch(line)
-	if m == nil {
-		return errors.New("expected NAME=value, or five time fields and a command")
+	expr, user, command, err := r.splitEntry(line)
+	if err != nil {
+		return err
 	}
-	expr, command, user := m[1], m[2], r.User
-	if expr == "@reboot" {
-		return errors.New("@reboot has no equivalent; run the command when your program starts")
+	whole, stdin := command, ""
+	if r.format != BusyBox {
+		command, stdin = splitInput(command)
 	}
-	if r.format == SystemCrontab {
-		if m = leadingUser.FindStringSubmatch(command); m == nil {
-			return errors.New("expected a user name and a command after the time fields")
-		}
-		user, command = m[1], m[2]
-	}
-	if command = logOptions.ReplaceAllString(command, ""); notCommand.MatchString(command) {
-		return fmt.Errorf("expected a command, got %q; extra time fields and options are not supported", strings.Fields(command)[0])
-	}
-	if strings.HasSuffix(command, `\`) {
-		return errors.New("cron does not support line continuations; join the lines")
+	for name, value := range r.env {
+		r.reserve(len(name) + len(value))
 	}
 
-	command, stdin := splitInput(command)
+	// Cron never starts a job again, not even one that a restart interrupted.
 	job := &ImportedJob{
 		Cron: crontabExpression(expr), Zone: r.zone, Jitter: r.jitter, Source: source,
-		Overlap: "allow", CatchUp: "none", Attempts: 1, Timeout: "none",
+		Overlap: "allow", CatchUp: "none", AtMostOnce: true, Attempts: 1, Timeout: "none",
 		program: commandSpec{path: r.env["SHELL"], args: []string{"-c", command}, env: maps.Clone(r.env), user: user},
 	}
 	if err := r.addJob(job, commandName(command)); err != nil {
 		return err
 	}
+
 	if stdin != "" {
 		job.Input = map[string]quotedYAMLString{"stdin": quotedYAMLString(stdin)}
 		r.reportf(source, Note, `as in cron, the text after %% is standard input, which callers of the task can replace; write \%% if it belongs to the command`)
 	}
+	if r.mayBeIgnored {
+		r.pausef(job, "Debian's cron ignores files whose names have characters other than letters, digits, _ and -; resume the schedule if the job was active")
+	}
+	if reversed := findReversedRange(job.Cron); reversed != "" {
+		r.pausef(job, "in cron, the range %s matches nothing, but here it wraps around; check the times", reversed)
+	}
+	if found := cmp.Or(findPlaceholder(whole), r.placeholder); found != "" {
+		r.pausef(job, "%.80s looks like the placeholder of a template; render the file first", found)
+	}
+	r.checkCommand(job, command, stdin != "")
 	return nil
 }
 
-// checkAssumptions adds a [Note] to the import report for each thing that had to be
-// guessed: the crontab's format, time zone or user. It returns an error instead if the
-// format was not specified and a command seems to start with a system user's name.
-func (r *crontabReader) checkAssumptions(name string, jobs []*ImportedJob) error {
-	mayHaveUsers := r.format == Auto && len(jobs) > 0
+// splitEntry splits a line into its time fields, user and command.
+func (r *crontabReader) splitEntry(line string) (expr, user, command string, _ error) {
+	if templateTag.MatchString(line) {
+		return "", "", "", errTemplate
+	}
+	m := entryLine.FindStringSubmatch(line)
+	if m == nil {
+		return "", "", "", errors.New("expected NAME=value, or five time fields and a command")
+	}
+	expr, user, command = m[1], r.User, m[2]
+	if expr == "@reboot" {
+		return "", "", "", errors.New("@reboot has no equivalent; run the command when your program starts")
+	}
+
+	if r.format == SystemCrontab && !notCommand.MatchString(command) {
+		if m = leadingUser.FindStringSubmatch(command); m == nil {
+			return "", "", "", errors.New("expected a user name and a command after the time fields" + r.formatHint())
+		}
+		user, command = m[1], m[2]
+	} else if r.format == SystemCrontab {
+		return "", "", "", fmt.Errorf("expected a user name, got %q; extra time fields are not supported", strings.Fields(command)[0])
+	}
+	if command = logOptions.ReplaceAllString(command, ""); notCommand.MatchString(command) {
+		return "", "", "", fmt.Errorf("expected a command, got %q; extra time fields and options are not supported", strings.Fields(command)[0])
+	}
+	if strings.HasSuffix(command, `\`) {
+		return "", "", "", errors.New("cron does not support line continuations; join the lines")
+	}
+	return expr, user, command, nil
+}
+
+func (r *crontabReader) formatHint() string {
+	if !r.fromPath {
+		return ""
+	}
+	return "; the file's path made it a system crontab, so pass --format " + Crontab + " if it has no user names"
+}
+
+// checkCommand pauses a job whose command would not work as it did under cron.
+func (r *crontabReader) checkCommand(job *ImportedJob, command string, cutAtPercent bool) {
+	background, err := findBackground(command, 0)
+	switch {
+	case err != nil && cutAtPercent:
+		r.pausef(job, `the command is incomplete where %% ends it; write \%%, or pass --format %s if the crontab is for BusyBox or Supercronic`, BusyBox)
+	case err != nil && isShell(job.program.path):
+		r.pausef(job, "the command is not valid shell code: %v", err)
+	case background != "":
+		r.pausef(job, "%s leaves a process running, which cron allows but the scheduler kills when the command exits; start it through a service manager", background)
+	}
+}
+
+// checkFormat returns an error if the format was not specified, and the jobs suggest
+// that the wrong one was assumed. If they are ambiguous, it adds a note.
+func (r *crontabReader) checkFormat(name string, jobs []*ImportedJob) error {
+	if r.fromPath {
+		for _, job := range jobs {
+			if isKnownProgram(job.User) {
+				return fmt.Errorf("%s: %q looks like a command, not a user name%s, or --format %s if it has", job.Source, job.User, r.formatHint(), SystemCrontab)
+			}
+		}
+	}
+	if r.format != Auto || len(jobs) == 0 {
+		return nil
+	}
+
+	allMayBeUsers := true
+	var likely *ImportedJob // starts with a word and an absolute path
 	for _, job := range jobs {
 		m := leadingUser.FindStringSubmatch(job.program.args[1])
-		if r.format == Auto && m != nil && slices.Contains(systemUsers, m[1]) {
-			return fmt.Errorf("%s: %q looks like a user name; pass --format %s if it is a user name, or --format %s if it is a command", job.Source, m[1], SystemCrontab, Crontab)
+		switch {
+		case m == nil || isKnownProgram(m[1]):
+			allMayBeUsers = false
+		case slices.Contains(systemUsers, m[1]):
+			return userOrCommandError(job)
+		case m[2][0] == '/':
+			likely = cmp.Or(likely, job)
 		}
-		mayHaveUsers = mayHaveUsers && m != nil
 	}
-	if mayHaveUsers {
+	if allMayBeUsers && likely != nil {
+		return userOrCommandError(likely)
+	}
+	if allMayBeUsers {
 		r.reportf(name, Note, "read as a user crontab; if each command starts with a user name, pass --format %s", SystemCrontab)
 	}
+	return nil
+}
+
+func userOrCommandError(job *ImportedJob) error {
+	word := strings.Fields(job.program.args[1])[0]
+	return fmt.Errorf("%s: %q looks like a user name; pass --format %s if it is a user name, or --format %s if it is a command", job.Source, word, SystemCrontab, Crontab)
+}
+
+// reportAssumptions adds a note if the time zone or the user had to be guessed.
+func (r *crontabReader) reportAssumptions(name string, jobs []*ImportedJob) {
 	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.Zone == "" }) {
 		r.reportf(name, Note, "cron uses the machine's time zone, but schedules default to UTC; pass --zone if they differ")
 	}
 	if slices.ContainsFunc(jobs, func(j *ImportedJob) bool { return j.program.user == "" }) {
 		r.reportf(name, Note, "commands run as the scheduler's user; pass --user if that is root or not the crontab's owner")
 	}
-	return nil
-}
-
-// crontabExpression converts a crontab's time fields to this scheduler's cron syntax.
-func crontabExpression(expr string) string {
-	fields := strings.Fields(expr)
-	if len(fields) != 5 {
-		return expr
-	}
-	for i, bounds := range [][2]string{{"0", "59"}, {"0", "23"}, {"1", "28"}, {"1", "12"}, {"0", "6"}} {
-		fields[i] = fullName.ReplaceAllString(fields[i], "$1")
-		if m := randomItem.FindStringSubmatch(fields[i]); m != nil {
-			fields[i] = fmt.Sprintf("H(%s-%s)", cmp.Or(m[1], bounds[0]), cmp.Or(m[2], bounds[1]))
-		}
-	}
-	// cron requires both day fields to match if either starts with "*", as in */2.
-	if day, weekday := fields[2], fields[4]; day != "*" && weekday != "*" && (day[0] == '*' || weekday[0] == '*') {
-		fields[4] = "+" + weekday
-	}
-	return strings.Join(fields, " ")
 }
 
 // splitInput applies cron's rule for percent signs: the first unescaped one starts
@@ -183,27 +281,4 @@ func splitInput(text string) (command, stdin string) {
 		stdin += "\n"
 	}
 	return command, stdin
-}
-
-var (
-	commandSeparator = regexp.MustCompile(`&&|[|;]`)
-	setupCommand     = regexp.MustCompile(`^(cd|test|\[+|if|command|sleep|source|\.|export|umask|-e)$`)
-	wrapperCommand   = regexp.MustCompile(`^(then|exec|env|sudo|(io)?nice|nohup|flock|timeout|chronic|(ba)?sh|php|python|perl|ruby|node)[\d.]*$|\.lock$`)
-	programName      = regexp.MustCompile(`^([A-Za-z][\w-]{0,60})(\.\w+)*$`)
-)
-
-// commandName names a job after the main program of its shell command.
-func commandName(command string) string {
-	for _, part := range commandSeparator.Split(command, -1) {
-		for word := range strings.FieldsSeq(part) {
-			base := path.Base(strings.Trim(word, `"'`))
-			if setupCommand.MatchString(word) {
-				break
-			}
-			if m := programName.FindStringSubmatch(base); m != nil && !wrapperCommand.MatchString(base) && !strings.ContainsAny(word, "=<>") {
-				return m[1]
-			}
-		}
-	}
-	return "job"
 }

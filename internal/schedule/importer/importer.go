@@ -4,9 +4,13 @@
 package importer
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,6 +23,7 @@ const (
 	Auto          = "auto"
 	Crontab       = "crontab"
 	SystemCrontab = "system-crontab" // has a user name before each command
+	BusyBox       = "busybox"        // a user crontab in which % is plain text
 	Kubernetes    = "kubernetes"
 )
 
@@ -37,7 +42,11 @@ type Importer struct {
 	Jobs   []*ImportedJob
 	Issues []ConversionIssue
 
-	ids map[string]bool
+	ids        nameAllocator
+	secretVars nameAllocator
+	secrets    map[secretRef]string // the worker's variable for each secret
+	objects    map[objectRef]*ImportedJob
+	expanded   int // bytes; see [maxExpandedBytes]
 }
 
 // A ConversionIssue is a part of a crontab or CronJob with no exact equivalent.
@@ -59,12 +68,14 @@ type ImportedJob struct {
 	Overlap      string                      `yaml:"overlap" json:"-"`
 	CatchUp      string                      `yaml:"catch_up,omitempty" json:"-"`
 	CatchUpAge   string                      `yaml:"catch_up_age,omitempty" json:"-"`
+	AtMostOnce   bool                        `yaml:"at_most_once,omitempty" json:"-"`
 	Attempts     int64                       `yaml:"attempts" json:"-"`
 	Backoff      string                      `yaml:"backoff,omitempty" json:"-"`
 	MaxBackoff   string                      `yaml:"max_backoff,omitempty" json:"-"`
 	Timeout      string                      `yaml:"timeout" json:"-"`
 	TotalTimeout string                      `yaml:"total_timeout,omitempty" json:"-"`
 	Source       string                      `yaml:"-" json:"source"` // file:line
+	User         string                      `yaml:"-" json:"user,omitempty"`
 
 	program commandSpec
 }
@@ -75,6 +86,7 @@ type commandSpec struct {
 	args            []string
 	env             map[string]string
 	secrets         map[string]string // variable name → worker's environment variable with its value
+	optionalSecrets map[string]string // the same, for variables that may be unset
 	memory          int64
 	cpu             float64
 	graceSeconds    uint32
@@ -83,44 +95,48 @@ type commandSpec struct {
 	volumes        []string
 }
 
-var manifestStart = regexp.MustCompile(`(?m)\A\s*[{\[]|^[ -]*["']?(apiVersion|kind)["']?\s*:`)
+var manifestStart = regexp.MustCompile(`(?m)\A\s*(\{\s*(["'}]|\w+\s*:)|\[\s*[{\]\[])|^[ -]*["']?(apiVersion|kind)["']?\s*:`)
 
 // Add converts a file's UTF-8 text to scheduled jobs in im.Jobs. Problems with single
-// jobs go to im.Issues. An error means that the whole file is unusable.
-func (im *Importer) Add(name, text, format string) (err error) {
+// jobs go to im.Issues. An error means that the whole file is unusable, that a limit
+// was exceeded, or that ctx is done.
+func (im *Importer) Add(ctx context.Context, name, text, format string) error {
+	if !slices.Contains([]string{Auto, Crontab, SystemCrontab, BusyBox, Kubernetes}, format) {
+		return fmt.Errorf("format must be %s, %s, %s, %s or %s, got %q", Auto, Crontab, SystemCrontab, BusyBox, Kubernetes, format)
+	}
+	if format != Kubernetes && inCronD(name) && ignoredByEveryCron.MatchString(filepath.Base(name)) {
+		im.reportf(name, Skipped, "cron ignores files with such a name, which editors and package managers leave behind")
+		return nil
+	}
 	if strings.ContainsRune(text, 0) {
 		return fmt.Errorf("%s: not a text file", name)
 	}
 	if err := textparse.CheckCodeFence([]byte(text)); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
-	if format == Auto && manifestStart.MatchString(text) {
-		format = Kubernetes
-	}
 
-	switch format {
-	case Kubernetes:
-		return im.addManifests(name, text)
-	case Auto, Crontab, SystemCrontab:
-		return im.addCrontab(name, text, format)
+	text = strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(text)
+	if format == Kubernetes || format == Auto && manifestStart.MatchString(text) {
+		return im.addManifests(ctx, name, text)
 	}
-	return fmt.Errorf("format must be %s, %s, %s or %s, got %q", Auto, Crontab, SystemCrontab, Kubernetes, format)
+	return im.addCrontab(ctx, name, text, format)
 }
 
 func (im *Importer) reportf(source, effect, format string, args ...any) {
-	im.Issues = append(im.Issues, ConversionIssue{source, effect, fmt.Sprintf(format, args...)})
+	if len(im.Issues) <= maxIssues { // see [Importer.checkLimits]
+		im.Issues = append(im.Issues, ConversionIssue{source, effect, fmt.Sprintf(format, args...)})
+	}
+}
+
+// pausef imports job as paused, and reports the reason.
+func (im *Importer) pausef(job *ImportedJob, format string, args ...any) {
+	job.Paused = true
+	im.reportf(job.Source, Paused, format, args...)
 }
 
 // addJob validates a job's trigger, and adds the job under a unique ID.
 func (im *Importer) addJob(job *ImportedJob, name string) error {
-	job.ID = name
-	for n := 2; im.ids[job.ID]; n++ {
-		job.ID = fmt.Sprintf("%s-%d", name, n)
-	}
-	job.Task = job.ID
-
-	expr, err := cron.Parse(job.Cron, cron.WithZone(job.Zone), cron.WithHashKey(job.ID))
+	expr, err := cron.Parse(job.Cron, cron.WithZone(job.Zone), cron.WithHashKey(name))
 	if err != nil {
 		return err
 	}
@@ -133,11 +149,27 @@ func (im *Importer) addJob(job *ImportedJob, name string) error {
 		}
 	}
 
-	if im.ids == nil {
-		im.ids = make(map[string]bool)
-	}
-	im.ids[job.ID], im.Jobs = true, append(im.Jobs, job)
+	job.ID = im.ids.allocate(name, "-")
+	job.Task, job.User = job.ID, job.program.user
+	im.Jobs = append(im.Jobs, job)
 	return nil
+}
+
+// A nameAllocator makes names unique by numbering them. It maps each name in use to the
+// last number that was appended to it.
+type nameAllocator map[string]int
+
+func (a *nameAllocator) allocate(name, separator string) string {
+	if *a == nil {
+		*a = make(nameAllocator)
+	}
+	used, unique := *a, name
+	for used[unique] > 0 {
+		used[name]++
+		unique = name + separator + strconv.Itoa(used[name])
+	}
+	used[unique] = 1
+	return unique
 }
 
 var secretName = regexp.MustCompile(`(?i)PASS|_PWD|SECRET|TOKEN|_KEY$`)

@@ -59,7 +59,7 @@ func writeOutput(t *testing.T, im *importer.Importer) (dir string) {
 func importSamples(t *testing.T, im *importer.Importer) (dir string) {
 	t.Helper()
 	for _, name := range samples {
-		if err := im.Add(name, readSample(t, name), importer.Auto); err != nil {
+		if err := im.Add(t.Context(), name, readSample(t, name), importer.Auto); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,7 +116,7 @@ func TestImport_DetectsFormat(t *testing.T) {
 		{"chart", "kind: CronJob\nspec:\n  schedule: {{ .Values.schedule }}", importer.Auto, "helm template"},
 	} {
 		im := new(importer.Importer)
-		err := im.Add(c.name, c.text, c.format)
+		err := im.Add(t.Context(), c.name, c.text, c.format)
 		code, _ := im.GoFile("main")
 		if got := fmt.Sprint(err, im.Issues, string(code)); !strings.Contains(got, c.want) {
 			t.Errorf("%s with %q: got %s, want %q", c.name, c.text, got, c.want)
@@ -139,7 +139,7 @@ func TestImport_ExplainsPastedInput(t *testing.T) {
 		"space in a command":      {"@daily dump\u00a0--all", `non-ASCII space "\u00a0"`},
 	} {
 		im := new(importer.Importer)
-		err := im.Add("stdin", c.text, importer.Auto)
+		err := im.Add(t.Context(), "stdin", c.text, importer.Auto)
 		if got := fmt.Sprint(err, im.Issues); !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
@@ -154,7 +154,7 @@ func TestImport_ReadsJSONEscapes(t *testing.T) {
 		]}}}}}}
 	]}`
 	im := new(importer.Importer)
-	if err := im.Add("jobs.json", manifest, importer.Auto); err != nil || len(im.Jobs) != 1 {
+	if err := im.Add(t.Context(), "jobs.json", manifest, importer.Auto); err != nil || len(im.Jobs) != 1 {
 		t.Fatalf("got error %v and issues %v, want one job", err, im.Issues)
 	}
 	if job := im.Jobs[0]; job.Cron != "*/5 * * * *" || job.Source != "jobs.json:2" {
@@ -175,7 +175,7 @@ func FuzzImport_OutputIsValid(f *testing.F) {
 	f.Add("&a {kind: List, items: [*a]}\n---\nkind: Pod")
 	f.Fuzz(func(t *testing.T, text string) {
 		im := new(importer.Importer)
-		if im.Add("input", strings.ToValidUTF8(text, ""), importer.Auto) == nil && len(im.Jobs) > 0 {
+		if im.Add(t.Context(), "input", strings.ToValidUTF8(text, ""), importer.Auto) == nil && len(im.Jobs) > 0 {
 			writeOutput(t, im)
 		}
 	})
@@ -184,7 +184,7 @@ func FuzzImport_OutputIsValid(f *testing.F) {
 func TestScheduleFile_PreservesStandardInput(t *testing.T) {
 	for _, text := range []string{"\ttab", "  indented\nnext", "\nblank", "a\u2028b", `"q" \n #c: {d}`} {
 		im := new(importer.Importer)
-		if err := im.Add("crontab", "* * * * * cat%"+strings.ReplaceAll(text, "\n", "%"), importer.Crontab); err != nil {
+		if err := im.Add(t.Context(), "crontab", "* * * * * cat%"+strings.ReplaceAll(text, "\n", "%"), importer.Crontab); err != nil {
 			t.Fatal(err)
 		}
 		var file struct{ Schedules []importer.ImportedJob }

@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +13,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
@@ -66,6 +69,7 @@ type containerSpec struct {
 		}
 		Other unknownFields `yaml:",inline"`
 	}
+	PullPolicy      string          `yaml:"imagePullPolicy"`
 	WorkingDir      string          `yaml:"workingDir"`
 	EnvFrom         []any           `yaml:"envFrom"`
 	VolumeMounts    []volumeMount   `yaml:"volumeMounts"`
@@ -75,7 +79,12 @@ type containerSpec struct {
 
 type envVar struct {
 	Name, Value string
-	ValueFrom   map[string]struct{ Name, Key string } `yaml:"valueFrom"` // by kind of source, such as secretKeyRef
+	ValueFrom   map[string]keySelector `yaml:"valueFrom"` // by kind of source, such as secretKeyRef
+}
+
+type keySelector struct {
+	Name, Key string
+	Optional  bool
 }
 
 type volume struct {
@@ -94,6 +103,7 @@ type volumeMount struct {
 
 type securityContext struct {
 	Privileged   bool
+	Capabilities struct{ Add, Drop []string }
 	User         *uint32       `yaml:"runAsUser"`
 	Group        *uint32       `yaml:"runAsGroup"`
 	ReadOnlyRoot bool          `yaml:"readOnlyRootFilesystem"`
@@ -101,26 +111,36 @@ type securityContext struct {
 }
 
 var (
-	helmAction = regexp.MustCompile(`(?m)^[ -]*(\w+: *"?)?\{\{.*(\.Values|\.Release|include )`)
 	goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
 	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
 )
 
-func (im *Importer) addManifests(name, text string) error {
-	if helmAction.MatchString(text) {
-		return fmt.Errorf(`%s: this is a Helm template; import the output of "helm template" instead`, name)
+func (im *Importer) addManifests(ctx context.Context, name, text string) error {
+	if helmLine.MatchString(text) {
+		return fmt.Errorf("%s: %w", name, errHelmTemplate)
 	}
-	if json.Valid([]byte(text)) {
+	isJSON := json.Valid([]byte(text))
+	if yamllimit.CountEntries([]byte(text), isJSON) > maxEntries {
+		return fmt.Errorf("%s: more than %d list items and fields; import the file in several parts", name, maxEntries)
+	}
+	if isJSON {
 		text = jsonString.ReplaceAllStringFunc(text, requoteForYAML)
 	}
+
+	limits := yamllimit.Checker{MaxFields: maxFields}
 	for dec := yaml.NewDecoder(strings.NewReader(text)); ; {
 		var doc yaml.Node
 		if err := dec.Decode(&doc); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return fmt.Errorf("%s: invalid YAML or JSON: %s", name, textparse.AddYAMLHints([]byte(text), strings.TrimPrefix(err.Error(), "yaml: ")))
+			return syntaxError(name, text, err)
 		}
-		im.addObjects(name, doc.Content)
+		if at, err := limits.Check(&doc); err != nil {
+			return fmt.Errorf("%s:%d: %w", name, at.Line, err)
+		}
+		if err := im.addObjects(ctx, name, doc.Content); err != nil {
+			return err
+		}
 	}
 
 	// The file can be valid YAML with such a space, but then lacks the affected field.
@@ -128,6 +148,14 @@ func (im *Importer) addManifests(name, text string) error {
 		im.reportf(name, Note, "%s, which YAML reads as part of a key or value", hint)
 	}
 	return nil
+}
+
+func syntaxError(name, text string, err error) error {
+	reason := textparse.AddYAMLHints([]byte(text), strings.TrimPrefix(err.Error(), "yaml: "))
+	if found := cmp.Or(placeholder.FindString(text), templateTag.FindString(text)); found != "" {
+		return fmt.Errorf("%s: %.80s suggests that %w (%s)", name, found, errTemplate, reason)
+	}
+	return fmt.Errorf("%s: invalid YAML or JSON: %s", name, reason)
 }
 
 // requoteForYAML converts a valid JSON string literal to a YAML one. The YAML
@@ -139,31 +167,42 @@ func requoteForYAML(literal string) string {
 }
 
 // addObjects imports Kubernetes CronJobs, even from lists. Other objects get a note.
-func (im *Importer) addObjects(name string, nodes []*yaml.Node) {
+func (im *Importer) addObjects(ctx context.Context, name string, nodes []*yaml.Node) error {
 	for _, node := range nodes {
 		source := fmt.Sprintf("%s:%d", name, node.Line)
-		var header struct {
-			Kind     string
-			Metadata struct{ Name string }
-			Items    yaml.Node
-		}
-		err := decode(node, &header)
-		switch {
-		case node.Kind == yaml.SequenceNode:
-			im.addObjects(name, node.Content)
-			continue
-		case err != nil, node.Tag == "!!null":
-		case strings.HasSuffix(header.Kind, "List") && node.Kind != yaml.AliasNode: // an alias may be cyclic
-			im.addObjects(name, header.Items.Content)
-		case strings.EqualFold(header.Kind, "CronJob"), header.Kind == "": // the items of a CronJobList have no kind
-			err = im.addCronJob(source, node)
-		default:
-			im.reportf(source, Note, "%s %q is not a CronJob", header.Kind, header.Metadata.Name)
-		}
+		items, err := im.addObject(source, node)
 		if err != nil {
-			im.reportf(source, Skipped, "%v", err)
+			im.reportf(source, Skipped, "%v", cmp.Or(checkRendered(node), err))
+		}
+		if err := cmp.Or(im.checkLimits(ctx, source), im.addObjects(ctx, name, items)); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// addObject imports one object, or returns its items if it is a list.
+func (im *Importer) addObject(source string, node *yaml.Node) (items []*yaml.Node, _ error) {
+	if node.Kind == yaml.SequenceNode {
+		return node.Content, nil
+	}
+	var header struct {
+		Kind     string
+		Metadata struct{ Name string }
+		Items    yaml.Node
+	}
+	switch err := decode(node, &header); {
+	case err != nil, node.Tag == "!!null":
+		return nil, err
+	case strings.HasSuffix(header.Kind, "List"):
+		return header.Items.Content, nil
+	case strings.EqualFold(header.Kind, "CronJob"), header.Kind == "": // the items of a CronJobList have no kind
+		return nil, im.addCronJob(source, node)
+	case header.Kind == "Template":
+		return nil, fmt.Errorf(`%q is an OpenShift template; import the output of "oc process" instead`, header.Metadata.Name)
+	}
+	im.reportf(source, Note, "%s %q is not a CronJob", header.Kind, header.Metadata.Name)
+	return nil, nil
 }
 
 // decode is like node.Decode, but returns a one-line error without Go type names.

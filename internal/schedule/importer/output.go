@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 )
 
 // ScheduleFile returns the jobs in the format of scheduler.WithScheduleFile.
@@ -20,8 +23,13 @@ func (im *Importer) ScheduleFile() ([]byte, error) {
 	if err := enc.Encode(map[string]any{"schedules": im.Jobs}); err != nil {
 		return nil, err
 	}
-	err := enc.Close()
-	return out.Bytes(), err
+	if err := enc.Close(); err != nil {
+		return nil, err
+	}
+	if out.Len() > schedfile.MaxBytes || yamllimit.CountEntries(out.Bytes(), false) > schedfile.MaxEntries {
+		return nil, fmt.Errorf("the jobs do not fit in one schedule file of %d MiB and %d fields; import them in several parts", schedfile.MaxBytes>>20, schedfile.MaxEntries)
+	}
+	return out.Bytes(), nil
 }
 
 // A quotedYAMLString is written as a double-quoted YAML scalar. The encoder's default
@@ -48,9 +56,14 @@ func (im *Importer) GoFile(pkg string) ([]byte, error) {
 		}
 
 		container := literalField("Image", p.image) + literalField("Network", p.network) + literalField("Volumes", p.volumes)
-		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%q), exec.Container{\n%s}, %s),\n", job.Task, container, programLiteral(job))
+		program := programLiteral(job)
+		if len(p.optionalSecrets) > 0 {
+			program = fmt.Sprintf("withOptionalSecrets(%s, %s)", program, mapLiteral("map[string]string", "%q", p.optionalSecrets))
+			helpers[optionalSecretsSource] = true
+		}
+		fmt.Fprintf(&options, "exec.WithContainer(exec.Command(%q), exec.Container{\n%s}, %s),\n", job.Task, container, program)
 		imports["time"] = true
-		if len(p.secrets) > 0 {
+		if len(p.secrets)+len(p.optionalSecrets) > 0 {
 			helpers[secretFromEnvSource], imports["context"], imports["fmt"], imports["os"] = true, true, true, true
 		}
 	}
@@ -85,11 +98,15 @@ func mapField(nameAndType, valueFormat string, m map[string]string) string {
 	if len(m) == 0 {
 		return ""
 	}
+	return mapLiteral(nameAndType, valueFormat, m) + ",\n"
+}
+
+func mapLiteral(mapType, valueFormat string, m map[string]string) string {
 	var entries strings.Builder
 	for _, key := range slices.Sorted(maps.Keys(m)) {
 		fmt.Fprintf(&entries, "%q: "+valueFormat+",\n", key, m[key])
 	}
-	return nameAndType + "{\n" + entries.String() + "},\n"
+	return mapType + "{\n" + entries.String() + "}"
 }
 
 const fileSource = `package %s
@@ -138,5 +155,20 @@ return "", fmt.Errorf("%s is not set", name)
 }
 return value, nil
 }
+}
+`
+
+const optionalSecretsSource = `
+// withOptionalSecrets adds the secrets that are set in the worker's environment.
+func withOptionalSecrets(p exec.Program, variables map[string]string) exec.Program {
+if p.Secrets == nil {
+p.Secrets = make(map[string]exec.Secret)
+}
+for name, variable := range variables {
+if _, ok := os.LookupEnv(variable); ok {
+p.Secrets[name] = secretFromEnv(variable)
+}
+}
+return p
 }
 `

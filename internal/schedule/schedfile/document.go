@@ -9,17 +9,15 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 	"github.com/escapement-go/scheduler/internal/textparse"
 )
 
 // MaxDepth is the maximum nesting depth of lists and mappings in a file.
-const MaxDepth = 128
-
-var errTooDeep = fmt.Errorf("lists and mappings are nested more than %d levels deep", MaxDepth)
+const MaxDepth = yamllimit.MaxDepth
 
 // MaxEntries is the maximum number of list items and mapping entries in a file. An
 // entry can take two bytes in the file and hundreds in memory, so [MaxBytes] alone
@@ -27,46 +25,6 @@ var errTooDeep = fmt.Errorf("lists and mappings are nested more than %d levels d
 const MaxEntries = 400_000
 
 var errTooManyEntries = fmt.Errorf("more than %d list items and fields: split the schedules into several files", MaxEntries)
-
-// countEntries estimates the number of list items and mapping entries without parsing.
-func countEntries(text []byte, isJSON bool) (n int) {
-	if !isJSON {
-		return countYAMLEntries(text)
-	}
-	for i, quoted := 0, false; i < len(text); i++ {
-		switch c := text[i]; {
-		case c == '\\':
-			i++
-		case c == '"':
-			quoted = !quoted
-		case !quoted && (c == ',' || c == '[' || c == '{'):
-			n++
-		}
-	}
-	return n
-}
-
-// countYAMLEntries estimates the number of list items and mapping entries by
-// counting punctuation, even in strings and comments. An oversized document must be
-// rejected before parsing, because the YAML library cannot be interrupted. Each
-// comment counts as an entry, since the library can use as much memory for one.
-func countYAMLEntries(text []byte) (n int) {
-	keyCounted := false // a comma or brace already accounts for the next colon
-	for i, c := range text {
-		beforeSpace := i+1 == len(text) || text[i+1] <= ' ' || text[i+1] >= utf8.RuneSelf
-		switch {
-		case c == ',', c == '{':
-			n, keyCounted = n+1, true
-		case c == ':' && keyCounted:
-			keyCounted = false
-		case c == '[', c == '?', beforeSpace && (c == ':' || c == '-'):
-			n++
-		case c == '#' && (i == 0 || text[i-1] != '#'):
-			n++
-		}
-	}
-	return n
-}
 
 // Patterns that detect common mistakes in schedule files, for better error messages.
 var (
@@ -85,7 +43,7 @@ func (p *parser) parseDocument(data []byte) (*yaml.Node, error) {
 		return nil, p.errorAfter(text, err)
 	}
 	isJSON := json.Valid(text)
-	if countEntries(text, isJSON) > MaxEntries {
+	if yamllimit.CountEntries(text, isJSON) > MaxEntries {
 		return nil, p.errorAfter(nil, errTooManyEntries)
 	}
 	if isJSON {
@@ -96,7 +54,7 @@ func (p *parser) parseDocument(data []byte) (*yaml.Node, error) {
 	}
 
 	root, err := p.parseYAML(text)
-	if jsonStart.Match(text) && len(p.errs) == 0 && !errors.Is(err, errTooDeep) {
+	if jsonStart.Match(text) && len(p.errs) == 0 && !errors.Is(err, yamllimit.ErrTooDeep) {
 		// Some invalid JSON, such as a trailing comma, is valid YAML.
 		invalid := p.jsonSyntaxError(text)
 		if err != nil || hasJSONComment(root) {
@@ -138,7 +96,10 @@ func (p *parser) parseYAML(text []byte) (*yaml.Node, error) {
 	}
 
 	// Check the limits before following any alias.
-	if p.expandedSize(&doc, 0); len(p.errs) > 0 {
+	if at, err := new(yamllimit.Checker).Check(&doc); err != nil {
+		p.fail(at, err)
+	}
+	if len(p.errs) > 0 {
 		return nil, p.errs[0]
 	}
 	p.warnAboutTags(&doc)
@@ -167,51 +128,13 @@ func (p *parser) yamlSyntaxError(text []byte, err error) error {
 	case fenced != nil:
 		return &Error{Pos: at, Err: fenced}
 	case strings.Contains(msg, "exceeded max depth"):
-		return &Error{Pos: at, Err: errTooDeep}
+		return &Error{Pos: at, Err: yamllimit.ErrTooDeep}
 	case strings.Contains(msg, "expected alphabetic or numeric"), strings.Contains(msg, "cannot start any token"):
 		if m := unquotedCron.FindSubmatchIndex(text); m != nil {
 			return p.errorAfter(text[:m[2]], fmt.Errorf("a YAML value cannot start with %c: put the cron expression in quotes", text[m[2]]))
 		}
 	}
 	return &Error{Pos: at, Err: errors.New(textparse.AddYAMLHints(text, msg))}
-}
-
-// Nested aliases expand exponentially, so their total size is limited to
-// maxAliasedBytes. Each value counts as its length plus valueOverhead.
-const (
-	maxAliasedBytes = 1 << 20
-	valueOverhead   = 16
-)
-
-// expandedSize estimates the size of n in bytes with all aliases expanded. It
-// also enforces [MaxDepth].
-func (p *parser) expandedSize(n *yaml.Node, depth int) int {
-	if depth > MaxDepth && (n.Kind == yaml.MappingNode || n.Kind == yaml.SequenceNode) {
-		p.fail(n, errTooDeep)
-		return 0
-	}
-
-	size := valueOverhead + len(n.Value)
-	if n.Kind == yaml.AliasNode {
-		anchorSize, anchorComplete := p.anchors[n.Alias]
-		p.aliasedBytes += anchorSize
-		if !anchorComplete && len(p.errs) == 0 {
-			p.fail(n, errors.New("the YAML alias refers to itself"))
-		}
-		if p.aliasedBytes > maxAliasedBytes && len(p.errs) == 0 {
-			p.fail(n, fmt.Errorf("YAML aliases expand to more than %d bytes", maxAliasedBytes))
-		}
-		size += anchorSize
-	}
-
-	for _, child := range n.Content {
-		size = min(size+p.expandedSize(child, depth+1), maxAliasedBytes+1)
-	}
-
-	if n.Anchor != "" {
-		p.anchors[n] = size
-	}
-	return size
 }
 
 func resolveAlias(n *yaml.Node) *yaml.Node {

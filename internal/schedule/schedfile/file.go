@@ -113,7 +113,7 @@ func (x *Exclusion) Inline() bool { return strings.Contains(x.ICS, "BEGIN:VCALEN
 
 // Parse parses a schedule file. The error joins [*Error] values.
 func Parse(name string, data []byte) (*File, error) {
-	p := &parser{name: name, anchors: make(map[*yaml.Node]int)}
+	p := &parser{name: name}
 	doc, err := p.parseDocument(data)
 	if err != nil {
 		return nil, err
@@ -147,12 +147,10 @@ func Parse(name string, data []byte) (*File, error) {
 }
 
 type parser struct {
-	name         string
-	field        string // current top-level field of a schedule
-	errs         []error
-	warnings     []Warning
-	anchors      map[*yaml.Node]int // expanded size of each anchor
-	aliasedBytes int                // total expanded size of the aliases so far
+	name     string
+	field    string // current top-level field of a schedule
+	errs     []error
+	warnings []Warning
 
 	isJSON          bool
 	verbatimNumbers bool // do not normalize the numbers in payloads

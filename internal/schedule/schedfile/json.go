@@ -8,6 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
+
 	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
@@ -19,7 +21,7 @@ func ParseFields(name string, data []byte) (*Schedule, error) {
 	switch {
 	case len(data) > MaxBytes:
 		return nil, &Error{Pos: Pos{name, 1, 1}, Err: fmt.Errorf("the schedule definition exceeds %d bytes", MaxBytes)}
-	case countEntries(data, true) > MaxEntries:
+	case yamllimit.CountEntries(data, true) > MaxEntries:
 		return nil, p.errorAfter(nil, errTooManyEntries)
 	case !json.Valid(data):
 		return nil, p.jsonSyntaxError(data)
@@ -67,7 +69,7 @@ func (p *parser) parseJSON(data []byte, isFile bool) (*yaml.Node, error) {
 	b.dec.UseNumber()
 	root := b.nextNode("", 1)
 	if b.tooDeep {
-		return nil, p.errorAfter(data[:b.at], errTooDeep)
+		return nil, p.errorAfter(data[:b.at], yamllimit.ErrTooDeep)
 	}
 	return root, nil
 }

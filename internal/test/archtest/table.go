@@ -97,7 +97,8 @@ var Escapement = ImportPolicy{
 
 		{Path: "internal/schedule/triggereval", May: []string{"store", "engine/cron", "worker", "internal/dispatch", "internal/schedule/trigger"}},
 
-		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/suggest", "internal/textparse"}},
+		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
+		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
 			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag",
@@ -151,7 +152,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
 		}},
-		{Path: "internal/schedule/importer", May: []string{"engine/cron"}},
+		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},
@@ -184,7 +185,8 @@ var Escapement = ImportPolicy{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
-		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer"}, "confined to the file parsers"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamllimit"}, "confined to the file parsers"},
+		{"mvdan.cc/sh/v3", []string{"internal/schedule/importer"}, "parses the commands of crontabs"},
 		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
