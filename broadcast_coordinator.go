@@ -125,7 +125,7 @@ func (c *broadcastCoordinator) declareShard(ctx context.Context, name string, in
 	set := &runSettings{spec: *run.Spec.Copy(), meta: []store.Pair{{Key: shardMetaKey, Value: fmt.Sprintf("%d/%d", index, len(c.workers))}}}
 	set.spec.Labels = labels
 	set.spec.Timeout, _ = run.Timeout()
-	set.spec.EndAfter, set.spec.UniqueFor = 0, 0 // they apply to the broadcast as a whole
+	set.spec.EndAfter, set.spec.UniqueFor, set.spec.PauseOnFailure = 0, 0, 0 // they apply to the broadcast as a whole
 
 	// Bypass declareStep, which turns each Future in the input into a dependency.
 	// Any futures here belong to an outer workflow.

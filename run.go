@@ -208,6 +208,10 @@ type Run struct {
 	Panicked  bool              `json:"panicked,omitzero"` // Error is a panic with its stack
 	Attempts  []Attempt         `json:"attempts,omitempty"`
 
+	// PausedUntil is set while the run is paused by [PauseOnFailure]. It is the time at
+	// which the cleanup starts, unless the run is retried, canceled or Paused.
+	PausedUntil time.Time `json:"paused_until,omitzero"`
+
 	Paused   bool `json:"paused,omitzero"`    // see [Scheduler.PauseRun]
 	Undone   bool `json:"undone,omitzero"`    // steps were compensated, so it cannot resume; see [Scheduler.RunAgain]
 	TimedOut bool `json:"timed_out,omitzero"` // exceeded its [TotalTimeout]
@@ -318,6 +322,9 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 	v.TimedOut, v.FailedInARow, v.FailedAttempts = m.TimedOut, int(m.Failing), int(m.FailedAttempts)
 	v.Undone = m.Steps != nil && m.Steps.Undone
 	v.Paused = m.Steps != nil && m.Steps.Paused && !r.State.Final()
+	if r.FailurePause() != nil {
+		v.PausedUntil = timeOnClock(store.Elapsed, r.CleanupDue(), wall, elapsed)
+	}
 	v.Canceled = r.State == store.Canceled || m.Steps != nil && m.Steps.Ending == store.Canceled
 	if r.Step != nil && r.Step.Kind == store.StepSleep && !r.State.Final() && m.ExpireAt != 0 {
 		v.Due = timeOnClock(store.Elapsed, m.ExpireAt, wall, elapsed)

@@ -53,6 +53,8 @@ func (s *Scheduler) await(ctx context.Context, id RunID, options bool) (Run, err
 // [Debounce], or have a [Key] in an ordered queue. Cancel waits up to two seconds
 // for such a run to finish.
 //
+// A workflow that is paused by [PauseOnFailure] starts its cleanup and ends as [Failed].
+//
 // Errors: [ErrNotFound]; [ErrConflict] if the run has finished or only its [Undo]
 // and [Finally] steps remain.
 func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
@@ -66,7 +68,8 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 
 // RetryNow retries a failed, canceled or expired run, from its last checkpoint and
 // with a new retry budget. If the run is still pending, RetryNow skips its delay or
-// backoff, and the backoff of its steps.
+// backoff, and the backoff of its steps. It also retries the run or its child workflows
+// if they are paused by [PauseOnFailure].
 //
 // A workflow resumes, as does any failed child workflow. Only these steps repeat:
 //   - Interrupted steps, and failed steps whose errors the handler never received.
@@ -114,9 +117,10 @@ func (s *Scheduler) PauseRun(ctx context.Context, id RunID) (err error) {
 	return componentsOf(s).node.Runs.Pause(ctx, store.RunID(id), true)
 }
 
-// ResumeRun resumes a paused run.
+// ResumeRun undoes [Scheduler.PauseRun].
 //
-// Errors: [ErrNotFound]; [ErrConflict] if the run has finished.
+// Errors: [ErrNotFound]; [ErrConflict] if the run has finished, or is paused only by
+// [PauseOnFailure].
 func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "resume run %v", id)
 	if err := s.checkAndSyncRun(ctx, id); err != nil {
@@ -126,10 +130,11 @@ func (s *Scheduler) ResumeRun(ctx context.Context, id RunID) (err error) {
 }
 
 // RetryMany calls [Scheduler.RetryNow] for the newest f.Limit matching runs, and
-// returns the number retried. It skips running, successful and deleted
-// runs, and is safe to repeat after an error. Set f.States or f.Retrying, or
-// delayed runs will also start immediately. Runs with [Run].OutcomeUnknown are
-// skipped too: check whether each one took effect before you retry it.
+// returns the number retried. It skips successful and deleted runs, and running ones
+// unless they are paused by [PauseOnFailure]. It is safe to repeat after an error.
+// Set f.States or f.Retrying, or delayed runs will also start immediately. Runs with
+// [Run].OutcomeUnknown are skipped too: check whether each one took effect before you
+// retry it.
 //
 // The finished runs of a key in an ordered queue are retried in the order in which they
 // were enqueued, and f.Limit takes the oldest of them. A finished run is skipped if a
@@ -154,7 +159,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	}
 
 	n, err := changeMany(ctx, s, f, "retry", (*node.RunService).RetryBatches, retry, func(r *Run) bool {
-		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
+		return r.OutcomeUnknown || r.State == Succeeded || r.State == Running && r.PausedUntil.IsZero() || r.State.Final() && !r.Parent.IsZero() && !s.needsSeparateRetry(r, &f) // steps are retried through their parent
 	})
 	if err == nil && unresumable > 0 {
 		err = fmt.Errorf("scheduler: retry runs: %d of the matching runs cannot be retried, including run %v: %w", unresumable, last, lastErr)

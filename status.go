@@ -106,6 +106,7 @@ type Explanation struct {
 // run's [Key]. A run is "active" from its first start until it finishes, even while it
 // waits for a step or a retry. The gates, in order, and the reasons they close are:
 //
+//	paused_on_failure         the workflow has failed and awaits a retry; see [PauseOnFailure]
 //	needs                     a dependency of the step has not succeeded
 //	overlap                   an earlier run of the schedule is unfinished
 //	order                     an earlier run of the key is unfinished; see [Queue].Ordered

@@ -157,10 +157,10 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 		return n, nil, fmt.Errorf("the At and UndoWithParent options apply only to steps that run a task: %w", ErrInvalid)
 	case o.step.UndoWithParent && o.step.When != store.StepNow:
 		return n, nil, fmt.Errorf("UndoWithParent cannot be combined with Undo or Finally: %w", ErrInvalid)
-	case !set.at.IsZero():
-		o.step.At, err = set.at.UnixNano(), f.RequireLevel2(ctx, "setting a step's start time with At")
 	case level > store.Level1:
-		err = f.RequireLevel2(ctx, feature)
+		err = f.RequireLevel(ctx, level, feature)
+	case !set.at.IsZero():
+		err = f.RequireLevel2(ctx, "setting a step's start time with At")
 	case o.step.UndoWithParent:
 		err = f.RequireLevel2(ctx, "UndoWithParent")
 	}
@@ -168,6 +168,9 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 		return n, nil, err
 	}
 
+	if !set.at.IsZero() {
+		o.step.At = set.at.UnixNano()
+	}
 	if o.repeat != (workflow.StepRerunPolicy{}) {
 		f.SetRerunPolicy(name, o.repeat)
 	}

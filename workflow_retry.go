@@ -25,7 +25,8 @@ import (
 //   - [ErrInvalid] for an [Undo] or Finally step, unless it is an AtMostOnce step with
 //     an unknown outcome.
 //   - [ErrConflict] if a step or its parent has succeeded.
-//   - [ErrConflict] if the run is unfinished or has a failed Undo step.
+//   - [ErrConflict] if the run has a failed Undo step, or is unfinished and not paused
+//     by [PauseOnFailure].
 func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (err error) {
 	defer annotate(&err, "retry steps of run %v", run)
 	if err := s.checkAndSyncRun(ctx, run); err != nil {

@@ -190,8 +190,10 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	}, maxRetainedAttempts)
 
 	if final {
-		n.State = Failed
-		h.finalizer.finish(r, n, rep.Outcome)
+		if !h.finalizer.pauseOnFailure(r, n, rep.Outcome) {
+			n.State = Failed
+			h.finalizer.finish(r, n, rep.Outcome)
+		}
 		return
 	}
 

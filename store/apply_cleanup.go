@@ -28,6 +28,23 @@ func (s *Step) path() []uint32 {
 	return []uint32{s.Number}
 }
 
+// CleanupOrder returns the step's position in its parent's declaration order, which a
+// repeated step may take from its first execution.
+func (s *Step) CleanupOrder() uint32 {
+	if s.More != nil && s.More.Order != 0 {
+		return s.More.Order
+	}
+	return s.Number
+}
+
+// cleanupPath is like [Step.path], but uses [Step.CleanupOrder].
+func (s *Step) cleanupPath() []uint32 {
+	if s.Adoption != nil {
+		return s.Adoption.Path
+	}
+	return []uint32{s.CleanupOrder()}
+}
+
 func (r *Run) cleanupFailed() bool {
 	return r.Step.When != StepNow && (r.State == Failed || r.State == Expired)
 }
@@ -79,7 +96,7 @@ func (s *stepIndex) insertCleanup(r *Run) {
 	group := s.ensure(r.Step.Owner())
 	group.add(r)
 	for i := len(group.cleanup) - 1; i > 0; i-- {
-		if prev := s.liveStep(group.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.path(), r.Step.path()) < 0 {
+		if prev := s.liveStep(group.cleanup[i-1]); prev != nil && slices.Compare(prev.Step.cleanupPath(), r.Step.cleanupPath()) < 0 {
 			break
 		}
 		group.cleanup[i-1], group.cleanup[i] = group.cleanup[i], group.cleanup[i-1]
@@ -108,7 +125,7 @@ func (f *runFinalizer) transferCompensation(child *Run, group *workflowStepSet) 
 		}
 
 		n, step := *r, *r.Step
-		step.Adoption = &Adoption{Owner: child.Step.Parent, Path: slices.Concat(child.Step.path(), r.Step.path())}
+		step.Adoption = &Adoption{Owner: child.Step.Parent, Path: slices.Concat(child.Step.cleanupPath(), r.Step.cleanupPath())}
 		n.Step = &step
 		f.runs.publish(r, &n, EventSteps)
 		group.liveCleanup--
@@ -140,7 +157,7 @@ func (f *runFinalizer) propagateToOwner(step *Run) {
 	if step.cleanupFailed() {
 		failed = append(failed, FailedCleanup{Run: step.ID, Name: step.Step.Name, Undo: step.Step.When == StepUndo})
 	}
-	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && step.Step.When == StepNow && !step.Step.Marker
+	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && owner.FailurePause() == nil && step.Step.When == StepNow && !step.Step.Marker
 	if len(leases)+len(failed) == 0 && !progress && (!atMostOnce || owner.Steps().AtMostOnce) {
 		return
 	}

@@ -87,9 +87,12 @@ func (h *enqueueCommandHandler) add(n *NewRun, spec *Spec) {
 	h.runs.publish(nil, r, EventEnqueued)
 }
 
-// retryNow makes a pending run due now, or requeues a finished one.
+// retryNow makes a pending run due now, or requeues one that has finished or is paused on failure.
 func (h *enqueueCommandHandler) retryNow(c *RunCommand) Result {
-	if r := h.runs.LiveRun(c.ID); r != nil {
+	switch r := h.runs.LiveRun(c.ID); {
+	case r != nil && r.FailurePause() != nil, c.Row != nil && c.Row.FailurePause() != nil:
+		return h.retryPaused(c)
+	case r != nil:
 		return h.expedite(r)
 	}
 	if res := h.checkRetry(c); res.Code != OK {
@@ -183,19 +186,14 @@ func (h *enqueueCommandHandler) checkRetry(c *RunCommand) Result {
 func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	n := *c.Row
 	n.Spec = h.specs.internSpec(n.Spec)
-	n.State, n.Clock, n.Due = Scheduled, Elapsed, h.meta.Elapsed
-	n.Finished, n.Index, n.Failures, n.Crashes, n.Asked = 0, 0, 0, 0, false
-
 	n.More = n.cloneMore()
-	n.More.Revived++
-	n.More.Unread, n.More.Failing, n.More.TimedOut = 0, 0, false
+	n.beginRetry(h.meta.Elapsed)
 	if old := n.More.Steps; old != nil {
 		*n.editSteps() = Steps{Added: old.Added, Tidied: old.Tidied, Signals: old.Signals, AtMostOnce: old.AtMostOnce} // unread signals survive
 		n.More.Steps.Published, n.More.Steps.Waits = old.Published, old.Waits.cloneForRetry()
 		h.stepIndex.ensure(n.ID)
 	}
 	n.More.setStartDeadline(n.Spec, n.Due)
-	n.setDeadline(n.Due)
 	if n.More.Unique != "" {
 		h.uniques.acquire(&n)
 	}
@@ -218,6 +216,16 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	}
 	h.scheduleHandler.addRetriedRun(&n)
 	h.runs.publish(nil, &n, EventRescheduled)
+}
+
+// beginRetry makes r due at now, in monotonic ns, with a new retry budget and total
+// timeout. It modifies r and r.More in place.
+func (r *Run) beginRetry(now int64) {
+	r.State, r.Clock, r.Due = Scheduled, Elapsed, now
+	r.Finished, r.Index, r.Failures, r.Crashes, r.Asked = 0, 0, 0, 0, false
+	r.More.Revived++
+	r.More.Unread, r.More.Failing, r.More.TimedOut = 0, 0, false
+	r.setDeadline(now)
 }
 
 // duplicateRunChecker detects repeated run IDs and unique keys within a command. It

@@ -68,7 +68,7 @@ func (f *runFinalizer) cancelRun(c *RunCommand, author *Author) Result {
 }
 
 // expire enforces the deadlines that have passed for the runs in e: [StopTimeout], the
-// total timeout and the start deadline.
+// end of a pause on failure, the total timeout and the start deadline.
 func (f *runFinalizer) expire(e *Expire) Result {
 	for _, id := range e.Runs {
 		r := f.runs.LiveRun(id)
@@ -77,6 +77,10 @@ func (f *runFinalizer) expire(e *Expire) Result {
 		}
 		if at := r.stopDeadline(); at != 0 && f.passed(at) {
 			f.stopWaiting(r)
+			continue
+		}
+		if at := r.pauseDeadline(); at != 0 && f.passed(at) {
+			f.endFailurePause(r)
 			continue
 		}
 		if r.More.EndBy != 0 && f.passed(r.More.EndBy) {
@@ -114,15 +118,23 @@ func (f *runFinalizer) pauseRun(c *RunCommand, paused bool) Result {
 	if r == nil {
 		return c.notLiveResult()
 	}
+	if !paused && r.FailurePause() != nil && !r.Steps().Paused {
+		return Result{Code: CodeConflict, Run: r.ID, Text: "it is paused on failure: retry it, or cancel it to start its cleanup"}
+	}
 	f.setPaused(r, paused)
 	return Result{}
 }
 
 // cancel cancels an unfinished run, unpausing it first so that cleanup can start. A
 // run that is already cleaning up continues, so a second call cannot abort compensation.
+// One that is paused on failure starts its cleanup, and fails.
 func (f *runFinalizer) cancel(r *Run, reason string) {
 	r = f.setPaused(r, false)
 	if f.cleaningUp(r) {
+		return
+	}
+	if r.FailurePause() != nil {
+		f.endFailurePause(r)
 		return
 	}
 	n := r.mutableCopy()
@@ -142,7 +154,10 @@ func (f *runFinalizer) timeOut(r *Run) {
 		}
 		return // only cleanup remains
 	}
-	r = f.setPaused(r, false)
+	if r = f.setPaused(r, false); r.FailurePause() != nil {
+		f.endFailurePause(r)
+		return
+	}
 	n := r.mutableCopy()
 	n.State = Failed
 	message := "the time for all its attempts and steps is over"
@@ -291,8 +306,10 @@ func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining
 			continue
 		case r.hasStarted() && f.neededByCleanup(r):
 			f.expedite(r, false) // compensation is waiting for these last attempts
+			f.endBlockingPauses(id)
 			continue
 		case blanketUndo && r.State == Running:
+			f.endBlockingPauses(id)
 			continue
 		}
 		if limit == 0 {

@@ -51,6 +51,7 @@ func (f *runFinalizer) stepFinished(n *Run) {
 	if f.AtLevel(Level2) {
 		f.propagateToOwner(n)
 	}
+	f.countFailedStep(n)
 	f.notifyParent(n)
 	n.Step.node = nil
 }
@@ -170,8 +171,11 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 	// A run that delegated its result succeeds only if its steps do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
 		n := r.mutableCopy()
-		n.editSteps().Ending = Failed
 		n.More.Error = st.Failed
+		if f.pauseOnFailure(r, &n, 0) {
+			return
+		}
+		n.editSteps().Ending = Failed
 		f.runs.publish(r, &n, EventSteps)
 		r = &n
 	}

@@ -81,7 +81,7 @@ func (f *runFinalizer) receiveSignal(wait *Run, message Signal) {
 // read that signal, and waking it until it responds would loop forever.
 func (f *runFinalizer) wakeForVerdict(id RunID) {
 	r := f.runs.LiveRun(id)
-	if r == nil || !r.Waits().WakeHandler || !r.suspended() || f.cleaningUp(r) {
+	if r == nil || !r.Waits().WakeHandler || !r.suspended() || f.cleaningUp(r) || r.FailurePause() != nil {
 		return
 	}
 	f.stepIndex.stopAwaiting(r)

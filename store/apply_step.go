@@ -191,7 +191,11 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 		h.finalizer.makeDue(r)
 	}
 	h.runs.publish(nil, r, EventEnqueued)
-	group.add(r)
+	if step.When != StepNow && step.CleanupOrder() != number {
+		h.stepIndex.insertCleanup(r)
+	} else {
+		group.add(r)
+	}
 
 	if r.Key != "" {
 		h.finalizer.releaseKeys(step.Parent)

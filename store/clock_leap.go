@@ -269,6 +269,12 @@ func (c *clockJumpAdjuster) shiftSteps(n *Run, runs *runTable) {
 		n.More = n.cloneMore()
 		n.editSteps().StopBy = c.shift(st.StopBy, st.StopBy-int64(StopTimeout) < c.Over[0].To)
 	}
+	if p := n.FailurePause(); p != nil {
+		shifted := *p
+		shifted.Until = c.shift(p.Until, p.Until-n.Spec.PauseOnFailure < c.Over[0].To)
+		n.More = n.cloneMore()
+		n.editSteps().FailurePause = &shifted
+	}
 
 	if held := slices.Clone(n.Waits().Held); len(held) > 0 {
 		for i, h := range held {

@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/tinylib/msgp/msgp"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // Format levels. Every state starts at Level1, and the leader raises the level
@@ -58,6 +60,10 @@ var features = append([]versionGatedFeature{
 	{"setting a step's start time with At", Level2, addsStep(func(s *Step) bool { return s.At != 0 })},
 	{"UndoWithParent", Level2, addsStep(func(s *Step) bool { return s.UndoWithParent || s.Adoption != nil })},
 	{"recording the outcome of a workflow's wait for a step or signal", Level2, usesWaits},
+	{"PauseOnFailure", format.PauseOnFailure.Level(), func(c *Command) bool {
+		return c.Run != nil && c.Run.Row != nil && c.Run.Row.FailurePause() != nil
+	}},
+	{"PauseOnFailure", format.PauseOnFailure.Level(), addsStep(func(s *Step) bool { return s.More != nil && s.More.Order != 0 })},
 	{"WaitAny", Level2, usesWaitAny},
 	{"an idempotency key for a signal", Level2, func(c *Command) bool { return c.Signal != nil && c.Signal.Signal.Key != "" }},
 	{"type-checking a codec-encoded signal value", Level2, func(c *Command) bool { return c.Signal != nil && !c.Signal.Signal.CheckedFor.IsZero() }},

@@ -20,6 +20,12 @@ func format3Records() map[string]record {
 	more := records["run"].(*store.Run).More
 	more.Effects = store.EffectsUnknown
 	more.Progress = &store.CheckpointProgress{Sum: 1, Fence: 2, StartSum: 3, Crashes: 4, Interrupts: 5}
+	more.Steps.FailurePause = &store.FailurePause{Until: 6, FailedSteps: 7}
+	run := records["run"].(*store.Run)
+	run.Spec = run.Spec.Copy()
+	run.Spec.PauseOnFailure = 8
+	run.Step.More = run.Step.More.Clone()
+	run.Step.More.Order = 9
 
 	return records
 }

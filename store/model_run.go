@@ -347,15 +347,17 @@ func (r *Run) setDeadline(due int64) {
 }
 
 // Deadline returns an unfinished run's earliest deadline in monotonic ns, or 0 if
-// it has none. It considers the deadline to start, the deadline to finish, and the
-// time limit for canceled handlers to stop.
+// it has none. It considers the deadline to start, the deadline to finish, the end of
+// a pause on failure, and the time limit for canceled handlers to stop.
 func (r *Run) Deadline() int64 {
 	if r.More == nil {
 		return 0
 	}
 	start, end := r.More.ExpireAt, r.More.EndBy
-	if stop := r.stopDeadline(); stop != 0 && (end == 0 || stop < end) {
-		end = stop
+	for _, at := range [...]int64{r.stopDeadline(), r.pauseDeadline()} {
+		if at != 0 && (end == 0 || at < end) {
+			end = at
+		}
 	}
 	if start == 0 || r.State != Scheduled {
 		return end

@@ -9,6 +9,7 @@ import (
 
 	"github.com/tinylib/msgp/msgp"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
@@ -66,6 +67,8 @@ type Spec struct {
 	EndAfter    int64 // total timeout in ns from the due time, for all attempts and steps; 0 = none
 	UniqueFor   int64 // minimum time that its unique key is held, in ns from creation
 
+	PauseOnFailure int64 `json:",omitempty"` // ns that a failing workflow waits before its cleanup; level 3
+
 	Retry  Retry
 	Labels []Pair // sorted; a worker must match one pair per key, and "" matches any value
 	Uses   []Use  // worker resources required, sorted by name
@@ -93,6 +96,7 @@ type encodedRunSpec struct {
 	ExpireAfter     int64    `msg:"x,omitempty"`
 	EndAfter        int64    `msg:"e,omitempty"`
 	UniqueFor       int64    `msg:"u,omitempty"`
+	PauseOnFailure  int64    `msg:"pf,omitempty"`
 	Retry           Retry    `msg:"r"`
 	Labels          []Pair   `msg:"l,omitempty"`
 	Uses            []Use    `msg:"us,omitempty"`
@@ -111,6 +115,7 @@ var specFeatures = []struct {
 	{"AtMostOnce", Level2, "ao", func(s *Spec) bool { return s.AtMostOnce }},
 	{"UniquePerTenant", Level2, "ut", func(s *Spec) bool { return s.UniquePerTenant }},
 	{"Cost", Level2, "co", func(s *Spec) bool { return s.Cost > 0 }},
+	{"PauseOnFailure", format.PauseOnFailure.Level(), "pf", func(s *Spec) bool { return s.PauseOnFailure != 0 }},
 	{"Broadcast", Level2, BroadcastLabel, func(s *Spec) bool {
 		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
 	}},

@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(20)
-	var zb0001Mask uint32 /* 20 bits */
+	zb0001Len := uint32(21)
+	var zb0001Mask uint32 /* 21 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -314,17 +314,21 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Labels == nil {
+	if z.PauseOnFailure == 0 {
 		zb0001Len--
-		zb0001Mask |= 0x10000
+		zb0001Mask |= 0x8000
 	}
-	if z.Uses == nil {
+	if z.Labels == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Zone == "" {
+	if z.Uses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000
+	}
+	if z.Zone == "" {
+		zb0001Len--
+		zb0001Mask |= 0x80000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -400,6 +404,11 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendInt64(o, z.UniqueFor)
 		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "pf"
+			o = append(o, 0xa2, 0x70, 0x66)
+			o = msgp.AppendInt64(o, z.PauseOnFailure)
+		}
 		// string "r"
 		o = append(o, 0xa1, 0x72)
 		o, err = z.Retry.MarshalMsg(o)
@@ -407,7 +416,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Retry")
 			return
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
@@ -421,7 +430,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Labels[za0001].Value)
 			}
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
@@ -435,7 +444,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Uses[za0002].N)
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
@@ -557,6 +566,12 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.UniqueFor, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "UniqueFor")
+				return
+			}
+		case "pf":
+			z.PauseOnFailure, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PauseOnFailure")
 				return
 			}
 		case "r":
@@ -687,7 +702,7 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *encodedRunSpec) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
 	}

@@ -93,6 +93,15 @@ type Steps struct {
 	Published     *Published      `msg:"cp,omitempty"`
 
 	Waits *Waits `msg:"ww,omitempty"`
+
+	FailurePause *FailurePause `msg:"fp,omitempty"` // level 3
+}
+
+// A FailurePause is the state of a workflow that has failed, and waits for a retry
+// before its cleanup; see [Spec].PauseOnFailure.
+type FailurePause struct {
+	Until       int64  `msg:"u"`           // ns elapsed at which the cleanup starts
+	FailedSteps uint32 `msg:"n,omitempty"` // steps that have ended unsuccessfully during the pause
 }
 
 // A RevokedLease identifies an attempt that was canceled or timed out, and
@@ -244,10 +253,11 @@ func (r *Run) Becomes() RunState {
 func (st *Steps) hasOwnResult() bool { return st.Ending == Succeeded && st.Follow.IsZero() }
 
 // suspended reports whether workflow r is idle until some of its steps finish. It then
-// either resumes its handler or, if the handler has already returned, finishes.
+// either resumes its handler or, if the handler has already returned, finishes. A
+// workflow that is paused on failure also counts.
 func (r *Run) suspended() bool {
 	st := r.Steps()
-	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0)
+	return r.State == Scheduled && r.Due == Never && st != nil && (len(st.Awaits) > 0 || st.Ending != 0 || st.FailurePause != nil)
 }
 
 // hasStarted reports whether a worker has begun executing the run. r.Attempt omits

@@ -142,8 +142,12 @@ type StepMore struct {
 	// Positions counts the unnamed waits made inside a [StepValue], which a
 	// replay skips.
 	Positions []Position `msg:"p,omitempty"`
-	// Resumed is the parent's [RunMore].Revived when the step last resumed.
+	// Resumed is the parent's [RunMore].Revived when the step last resumed, or was
+	// unfinished when its parent was retried.
 	Resumed uint32 `msg:"r,omitempty"`
+	// Order is the number of the step's first execution, if it must keep that place
+	// among cleanup steps that outlived a retry. Level 3.
+	Order uint32 `msg:"po,omitempty"`
 	// Precedes is the number of an older step that the handler had not reached
 	// when it first declared this one, as happens when a release inserts a step.
 	Precedes uint32 `msg:"b,omitempty"`

@@ -557,8 +557,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -580,17 +580,21 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Precedes == 0 {
+	if z.Order == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Guard == 0 {
+	if z.Precedes == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Inherited == nil {
+	if z.Guard == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80
+	}
+	if z.Inherited == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -636,16 +640,21 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.Resumed)
 		}
 		if (zb0001Mask & 0x20) == 0 { // if not omitted
+			// string "po"
+			o = append(o, 0xa2, 0x70, 0x6f)
+			o = msgp.AppendUint32(o, z.Order)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "b"
 			o = append(o, 0xa1, 0x62)
 			o = msgp.AppendUint32(o, z.Precedes)
 		}
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint8(o, uint8(z.Guard))
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			if z.Inherited == nil {
@@ -752,6 +761,12 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Resumed")
 				return
 			}
+		case "po":
+			z.Order, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Order")
+				return
+			}
 		case "b":
 			z.Precedes, bts, err = msgp.ReadUint32Bytes(bts)
 			if err != nil {
@@ -803,7 +818,7 @@ func (z *StepMore) Msgsize() (s int) {
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2
+	s += 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2
 	if z.Inherited == nil {
 		s += msgp.NilSize
 	} else {

@@ -26,6 +26,8 @@ type runTable struct {
 	undecodable  map[string]Unread  // by task, see [State.Unread]
 	paused       int                // number of directly paused runs
 
+	failurePaused map[RunID]struct{} // see [State.PausedOnFailure]
+
 	successors map[chainid.Tag]RunID // see [runTable.countSuccessor]
 	admission  activeRunLimiter
 }
@@ -33,7 +35,7 @@ type runTable struct {
 func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
 		stateMachineContext: shared, queues: q, recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
-		successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
+		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
 	}
 }
 
@@ -61,8 +63,13 @@ func (t *runTable) load(r *Run, reused bool) error {
 // count adds (delta = 1) or removes (delta = -1) a live run in all indexes.
 func (t *runTable) count(r *Run, delta int) {
 	t.queues.count(r, delta)
-	if st := r.Steps(); st != nil && st.Paused {
+	if r.Steps().holdsSteps() {
 		t.paused += delta
+	}
+	if r.FailurePause() != nil {
+		if t.failurePaused[r.ID] = struct{}{}; delta < 0 {
+			delete(t.failurePaused, r.ID)
+		}
 	}
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		t.countSuccessor(r, delta)
@@ -180,12 +187,13 @@ func (t *runTable) singleUnstarted(live []RunID) bool {
 
 // PausedBy returns r if it is paused, or else its closest paused ancestor workflow, or
 // nil. Pausing a workflow marks only that run, yet holds its current and future steps.
+// A pause on failure has the same effect.
 func (t *runTable) PausedBy(r *Run) *Run {
 	if t.paused == 0 { // fast path for every lease
 		return nil
 	}
 	for r != nil {
-		if st := r.Steps(); st != nil && st.Paused {
+		if r.Steps().holdsSteps() {
 			return r
 		}
 		if r.Step == nil {

@@ -159,7 +159,11 @@ func (s *stepIndex) load() {
 		if !r.unblocked() {
 			s.addDependencies(r.Step.node, r.Step.Needs)
 		}
-		s.ensure(r.Step.Owner()).add(r)
+		if r.Step.When == StepNow {
+			s.ensure(r.Step.Owner()).add(r)
+		} else {
+			s.insertCleanup(r)
+		}
 	}
 
 	for _, r := range parents { // order does not matter: each waits for its own steps

@@ -36,3 +36,7 @@ const NewLimitExemptsSteps Gate = 3
 // received. Before, undecodable input or a release with a delay, as for resources that
 // are still in use, removed it.
 const UnstartedKeepsExpiry Gate = 3
+
+// PauseOnFailure allows the run option of that name, with which a failing workflow
+// waits for a retry before its cleanup. Before, the cleanup always started at once.
+const PauseOnFailure Gate = 3

@@ -49,6 +49,10 @@ func (rec *eventTelemetryReporter) record(st *store.State, events []store.Event)
 			rec.tel.Enqueued(e.Run.Spec.Task, 1)
 		case store.EventLeased:
 			rec.recordLease(st, e.Run)
+		case store.EventRunPaused:
+			if r := e.Run; r.FailurePause() != nil && !r.Steps().Paused {
+				rec.log.Warn("workflow failed and is paused before its cleanup", keyRun, r.ID, keyError, displayError(r))
+			}
 		case store.EventTick:
 			rec.recordTick(e)
 		case store.EventRescheduled, store.EventFinished:

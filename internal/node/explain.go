@@ -58,6 +58,8 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 		case phase == store.Canceled, phase == store.Skipped: // the text starts with the state's name
 			e.Reason += strings.TrimPrefix(text, phase.String())
 		}
+	case run.FailurePause() != nil:
+		r.explainFailurePause(e)
 	case run.State == store.Scheduled && r.pauseReason(run) != "":
 		e.setBlocked("paused", r.pauseReason(run))
 	case !run.DebouncedBehind().IsZero():
@@ -82,7 +84,7 @@ func (r *RunService) Explain(ctx context.Context, id store.RunID) (*RunStateExpl
 	default:
 		err = r.explainPending(ctx, e)
 	}
-	e.Reason += signalNotes(run) + optionNotes(run)
+	e.Reason += r.pausedChildNote(run) + signalNotes(run) + optionNotes(run)
 	return e, err
 }
 
@@ -139,6 +141,8 @@ func (r *RunService) pauseReason(run *store.Run) (reason string) {
 		case by == nil:
 		case by.ID == run.ID:
 			reason = message.RunPaused
+		case by.FailurePause() != nil:
+			reason = fmt.Sprintf(message.ParentPausedOnFailure, by.ID)
 		default:
 			reason = fmt.Sprintf(message.ParentPaused, by.ID)
 		}
@@ -168,7 +172,7 @@ func (r *RunService) stepsReason(run *store.Run) string {
 // retryReason describes the last error of a workflow step that is being retried, or
 // returns "".
 func retryReason(step *store.Run) string {
-	if step.Failures+step.Crashes == 0 || step.Becomes().Final() {
+	if step.Failures+step.Crashes == 0 || step.Becomes().Final() || step.FailurePause() != nil {
 		return ""
 	}
 	all := step.More.Attempts

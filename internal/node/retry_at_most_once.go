@@ -43,7 +43,7 @@ func (r *RunService) checkAtMostOnce(ctx context.Context, run *store.Run, allowe
 		}
 
 		switch {
-		case !repeats:
+		case !repeats, !step.State.Final():
 		case step.OutcomeUnknown() && !isAllowed:
 			return unknownOutcomeError(step, `pass its ID to RetrySteps or "escapement runs retry-steps"`)
 		case step.Steps() != nil:

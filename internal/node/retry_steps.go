@@ -28,7 +28,7 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 			return err
 		}
 
-		c, err := r.finishedRunCommand(ctx, id)
+		c, err := r.retryCommand(ctx, run)
 		if err != nil {
 			return err
 		}
@@ -45,9 +45,10 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 }
 
 // checkResumable returns an error unless a workflow's steps may be retried. The workflow
-// must have finished, and none of its compensation (Undo) steps may be left failed.
+// must have finished or be paused on failure, and none of its compensation (Undo)
+// steps may be left failed.
 func (r *RunService) checkResumable(run *store.Run) error {
-	if !run.State.Final() {
+	if !awaitsRetry(run) {
 		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)
 	}
 	for _, c := range run.Steps().FailedCleanup {
@@ -73,6 +74,10 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("step %v: %w", id, err)
+			case step.Step != nil && !step.State.Final() && id == first:
+				return nil, fmt.Errorf("cannot retry step %q because it has not finished: %w", step.Step.Name, store.ErrConflict)
+			case step.Step != nil && !step.State.Final():
+				return nil, fmt.Errorf("child workflow %q (%v) has not finished; retry its steps through its own ID: %w", step.Step.Name, id, store.ErrConflict)
 			case step.Step != nil && (interrupted || step.OutcomeUnknown()):
 				interrupted = true
 			case step.Step == nil || step.Step.When != store.StepNow:

@@ -243,6 +243,9 @@ func (r *RunService) retry(ctx context.Context, id store.RunID) error {
 	if handled, err := r.retryCleanup(ctx, run); handled {
 		return err
 	}
+	if handled, err := r.retryPausedIn(ctx, id); handled {
+		return err
+	}
 	return r.proposeChange(ctx, store.KindRetryNow, id)
 }
 
@@ -269,8 +272,8 @@ func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id stor
 		if err != nil {
 			return err
 		}
-		if run.State.Final() {
-			if c, err = r.finishedRunCommand(ctx, id); err != nil {
+		if kind == store.KindRetryNow && awaitsRetry(run) {
+			if c, err = r.retryCommand(ctx, run); err != nil {
 				return err
 			}
 			if err := r.checkAtMostOnce(ctx, c.Row, nil, false); err != nil {

@@ -90,6 +90,10 @@ var Fields = []RunOptionField{
 		"broadcast", SkipIfLost, broadcastCodec(),
 		"Runs the task once on every matching worker. The value specifies what happens to the shard of a lost worker.",
 	},
+	{
+		"pause_on_failure", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.PauseOnFailure }),
+		"How long a failing workflow waits for a retry before its cleanup starts. Defaults to the task's setting.",
+	},
 }
 
 var enqueueOnlyFields = []RunOptionField{

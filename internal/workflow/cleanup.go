@@ -33,6 +33,16 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	return found.id, nil // the next flush reports the error, or writes the step without a lease
 }
 
+// keepCleanupOrder gives step the place in the cleanup of previous, the execution that
+// it repeats, if any. That matters after a pause on failure, when the other cleanup
+// steps still exist under their original numbers.
+func (t *StepTracker) keepCleanupOrder(step *store.Step, previous *store.Run) {
+	if previous != nil && t.run.Spec.PauseOnFailure > 0 && (step.When != store.StepNow || step.UndoWithParent) {
+		step.More = step.More.Clone()
+		step.More.Order = previous.Step.CleanupOrder()
+	}
+}
+
 // markUsesInlineLocked records that the workflow runs steps inside its own handler.
 // Call it before the first such step.
 func (t *StepTracker) markUsesInlineLocked(ctx context.Context) error {

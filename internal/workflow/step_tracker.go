@@ -135,6 +135,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		if err := t.inheritOutcomeLocked(ctx, &n.Step, spec, found); err != nil {
 			return found, err
 		}
+		t.keepCleanupOrder(&n.Step, found.previous)
 		t.addLocked(n, spec)
 	}
 	if t.batch.full() {
@@ -182,11 +183,16 @@ func (t *StepTracker) Has(id store.RunID) bool {
 // RequireLevel2 returns a [*store.LevelError] that names feature, unless the cluster
 // uses data format version 2 or later.
 func (t *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
+	return t.RequireLevel(ctx, store.Level2, feature)
+}
+
+// RequireLevel is like [StepTracker.RequireLevel2] for any format level.
+func (t *StepTracker) RequireLevel(ctx context.Context, level uint16, feature string) error {
 	return t.withLock(ctx, func(logCtx context.Context) error {
-		if ok, err := t.atLevel2Locked(logCtx); ok || err != nil {
+		if _, err := t.atLevel2Locked(logCtx); err != nil || t.level >= level {
 			return err
 		}
-		return &store.LevelError{Feature: feature, Required: store.Level2, Active: t.level}
+		return &store.LevelError{Feature: feature, Required: level, Active: t.level}
 	})
 }
 

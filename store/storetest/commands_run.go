@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -60,6 +61,9 @@ func (g *Generator) spec() *store.Spec {
 	}
 	if g.oneIn(20) {
 		spec.Task = tasks[len(tasks)-1]
+	}
+	if g.Level >= format.PauseOnFailure.Level() && g.oneIn(4) {
+		spec.PauseOnFailure = g.rng.Int64N(int64(time.Minute))
 	}
 	return spec
 }
@@ -253,6 +257,21 @@ func (g *Generator) runCommand(kind store.Kind) store.Command {
 		}
 	}
 	return store.Command{Kind: kind, Run: c}
+}
+
+// retryPaused returns a retry of a workflow that is paused on failure, if there is one.
+func (g *Generator) retryPaused(s *store.State) (c store.Command, ok bool) {
+	var oldest *store.Run
+	for r := range s.PausedOnFailure() {
+		if oldest == nil || r.ID.Compare(oldest.ID) < 0 {
+			oldest = r
+		}
+	}
+	if oldest == nil {
+		return c, false
+	}
+	row := &store.Run{ID: oldest.ID, Spec: oldest.Spec, Fence: oldest.Fence, More: &store.RunMore{Steps: oldest.Steps()}}
+	return store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: row.ID, Row: cloneRun(row)}}, true
 }
 
 func (g *Generator) expire() store.Command {

@@ -218,6 +218,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	case n < 74:
 		return g.runCommand(store.KindCancel)
 	case n < 76:
+		if c, ok := g.retryPaused(s); ok && g.oneIn(2) {
+			return c
+		}
 		return g.runCommand(pickOf(g.rng, store.KindRetryNow, store.KindRetryNow, store.KindPauseRun, store.KindResumeRun))
 	case n < 77:
 		return g.expire()

@@ -241,6 +241,7 @@ export type Fields = {
   meta?: Record<string, string>;
   note?: string;
   overlap?: string;
+  pause_on_failure?: string;
   paused?: boolean;
   priority?: "low" | "normal" | "high" | "critical";
   queue?: string;
@@ -289,6 +290,7 @@ export type FieldsPatch = {
   meta?: unknown;
   note?: unknown;
   overlap?: unknown;
+  pause_on_failure?: unknown;
   paused?: unknown;
   priority?: unknown;
   queue?: unknown;
@@ -677,6 +679,7 @@ export type Run = {
   panicked?: boolean;
   parent?: string;
   paused?: boolean;
+  paused_until?: string;
   priority: string;
   progress?: number;
   published?: unknown;
@@ -801,6 +804,7 @@ export type Step = {
   parent?: string;
   parts?: Array<Part>;
   paused?: boolean;
+  paused_until?: string;
   priority: string;
   progress?: number;
   published?: unknown;
@@ -847,6 +851,7 @@ export type StepFields = {
   name: string;
   needs?: Array<string>;
   optional?: boolean;
+  pause_on_failure?: Fields['pause_on_failure'];
   priority?: Fields['priority'];
   queue?: Fields['queue'];
   repeat_with_needs?: boolean;
@@ -878,6 +883,7 @@ export type Submission = {
   max_backoff?: string;
   meta?: Record<string, string>;
   name?: string;
+  pause_on_failure?: string;
   payload?: unknown;
   priority?: string;
   queue?: string;

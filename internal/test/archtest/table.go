@@ -75,7 +75,7 @@ var Escapement = ImportPolicy{
 		{Path: "store/boltstore", May: []string{"store"}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
-		{Path: "store/storetest", May: []string{"internal/test/thorough", "store"}},
+		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
 		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry"}},
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},

@@ -151,7 +151,14 @@ func (w *world) justified(g scheduler.Gate, v scheduler.Run, live []*run) bool {
 	q, t := w.current().queues[v.Queue], w.current().tenants[v.Tenant]
 
 	switch g.Name {
+	case "paused_on_failure":
+		return v.Options["pause_on_failure"] != nil && (timed || v.Paused)
 	case "paused", "tenant_paused":
+		for r := w.runs[v.ID].parent; r != nil; r = r.parent {
+			if !r.last.PausedUntil.IsZero() {
+				return true
+			}
+		}
 		return slices.ContainsFunc(w.pauses, func(p *pause) bool {
 			return p.to == never && (p.run != nil || p.queue == v.Queue || p.tenant == v.Tenant)
 		})

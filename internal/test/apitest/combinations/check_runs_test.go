@@ -291,6 +291,31 @@ func (w *world) checkWorkflows() {
 	}
 }
 
+// checkFailurePauses checks that a failed workflow, unless something ended its pause,
+// waited for the whole of it before it cleaned up and finished.
+func (w *world) checkFailurePauses() {
+	if w.drawn["cancel"] || w.drawn["bulk cancel"] {
+		return
+	}
+	for _, r := range w.order {
+		v, n := r.last, len(r.executions)
+		d := duration(v.Options["pause_on_failure"])
+		if d == 0 || n == 0 || v.State != scheduler.Failed || v.Steps == 0 || r.parent != nil || v.Schedule != "" || v.Options["total_timeout"] != nil {
+			continue
+		}
+		last := r.executions[n-1]
+		until := last.from + d - slack
+		if instantOf(v.Finished) < until {
+			w.violateLocked("failure pauses", "%v finished at %v, within its pause of %v", r, instantOf(v.Finished), d)
+		}
+		for _, x := range w.executions {
+			if x.run.parent == r && (x.view.Undo || x.view.Finally) && x.index > last.index && x.from < until {
+				w.violateLocked("failure pauses", "the cleanup step %v started within the pause of %v", x, r)
+			}
+		}
+	}
+}
+
 // checkOverlap checks that the runs of a schedule do not execute together unless it allows that.
 func (w *world) checkOverlap() {
 	w.checkClaims("overlap", "the limit of a schedule", w.activeClaims(), func(x *execution) (scope, bool) {

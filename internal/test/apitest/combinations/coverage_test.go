@@ -50,9 +50,10 @@ var guarantees = map[string]guarantee{
 	"at_most_once": checkedBy("at most once"),
 	"attempts":     checkedBy("attempts"), "backoff": checkedBy("attempts"), "max_backoff": checkedBy("attempts"),
 	"backoff_factor": checkedBy("attempts"), "backoff_jitter": checkedBy("attempts"),
-	"cost":       checkedBy("rates"),
-	"broadcast":  checkedBy("broadcasts"),
-	"unique_for": checkedBy("unique"), "unique_per_tenant": checkedBy("unique"),
+	"cost":             checkedBy("rates"),
+	"broadcast":        checkedBy("broadcasts"),
+	"pause_on_failure": checkedBy("failure pauses"),
+	"unique_for":       checkedBy("unique"), "unique_per_tenant": checkedBy("unique"),
 
 	// Other run options.
 	"In": checkedBy("times"), "At": checkedBy("times"),

@@ -15,21 +15,22 @@ import (
 // runValues holds the values to draw for the rows of [runspec.AllFields]. They are
 // few and small, so that runs collide. A row that is missing here gets its example.
 var runValues = map[string][]any{
-	"queue":          {"q1", "q1", "q1", "q2"},
-	"tenant":         {"t1", "t2"},
-	"key":            {"a", "a", "b", "c"},
-	"priority":       {"low", "normal", "high", "critical"},
-	"timeout":        {"700ms", "2500ms", "20s", "none"},
-	"total_timeout":  {"3s", "15s", "2m"},
-	"expire_after":   {"1s", "6s", "40s"},
-	"attempts":       {1, 2, 3, "unlimited", "unlimited"},
-	"backoff":        {"100ms", "2s"},
-	"max_backoff":    {"1s", "3s"},
-	"backoff_factor": {1.0, 3.0},
-	"backoff_jitter": {0.0, 0.5},
-	"cost":           {1, 2, 5},
-	"broadcast":      {runspec.FailIfLost, runspec.SkipIfLost, runspec.ReassignIfLost},
-	"unique_for":     {"2s", "20s"},
+	"queue":            {"q1", "q1", "q1", "q2"},
+	"tenant":           {"t1", "t2"},
+	"key":              {"a", "a", "b", "c"},
+	"priority":         {"low", "normal", "high", "critical"},
+	"timeout":          {"700ms", "2500ms", "20s", "none"},
+	"total_timeout":    {"3s", "15s", "2m"},
+	"expire_after":     {"1s", "6s", "40s"},
+	"attempts":         {1, 2, 3, "unlimited", "unlimited"},
+	"backoff":          {"100ms", "2s"},
+	"max_backoff":      {"1s", "3s"},
+	"backoff_factor":   {1.0, 3.0},
+	"backoff_jitter":   {0.0, 0.5},
+	"cost":             {1, 2, 5},
+	"broadcast":        {runspec.FailIfLost, runspec.SkipIfLost, runspec.ReassignIfLost},
+	"pause_on_failure": {"2s", "20s", "3m"},
+	"unique_for":       {"2s", "20s"},
 }
 
 // goOptions lists the run options that have no text form, by their constructors.

@@ -52,7 +52,7 @@ func options() []scheduler.ScheduleOption {
 		scheduler.Except(scheduler.Blackout(at, at.Add(time.Nanosecond)), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour), scheduler.ICS([]byte(holidays))),
 
 		scheduler.Timeout(time.Minute), scheduler.Timeout(scheduler.NoTimeout), scheduler.TotalTimeout(time.Hour), scheduler.ExpireAfter(time.Hour), scheduler.Exclusive(), scheduler.Key("customer"),
-		scheduler.Cost(500), scheduler.InQueue("slow"), scheduler.ForTenant("acme"), scheduler.Priority(scheduler.Low), scheduler.Priority(scheduler.Critical),
+		scheduler.PauseOnFailure(time.Hour), scheduler.Cost(500), scheduler.InQueue("slow"), scheduler.ForTenant("acme"), scheduler.Priority(scheduler.Low), scheduler.Priority(scheduler.Critical),
 		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),
 		scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Hour, Factor: 1.1, Jitter: 1.0 / 3, Attempts: 1}),
 		scheduler.Meta("order", "4711"), scheduler.Meta("said", "\u2028 😀 \u007f \x01"),
