@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
 )
 
@@ -53,6 +54,9 @@ func (n *Need) covers(other *Need) bool {
 	switch other.Kind {
 	case "health":
 		v := &other.Values
+		if other.problem().Is(health.WorkflowsPaused) { // no other alert states its deadline
+			return false
+		}
 		return n.Kind != "health" && other.Level == "warn" && (v.Task != "" && v.Task == n.Values.Task || v.Schedule != "" && v.Schedule == n.Values.Schedule)
 	case "ticks":
 		return n.Kind == "cause" && other.Values.Outcome == "failed" && n.Values.Task == other.Values.Task

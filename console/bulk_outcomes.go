@@ -28,7 +28,7 @@ func (b *bulkOperationRunner) trackOutcomes(ctx context.Context, op *bulkOperati
 			// Scheduler.Get would also query the worker of each running run.
 			switch r, err := n.Runs.Find(store.RunID(id)); {
 			case errors.Is(err, scheduler.ErrNotFound): // deleted by retention
-			case err != nil || !r.State.Final():
+			case err != nil || !r.State.Final() && r.FailurePause() == nil:
 				unfinished = append(unfinished, id)
 			case r.State == store.Succeeded:
 				outcomes.Succeeded++

@@ -197,7 +197,7 @@ func (b *bulkOperationRunner) awaitSuccess(op *bulkOperation, ids []scheduler.Ru
 			if err != nil {
 				return cmp.Or(context.Cause(op.ctx), err)
 			}
-			if r.State.Final() || isRetrying(&r) {
+			if r.State.Final() || isRetrying(&r) || isPausedOnFailure(&r) {
 				return fmt.Errorf("%w: %v: %s", errFirstBatch, id, maskText(r.Error))
 			}
 			if time.Since(op.published) > time.Second { // also notices a stop request from another node

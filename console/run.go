@@ -232,6 +232,8 @@ func isRetrying(r *scheduler.Run) bool {
 	return r.State == scheduler.Scheduled && r.Failures+r.Crashes > 0
 }
 
+func isPausedOnFailure(r *scheduler.Run) bool { return !r.PausedUntil.IsZero() }
+
 // attemptDuration returns the duration of r's last attempt, or the elapsed time if
 // it is still running.
 func attemptDuration(r *scheduler.Run) time.Duration {

@@ -65,6 +65,8 @@ var (
 // Runs, tasks and queues.
 var (
 	StepsIncompatible        = define("workflow_incompatible", Warning, Run, message.StepsIncompatible)
+	WorkflowsPaused          = define("workflow_paused", Warning, Task, message.WorkflowsPaused)
+	WorkflowsHeld            = define("workflow_paused/extended", Warning, Task, message.WorkflowsHeld)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)
 	CanaryStopped            = define("canary_stopped", Warning, Task, message.CanaryStopped)
@@ -96,6 +98,7 @@ var (
 	MoreSkippingSchedules  = define("omitted/schedule_skipping", Warning, Self, message.MoreSkippingSchedules)
 	MoreMissingUpstream    = define("omitted/schedule_missing_dependency", Warning, Self, message.MoreMissingUpstream)
 	MoreIncompatibleRuns   = define("omitted/workflow_incompatible", Warning, Self, message.MoreIncompatibleRuns)
+	MorePausedWorkflows    = define("omitted/workflow_paused", Warning, Self, message.MorePausedWorkflows)
 	MoreUndecodableTasks   = define("omitted/input_undecodable", Warning, Self, message.MoreUndecodableTasks)
 	MoreUnschedulableTasks = define("omitted/task_unschedulable", Warning, Self, message.MoreUnschedulableTasks)
 	MoreStuckHandlers      = define("omitted/handler_stuck", Warning, Self, message.MoreStuckHandlers)
