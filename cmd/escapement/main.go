@@ -1,6 +1,7 @@
 // Command escapement operates a scheduler from the shell. It manages runs,
 // schedules, queues and nodes through the HTTP API, and works offline on data
-// directories, backups and schedule files. Run "escapement help" for usage.
+// directories, backups and schedule files. "escapement serve" runs a scheduler.
+// Run "escapement help" for usage.
 package main
 
 import (
@@ -8,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+	_ "time/tzdata" // the container image has no time zone database
 
 	"github.com/mattn/go-isatty"
 

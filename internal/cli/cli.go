@@ -94,6 +94,7 @@ ESCAPEMENT_PASSWORD. Offline commands never modify their source.`,
 	addSection(root, "Online commands:", online...)
 	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand())
 	addSection(root, "Offline commands:", offline...)
+	addSection(root, "Server:", a.serveCommand())
 	return root
 }
 

@@ -7,7 +7,9 @@ import (
 	"go/token"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -23,13 +25,13 @@ type importOptions struct {
 
 func (a *app) importCommand() *cobra.Command {
 	var opts importOptions
-	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules.yaml and commands.go", func(ctx context.Context, paths []string) error {
+	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules and commands", func(ctx context.Context, paths []string) error {
 		return a.importFiles(ctx, paths, opts)
 	})
 	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
 
 	flags := cmd.Flags()
-	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the two files, which must not exist yet")
+	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the three files, which must not exist yet")
 	flags.StringVar(&opts.pkg, "package", "main", "Go package name")
 	flags.StringVar(&opts.format, "format", importer.Auto, "crontab, system-crontab (with user names), busybox (% is plain text) or kubernetes")
 	flags.StringVar(&opts.zone, "zone", "", "time zone of jobs that do not specify one")
@@ -83,29 +85,51 @@ func (a *app) importFiles(ctx context.Context, paths []string, opts importOption
 	return nil
 }
 
-// writeImport creates both the schedule file and the Go file, or neither.
+// writeImport creates all files of an import, or none.
 func (a *app) writeImport(im *importer.Importer, opts importOptions) error {
-	schedules, err := im.ScheduleFile()
-	if err != nil {
-		return err
-	}
-	commands, err := im.GoFile(opts.pkg)
-	if err != nil {
-		return err
-	}
 	if err := os.MkdirAll(opts.dir, 0o777); err != nil {
 		return err
 	}
+	var written []string
+	for _, file := range []struct {
+		name     string
+		mode     os.FileMode
+		generate func() ([]byte, error)
+	}{
+		{"schedules.yaml", 0o666, im.ScheduleFile},
+		// The commands are as private as a crontab, which may hold secrets. With the extension
+		// .yaml, they would be read as schedules if the whole directory were loaded.
+		{"commands.conf", 0o600, im.CommandsFile},
+		{"commands.go", 0o600, func() ([]byte, error) { return im.GoFile(opts.pkg) }},
+	} {
+		path := filepath.Join(opts.dir, file.name)
+		data, err := file.generate()
+		if err == nil {
+			err = createFile(path, data, file.mode)
+		}
+		if err != nil {
+			for _, path := range written {
+				err = errors.Join(err, os.Remove(path))
+			}
+			return err
+		}
+		written = append(written, path)
+	}
 
-	schedulesPath, commandsPath := filepath.Join(opts.dir, "schedules.yaml"), filepath.Join(opts.dir, "commands.go")
-	if err := createFile(schedulesPath, schedules, 0o666); err != nil {
-		return err
-	}
-	if err := createFile(commandsPath, commands, 0o600); err != nil { // as private as a crontab, which may hold secrets
-		return errors.Join(err, os.Remove(schedulesPath))
-	}
-	a.notef("Wrote %s and %s.", schedulesPath, commandsPath)
+	a.notef("Wrote %s, %s and %s. Disable the original jobs, then run:", written[0], written[1], written[2])
+	a.notef("  escapement serve --schedules %s --commands %s", shellWord(written[0]), shellWord(written[1]))
+	a.notef("In your own Go program, use commands.go instead of commands.conf.")
 	return nil
+}
+
+var plainWord = regexp.MustCompile(`^[\w./-]+$`)
+
+// shellWord quotes text for a POSIX shell, if necessary.
+func shellWord(text string) string {
+	if plainWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
 
 // createFile is like [os.WriteFile], but never replaces a file or leaves a partial one.

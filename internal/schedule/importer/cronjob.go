@@ -168,7 +168,7 @@ func (c cronJobConverter) convertPod(pod *podSpec) error {
 func (c cronJobConverter) reportUnsupported(pod *podSpec) {
 	container := &pod.Containers[0]
 	if container.SecurityContext.Privileged || pod.HostPID {
-		c.pausef("privileged and hostPID are not supported; run the program on the host with exec.WithCommand")
+		c.pausef("privileged and hostPID are not supported; run the program on the host instead")
 	}
 	if len(pod.Containers)+len(pod.InitContainers) > 1 {
 		c.pausef("only container %q was imported; add the other containers and initContainers as steps", container.Name)
@@ -181,7 +181,7 @@ func (c cronJobConverter) reportUnsupported(pod *podSpec) {
 	}
 
 	if capabilities := container.SecurityContext.Capabilities; len(capabilities.Add) > 0 {
-		c.pausef("capabilities are not supported; run the program on the host with exec.WithCommand")
+		c.pausef("capabilities are not supported; run the program on the host instead")
 	} else if !slices.ContainsFunc(capabilities.Drop, func(name string) bool { return strings.EqualFold(name, "ALL") }) {
 		c.reportf(c.job.Source, Note, "the container has no capabilities, so an entry point that changes its user or a file's owner fails")
 	}
@@ -223,7 +223,7 @@ func (c cronJobConverter) convertMount(mount volumeMount, source volume) {
 			c.job.program.volumes = append(c.job.program.volumes, bind)
 		}
 	default:
-		c.pausef("volume %q is not supported; mount %s with Container.Volumes", mount.Name, mount.MountPath)
+		c.pausef("volume %q is not supported; add %s to the container's volumes", mount.Name, mount.MountPath)
 	}
 }
 

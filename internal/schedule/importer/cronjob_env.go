@@ -14,12 +14,12 @@ type secretRef struct {
 func (c cronJobConverter) convertEnv(container *containerSpec) {
 	p := &c.job.program
 	if len(container.EnvFrom) > 0 {
-		c.pausef("envFrom is not supported; add its variables to Program.Env or Program.Secrets")
+		c.pausef("envFrom is not supported; add its variables to the command's env or secrets")
 	}
 	for _, v := range container.Env {
 		secret, isSecret := v.ValueFrom["secretKeyRef"]
 		if !isSecret && len(v.ValueFrom) > 0 {
-			c.pausef("the value of %s is not in the manifest; add it to Program.Env", v.Name)
+			c.pausef("the value of %s is not in the manifest; add it to the command's env", v.Name)
 			continue
 		}
 

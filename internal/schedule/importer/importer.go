@@ -1,5 +1,5 @@
 // Package importer converts crontabs and Kubernetes CronJobs to a schedule file and
-// the Go declarations of its commands. It preserves the source's retry, overlap and
+// the declarations of its commands. It preserves the source's retry, overlap and
 // catch-up behavior, and reports every setting that it cannot convert.
 package importer
 
@@ -175,9 +175,9 @@ func (a *nameAllocator) allocate(name, separator string) string {
 var secretName = regexp.MustCompile(`(?i)PASS|_PWD|SECRET|TOKEN|_KEY$`)
 
 // checkSecret warns if an environment variable's name suggests a secret, because its
-// value is written to the generated Go file.
+// value is written to the generated files.
 func (im *Importer) checkSecret(source, variable string) {
 	if secretName.MatchString(variable) {
-		im.reportf(source, Note, "the value of %s is in the Go file; if it is a secret, move it to Program.Secrets", variable)
+		im.reportf(source, Note, "the value of %s is in the generated files; if it is a secret, move it to the command's secrets", variable)
 	}
 }

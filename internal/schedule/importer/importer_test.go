@@ -14,6 +14,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/commandfile"
 	"github.com/escapement-go/scheduler/internal/schedule/importer"
 	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -31,14 +32,17 @@ func readSample(tb testing.TB, name string) string {
 }
 
 // writeOutput writes im's files to a new directory, and checks that the schedule
-// file loads.
+// and commands files load.
 func writeOutput(t *testing.T, im *importer.Importer) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
 	for name, generate := range map[string]func() ([]byte, error){
-		"schedules.yaml": im.ScheduleFile, "commands.go": func() ([]byte, error) { return im.GoFile("main") },
+		"schedules.yaml": im.ScheduleFile, "commands.conf": im.CommandsFile, "commands.go": func() ([]byte, error) { return im.GoFile("main") },
 	} {
 		data, err := generate()
+		if err == nil && name == "commands.conf" {
+			_, err = commandfile.Parse(data)
+		}
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, name), data, 0o600)
 		}
@@ -69,7 +73,7 @@ func importSamples(t *testing.T, im *importer.Importer) (dir string) {
 func TestImport_MatchesGoldenFiles(t *testing.T) {
 	im := new(importer.Importer)
 	dir := importSamples(t, im)
-	for _, name := range []string{"schedules.yaml", "commands.go"} {
+	for _, name := range []string{"schedules.yaml", "commands.conf", "commands.go"} {
 		data, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {
 			t.Fatal(err)

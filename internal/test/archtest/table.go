@@ -144,15 +144,19 @@ var Escapement = ImportPolicy{
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
 		{Path: "examples/...", May: []string{
 			".", "offsite", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
-			"engine/cron", "dag", "store", "examples/demo/shop",
+			"engine/cron", "dag", "store", "examples/demo/shop", "internal/service",
 		}},
 
 		// The command-line tool.
 		{Path: "cmd/escapement", May: []string{"internal/cli"}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
+			"internal/commandfile", "internal/service",
 		}},
-		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
+		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
+		{Path: "internal/commandfile", May: []string{".", "worker/exec", "internal/schedule/yamllimit"}},
+		// Applications start from a copy of internal/service, so it uses only the public API.
+		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "worker/remote"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},
@@ -185,12 +189,12 @@ var Escapement = ImportPolicy{
 		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
-		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamllimit"}, "confined to the file parsers"},
+		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamllimit", "internal/commandfile"}, "confined to the file parsers"},
 		{"mvdan.cc/sh/v3", []string{"internal/schedule/importer"}, "parses the commands of crontabs"},
 		{"github.com/spf13", []string{"internal/cli"}, "confined to the command-line tool"},
 		{"github.com/emersion/go-ical", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
 		{"github.com/teambition/rrule-go", []string{"internal/schedule/icalendar"}, "confined to the iCalendar reader"},
-		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
+		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/service", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
 		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
 		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
@@ -201,7 +205,7 @@ var Escapement = ImportPolicy{
 		// be free of them; our own code can.
 		{"html/template", []string{"console"}, "confined to console"},
 		{"text/template", []string{"console"}, "confined to console"},
-		{"go.opentelemetry.io/otel/sdk", []string{"examples/..."}, "library code may import only the OpenTelemetry API; the application supplies the SDK"},
+		{"go.opentelemetry.io/otel/sdk", []string{"examples/...", "internal/service"}, "library code may import only the OpenTelemetry API; the application supplies the SDK"},
 		{"testing", testKits, "library code must not link package testing into its users' programs"},
 		{"github.com/anishathalye/porcupine", []string{"internal/test/sim"}, "the linearizability checker is confined to the simulator"},
 		{"github.com/google/go-cmp", testKits, "for tests"},

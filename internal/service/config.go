@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"cmp"
@@ -11,10 +11,13 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-type config struct {
-	mode         string // "node" or "worker"
-	httpAddr     string
-	logLevel     slog.Level
+// A Config holds the settings of a service.
+type Config struct {
+	Worker   bool // it is a stateless worker, not a node
+	HTTPAddr string
+	LogLevel slog.Level
+	Console  console.Config
+
 	generation   uint64
 	concurrency  int
 	drainTimeout time.Duration
@@ -24,7 +27,8 @@ type config struct {
 	nodeID          string
 	dataDir         string
 	autoscalerToken string
-	console         console.Config
+	schedules       string
+	tasks           []string
 	webhooks        []console.Webhook
 	cluster         cluster.Config
 	backup          backupConfig
@@ -48,21 +52,23 @@ type backupConfig struct {
 	keep        int
 }
 
-// loadConfig reads the environment and reports all invalid variables together.
-func loadConfig(getenv func(string) string) (*config, error) {
+// LoadConfig reads the environment and reports all invalid variables together.
+func LoadConfig(getenv func(string) string) (*Config, error) {
 	env := &envReader{getenv: getenv}
-	cfg := &config{
-		mode:            cmp.Or(env.get("MODE"), "node"),
-		httpAddr:        cmp.Or(env.get("HTTP_ADDR"), "localhost:8080"),
-		logLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
+	mode := cmp.Or(env.get("MODE"), "node")
+	cfg := &Config{
+		Worker:          mode == "worker",
+		HTTPAddr:        cmp.Or(env.get("HTTP_ADDR"), "localhost:8080"),
+		LogLevel:        parseEnv(env, "LOG_LEVEL", slog.LevelInfo, parseLevel),
 		generation:      uint64(env.count("GENERATION", 1)),
 		concurrency:     env.count("CONCURRENCY", 32),
 		drainTimeout:    env.duration("DRAIN_TIMEOUT", 5*time.Second),
 		nodeID:          env.get("NODE_ID"),
 		dataDir:         cmp.Or(env.get("DATA_DIR"), "data"),
 		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
-		console: console.Config{
-			Title:       "service",
+		schedules:       env.get("SCHEDULES"),
+		tasks:           splitList(env.get("TASKS")),
+		Console: console.Config{
 			Password:    env.get("CONSOLE_PASSWORD"),
 			Token:       env.get("CONSOLE_TOKEN"),
 			AllowBackup: env.flag("CONSOLE_ALLOW_BACKUP"),
@@ -98,14 +104,14 @@ func loadConfig(getenv func(string) string) (*config, error) {
 	link := env.get("CONSOLE_URL")
 	for name, slack := range map[string]bool{"WEBHOOK_URL": false, "SLACK_WEBHOOK_URL": true} {
 		if url := env.get(name); url != "" {
-			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, Source: cfg.console.Title, ConsoleURL: link})
+			cfg.webhooks = append(cfg.webhooks, console.Webhook{URL: url, Slack: slack, ConsoleURL: link})
 		}
 	}
 
 	switch {
-	case cfg.mode != "node" && cfg.mode != "worker":
-		env.errorf("MODE must be node or worker, got %q", cfg.mode)
-	case cfg.mode == "worker" && len(cfg.grpc.nodes) == 0:
+	case mode != "node" && mode != "worker":
+		env.errorf("MODE must be node or worker, got %q", mode)
+	case mode == "worker" && len(cfg.grpc.nodes) == 0:
 		env.errorf("MODE=worker requires NODES")
 	}
 	if cfg.cluster.Handover {

@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -18,11 +18,11 @@ import (
 
 // runNode runs a scheduler node until ctx is done. The servers start first, so
 // that liveness probes pass while the node waits for its peers.
-func runNode(ctx context.Context, cfg *config, mux *http.ServeMux, opts []scheduler.Option) error {
+func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
 	web := newHTTPServer(mux)
 	defer web.Close()
 
-	opts = slices.Concat(opts, declarations(), nodeOptions(cfg))
+	opts = slices.Concat(opts, app.Declarations, app.nodeOptions(cfg))
 	s, err := scheduler.New(append(opts, stopAfterDrain(web))...)
 	if err != nil {
 		return err
@@ -30,13 +30,15 @@ func runNode(ctx context.Context, cfg *config, mux *http.ServeMux, opts []schedu
 
 	mux.Handle("GET /readyz", s.ReadinessHandler())
 	mux.Handle("GET /livez", s.LivenessHandler())
-	mux.Handle("/", console.New(s, cfg.console))
+	access := cfg.Console
+	access.Title = app.Name
+	mux.Handle("/", console.New(s, access))
 	if cfg.autoscalerToken != "" { // grants access to this route only
 		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
 		mux.Handle("GET /autoscaler/api/v1/demand", api)
 	}
 
-	endpoints := []serverEndpoint{{cfg.httpAddr, web.Serve}}
+	endpoints := []serverEndpoint{{cfg.HTTPAddr, web.Serve}}
 	if cfg.grpc.addr != "" {
 		server, err := newGRPCServer(&cfg.grpc, s)
 		if err != nil {
@@ -45,11 +47,17 @@ func runNode(ctx context.Context, cfg *config, mux *http.ServeMux, opts []schedu
 		defer server.Stop()
 		endpoints = append(endpoints, serverEndpoint{cfg.grpc.addr, server.Serve})
 	}
-	return serveDuring(ctx, s.Run, endpoints...)
+	return app.serveDuring(ctx, s.Run, endpoints...)
 }
 
-func nodeOptions(cfg *config) []scheduler.Option {
+func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	opts := []scheduler.Option{scheduler.WithDataDir(cfg.dataDir)}
+	if cfg.schedules != "" {
+		opts = append(opts, scheduler.WithScheduleFile(cfg.schedules))
+	}
+	if len(cfg.tasks) > 0 {
+		opts = append(opts, scheduler.WithTasks(cfg.tasks...))
+	}
 	if cfg.nodeID != "" {
 		opts = append(opts, scheduler.WithNodeID(cfg.nodeID))
 	}
@@ -66,6 +74,7 @@ func nodeOptions(cfg *config) []scheduler.Option {
 		opts = append(opts, scheduler.WithAutoRestore())
 	}
 	for _, hook := range cfg.webhooks {
+		hook.Source = app.Name
 		opts = append(opts, console.WithWebhook(hook))
 	}
 	return opts

@@ -1,7 +1,9 @@
-package main
+package service
 
 import (
 	"os"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -11,7 +13,7 @@ func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 		"MODE": "leader", "CONCURRENCY": "-1", "DRAIN_TIMEOUT": "30", "LOG_LEVEL": "loud", "GRPC_INSECURE": "maybe",
 		"CLUSTER_PEERS": "a:7400", "CLUSTER_JOIN": "a:7400", "GRPC_ADDR": ":7443", "GRPC_TLS_KEY": "tls.key", "CLUSTER_HANDOVER": "true",
 	}
-	_, err := loadConfig(func(name string) string { return env[name] })
+	_, err := LoadConfig(func(name string) string { return env[name] })
 	for name := range env {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("error does not name %s: %v", name, err)
@@ -24,7 +26,7 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = loadConfig(func(name string) string {
+	_, err = LoadConfig(func(name string) string {
 		if !strings.Contains(string(guide), "`"+name+"`") {
 			t.Errorf("deployment.md does not list %s", name)
 		}
@@ -32,5 +34,18 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 	})
 	if err != nil {
 		t.Errorf("blank variables: %v", err)
+	}
+}
+
+func TestVariables_ListEverythingButCredentials(t *testing.T) {
+	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK|IDENTITY$`)
+	_, err := LoadConfig(func(name string) string {
+		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
+			t.Errorf("%s: listed is %t", name, listed)
+		}
+		return ""
+	})
+	if err != nil {
+		t.Error(err)
 	}
 }

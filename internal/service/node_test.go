@@ -1,7 +1,8 @@
-package main
+package service
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"strings"
 	"sync"
@@ -15,8 +16,9 @@ import (
 
 func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	addr := harness.FreeAddress()
-	env := map[string]string{"HTTP_ADDR": addr, "DATA_DIR": t.TempDir(), "CONSOLE_TOKEN": "admin", "AUTOSCALER_TOKEN": "keda"}
-	cfg, err := loadConfig(func(name string) string { return env[name] })
+	env := map[string]string{"HTTP_ADDR": addr, "DATA_DIR": t.TempDir(), "CONSOLE_TOKEN": "admin", "AUTOSCALER_TOKEN": "keda", "TASKS": "echo"}
+	env["DRAIN_TIMEOUT"] = apitest.HangTimeout.String()
+	cfg, err := LoadConfig(func(name string) string { return env[name] })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +37,7 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	}
 	awaitReadiness := func(want bool) {
 		t.Helper()
-		for ctx := apitest.Context(t); (checkReady(addr) == nil) != want; time.Sleep(10 * time.Millisecond) {
+		for ctx := apitest.Context(t); (CheckReady(ctx, addr) == nil) != want; time.Sleep(10 * time.Millisecond) {
 			if ctx.Err() != nil {
 				t.Fatalf("readiness did not become %t", want)
 			}
@@ -53,13 +55,13 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	var node sync.WaitGroup
 	t.Cleanup(node.Wait)
 	node.Go(func() {
-		opts := append(handlers(), apitest.Quiet, blocking, scheduler.WithDrainTimeout(apitest.HangTimeout))
-		if err := runNode(ctx, cfg, http.NewServeMux(), opts); err != nil {
+		if err := Run(ctx, cfg, App{Name: "test", Logger: slog.New(slog.DiscardHandler), Handlers: []scheduler.Option{blocking}}); err != nil {
 			t.Error(err)
 		}
 	})
 
 	awaitReadiness(true)
+	expect(http.StatusOK, "GET", "/metrics", "", "")
 	expect(http.StatusOK, "GET", "/autoscaler/api/v1/demand", "keda", "")
 	expect(http.StatusUnauthorized, "GET", "/autoscaler/api/v1/runs", "keda", "")
 	expect(http.StatusCreated, "POST", "/api/v1/runs", "admin", `{"task": "block", "input": 1}`)

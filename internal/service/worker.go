@@ -1,4 +1,4 @@
-package main
+package service
 
 import (
 	"context"
@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/worker/remote"
 )
 
-func runWorker(ctx context.Context, cfg *config, mux *http.ServeMux, opts []scheduler.Option) error {
+func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
 	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token}
 	if cfg.grpc.caFile != "" {
 		creds, err := credentials.NewClientTLSFromFile(cfg.grpc.caFile, "")
@@ -32,5 +32,5 @@ func runWorker(ctx context.Context, cfg *config, mux *http.ServeMux, opts []sche
 
 	web := newHTTPServer(mux)
 	defer web.Close()
-	return serveDuring(ctx, w.Run, serverEndpoint{cfg.httpAddr, web.Serve})
+	return app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
 }

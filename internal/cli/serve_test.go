@@ -1,0 +1,98 @@
+package cli_test
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"io"
+	"os/user"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/cli"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+// runCLI runs a command line in real time, and returns its exit code and output.
+func runCLI(ctx context.Context, env map[string]string, stdin string, args ...string) (int, string) {
+	var out bytes.Buffer
+	code := cli.Run(ctx, args, cli.Env{
+		Stdin: strings.NewReader(stdin), Stdout: &out, Stderr: &out,
+		Getenv: func(name string) string { return env[name] }, IsTerminal: func(any) bool { return false },
+	})
+	return code, out.String()
+}
+
+func TestServe_RunsImportedCrontab(t *testing.T) {
+	me, err := user.Current()
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skip("running as a user needs Linux and a named user")
+	}
+	t.Chdir(t.TempDir())
+	ctx := apitest.Context(t)
+	code, out := runCLI(ctx, nil, "WHO=world\n@yearly echo \"hello ${WHO}\"\n", "import", "-", "--zone", "UTC", "--user", me.Username, "-o", "jobs")
+	_, next, found := strings.Cut(out, "escapement serve")
+	if code != 0 || !found {
+		t.Fatalf("import: got exit code %d and\n%s\nwant the next step", code, out)
+	}
+
+	// The flag must override the variable.
+	next, _, _ = strings.Cut(next, "\n")
+	args := strings.Fields("serve --http-addr 127.0.0.1:0" + next)
+	serving, stop := context.WithCancel(ctx)
+	printed, stdout := io.Pipe()
+	exited := make(chan int)
+	go func() {
+		code := cli.Run(serving, args, cli.Env{
+			Stdout: stdout, Stderr: t.Output(), IsTerminal: func(any) bool { return false },
+			Getenv: func(name string) string { return map[string]string{"HTTP_ADDR": "invalid", "LOG_LEVEL": "error"}[name] },
+		})
+		_ = stdout.Close()
+		exited <- code
+	}()
+	defer func() {
+		stop()
+		apitest.WantEqual(t, "exit code of serve", <-exited, 0)
+	}()
+
+	env, lines := map[string]string{"ESCAPEMENT_USER": "operator"}, bufio.NewScanner(printed)
+	for _, name := range []string{"ESCAPEMENT_URL", "ESCAPEMENT_PASSWORD"} {
+		if !lines.Scan() {
+			t.Fatal("serve did not print its URL and password")
+		}
+		env[name] = strings.Fields(lines.Text())[1]
+	}
+	address := strings.Trim(strings.TrimPrefix(env["ESCAPEMENT_URL"], "http://"), "/")
+	for code := 1; code != 0; time.Sleep(10 * time.Millisecond) {
+		if code, out = runCLI(ctx, nil, "", "serve", "--probe", "--http-addr", address); ctx.Err() != nil {
+			t.Fatalf("not ready: %s", out)
+		}
+	}
+
+	if code, out := runCLI(ctx, nil, "", "runs", "list", "--url", env["ESCAPEMENT_URL"]); code != 5 {
+		t.Errorf("without the password: got exit code %d and %s, want 5", code, out)
+	}
+	code, out = runCLI(ctx, env, "", "schedules", "run", "echo")
+	if code != 0 {
+		t.Fatal(out)
+	}
+	if _, log := runCLI(ctx, env, "", "runs", "logs", "-f", strings.TrimSpace(out)); !strings.Contains(log, "hello world") {
+		t.Errorf("log of run %s: got %q, want the job's output", out, log)
+	}
+}
+
+func TestServe_RejectsInvalidSettings(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for args, want := range map[string]string{
+		"serve --concurrency many":    "CONCURRENCY must be",
+		"serve --grpc-addr :0":        "GRPC_ADDR requires WORKER_TOKEN",
+		"serve --console-password pw": "unknown flag",
+		"serve --commands -":          `-: line 1: unknown field "jobs"`,
+	} {
+		if code, out := runCLI(t.Context(), nil, "jobs: []", strings.Fields(args)...); code != 2 || !strings.Contains(out, want) {
+			t.Errorf("%s: got exit code %d and %q, want 2 and %q", args, code, out, want)
+		}
+	}
+}

@@ -1,0 +1,122 @@
+package commandfile_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/user"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/commandfile"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+	"github.com/escapement-go/scheduler/worker/exec"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+func load(text string) ([]scheduler.Option, error) {
+	f, err := commandfile.Parse([]byte(text))
+	if err != nil {
+		return nil, err
+	}
+	return f.Options(func(name string) string { return map[string]string{"API_TOKEN": "from-env"}[name] })
+}
+
+func TestOptions_RunPrograms(t *testing.T) {
+	me, err := user.Current()
+	if err != nil || runtime.GOOS != "linux" {
+		t.Skip("user needs Linux and a named user")
+	}
+	keyFile := filepath.Join(t.TempDir(), "key")
+	apitest.NoError(t, os.WriteFile(keyFile, []byte("abc\n"), 0o600))
+	opts, err := load(fmt.Sprintf(`commands:
+  - task: script
+    shell: echo "${LOGNAME} $CODE $KEY ${MISSING-unset} $ESCAPEMENT_PARAM_WHO"
+    user: %[1]s
+    login: true
+    env: {CODE: 007}
+    params: {who: ".*"}
+    secrets: {KEY: {file: %[2]s}, MISSING: {env: NOWHERE, optional: true}}
+    queue: scripts
+    at_most_once: true
+  - {task: program, path: echo, args: ["{who}", "~"], params: {who: word}, user: %[1]s, timeout: 1m}
+`, me.Username, keyFile))
+	apitest.NoError(t, err)
+	s := apitest.StartRealTime(t, append(opts, apitest.Quiet)...)
+
+	for _, c := range []struct{ task, who, want string }{
+		{"script", "$(id)", me.Username + " 007 abc unset $(id)\n"},
+		{"program", "you", "you ~\n"},
+		{"program", "-n", ""},
+	} {
+		exit, err := apitest.Enqueue(t, s, exec.Command(c.task), exec.Args{Params: map[string]string{"who": c.who}}).Wait(t.Context())
+		if exit.Output != c.want || (err != nil) != (c.want == "") {
+			t.Errorf("%s with %q: got %q, %v; want %q", c.task, c.who, exit.Output, err, c.want)
+		}
+	}
+}
+
+func TestOptions_SendRequests(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintf(w, `"%s %s %t"`, r.Method, r.URL.Path, r.Header.Get("Authorization") == "Bearer from-env")
+	}))
+	defer server.Close()
+	opts, err := load(`commands:
+  - task: ping
+    http: {method: PUT, url: "` + server.URL + `/{id}", header: {Authorization: "Bearer {token}"}, allow: [127.0.0.0/8]}
+    params: {id: word}
+    secrets: {token: {env: API_TOKEN}}
+`)
+	apitest.NoError(t, err)
+	s := apitest.StartRealTime(t, append(opts, apitest.Quiet)...)
+
+	res, err := apitest.Enqueue(t, s, exec.HTTP("ping"), exec.Request{Params: map[string]string{"id": "7"}}).Wait(t.Context())
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "response", string(res.Body), `"PUT /7 true"`)
+}
+
+func TestParse_RejectsMistakes(t *testing.T) {
+	for entry, want := range map[string]string{
+		"{task: a, shel: ls}":                          `line 2: unknown field "shel"`,
+		"{task: a, shell: [ls]}":                       "line 2: unexpected seq",
+		"{task: a, path: ls, args: [~]}":               "line 2: missing value",
+		"{task: a, shell: !ls x}":                      `line 2: the YAML tag "!ls"`,
+		"{task: a, shell: ls, shell: rm}":              `"shell" already defined`,
+		"{shell: ls}":                                  "task is required",
+		"{task: a}":                                    `line 2: task "a": one of shell, path`,
+		"{task: a, shell: ls, args: [b]}":              "shell cannot be combined with args",
+		"{task: a, shell: ls, http: {url: x}}":         "http cannot be combined",
+		"{task: a, shell: ls, timeout: 30}":            "timeout: ",
+		"{task: a, shell: ls, params: {b: '('}}":       "parameter b: ",
+		"{task: a, shell: ls, secrets: {B: {}}}":       "secret B needs either env or file",
+		"{task: a, http: {url: x, allow: [loopback]}}": "allow must list networks",
+		"{task: a, shell: ls}\n---\ncommands: []":      "only one YAML document",
+	} {
+		if _, err := load("commands:\n  - " + entry); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %s", entry, err, want)
+		}
+	}
+}
+
+func FuzzParse_SurvivesRoundTrip(f *testing.F) {
+	f.Add("commands:\n  - {task: a, shell: \"\\tb\\nc\", env: {'null': '', '<<': '1e3'}}\n  - {task: 'true', container: {image: x}, args: ['~', '-']}")
+	f.Fuzz(func(t *testing.T, text string) {
+		first, err := commandfile.Parse([]byte(strings.ToValidUTF8(text, "")))
+		if err != nil || strings.Contains(text, "binary") { // the tag !!binary can produce invalid UTF-8
+			return
+		}
+		want, err := first.Marshal()
+		apitest.NoError(t, err)
+		second, err := commandfile.Parse(want)
+		apitest.NoError(t, err)
+		got, err := second.Marshal()
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "file", string(got), string(want))
+	})
+}

@@ -1,0 +1,193 @@
+package commandfile
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"os/user"
+	"reflect"
+	"regexp"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/textparse"
+	"github.com/escapement-go/scheduler/worker/exec"
+)
+
+// Options returns the options that register f's tasks, or all errors together. getenv
+// supplies the secrets. [scheduler.New] makes further checks, such as for unknown users.
+func (f *File) Options(getenv func(string) string) ([]scheduler.Option, error) {
+	var opts []scheduler.Option
+	var errs []error
+	for i := range f.Commands {
+		c := converter{Command: &f.Commands[i], getenv: getenv}
+		opts = append(opts, c.option())
+		for _, err := range c.errs {
+			errs = append(errs, fmt.Errorf("line %d: task %q: %w", c.line, c.Task, err))
+		}
+	}
+	return opts, errors.Join(errs...)
+}
+
+// A converter turns one command into an option, and collects the errors.
+type converter struct {
+	*Command
+	getenv func(string) string
+	errs   []error
+}
+
+func (c *converter) require(ok bool, format string, args ...any) {
+	if !ok {
+		c.errs = append(c.errs, fmt.Errorf(format, args...))
+	}
+}
+
+func (c *converter) option() scheduler.Option {
+	c.require(c.Task != "", "task is required")
+	if c.HTTP != nil {
+		c.require(c.Container == nil && reflect.ValueOf(c.Program).IsZero(), "http cannot be combined with the fields of a program or container")
+		return exec.WithHTTP(exec.HTTP(string(c.Task), c.defaults()...), c.endpoint())
+	}
+
+	task := exec.Command(string(c.Task), c.defaults()...)
+	if in := c.Container; in != nil {
+		c.require(!c.Login, "login cannot be combined with container")
+		return exec.WithContainer(task, exec.Container{
+			Image: string(in.Image), Socket: string(in.Socket), Network: string(in.Network), Volumes: stringList(in.Volumes), Init: in.Init,
+		}, c.program())
+	}
+	c.require(c.Shell != "" || c.Path != "", "one of shell, path, container and http is required")
+	return exec.WithCommand(task, c.program())
+}
+
+func (c *converter) defaults() (opts []scheduler.RunOption) {
+	if c.Queue != "" {
+		opts = append(opts, scheduler.InQueue(string(c.Queue)))
+	}
+	if c.Timeout != "" {
+		opts = append(opts, scheduler.Timeout(c.duration("timeout", c.Timeout)))
+	}
+	if c.Attempts > 0 {
+		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: c.Attempts}))
+	}
+	if c.AtMostOnce {
+		opts = append(opts, scheduler.AtMostOnce())
+	}
+	return opts
+}
+
+func (c *converter) duration(field string, text Text) time.Duration {
+	d, err := textparse.Duration(string(text))
+	c.require(err == nil, "%s: %v", field, err)
+	return d
+}
+
+func (c *converter) program() exec.Program {
+	p := exec.Program{
+		Path: string(c.Path), Args: stringList(c.Args), LiteralArgs: c.LiteralArgs, Dir: string(c.Dir), User: string(c.User), Stdin: c.Stdin,
+		Env: stringMap(c.Env), Params: c.params(), Secrets: c.secrets(),
+		Limits: exec.Limits{Memory: c.Memory, CPU: c.CPU, Processes: c.Processes},
+	}
+	if c.Grace != "" {
+		p.Grace = c.duration("grace", c.Grace)
+	}
+	if c.Shell != "" {
+		c.require(len(c.Args) == 0, "shell cannot be combined with args")
+		p.Path, p.Args, p.LiteralArgs = cmp.Or(p.Path, "/bin/sh"), []string{"-c", string(c.Shell)}, true
+	}
+	if c.Login {
+		addLogin(&p)
+	}
+	return p
+}
+
+// addLogin sets the working directory and the variables that cron provides.
+func addLogin(p *exec.Program) {
+	account, err := user.Current()
+	if p.User != "" {
+		account, err = user.Lookup(p.User)
+	}
+	if err == nil { // scheduler.New reports an unknown user
+		p.Env["HOME"] = cmp.Or(p.Env["HOME"], account.HomeDir)
+		p.Env["USER"] = cmp.Or(p.Env["USER"], account.Username)
+		p.Env["LOGNAME"] = account.Username
+	}
+	if _, err := os.Stat(p.Env["HOME"]); err == nil && p.Dir == "" { // system accounts may have no home
+		p.Dir = p.Env["HOME"]
+	}
+}
+
+func (c *converter) endpoint() exec.Endpoint {
+	r := c.HTTP
+	e := exec.Endpoint{
+		Method: string(r.Method), URL: string(r.URL), Header: stringMap(r.Header), Body: string(r.Body), Params: c.params(), Secrets: c.secrets(),
+	}
+	for _, network := range r.Allow {
+		prefix, err := netip.ParsePrefix(string(network))
+		c.require(err == nil, "allow must list networks such as 127.0.0.0/8, got %q", network)
+		e.Allow = append(e.Allow, prefix)
+	}
+	return e
+}
+
+func (c *converter) params() exec.Params {
+	params := make(exec.Params)
+	for name, pattern := range c.Params {
+		if pattern == "word" {
+			params[string(name)] = exec.Word
+			continue
+		}
+		re, err := regexp.Compile(string(pattern))
+		c.require(err == nil, "parameter %s: %v", name, err)
+		params[string(name)] = re
+	}
+	return params
+}
+
+func (c *converter) secrets() map[string]exec.Secret {
+	secrets, getenv := make(map[string]exec.Secret), c.getenv
+	for name, s := range c.Secrets {
+		c.require((s.Env == "") != (s.File == ""), "secret %s needs either env or file", name)
+		if _, err := s.read(getenv); s.Optional && errors.Is(err, os.ErrNotExist) {
+			continue
+		}
+		secrets[string(name)] = func(context.Context) (string, error) { return s.read(getenv) }
+	}
+	return secrets
+}
+
+// read returns the secret's current value. A missing one is an [os.ErrNotExist].
+func (s Secret) read(getenv func(string) string) (string, error) {
+	if s.File != "" {
+		data, err := os.ReadFile(string(s.File))
+		return strings.TrimSuffix(strings.TrimSuffix(string(data), "\n"), "\r"), err
+	}
+	if value := getenv(string(s.Env)); value != "" {
+		return value, nil
+	}
+	return "", unsetError(s.Env)
+}
+
+type unsetError string
+
+func (e unsetError) Error() string { return string(e) + " is not set" }
+func (unsetError) Unwrap() error   { return os.ErrNotExist }
+
+func stringList(list []Text) (out []string) {
+	for _, item := range list {
+		out = append(out, string(item))
+	}
+	return out
+}
+
+func stringMap(m map[Text]Text) map[string]string {
+	out := make(map[string]string, len(m))
+	for key, value := range m {
+		out[string(key)] = string(value)
+	}
+	return out
+}

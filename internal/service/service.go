@@ -1,0 +1,114 @@
+// Package service runs an application as a scheduler node or as a stateless worker, with
+// the console, metrics and probes. "escapement serve" and examples/service share it. It
+// uses only the public API, so that an application can start from a copy.
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+	otelprometheus "go.opentelemetry.io/otel/exporters/prometheus"
+	"go.opentelemetry.io/otel/sdk/metric"
+
+	"github.com/escapement-go/scheduler"
+)
+
+// An App is what a service runs.
+type App struct {
+	Name         string // owns the declarations; see [scheduler.WithApp]
+	Logger       *slog.Logger
+	Handlers     []scheduler.Option // for nodes and workers
+	Declarations []scheduler.Option // for nodes only, such as schedules
+
+	// Listening, if not nil, is called with the HTTP server's address.
+	Listening func(net.Addr)
+}
+
+// Run runs app until ctx is done, and then shuts it down gracefully.
+func Run(ctx context.Context, cfg *Config, app App) error {
+	registry := prometheus.NewRegistry()
+	exporter, err := otelprometheus.New(otelprometheus.WithoutScopeInfo(), otelprometheus.WithRegisterer(registry))
+	if err != nil {
+		return err
+	}
+	metrics := promhttp.HandlerFor(prometheus.Gatherers{prometheus.DefaultGatherer, registry}, promhttp.HandlerOpts{})
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.InstrumentMetricHandler(registry, metrics))
+
+	opts := []scheduler.Option{
+		scheduler.WithApp(app.Name, cfg.generation),
+		scheduler.WithLogger(app.Logger),
+		scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(exporter))),
+		scheduler.WithConcurrency(cfg.concurrency),
+		scheduler.WithDrainTimeout(cfg.drainTimeout),
+	}
+	opts = append(opts, app.Handlers...)
+
+	if cfg.Worker {
+		return app.runWorker(ctx, cfg, mux, opts)
+	}
+	return app.runNode(ctx, cfg, mux, opts)
+}
+
+func newHTTPServer(h http.Handler) *http.Server {
+	return &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: 2 * time.Minute}
+}
+
+type serverEndpoint struct {
+	addr  string
+	serve func(net.Listener) error
+}
+
+// serveDuring starts a server on each endpoint, of which the first is for HTTP, and then
+// calls run. If a server fails, the context passed to run is canceled. The caller must
+// stop the servers.
+func (app *App) serveDuring(ctx context.Context, run func(context.Context) error, endpoints ...serverEndpoint) error {
+	runCtx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	for i, e := range endpoints {
+		listener, err := net.Listen("tcp", e.addr)
+		if err != nil {
+			return err
+		}
+		app.Logger.Info("listening", "address", listener.Addr().String())
+		if i == 0 && app.Listening != nil {
+			app.Listening(listener.Addr())
+		}
+		go func() {
+			if err := e.serve(listener); !errors.Is(err, http.ErrServerClosed) {
+				fail(err)
+			}
+		}()
+	}
+
+	err := run(runCtx)
+	if ctx.Err() != nil {
+		return err
+	}
+	return errors.Join(err, context.Cause(runCtx))
+}
+
+// CheckReady is the health check for container images, which have no curl.
+func CheckReady(ctx context.Context, addr string) error {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
+	if err != nil {
+		return err
+	}
+	client := http.Client{Timeout: 3 * time.Second, Transport: &http.Transport{DisableKeepAlives: true}} // ignores HTTP_PROXY
+	res, err := client.Do(req)
+	if err != nil {
+		return err
+	}
+	defer res.Body.Close()
+	if res.StatusCode != http.StatusOK {
+		return fmt.Errorf("not ready: %s", res.Status)
+	}
+	return nil
+}

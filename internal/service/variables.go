@@ -1,0 +1,40 @@
+package service
+
+// A Variable describes an environment variable that [LoadConfig] reads.
+type Variable struct {
+	Name  string
+	Usage string // a word in backquotes names the value; a Boolean has none
+}
+
+// Variables lists the settings that may also be flags. It omits credentials, since any
+// user can read the arguments of a process.
+var Variables = []Variable{
+	{"MODE", "`role` of this process: node (default) or worker"},
+	{"HTTP_ADDR", "listen `address` of the console, metrics and probes (default localhost:8080)"},
+	{"DATA_DIR", "data `directory` (default data)"},
+	{"SCHEDULES", "schedule `file`, or a directory of them; changes are reloaded"},
+	{"TASKS", "`names` of tasks that may be enqueued before any worker has connected"},
+	{"CONCURRENCY", "`number` of runs that this process executes at once (default 32)"},
+	{"DRAIN_TIMEOUT", "`time` that running tasks get at shutdown (default 5s)"},
+	{"GENERATION", "release `number`, for rolling deploys (default 1)"},
+	{"LOG_LEVEL", "log `level`: debug, info (default), warn or error"},
+	{"NODE_ID", "permanent `ID` of this node (default generated)"},
+	{"CONSOLE_ALLOW_BACKUP", "let console users download backups"},
+	{"CONSOLE_URL", "`URL` of the console, for links in notifications"},
+	{"CLUSTER_ADDR", "Raft listen `address`; without it, this is a single node"},
+	{"CLUSTER_ADVERTISE", "Raft `address` that peers dial"},
+	{"CLUSTER_PEERS", "initial `members`, each as id=host:port"},
+	{"CLUSTER_JOIN", "`addresses` of a cluster to join"},
+	{"CLUSTER_HANDOVER", "hand a single node's data over to its replacement"},
+	{"GRPC_ADDR", "listen `address` for workers; needs WORKER_TOKEN"},
+	{"NODES", "`addresses` that a worker connects to"},
+	{"GRPC_TLS_CERT", "PEM `file` with the node's certificate"},
+	{"GRPC_TLS_KEY", "PEM `file` with the node's key"},
+	{"GRPC_TLS_CA", "PEM `file` with the CA that a worker trusts"},
+	{"GRPC_INSECURE", "accept workers from other machines without TLS"},
+	{"BACKUP_DIR", "`directory` for local backups"},
+	{"BACKUP_INTERVAL", "`time` between local backups (default 1h)"},
+	{"BACKUP_KEEP", "`number` of local backups to keep (default 48)"},
+	{"BACKUP_URL", "s3:// `URL` for off-site backups"},
+	{"RESTORE_IF_EMPTY", "restore from the backups instead of starting an empty cluster"},
+}
