@@ -62,7 +62,8 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 		{Name: "WithZone", Value: cmp.Or(c.zone, "UTC")},
 		{Name: "WithMaxPayload", Value: fmt.Sprintf("%d KiB", c.MaxPayload>>10)},
 		{Name: "WithRunCache", Value: fmt.Sprintf("%d KiB", cmp.Or(c.RunCache, store.DefaultCacheBytes)>>10)},
-		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", retention.MaxAge.Hours(), retention.MaxRuns, retention.MaxTicks, retention.MaxBytes>>20)},
+		{Name: "WithRetention", Value: fmt.Sprintf("%v h, %d runs, %d ticks, %d MiB", retention.MaxAge.Hours(), retention.MaxRuns, retention.MaxTicks, retention.MaxBytes>>20) +
+			formatIf(retention.FailedMaxAge > 0, ", %v h if unsuccessful", retention.FailedMaxAge.Hours())},
 		{Name: "WithBackups", Value: formatIf(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
 		{Name: "offsite.WithBackups", Value: formatIf(c.Offsite != nil, "%v", c.Offsite)},
 		{Name: "WithAutoRestore", Value: formatIf(c.AutoRestore, "on")},

@@ -51,11 +51,18 @@ func WithNodeID(id string) Option {
 // limit. History is deleted in segments of up to a million rows, so more than the
 // limit may be retained, but never less. Steps that unfinished workflows still need
 // are always retained.
+//
+// Successful runs never push out unsuccessful ones: MaxRuns and MaxBytes delete a
+// failed, canceled or expired run only when newer such runs reach the limit by
+// themselves. The same holds for the successful runs that use [Retain].
 type Retention struct {
 	MaxAge   time.Duration
 	MaxRuns  int64
 	MaxTicks int64 // tick history rows; consecutive ticks with the same outcome share a row
 	MaxBytes int64
+
+	// FailedMaxAge replaces MaxAge for failed, canceled and expired runs, unless it is zero.
+	FailedMaxAge time.Duration
 }
 
 var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30}
@@ -64,10 +71,29 @@ var defaultRetention = Retention{MaxAge: 7 * 24 * time.Hour, MaxRuns: 10_000_000
 // days, 10 million runs, 20 million tick records or 8 GiB, whichever is reached first.
 func WithRetention(r Retention) Option {
 	return optionFunc(func(c *schedulerConfig) {
-		if r.MaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
+		if r.MaxAge < 0 || r.FailedMaxAge < 0 || r.MaxRuns < 0 || r.MaxTicks < 0 || r.MaxBytes < 0 {
 			c.addError(fmt.Errorf("retention limits must not be negative, got %+v: %w", r, ErrInvalid))
 		}
 		c.Retention = dispatch.RetentionPolicy(r)
+	})
+}
+
+// Retain keeps the run in the history for d after it finishes, in place of the ages
+// in [Retention]. It is usually set on a task. d is rounded up to whole hours, or beyond
+// two days to whole days. A workflow's steps are kept with it, whatever their own options.
+func Retain(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("retention", d))
+		s.spec.Retain = int64(d)
+	})
+}
+
+// RetainFailed is like [Retain], and takes precedence over it, for a run that fails,
+// is canceled or expires.
+func RetainFailed(d time.Duration) RunOption {
+	return runOption(func(s *runSettings) {
+		s.check(runspec.CheckPositive("retention", d))
+		s.spec.RetainFailed = int64(d)
 	})
 }
 

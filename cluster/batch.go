@@ -199,7 +199,7 @@ func estimateSize(cmd *store.Command) (int, error) {
 		return 0, err
 	}
 	limit := MaxEntryBytes
-	if restoresRecords(cmd) {
+	if restoresRecords(cmd) || cmd.DeleteRuns != nil { // a workflow is deleted atomically
 		limit = maxRestoringBytes
 	}
 	if size = len(data); size > limit {

@@ -124,6 +124,10 @@ func (s *State) execute(c *Command) Result {
 		return s.sessionTable.stop(c.End)
 	case KindPrune:
 		return s.prune(c.Prune)
+	case KindDeleteRuns:
+		return s.deleteRuns(c.DeleteRuns)
+	case KindPurge:
+		return s.purge(c.Purge)
 	case KindSetCluster:
 		return s.setCluster(c.Cluster)
 	case KindStart:
@@ -158,8 +162,12 @@ func (s *State) execute(c *Command) Result {
 func (s *State) prune(p *Prune) Result {
 	for _, key := range p.Segments {
 		if seg := s.historySegmentTable.segments[key]; seg != nil && !s.Pinned(key) {
-			parents, steps := s.stepIndex.stepsToRetain(key.Time)
-			s.historySegmentTable.drop(seg, parents, steps)
+			needed := &neededSteps{parents: make(map[RunID]struct{})}
+			if seg.Steps > 0 {
+				seg.Workflows = nil // they expire with the segment
+				s.findNeededSteps(map[uint32]*neededSteps{key.Time: needed})
+			}
+			s.historySegmentTable.drop(seg, needed)
 		}
 	}
 

@@ -205,7 +205,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 		f.scheduleHandler.setFailureStreak(n)
 	}
 	next := f.buildSuccessor(n)
-	seg := f.history.addRun(n)
+	seg := f.history.addRun(n, f.runs.retentionOf(n))
 	f.runs.archive(r, n, seg)
 	f.uniques.release(r)
 

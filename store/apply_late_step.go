@@ -72,5 +72,5 @@ func (h *workflowStepCommandHandler) amendFinished(n *Run, a *AddSteps) {
 	history, old := h.finalizer.history, a.Late
 	history.removeRun(old.Segment, old.Row)
 	n.Spec, n.More.Home = h.specs.internSpec(n.Spec), old.Segment.Part+1
-	h.runs.rearchive(n, history.addRun(n))
+	h.runs.rearchive(n, history.addRun(n, h.runs.retentionOf(n)))
 }

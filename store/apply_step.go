@@ -178,7 +178,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 	node.run = n.Run.ID
 	step := n.Step
 	step.Parent, step.Number, step.Adoption, step.node = group.parent.run, number, nil, node
-	step.More = h.stepIndex.internShape(step.More)
+	step.Root, step.More = h.runs.rootAbove(step.Parent), h.stepIndex.internShape(step.More)
 	r := &Run{ID: n.Run.ID, Spec: spec, Input: nilIfEmpty(n.Run.Input), Key: n.Run.Key, Clock: Elapsed, Due: Never, Created: h.meta.Wall, Step: &step, More: more}
 	if len(n.Run.Meta) > 0 || n.Run.Trace != "" {
 		r.More = &RunMore{Meta: n.Run.Meta, Trace: n.Run.Trace}

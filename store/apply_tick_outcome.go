@@ -53,7 +53,7 @@ func (r *tickOutcomeRecorder) emitTick(n *Schedule, t *Tick) {
 }
 
 func (r *tickOutcomeRecorder) writeRow(t Tick) {
-	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
+	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), segmentRetention{}, int64(64+len(t.Reason))).Key()
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 }
 

@@ -75,6 +75,8 @@ const (
 	KindPutRecord
 	KindRefused // records a denied request in the audit log
 	KindReschedule
+	KindDeleteRuns
+	KindPurge
 	kindEnd
 )
 
@@ -122,6 +124,8 @@ type Command struct {
 	Record     *PutRecord      `msg:"rc,omitempty"`
 	Refused    *Change         `msg:"rf,omitempty"` // supplies Action, Target and Count
 	Reschedule *Reschedule     `msg:"rs,omitempty"`
+	DeleteRuns *DeleteRuns     `msg:"dr,omitempty"`
+	Purge      *Purge          `msg:"pg,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -466,6 +470,33 @@ type Prune struct {
 	Schedules []string     `msg:"d,omitempty"` // IDs
 }
 
+// DeleteRuns atomically deletes finished runs. [State.Apply] never reads the history, so
+// the sender lists every run and step. If one has changed since the log index AsOf, at
+// which it was read, the result is [CodeOutdated]. It requires format level 3.
+type DeleteRuns struct {
+	Runs []DeletedRun `msg:"r"`
+	AsOf uint64       `msg:"a"`
+}
+
+//msgp:tuple DeletedRun
+
+// A DeletedRun locates a finished run and gives what the [Segment] counted for it; see
+// [Run.AsDeleted]. It is encoded without field names, since a workflow may have a million steps.
+type DeletedRun struct {
+	ID       RunID
+	Part     uint32 // of its segment
+	Bytes    int64
+	Steps    uint32 // [Steps].Added
+	IsStep   bool
+	Signaled bool // it may have received signals
+}
+
+// Purge asks every node to remove the data that earlier entries deleted from its files,
+// including its Raft log. Result.N is the command's log index. It requires format level 3.
+type Purge struct {
+	Delay int64 `msg:"d,omitempty"` // ns for which nodes wait, so that followers can catch up from the log
+}
+
 // SetCluster updates cluster-wide metadata. Zero fields are ignored.
 type SetCluster struct {
 	ID     string       `msg:"i,omitempty"` // ignored once the cluster has an ID
@@ -531,6 +562,7 @@ func (c *Command) hasBody() bool {
 
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil,
+		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil,
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

@@ -378,8 +378,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(35)
-	var zb0001Mask uint64 /* 35 bits */
+	zb0001Len := uint32(37)
+	var zb0001Mask uint64 /* 37 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -516,6 +516,14 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Reschedule == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000000
+	}
+	if z.DeleteRuns == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000000
+	}
+	if z.Purge == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1076,6 +1084,51 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				if err != nil {
 					err = msgp.WrapError(err, "Reschedule")
 					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x800000000) == 0 { // if not omitted
+			// string "dr"
+			o = append(o, 0xa2, 0x64, 0x72)
+			if z.DeleteRuns == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "r"
+				o = append(o, 0x82, 0xa1, 0x72)
+				o = msgp.AppendArrayHeader(o, uint32(len(z.DeleteRuns.Runs)))
+				for za0005 := range z.DeleteRuns.Runs {
+					o, err = z.DeleteRuns.Runs[za0005].MarshalMsg(o)
+					if err != nil {
+						err = msgp.WrapError(err, "DeleteRuns", "Runs", za0005)
+						return
+					}
+				}
+				// string "a"
+				o = append(o, 0xa1, 0x61)
+				o = msgp.AppendUint64(o, z.DeleteRuns.AsOf)
+			}
+		}
+		if (zb0001Mask & 0x1000000000) == 0 { // if not omitted
+			// string "pg"
+			o = append(o, 0xa2, 0x70, 0x67)
+			if z.Purge == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0014Len := uint32(1)
+				var zb0014Mask uint8 /* 1 bits */
+				_ = zb0014Mask
+				if z.Purge.Delay == 0 {
+					zb0014Len--
+					zb0014Mask |= 0x1
+				}
+				// variable map header, size zb0014Len
+				o = append(o, 0x80|uint8(zb0014Len))
+				if (zb0014Mask & 0x1) == 0 { // if not omitted
+					// string "d"
+					o = append(o, 0xa1, 0x64)
+					o = msgp.AppendInt64(o, z.Purge.Delay)
 				}
 			}
 		}
@@ -2015,6 +2068,105 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "dr":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.DeleteRuns = nil
+			} else {
+				if z.DeleteRuns == nil {
+					z.DeleteRuns = new(DeleteRuns)
+				}
+				var zb0019 uint32
+				zb0019, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "DeleteRuns")
+					return
+				}
+				for zb0019 > 0 {
+					zb0019--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "DeleteRuns")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "r":
+						var zb0020 uint32
+						zb0020, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeleteRuns", "Runs")
+							return
+						}
+						if cap(z.DeleteRuns.Runs) >= int(zb0020) {
+							z.DeleteRuns.Runs = (z.DeleteRuns.Runs)[:zb0020]
+						} else {
+							z.DeleteRuns.Runs = make([]DeletedRun, zb0020)
+						}
+						for za0005 := range z.DeleteRuns.Runs {
+							bts, err = z.DeleteRuns.Runs[za0005].UnmarshalMsg(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "DeleteRuns", "Runs", za0005)
+								return
+							}
+						}
+					case "a":
+						z.DeleteRuns.AsOf, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeleteRuns", "AsOf")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "DeleteRuns")
+							return
+						}
+					}
+				}
+			}
+		case "pg":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Purge = nil
+			} else {
+				if z.Purge == nil {
+					z.Purge = new(Purge)
+				}
+				var zb0021 uint32
+				zb0021, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Purge")
+					return
+				}
+				for zb0021 > 0 {
+					zb0021--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Purge")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "d":
+						z.Purge.Delay, bts, err = msgp.ReadInt64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Purge", "Delay")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Purge")
+							return
+						}
+					}
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2214,6 +2366,22 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Reschedule.Msgsize()
+	}
+	s += 3
+	if z.DeleteRuns == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.ArrayHeaderSize
+		for za0005 := range z.DeleteRuns.Runs {
+			s += z.DeleteRuns.Runs[za0005].Msgsize()
+		}
+		s += 2 + msgp.Uint64Size
+	}
+	s += 3
+	if z.Purge == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Int64Size
 	}
 	return
 }
@@ -2552,6 +2720,91 @@ func (z *DecidedSpan) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z *DeleteRuns) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "r"
+	o = append(o, 0x82, 0xa1, 0x72)
+	o = msgp.AppendArrayHeader(o, uint32(len(z.Runs)))
+	for za0001 := range z.Runs {
+		o, err = z.Runs[za0001].MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Runs", za0001)
+			return
+		}
+	}
+	// string "a"
+	o = append(o, 0xa1, 0x61)
+	o = msgp.AppendUint64(o, z.AsOf)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *DeleteRuns) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "r":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Runs")
+				return
+			}
+			if cap(z.Runs) >= int(zb0002) {
+				z.Runs = (z.Runs)[:zb0002]
+			} else {
+				z.Runs = make([]DeletedRun, zb0002)
+			}
+			for za0001 := range z.Runs {
+				bts, err = z.Runs[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Runs", za0001)
+					return
+				}
+			}
+		case "a":
+			z.AsOf, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AsOf")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *DeleteRuns) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Runs {
+		s += z.Runs[za0001].Msgsize()
+	}
+	s += 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z DeleteSchedule) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
@@ -2639,6 +2892,76 @@ func (z *DeleteSchedule) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z DeleteSchedule) Msgsize() (s int) {
 	s = 1 + 2 + msgp.StringPrefixSize + len(z.ID) + 2 + msgp.StringPrefixSize + len(z.App) + 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *DeletedRun) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// array header, size 6
+	o = append(o, 0x96)
+	o, err = z.ID.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "ID")
+		return
+	}
+	o = msgp.AppendUint32(o, z.Part)
+	o = msgp.AppendInt64(o, z.Bytes)
+	o = msgp.AppendUint32(o, z.Steps)
+	o = msgp.AppendBool(o, z.IsStep)
+	o = msgp.AppendBool(o, z.Signaled)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *DeletedRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadArrayHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	if zb0001 != 6 {
+		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
+		return
+	}
+	bts, err = z.ID.UnmarshalMsg(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "ID")
+		return
+	}
+	z.Part, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Part")
+		return
+	}
+	z.Bytes, bts, err = msgp.ReadInt64Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Bytes")
+		return
+	}
+	z.Steps, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Steps")
+		return
+	}
+	z.IsStep, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IsStep")
+		return
+	}
+	z.Signaled, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Signaled")
+		return
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *DeletedRun) Msgsize() (s int) {
+	s = 1 + z.ID.Msgsize() + msgp.Uint32Size + msgp.Int64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
 	return
 }
 
@@ -4141,6 +4464,69 @@ func (z *Prune) Msgsize() (s int) {
 	for za0002 := range z.Schedules {
 		s += msgp.StringPrefixSize + len(z.Schedules[za0002])
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z Purge) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(1)
+	var zb0001Mask uint8 /* 1 bits */
+	_ = zb0001Mask
+	if z.Delay == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+	if (zb0001Mask & 0x1) == 0 { // if not omitted
+		// string "d"
+		o = append(o, 0xa1, 0x64)
+		o = msgp.AppendInt64(o, z.Delay)
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Purge) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "d":
+			z.Delay, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Delay")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Purge) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Int64Size
 	return
 }
 

@@ -79,6 +79,8 @@ var features = append([]versionGatedFeature{
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
+	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
+	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 }, specCommandFeatures()...)
 
 func specCommandFeatures() (all []versionGatedFeature) {

@@ -28,6 +28,11 @@ type Flush struct {
 	Ticks     []TickRow                       // in decision order
 	Events    []PackedEvents                  // one element per log entry that emitted events
 
+	// Redacted maps deleted runs to the log index of their deletion. If it is not empty,
+	// the backend passes all stored events, including Events, to [Flush.RedactEvents].
+	Redacted map[RunID]uint64
+
+	deleted  map[RunID]uint64          // like Redacted, for all runs that [DeleteRuns] deleted
 	finished finishedRunIndex          // index of Runs
 	runsHint int                       // initial capacity of Runs
 	packed   map[string]*scheduleEntry // see Rest
@@ -55,6 +60,9 @@ type ChangedRun struct {
 
 	// Gone means that a live row from an earlier flush may exist and must be deleted.
 	Gone bool
+
+	// Deleted means that the run's row in Segment, if it has one, must be deleted. Run is nil.
+	Deleted bool
 }
 
 // Before returns where a retried run was stored before the retry. Finishing wrote the
@@ -106,6 +114,11 @@ type Meta struct {
 	// Dropped is the latest write time, in ns elapsed, of any pruned run segment.
 	// Runs that finished before it may have no record.
 	Dropped int64 `msg:"h,omitempty"`
+
+	// These fields require format level 3; see [Purge].
+	Unpurged int64  `msg:"pu,omitempty"` // ns elapsed of the first deletion since the last purge, or 0
+	Purge    uint64 `msg:"pi,omitempty"` // log index of the last purge
+	PurgeDue int64  `msg:"pd,omitempty"` // ns elapsed at which the nodes perform it
 
 	Cluster string       `msg:"n,omitempty"` // cluster ID, assigned by the first leader
 	Nodes   []NodeRecord `msg:"m,omitempty"` // sorted by ID; immutable

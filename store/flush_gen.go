@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(21)
-	var zb0001Mask uint32 /* 21 bits */
+	zb0001Len := uint32(24)
+	var zb0001Mask uint32 /* 24 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -298,21 +298,33 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Cluster == "" {
+	if z.Unpurged == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.Nodes == nil {
+	if z.Purge == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Origin == nil {
+	if z.PurgeDue == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Legacy == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100000
+	}
+	if z.Nodes == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000
+	}
+	if z.Origin == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -411,11 +423,26 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Dropped)
 		}
 		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "pu"
+			o = append(o, 0xa2, 0x70, 0x75)
+			o = msgp.AppendInt64(o, z.Unpurged)
+		}
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "pi"
+			o = append(o, 0xa2, 0x70, 0x69)
+			o = msgp.AppendUint64(o, z.Purge)
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+			// string "pd"
+			o = append(o, 0xa2, 0x70, 0x64)
+			o = msgp.AppendInt64(o, z.PurgeDue)
+		}
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendString(o, z.Cluster)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
@@ -427,7 +454,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -442,7 +469,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -612,6 +639,24 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Dropped")
 				return
 			}
+		case "pu":
+			z.Unpurged, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Unpurged")
+				return
+			}
+		case "pi":
+			z.Purge, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Purge")
+				return
+			}
+		case "pd":
+			z.PurgeDue, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "PurgeDue")
+				return
+			}
 		case "n":
 			z.Cluster, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -732,7 +777,7 @@ func (z *Meta) Msgsize() (s int) {
 	} else {
 		s += z.Correction.Msgsize()
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Nodes {
 		s += z.Nodes[za0001].Msgsize()
 	}

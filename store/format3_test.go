@@ -27,15 +27,30 @@ func format3Records() map[string]record {
 	run.Step.More = run.Step.More.Clone()
 	run.Step.More.Order = 9
 
+	meta.Unpurged, meta.Purge, meta.PurgeDue = 1, 2, 3
+	id := store.RunID{1, 2, 3, 4, 5, 6, 0x70, 8, 0x80}
+	retained := store.Spec{Task: "payroll", Queue: "default", Retain: 1, RetainFailed: 2}
+	records["retained_step"] = &store.Run{ID: id, Spec: &retained, Step: &store.Step{Parent: id, Name: "s", Root: id}}
+	records["classified_segment"] = &store.Segment{
+		Time: 1, Rows: 2, Opened: 3, Class: store.ClassFailed, Retain: 4, KeptFor: 5, KeptAt: 6,
+		Workflows: &store.SegmentWorkflows{IDs: []store.RunID{id}, Steps: 7, Sum: 8},
+	}
+	batch.Commands = append(batch.Commands,
+		store.Command{Kind: store.KindReschedule, Reschedule: &store.Reschedule{ID: id}},
+		store.Command{Kind: store.KindDeleteRuns, DeleteRuns: &store.DeleteRuns{
+			AsOf: 1, Runs: []store.DeletedRun{{ID: id, Part: 2, Bytes: 3, Steps: 4, IsStep: true, Signaled: true}},
+		}},
+		store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: 1}},
+	)
+
 	return records
 }
 
 func TestFormat3_RecordsMatchGoldens(t *testing.T) { checkGoldens(t, store.Level3, format3Records()) }
 
 func TestFormat3_NewKindsRequireLevel3(t *testing.T) {
-	released := len(format2Records()["batch"].(*store.Batch).Commands)
-	for i, c := range format3Records()["batch"].(*store.Batch).Commands {
-		if level, _ := c.RequiredLevel(); i >= released && level != store.Level3 {
+	for _, c := range format3Records()["batch"].(*store.Batch).Commands {
+		if level, _ := c.RequiredLevel(); c.Kind > store.KindReschedule && level != store.Level3 {
 			t.Errorf("kind %d requires level %d, want 3", c.Kind, level)
 		}
 	}

@@ -178,7 +178,7 @@ func (h legacyCommandHandler) abort(r *Run, state RunState, outcome Outcome, rea
 
 func (h legacyCommandHandler) finish(r, n *Run, outcome Outcome) {
 	n.Finished = h.meta.Wall
-	h.runTable.archive(r, n, h.historySegmentTable.addRow(RunSegment, n.ID.hour(), n.storedSize()))
+	h.runTable.archive(r, n, h.historySegmentTable.addRow(RunSegment, n.ID.hour(), segmentRetention{}, n.storedSize()).Key())
 	h.uniqueKeyTable.release(r)
 	h.removeFromSchedule(n)
 	h.emitOutcome(EventFinished, r, n, outcome)

@@ -81,7 +81,7 @@ type Change struct {
 	// recipient, which decide who may read the value after the run is gone.
 
 	Value        string `msg:"v,omitempty"`
-	ValueOmitted bool   `msg:"vo,omitempty"` // the value exceeded 2 KiB
+	ValueOmitted bool   `msg:"vo,omitempty"` // the value exceeded 2 KiB, or its run was deleted
 	Task         string `msg:"k,omitempty"`
 	Queue        string `msg:"q,omitempty"`
 	Tenant       string `msg:"n,omitempty"`
@@ -163,6 +163,11 @@ func (c *Command) auditEntry() Change {
 		if set("set calendar", c.Calendar.Calendar.Name, ""); c.Calendar.Delete {
 			n.Action = "delete calendar"
 		}
+	case KindDeleteRuns:
+		set("delete run", c.DeleteRuns.Runs[0].ID.String(), "")
+		n.Count = c.DeleteRuns.topLevel()
+	case KindPurge:
+		set("purge", "", "")
 	case KindSetCluster:
 		set("remove node", strings.Join(c.Cluster.Remove, ", "), "")
 	case KindRefused:

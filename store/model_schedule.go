@@ -483,6 +483,34 @@ type Segment struct {
 	StepBytes int64 `msg:"v,omitempty"`
 
 	Torn bool `msg:"x,omitempty"` // retention may have deleted steps of its workflows, so they cannot be retried
+
+	// The following fields require format level 3.
+
+	Opened  uint64         `msg:"o,omitempty"` // log index at which it was created
+	Class   RetentionClass `msg:"c,omitempty"`
+	Retain  int64          `msg:"r,omitempty"` // ns for which its runs are kept; 0 means the cluster's setting
+	KeptFor uint64         `msg:"h,omitempty"` // if it holds only moved steps, a nonzero hash of their workflows
+	KeptAt  int64          `msg:"a,omitempty"` // ns elapsed at which those steps were moved
+
+	Workflows *SegmentWorkflows `msg:"w,omitempty"` // immutable; may be nil
+}
+
+// RetentionClass specifies the outcomes of the runs in a [Segment].
+type RetentionClass uint8
+
+// The retention classes. A step is in ClassSucceeded whatever its outcome.
+const (
+	ClassMixed     RetentionClass = iota // ticks, and runs that finished before format level 3
+	ClassSucceeded                       // successful runs
+	ClassFailed                          // failed, canceled and expired runs
+)
+
+// SegmentWorkflows lists the workflows of a [Segment] whose steps are in other segments.
+// Retention keeps those steps for as long as their workflows.
+type SegmentWorkflows struct {
+	IDs   []RunID `msg:"i"`
+	Steps int64   `msg:"s"` // total of their [Steps].Added
+	Sum   uint64  `msg:"h"` // sum of the hashes of IDs
 }
 
 // SegmentKind specifies whether a history [Segment] holds runs or schedule ticks.

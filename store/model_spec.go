@@ -68,6 +68,8 @@ type Spec struct {
 	UniqueFor   int64 // minimum time that its unique key is held, in ns from creation
 
 	PauseOnFailure int64 `json:",omitempty"` // ns that a failing workflow waits before its cleanup; level 3
+	Retain         int64 `json:",omitempty"` // ns that it is kept after finishing; 0 means the cluster's setting; level 3
+	RetainFailed   int64 `json:",omitempty"` // replaces Retain, if set, for a run that did not succeed; level 3
 
 	Retry  Retry
 	Labels []Pair // sorted; a worker must match one pair per key, and "" matches any value
@@ -97,6 +99,8 @@ type encodedRunSpec struct {
 	EndAfter        int64    `msg:"e,omitempty"`
 	UniqueFor       int64    `msg:"u,omitempty"`
 	PauseOnFailure  int64    `msg:"pf,omitempty"`
+	Retain          int64    `msg:"rt,omitempty"`
+	RetainFailed    int64    `msg:"rf,omitempty"`
 	Retry           Retry    `msg:"r"`
 	Labels          []Pair   `msg:"l,omitempty"`
 	Uses            []Use    `msg:"us,omitempty"`
@@ -116,6 +120,8 @@ var specFeatures = []struct {
 	{"UniquePerTenant", Level2, "ut", func(s *Spec) bool { return s.UniquePerTenant }},
 	{"Cost", Level2, "co", func(s *Spec) bool { return s.Cost > 0 }},
 	{"PauseOnFailure", format.PauseOnFailure.Level(), "pf", func(s *Spec) bool { return s.PauseOnFailure != 0 }},
+	{"Retain", format.RetentionClasses.Level(), "rt", func(s *Spec) bool { return s.Retain > 0 }},
+	{"RetainFailed", format.RetentionClasses.Level(), "rf", func(s *Spec) bool { return s.RetainFailed > 0 }},
 	{"Broadcast", Level2, BroadcastLabel, func(s *Spec) bool {
 		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
 	}},

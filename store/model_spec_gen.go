@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(21)
-	var zb0001Mask uint32 /* 21 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -318,17 +318,25 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Labels == nil {
+	if z.Retain == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x10000
+	}
+	if z.RetainFailed == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
+	if z.Labels == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000
+	}
 	if z.Uses == nil {
 		zb0001Len--
-		zb0001Mask |= 0x40000
+		zb0001Mask |= 0x100000
 	}
 	if z.Zone == "" {
 		zb0001Len--
-		zb0001Mask |= 0x80000
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -409,6 +417,16 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			o = append(o, 0xa2, 0x70, 0x66)
 			o = msgp.AppendInt64(o, z.PauseOnFailure)
 		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+			// string "rt"
+			o = append(o, 0xa2, 0x72, 0x74)
+			o = msgp.AppendInt64(o, z.Retain)
+		}
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+			// string "rf"
+			o = append(o, 0xa2, 0x72, 0x66)
+			o = msgp.AppendInt64(o, z.RetainFailed)
+		}
 		// string "r"
 		o = append(o, 0xa1, 0x72)
 		o, err = z.Retry.MarshalMsg(o)
@@ -416,7 +434,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Retry")
 			return
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
@@ -430,7 +448,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Labels[za0001].Value)
 			}
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
@@ -444,7 +462,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Uses[za0002].N)
 			}
 		}
-		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
@@ -572,6 +590,18 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.PauseOnFailure, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "PauseOnFailure")
+				return
+			}
+		case "rt":
+			z.Retain, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Retain")
+				return
+			}
+		case "rf":
+			z.RetainFailed, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "RetainFailed")
 				return
 			}
 		case "r":
@@ -702,7 +732,7 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *encodedRunSpec) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
 	}

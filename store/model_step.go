@@ -37,6 +37,9 @@ type Step struct {
 	Marker         bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
 	Nested         bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
 
+	// Root is the outermost workflow, or zero if that is Parent. It requires format level 3.
+	Root RunID `msg:"rt,omitzero"`
+
 	node *stepGraphNode // nil unless the step is live
 }
 

@@ -1081,8 +1081,8 @@ func (z *Signal) Msgsize() (s int) {
 func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Kind == 0 {
 		zb0001Len--
@@ -1132,8 +1132,12 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Root.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1245,6 +1249,15 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "wn"
 			o = append(o, 0xa2, 0x77, 0x6e)
 			o = msgp.AppendBool(o, z.Nested)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "rt"
+			o = append(o, 0xa2, 0x72, 0x74)
+			o, err = z.Root.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Root")
+				return
+			}
 		}
 	}
 	return
@@ -1443,6 +1456,12 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Nested")
 				return
 			}
+		case "rt":
+			bts, err = z.Root.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Root")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1457,7 +1476,7 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Step) Msgsize() (s int) {
-	s = 1 + 2 + z.Parent.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + z.Parent.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2 + msgp.Uint8Size + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Needs {
 		s += z.Needs[za0001].Msgsize()
 	}
@@ -1473,7 +1492,7 @@ func (z *Step) Msgsize() (s int) {
 	} else {
 		s += z.More.Msgsize()
 	}
-	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + z.Root.Msgsize()
 	return
 }
 

@@ -9,15 +9,15 @@ import (
 
 func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
 	h := newHistorySegmentTable(newStateMachineContext())
-	first := h.addRow(RunSegment, 7, 100)
+	first := h.addRow(RunSegment, 7, segmentRetention{}, 100).Key()
 	h.segments[first].Rows = SegmentRows
 
-	second := h.addRow(RunSegment, 7, 100)
+	second := h.addRow(RunSegment, 7, segmentRetention{}, 100).Key()
 	if first.Part != 0 || second.Part != 1 {
 		t.Errorf("parts = %d and %d, want 0 and 1", first.Part, second.Part)
 	}
 
-	h.drop(h.segments[second], nil, 0)
+	h.drop(h.segments[second], new(neededSteps))
 	if h.segments[second] != nil || !slices.Contains(h.dirty.Dropped, second) {
 		t.Error("dropped part remains in memory or on disk")
 	}
@@ -30,20 +30,20 @@ func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 	step := &Run{ID: id, Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
 	other := &Run{ID: id, Input: make([]byte, 100)}
 
-	first := h.addRun(other)
+	first := h.addRun(other, segmentRetention{})
 	h.segments[first].Rows = SegmentRows
-	second := h.addRun(step)
-	h.addRun(step)
+	second := h.addRun(step, segmentRetention{})
+	h.addRun(step, segmentRetention{})
 	for range 5 {
-		h.addRun(other)
+		h.addRun(other, segmentRetention{})
 	}
 
-	parents := map[RunID]struct{}{id: {}}
-	h.drop(h.segments[first], parents, 2)
+	needed := &neededSteps{steps: 2, parents: map[RunID]struct{}{id: {}}}
+	h.drop(h.segments[first], needed)
 	if keep := h.dirty.Keeps[first]; keep != nil {
 		t.Errorf("part without steps retained %+v", h.segments[keep.To])
 	}
-	h.drop(h.segments[second], parents, 2)
+	h.drop(h.segments[second], needed)
 	keep := h.dirty.Keeps[second]
 	if keep == nil || h.segments[keep.To] == nil {
 		t.Fatalf("part with steps retained %v, want a new segment", keep)
@@ -60,16 +60,16 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
 		hour := uint32(rng.IntN(20))
-		switch seg := h.segments[SegmentKey{RunSegment, hour, h.parts[historyTimeBucketKey{RunSegment, hour}]}]; {
+		switch seg := h.growingPart(historyTimeBucketKey{RunSegment, hour}, segmentRetention{}); {
 		case seg != nil && rng.IntN(20) == 0:
-			h.drop(seg, nil, rng.Int64N(3))
+			h.drop(seg, &neededSteps{steps: rng.Int64N(3)})
 		case seg != nil && rng.IntN(4) == 0:
 			h.removeRun(seg.Key(), &Run{Input: make([]byte, 22)})
 		case rng.IntN(2) == 0:
-			h.addRow(TickSegment, hour/10, 10)
+			h.addRow(TickSegment, hour/10, segmentRetention{}, 10)
 		default:
 			step.ID = NewRunID(time.Unix(int64(hour)*3600, 0), [10]byte{})
-			h.addRun(step)
+			h.addRun(step, segmentRetention{})
 		}
 
 		last, n, bytes, rows := int64(0), 0, int64(0), make(map[SegmentKind]int64)
@@ -95,10 +95,10 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	hour := func(n byte) *Run {
 		return &Run{ID: RunID{15: n}, Spec: &Spec{Task: "order", Queue: "q"}, State: Failed, More: &RunMore{Steps: &Steps{Added: 1}}}
 	}
-	first := s.historySegmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}})
+	first := s.historySegmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}}, segmentRetention{})
 	s.historySegmentTable.segments[first].Rows = SegmentRows
 	lost := hour(1)
-	second := s.historySegmentTable.addRun(lost)
+	second := s.historySegmentTable.addRun(lost, segmentRetention{})
 
 	retry := func(r *Run, at SegmentKey) Code {
 		return s.enqueuer.checkRetry(&RunCommand{ID: r.ID, Row: r, Segment: at}).Code
@@ -106,7 +106,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	if got := retry(lost, second); got != OK {
 		t.Errorf("complete history: got code %d, want OK", got)
 	}
-	s.historySegmentTable.drop(s.historySegmentTable.segments[first], map[RunID]struct{}{{15: 2}: {}}, 1)
+	s.historySegmentTable.drop(s.historySegmentTable.segments[first], &neededSteps{steps: 1, parents: map[RunID]struct{}{{15: 2}: {}}})
 	if got := retry(lost, second); got != CodeOver {
 		t.Errorf("pruned step: got code %d, want CodeOver", got)
 	}
@@ -114,7 +114,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 		t.Errorf("the row was dropped since it was read: got code %d, want CodeOutdated", got)
 	}
 	long := hour(2)
-	if got := retry(long, s.historySegmentTable.addRun(long)); got != OK {
+	if got := retry(long, s.historySegmentTable.addRun(long, segmentRetention{})); got != OK {
 		t.Errorf("workflow live during the prune: got code %d, want OK", got)
 	}
 }

@@ -212,7 +212,10 @@ func (t *runTable) Run(id RunID) *Run {
 	if r := t.LiveRun(id); r != nil {
 		return r
 	}
-	return t.unflushedFinishedRun(id)
+	if r := t.unflushedFinishedRun(id); r != nil && r.Index >= t.deletedAt(id) {
+		return r
+	}
+	return nil
 }
 
 func (t *runTable) unflushedFinishedRun(id RunID) *Run {

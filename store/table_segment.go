@@ -6,15 +6,18 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // historySegmentTable tracks the size of each [Segment], the unit in which run and tick
 // history is pruned. The sizes are replicated so that all nodes prune the same
-// segments. A busy hour or day has several segments ("parts"), and only the last grows.
+// segments. An hour or day has several segments ("parts") if it is busy or its runs are
+// retained for different times. Only the last part of each [segmentRetention] grows.
 type historySegmentTable struct {
 	*stateMachineContext
 	segments      map[SegmentKey]*Segment
-	parts         map[historyTimeBucketKey]uint32 // the part that is being filled
+	parts         map[historyTimeBucketKey][]*Segment // by ascending Part
 	dirtySegments map[SegmentKey]struct{}
 
 	order    *list.List                   // segments, least recently written first
@@ -30,7 +33,7 @@ type historyTimeBucketKey struct {
 
 func newHistorySegmentTable(shared *stateMachineContext) *historySegmentTable {
 	return &historySegmentTable{
-		stateMachineContext: shared, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey]uint32), dirtySegments: make(map[SegmentKey]struct{}),
+		stateMachineContext: shared, segments: make(map[SegmentKey]*Segment), parts: make(map[historyTimeBucketKey][]*Segment), dirtySegments: make(map[SegmentKey]struct{}),
 		order: list.New(), elements: make(map[SegmentKey]*list.Element),
 	}
 }
@@ -40,7 +43,13 @@ func (t *historySegmentTable) load(seg *Segment) {
 	t.segments[seg.Key()] = seg
 	t.count(seg, seg.Rows, seg.Bytes)
 	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
-	t.parts[bucket] = max(t.parts[bucket], seg.Part)
+	at, _ := slices.BinarySearchFunc(t.parts[bucket], seg.Part, func(s *Segment, part uint32) int { return cmp.Compare(s.Part, part) })
+	t.parts[bucket] = slices.Insert(t.parts[bucket], at, seg)
+}
+
+// ofHour returns the segments of the runs whose IDs fall in an hour.
+func (t *historySegmentTable) ofHour(hour uint32) []*Segment {
+	return t.parts[historyTimeBucketKey{RunSegment, hour}]
 }
 
 func (t *historySegmentTable) sortByLastWrite() {
@@ -68,117 +77,167 @@ func (t *historySegmentTable) addToFlush(f *Flush) {
 // addRow picks the history segment that will store a finished run or tick, and adds
 // the row to the row and byte counts. Segments group runs by hour and ticks by day;
 // time is that hour or day number. If the segment is full, addRow starts another.
-func (t *historySegmentTable) addRow(kind SegmentKind, time uint32, bytes int64) SegmentKey {
+func (t *historySegmentTable) addRow(kind SegmentKind, time uint32, retention segmentRetention, bytes int64) *Segment {
 	bucket := historyTimeBucketKey{kind, time}
-	part := t.parts[bucket]
-	seg := t.segments[SegmentKey{kind, time, part}]
-	if seg != nil && seg.Rows >= SegmentRows {
-		part++
-		t.parts[bucket] = part
-		seg = nil
-	}
-
-	key := SegmentKey{kind, time, part}
+	seg := t.growingPart(bucket, retention)
 	if seg == nil {
-		seg = &Segment{Kind: kind, Time: time, Part: part}
-		t.segments[key] = seg
-		t.elements[key] = t.order.PushBack(seg)
+		seg = t.addPart(bucket, retention)
+		t.elements[seg.Key()] = t.order.PushBack(seg)
 	}
 
 	seg.Rows++
 	seg.Bytes += bytes
 	t.count(seg, 1, bytes)
 	seg.Last = t.meta.Elapsed
-	t.order.MoveToBack(t.elements[key])
-	t.dirtySegments[key] = struct{}{}
-	return key
+	t.order.MoveToBack(t.elements[seg.Key()])
+	t.dirtySegments[seg.Key()] = struct{}{}
+	return seg
+}
+
+// maxSegmentWorkflows limits [Segment].Workflows, which every flush of the segment
+// rewrites. All replicas must agree on it.
+const maxSegmentWorkflows = 4096
+
+// growingPart returns the segment that takes new rows, or nil if one must be added.
+func (t *historySegmentTable) growingPart(bucket historyTimeBucketKey, retention segmentRetention) *Segment {
+	for _, seg := range slices.Backward(t.parts[bucket]) {
+		if seg.retention() != retention || seg.KeptFor != 0 {
+			continue
+		}
+		if seg.Rows >= SegmentRows || seg.Workflows != nil && len(seg.Workflows.IDs) >= maxSegmentWorkflows {
+			return nil
+		}
+		return seg
+	}
+	return nil
+}
+
+// addPart adds an empty segment after the others of its hour or day. The caller must
+// add it to t.order.
+func (t *historySegmentTable) addPart(bucket historyTimeBucketKey, retention segmentRetention) *Segment {
+	seg := &Segment{Kind: bucket.kind, Time: bucket.time, Class: retention.class, Retain: retention.retain}
+	if parts := t.parts[bucket]; len(parts) > 0 {
+		seg.Part = parts[len(parts)-1].Part + 1
+	}
+	if format.RetentionClasses.Open(t) {
+		seg.Opened = t.meta.Index
+	}
+	t.segments[seg.Key()] = seg
+	t.parts[bucket] = append(t.parts[bucket], seg)
+	return seg
 }
 
 // addRun counts a finished run and returns the history segment that stores it.
-func (t *historySegmentTable) addRun(r *Run) SegmentKey {
+func (t *historySegmentTable) addRun(r *Run, retention segmentRetention) SegmentKey {
 	bytes := r.storedSize()
-	key := t.addRow(RunSegment, r.ID.hour(), bytes)
-	if r.Step != nil {
-		seg := t.segments[key]
+	seg := t.addRow(RunSegment, r.ID.hour(), retention, bytes)
+	switch {
+	case r.Step != nil:
 		seg.Steps++
 		seg.StepBytes += bytes
+	case r.hasSteps() && t.outlivesSteps(seg):
+		seg.Workflows = seg.Workflows.with(r.ID, r.Steps().Added)
 	}
-	return key
+	return seg.Key()
+}
+
+// outlivesSteps reports whether a workflow that was just added to seg may have steps in
+// a segment that expires much earlier.
+func (t *historySegmentTable) outlivesSteps(seg *Segment) bool {
+	if seg.Class != ClassSucceeded {
+		return seg.Class == ClassFailed
+	}
+	return slices.ContainsFunc(t.ofHour(seg.Time), func(other *Segment) bool {
+		return other.Steps > 0 && (other.KeptFor != 0 || other.Class == ClassMixed)
+	})
 }
 
 // removeRun subtracts a finished run from the row and byte counts of the [Segment] that
 // stores it. It is called when the run is retried or its record is replaced.
 func (t *historySegmentTable) removeRun(key SegmentKey, r *Run) {
-	seg := t.segments[key]
-	if seg == nil {
-		return
+	if seg := t.segments[key]; seg != nil {
+		t.removeRow(seg, r.AsDeleted(key))
 	}
-	rows, bytes := min(1, seg.Rows), min(r.storedSize(), seg.Bytes)
+}
+
+func (t *historySegmentTable) removeRow(seg *Segment, r DeletedRun) {
+	rows, bytes := min(1, seg.Rows), min(r.Bytes, seg.Bytes)
 	t.count(seg, -rows, -bytes)
 	seg.Rows -= rows
 	seg.Bytes -= bytes
-	if r.Step != nil {
-		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.storedSize(), 0)
+	if r.IsStep {
+		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.Bytes, 0)
+	} else if r.Steps > 0 {
+		seg.Workflows = seg.Workflows.without(r.ID, r.Steps)
 	}
-	t.dirtySegments[key] = struct{}{}
+	t.dirtySegments[seg.Key()] = struct{}{}
 }
 
 // drop deletes one segment of the run or tick history. If workflows still need finished
-// steps in the segment, those steps move to a new segment. The caller gets the IDs of
-// these workflows (parents) and the step count (steps) from [stepIndex.stepsToRetain].
-func (t *historySegmentTable) drop(seg *Segment, parents map[RunID]struct{}, steps int64) {
+// steps in the segment, those steps move to a new segment.
+func (t *historySegmentTable) drop(seg *Segment, needed *neededSteps) {
 	key := seg.Key()
-	switch key.Kind {
-	case TickSegment:
+	switch {
+	case key.Kind == TickSegment:
 		t.meta.Pruned = max(t.meta.Pruned, (int64(key.Time)+1)*tickDay)
-	case RunSegment:
+	case seg.Retain == 0 || t.meta.Elapsed-seg.Last <= seg.Retain: // otherwise see RemembersRuns
 		t.meta.Dropped = max(t.meta.Dropped, seg.Last)
 	}
+	if key.Kind == RunSegment {
+		t.noteDeletion()
+	}
 	delete(t.segments, key)
-	delete(t.dirtySegments, key)
 	t.count(seg, -seg.Rows, -seg.Bytes)
 	t.markIncomplete(seg)
+	delete(t.dirtySegments, key)
 	t.dirty.Segments[key] = nil
 	t.dirty.Dropped = append(t.dirty.Dropped, key)
 
 	var keep *Keep
-	if steps = min(steps, seg.Steps); steps > 0 {
-		keep = &Keep{To: t.retainSteps(seg, steps), Parents: parents}
+	if min(needed.steps, seg.Steps) > 0 {
+		keep = &Keep{To: t.retainSteps(seg, needed), Parents: needed.parents}
 		t.dirty.Keeps[key] = keep
 	}
 	t.order.Remove(t.elements[key])
 	delete(t.elements, key)
+	if keep != nil && format.RetentionClasses.Open(t) {
+		t.dirty.deleteMovedRows(key, keep)
+	}
 	t.dirty.dropSegment(key, keep)
-	t.resetPart(key)
+
+	bucket := historyTimeBucketKey{key.Kind, key.Time}
+	if t.parts[bucket] = slices.DeleteFunc(t.parts[bucket], func(s *Segment) bool { return s == seg }); len(t.parts[bucket]) == 0 {
+		delete(t.parts, bucket)
+	}
 }
 
 // markIncomplete prevents retries of workflows that may have lost steps when a history
 // segment was pruned. Such a retry could repeat completed work. A workflow and its steps
 // can be in different segments of one hour. So if the pruned segment held any steps,
-// every remaining segment of that hour is marked Torn.
+// the remaining segments of that hour are marked Torn, unless both segments have a
+// class. The steps of every workflow that can be retried are then kept.
 func (t *historySegmentTable) markIncomplete(pruned *Segment) {
 	if pruned.Steps == 0 {
 		return
 	}
-	for key, seg := range t.segments { // order does not matter
-		if key.Kind == pruned.Kind && key.Time == pruned.Time && !seg.Torn {
+	for _, seg := range t.ofHour(pruned.Time) {
+		if !seg.Torn && (seg.Class == ClassMixed || pruned.Class == ClassMixed) {
 			seg.Torn = true
-			t.dirtySegments[key] = struct{}{}
+			t.dirtySegments[seg.Key()] = struct{}{}
 		}
 	}
 }
 
 // retainSteps creates a history segment for the workflow steps that must survive the
-// deletion of seg, and returns its key. The steps argument estimates their number
-// and must not exceed seg.Steps.
-func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey {
-	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
-	t.parts[bucket]++
+// deletion of seg, and returns its key.
+func (t *historySegmentTable) retainSteps(seg *Segment, needed *neededSteps) SegmentKey {
+	steps := min(needed.steps, seg.Steps)
 	bytes := seg.StepBytes * steps / seg.Steps
-	retained := &Segment{
-		Kind: seg.Kind, Time: seg.Time, Part: t.parts[bucket], Last: seg.Last, Rows: steps, Bytes: bytes, Steps: steps, StepBytes: bytes,
+	retained := t.addPart(historyTimeBucketKey{seg.Kind, seg.Time}, seg.retention())
+	retained.Last, retained.Rows, retained.Bytes, retained.Steps, retained.StepBytes = seg.Last, steps, bytes, steps, bytes
+	if format.RetentionClasses.Open(t) {
+		retained.Class, retained.KeptFor, retained.KeptAt = ClassSucceeded, needed.hash(), t.meta.Elapsed
 	}
-	t.segments[retained.Key()] = retained
 	t.elements[retained.Key()] = t.order.InsertBefore(retained, t.elements[seg.Key()])
 	// The estimate may include steps stored in other segments of the hour. The
 	// totals are then too high until the new segment is deleted.
@@ -187,24 +246,16 @@ func (t *historySegmentTable) retainSteps(seg *Segment, steps int64) SegmentKey 
 	return retained.Key()
 }
 
-// resetPart chooses where new history is written after the segment with the given key
-// is deleted. One hour of runs, or one day of ticks, can span several segments, numbered
-// by [Segment.Part]. resetPart picks the highest number left for that hour or day.
-// Loading from disk makes the same choice, so restarted nodes agree with the others.
-func (t *historySegmentTable) resetPart(key SegmentKey) {
-	bucket := historyTimeBucketKey{key.Kind, key.Time}
-	delete(t.parts, bucket)
-	for k := range t.segments { // order does not matter
-		if k.Kind == bucket.kind && k.Time == bucket.time {
-			t.parts[bucket] = max(t.parts[bucket], k.Part)
-		}
-	}
-}
-
 // Remembers reports whether pruning has spared every run that was enqueued at or after
-// wall, a Unix time in ns.
+// wall, a Unix time in ns. For runs with their own retention, use RemembersRuns.
 func (t *historySegmentTable) Remembers(wall int64) bool {
 	return t.meta.Dropped == 0 || t.elapsedAt(Wall, wall) > t.meta.Dropped
+}
+
+// RemembersRuns is like Remembers, for runs with the given options.
+func (t *historySegmentTable) RemembersRuns(spec *Spec, wall int64) bool {
+	outlived := func(retain int64) bool { return retain > 0 && t.meta.Wall-wall > retain }
+	return t.Remembers(wall) && !outlived(spec.Retain) && !outlived(spec.RetainFailed)
 }
 
 // Segments yields the segments of run and tick history, least recently written first.

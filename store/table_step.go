@@ -223,23 +223,13 @@ func (s *stepIndex) hasBlanketUndo(group *workflowStepSet) bool {
 }
 
 // stepsToRetain finds the finished steps that retention must keep, because a workflow or
-// its cleanup steps may still read their results. It considers only workflows created in
-// the given hour. It returns the IDs of the workflows with steps to keep, and the total
-// number of those steps. Cost: O(unfinished workflows and their cleanup steps).
-func (s *stepIndex) stepsToRetain(hour uint32) (parents map[RunID]struct{}, steps int64) {
-	retain := func(parent RunID, n int) {
-		if n <= 0 {
-			return
-		}
-		if parents == nil {
-			parents = make(map[RunID]struct{})
-		}
-		parents[parent] = struct{}{}
-		steps += int64(n)
-	}
-
+// its cleanup steps may still read their results. It adds them to the element of byHour
+// for the workflow's creation time, and skips the hours that have none.
+// Cost: O(unfinished workflows and their cleanup steps).
+func (s *stepIndex) stepsToRetain(byHour map[uint32]*neededSteps) {
 	for id, group := range s.byParent { // order does not matter: only counted
-		if id.hour() != hour {
+		needed := byHour[id.hour()]
+		if needed == nil {
 			continue
 		}
 
@@ -248,15 +238,14 @@ func (s *stepIndex) stepsToRetain(hour uint32) (parents map[RunID]struct{}, step
 		r, own := s.runs.LiveRun(id), group.live+group.liveCleanup
 		for _, cleanupID := range group.cleanup {
 			if step := s.liveStep(cleanupID); step != nil && (r == nil || step.Step.Adoption != nil) {
-				retain(step.Step.Parent, len(step.Step.Needs))
+				needed.add(step.Step.Parent, len(step.Step.Needs))
 				own--
 			}
 		}
 		if r != nil && r.Steps() != nil {
-			retain(id, int(r.Steps().Added)-own)
+			needed.add(id, int(r.Steps().Added)-own)
 		}
 	}
-	return parents, steps
 }
 
 // Cutting reports whether the cancellation of a large workflow is incomplete. Each

@@ -87,4 +87,6 @@ type RetentionPolicy struct {
 	MaxRuns  int64
 	MaxTicks int64 // rows of the ledger
 	MaxBytes int64
+
+	FailedMaxAge time.Duration // 0 means MaxAge
 }

@@ -59,49 +59,98 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 }
 
 // segmentsOver returns the segments (chunks of run or tick history) to delete to
-// meet the retention limits, oldest first. Row and byte limits are approximate:
-// neither deletes a segment if that would take the history below that limit. If doubt
-// is set, the clock may be wrong and MaxAge is ignored.
+// meet the retention limits, oldest first. A segment exceeds a row or byte limit only if
+// the newer ones in its budget reach that limit without it. If doubt is set, the clock
+// may be wrong and age is ignored.
 func (h *historyPruner) segmentsOver(e *logEntryBuilder, doubt bool) (over []store.SegmentKey) {
-	rows := [...]int64{store.RunSegment: e.st.HistoryRows(store.RunSegment), store.TickSegment: e.st.HistoryRows(store.TickSegment)}
-	bytes := e.st.HistoryBytes()
-
-	// Each limit is zeroed once it is satisfied.
-	limit, maxBytes := [...]int64{store.RunSegment: h.keep.MaxRuns, store.TickSegment: h.keep.MaxTicks}, h.keep.MaxBytes
-	for kind, n := range rows {
-		if n < limit[kind] {
-			limit[kind] = 0
-		}
-	}
-	if bytes < maxBytes {
-		maxBytes = 0
-	}
-
+	var newer [numBudgets]historyUsage
+	hasFailedWorkflows := make(map[uint32]bool) // by hour
 	for s := range e.st.Segments() {
-		old := h.keep.MaxAge > 0 && e.elapsed-s.Last > int64(h.keep.MaxAge) && !doubt
-		if !old && limit == [2]int64{} && maxBytes == 0 {
-			break // the rest are newer
+		if s.Class == store.ClassFailed && s.Workflows != nil {
+			hasFailedWorkflows[s.Time] = true
 		}
-		if e.st.Pinned(s.Key()) { // retained, but not at the expense of newer segments
-			rows[s.Kind] -= s.Rows
-			bytes -= s.Bytes
-			continue
+	}
+	count := func(s *store.Segment, sign int64) {
+		newer[sharedBudget].add(s, sign)
+		if s.KeptFor != 0 && hasFailedWorkflows[s.Time] {
+			newer[failedBudget].add(s, sign)
+		} else if b := budgetOf(s); b != sharedBudget {
+			newer[b].add(s, sign)
 		}
+	}
+	for s := range e.st.Segments() {
+		count(&s, +1)
+	}
 
-		if rows[s.Kind]-s.Rows < limit[s.Kind] {
-			limit[s.Kind] = 0
+	var candidates []store.Segment
+	for s := range e.st.Segments() {
+		count(&s, -1)
+		maxAge := h.keep.maxAgeOf(&s)
+		if maxAge > 0 && e.elapsed-s.Last > maxAge && !doubt || newer[budgetOf(&s)].reaches(&h.keep, s.Kind) {
+			candidates = append(candidates, s)
 		}
-		if bytes-s.Bytes < maxBytes {
-			maxBytes = 0
+	}
+
+	pinned := e.st.PinnedAmong(candidates, e.elapsed)
+	for i := range candidates {
+		if key := candidates[i].Key(); !pinned[key] {
+			over = append(over, key)
 		}
-		if !old && limit[s.Kind] == 0 && maxBytes == 0 {
-			continue
-		}
-		over = append(over, s.Key())
-		bytes -= s.Bytes
-		rows[s.Kind] -= s.Rows
 	}
 	return over
+}
+
+// A historyBudget is a set of segments that count against the row and byte limits
+// together. Every segment also counts in sharedBudget, so the others add to the
+// history only what ordinary runs would have pushed out.
+type historyBudget int
+
+const (
+	sharedBudget   historyBudget = iota
+	failedBudget                 // unsuccessful runs and their steps
+	retainedBudget               // successful runs that set their own retention
+	numBudgets
+)
+
+func budgetOf(s *store.Segment) historyBudget {
+	switch {
+	case s.Class == store.ClassFailed:
+		return failedBudget
+	case s.Retain > 0:
+		return retainedBudget
+	}
+	return sharedBudget
+}
+
+type historyUsage struct {
+	rows  [2]int64 // by kind
+	bytes int64
+}
+
+func (u *historyUsage) add(s *store.Segment, sign int64) {
+	u.rows[s.Kind] += sign * s.Rows
+	u.bytes += sign * s.Bytes
+}
+
+// reaches reports whether u reaches a limit that applies to a kind of segment.
+func (u *historyUsage) reaches(p *RetentionPolicy, kind store.SegmentKind) bool {
+	maxRows := [...]int64{store.RunSegment: p.MaxRuns, store.TickSegment: p.MaxTicks}[kind]
+	return maxRows > 0 && u.rows[kind] >= maxRows || p.MaxBytes > 0 && u.bytes >= p.MaxBytes
+}
+
+// maxAgeOf returns how long a segment is kept after its last write, in ns, or 0 for no limit.
+func (p *RetentionPolicy) maxAgeOf(s *store.Segment) int64 {
+	switch {
+	case s.Retain > 0:
+		return s.Retain
+	case s.Kind != store.RunSegment || s.Class == store.ClassSucceeded || p.FailedMaxAge == 0:
+		return int64(p.MaxAge)
+	case s.Class == store.ClassMixed && p.MaxAge == 0:
+		return 0
+	case s.Class == store.ClassMixed:
+		return int64(max(p.MaxAge, p.FailedMaxAge))
+	}
+	return int64(p.FailedMaxAge)
 }
 
 func (h *historyPruner) expiredDeletions(e *logEntryBuilder) (ids []string) {

@@ -40,3 +40,13 @@ const UnstartedKeepsExpiry Gate = 3
 // PauseOnFailure allows the run option of that name, with which a failing workflow
 // waits for a retry before its cleanup. Before, the cleanup always started at once.
 const PauseOnFailure Gate = 3
+
+// RetentionClasses stores finished runs in separate history segments by outcome and by
+// their Retain options, and keeps the steps of an unsuccessful workflow, at any depth,
+// for as long as the workflow. Before, all runs of an hour expired together.
+const RetentionClasses Gate = 3
+
+// Erasure adds the commands that delete finished runs and that purge deleted data from
+// every node's files, and records when data was deleted. Before, only retention deleted
+// runs, and their data stayed in the Raft log until it was truncated by size.
+const Erasure Gate = 3

@@ -127,6 +127,7 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)
 	}
+	var specs store.Specs
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		switch _, err := r.Find(n.ID); {
@@ -139,8 +140,12 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 			return nil, err
 		}
 		retained := true
-		if n.Tried != 0 {
-			r.replica.View(func(st *store.State) { retained = st.Remembers(n.Tried) })
+		if n.Tried != 0 && int(n.Spec) < len(e.Specs) {
+			spec, err := specs.Intern(e.Specs[n.Spec])
+			if err != nil {
+				return nil, fmt.Errorf("run options: %v: %w", err, store.ErrInvalid) //nolint:errorlint // the cause is not part of the contract
+			}
+			r.replica.View(func(st *store.State) { retained = st.RemembersRuns(spec, n.Tried) })
 		}
 		if !retained {
 			return nil, fmt.Errorf("cannot determine whether the run was already enqueued: the retained run history does not reach back to the first enqueue attempt at %s: %w",

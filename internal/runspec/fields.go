@@ -94,6 +94,14 @@ var Fields = []RunOptionField{
 		"pause_on_failure", "6h", durationCodec(func(t *RunTemplate) *int64 { return &t.PauseOnFailure }),
 		"How long a failing workflow waits for a retry before its cleanup starts. Defaults to the task's setting.",
 	},
+	{
+		"retain", "2160h", durationCodec(func(t *RunTemplate) *int64 { return &t.Retain }),
+		"Time to keep a finished run in the history. Defaults to the task's setting, or else the scheduler's.",
+	},
+	{
+		"retain_failed", "2160h", durationCodec(func(t *RunTemplate) *int64 { return &t.RetainFailed }),
+		"Replaces retain for a run that fails, is canceled or expires.",
+	},
 }
 
 var enqueueOnlyFields = []RunOptionField{

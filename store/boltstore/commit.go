@@ -153,7 +153,7 @@ func (w *stateWriteTransaction) flush(f *store.Flush) error {
 	if err := w.dropSegments(f); err != nil {
 		return err
 	}
-	for _, step := range []func(*store.Flush) error{w.writeRuns, w.writeRecords, w.writeTicks, w.writeEvents} {
+	for _, step := range []func(*store.Flush) error{w.writeRuns, w.writeRecords, w.writeTicks, w.writeEvents, w.redactEvents} {
 		if err := step(f); err != nil {
 			return err
 		}

@@ -27,7 +27,7 @@ func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 		case c.Gone:
 			live.add(runChange{&c.ID, nil})
 		}
-		if before, had := c.Before(); had {
+		if before, had := obsoleteRow(c); had {
 			if to := changes.forSegment(before); w.currentChecksum(to.path).rows > 0 || len(to.list) > 0 { // unless it was dropped
 				to.add(runChange{&c.ID, nil})
 			}

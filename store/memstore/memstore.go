@@ -13,7 +13,8 @@ import (
 // Options configures a Store. Zero fields use defaults.
 type Options struct {
 	// FinalRuns and Ticks limit the finished runs and tick outcomes. The oldest are
-	// evicted first. Default: 100,000 each.
+	// evicted first. Unsuccessful runs and their steps are limited separately from the
+	// other runs. Default: 100,000 each.
 	FinalRuns int
 	Ticks     int
 
@@ -132,7 +133,7 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	db.meta = f.Meta
 	db.putHistory(f)
 	db.putLive(f)
-	db.history.trim(s.opts.FinalRuns)
+	db.trimRuns(s.opts.FinalRuns)
 	db.ticks.trim(s.opts.Ticks)
 	db.trimJournal(s.opts.JournalBytes)
 	return nil
@@ -160,6 +161,8 @@ func (db *database) putHistory(f *store.Flush) {
 			db.history.remove(before, c.ID)
 		}
 		switch {
+		case c.Deleted:
+			db.history.remove(c.Segment, c.ID)
 		case c.Run == nil:
 		case c.Final:
 			db.history.put(c.Segment, c.ID, c.Run)
@@ -175,6 +178,18 @@ func (db *database) putHistory(f *store.Flush) {
 	for _, e := range f.Events {
 		db.journal = append(db.journal, e)
 		db.journalBytes += eventBytes(e)
+	}
+	if len(f.Redacted) > 0 {
+		db.redactEvents(f)
+	}
+}
+
+func (db *database) redactEvents(f *store.Flush) {
+	for i, e := range db.journal {
+		if data := f.RedactEvents(e); data != nil {
+			db.journal[i].Data = data
+			db.journalBytes += int64(len(data) - len(e.Data))
+		}
 	}
 }
 

@@ -54,6 +54,7 @@ func Test(t *testing.T, place func(tb testing.TB) Place) {
 		{"drop segment", testDrop},
 		{"drop and refill segment in one flush", testDropAndRefill},
 		{"steps of live workflows outlive their segment", testRetainSteps},
+		{"delete finished runs", testDeleteRuns},
 		{"list runs by time", testRunsByTime},
 		{"list overlapping ticks", testTicks},
 		{"read journal from any index", testEvents},

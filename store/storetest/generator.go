@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -201,6 +202,12 @@ func (g *Generator) command(s *store.State) store.Command {
 	}
 	if s.AtLevel(store.Level2) && g.oneIn(12) {
 		return g.debounceOrReschedule(s)
+	}
+	if format.Erasure.Open(s) && g.Prune && g.oneIn(30) {
+		return g.deleteOrPurge(s)
+	}
+	if format.RetentionClasses.Open(s) && g.oneIn(30) {
+		return g.withRetention(g.enqueue())
 	}
 	switch n := g.rng.IntN(100); {
 	case n < 30:

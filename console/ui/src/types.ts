@@ -245,6 +245,8 @@ export type Fields = {
   paused?: boolean;
   priority?: "low" | "normal" | "high" | "critical";
   queue?: string;
+  retain?: string;
+  retain_failed?: string;
   start?: string;
   steps?: Array<StepFields>;
   task?: string;
@@ -294,6 +296,8 @@ export type FieldsPatch = {
   paused?: unknown;
   priority?: unknown;
   queue?: unknown;
+  retain?: unknown;
+  retain_failed?: unknown;
   start?: unknown;
   steps?: unknown;
   task?: unknown;
@@ -855,6 +859,8 @@ export type StepFields = {
   priority?: Fields['priority'];
   queue?: Fields['queue'];
   repeat_with_needs?: boolean;
+  retain?: Fields['retain'];
+  retain_failed?: Fields['retain_failed'];
   task: Fields['task'];
   tenant?: Fields['tenant'];
   timeout?: Fields['timeout'];
@@ -887,6 +893,8 @@ export type Submission = {
   payload?: unknown;
   priority?: string;
   queue?: string;
+  retain?: string;
+  retain_failed?: string;
   task?: string;
   tenant?: string;
   timeout?: string;

@@ -54,6 +54,7 @@ var guarantees = map[string]guarantee{
 	"broadcast":        checkedBy("broadcasts"),
 	"pause_on_failure": checkedBy("failure pauses"),
 	"unique_for":       checkedBy("unique"), "unique_per_tenant": checkedBy("unique"),
+	"retain": unchecked(noEffect), "retain_failed": unchecked(noEffect),
 
 	// Other run options.
 	"In": checkedBy("times"), "At": checkedBy("times"),

@@ -1,0 +1,78 @@
+// Package erasure_test checks retention, the deletion of runs, and that deleted data
+// leaves the nodes' files.
+package erasure_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/testmain"
+)
+
+func TestMain(m *testing.M) { testmain.Run(m) }
+
+const day = 24 * time.Hour
+
+var (
+	job   = scheduler.NewTask[string, string]("job")   // fails if its input starts with "fail"
+	outer = scheduler.NewTask[string, string]("outer") // runs job, then inner
+	inner = scheduler.NewTask[string, string]("inner") // runs job twice; only the second may fail
+)
+
+// app holds the handlers of the tasks above.
+type app struct {
+	fixed atomic.Bool  // job no longer fails
+	calls atomic.Int64 // of job
+}
+
+func (a *app) options(more ...scheduler.Option) []scheduler.Option {
+	return append(more,
+		scheduler.WithHandler(job, func(_ context.Context, in string) (string, error) {
+			a.calls.Add(1)
+			if strings.HasPrefix(in, "fail") && !a.fixed.Load() {
+				return "", scheduler.Permanent(errors.New("cannot process " + in))
+			}
+			return "result of " + in, nil
+		}),
+		scheduler.WithHandler(outer, func(ctx context.Context, in string) (string, error) {
+			return inner.Step(ctx, "inner", in, scheduler.Needs(job.Step(ctx, "first", "first "+in))).Wait(ctx)
+		}),
+		scheduler.WithHandler(inner, func(ctx context.Context, in string) (string, error) {
+			return job.Step(ctx, "last", in, scheduler.Needs(job.Step(ctx, "second", "second "+in))).Wait(ctx)
+		}),
+	)
+}
+
+// finish runs a task to its end, whatever the outcome.
+func finish(t *testing.T, s *scheduler.Scheduler, task scheduler.Task[string, string], in string, opts ...scheduler.RunOption) scheduler.RunID {
+	t.Helper()
+	id := apitest.Enqueue(t, s, task, in, opts...).ID()
+	apitest.NoError(t, apitest.ErrOf(s.Await(t.Context(), id)))
+	return id
+}
+
+func enqueueMany(t *testing.T, s *scheduler.Scheduler, task scheduler.Task[string, string], in string, n int, opts ...scheduler.RunOption) {
+	t.Helper()
+	apitest.NoError(t, apitest.ErrOf(task.EnqueueMany(t.Context(), s, slices.Repeat([]string{in}, n), opts...)))
+}
+
+func exists(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) bool {
+	t.Helper()
+	_, err := s.Get(t.Context(), id)
+	if !errors.Is(err, scheduler.ErrNotFound) {
+		apitest.NoError(t, err)
+	}
+	return err == nil
+}
+
+func count(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter) int {
+	t.Helper()
+	return len(apitest.Collect(t, s.Runs(t.Context(), f)))
+}

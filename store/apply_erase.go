@@ -1,0 +1,166 @@
+package store
+
+import (
+	"bytes"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
+
+// AsDeleted describes r, a finished run that is stored in the given segment, for a
+// [DeleteRuns] command.
+func (r *Run) AsDeleted(at SegmentKey) DeletedRun {
+	d := DeletedRun{ID: r.ID, Part: at.Part, Bytes: r.storedSize(), IsStep: r.Step != nil}
+	if st := r.Steps(); st != nil {
+		d.Steps, d.Signaled = st.Added, true
+	}
+	d.Signaled = d.Signaled || r.Step != nil && r.Step.Kind == StepSignal
+	return d
+}
+
+func (d *DeletedRun) segment() SegmentKey { return SegmentKey{RunSegment, d.ID.hour(), d.Part} }
+
+// topLevel counts the runs that are not steps, but returns at least 1.
+func (c *DeleteRuns) topLevel() (n uint32) {
+	for i := range c.Runs {
+		if !c.Runs[i].IsStep {
+			n++
+		}
+	}
+	return max(n, 1)
+}
+
+// deleteRuns deletes finished runs from the history, all or none.
+func (s *State) deleteRuns(c *DeleteRuns) Result {
+	if c.AsOf < s.meta.Forgotten {
+		return Result{Code: CodeOutdated}
+	}
+	for i := range c.Runs {
+		d := &c.Runs[i]
+		seg, steps := s.historySegmentTable.segments[d.segment()], s.stepIndex.byParent[d.ID]
+		moved := seg == nil || seg.Opened > c.AsOf
+		live := s.LiveRun(d.ID) != nil || steps != nil && steps.live+steps.liveCleanup > 0
+		if moved || live || s.runTable.recent.addedAfter(d.ID, c.AsOf) {
+			return Result{Code: CodeOutdated, Run: d.ID}
+		}
+	}
+
+	signaled := make(map[string]bool)
+	for i := range c.Runs {
+		d := &c.Runs[i]
+		s.historySegmentTable.removeRow(s.historySegmentTable.segments[d.segment()], *d)
+		s.runTable.recent.add(d.ID) // invalidates the commands that carry its row
+		s.dirty.deleteRun(d, s.meta.Index)
+		if d.Signaled {
+			signaled[d.ID.String()] = true
+		}
+	}
+	if len(signaled) > 0 {
+		s.audit.redactSignals(signaled)
+	}
+	if len(c.Runs) > 0 {
+		s.noteDeletion()
+		s.emit(Event{Kind: EventPruned})
+	}
+	return Result{}
+}
+
+func (f *Flush) addDeletion(id RunID, from SegmentKey) {
+	slot := f.addRun()
+	f.Runs[slot] = ChangedRun{ID: id, Deleted: true, Segment: from}
+}
+
+// deleteRun records that the log entry at index deleted a finished run.
+func (f *Flush) deleteRun(d *DeletedRun, index uint64) {
+	f.addDeletion(d.ID, d.segment())
+	if f.deleted == nil {
+		f.deleted, f.Redacted = make(map[RunID]uint64), make(map[RunID]uint64)
+	}
+	f.deleted[d.ID] = index
+	if d.Signaled {
+		f.Redacted[d.ID] = index
+	}
+}
+
+// RunDeleted reports whether a run was deleted so recently that the backend may still
+// return it. Like [State.Run], it depends on the node's flushes.
+func (t *runTable) RunDeleted(id RunID) bool { return t.deletedAt(id) != 0 }
+
+// deletedAt returns the log index of a run's latest unflushed deletion, or 0.
+func (t *runTable) deletedAt(id RunID) uint64 {
+	index := t.dirty.deleted[id]
+	if index == 0 && t.flushing != nil {
+		return t.flushing.deleted[id]
+	}
+	return index
+}
+
+// noteDeletion records that the nodes' files hold deleted data until the next [Purge].
+func (s *stateMachineContext) noteDeletion() {
+	if s.meta.Unpurged == 0 && format.Erasure.Open(s) {
+		s.meta.Unpurged = max(s.meta.Elapsed, 1)
+	}
+}
+
+// purge records the request. Each node then purges its own files.
+func (s *State) purge(p *Purge) Result {
+	s.meta.Purge, s.meta.PurgeDue, s.meta.Unpurged = s.meta.Index, s.after(p.Delay), 0
+	s.emit(Event{Kind: EventPruned})
+	return Result{N: s.meta.Index}
+}
+
+// changeValueTag is the encoded name of [Change].Value. Searching for it is much faster
+// than decoding.
+var changeValueTag = []byte("\xa1v")
+
+// redactSignals removes the values of the signals to the given runs.
+func (l *auditLog) redactSignals(runs map[string]bool) {
+	for _, rows := range l.rows {
+		for i, row := range rows {
+			if !bytes.Contains(row.Data, changeValueTag) {
+				continue
+			}
+			if c := row.decodeChange(); c.Value != "" && runs[c.Target] {
+				redacted := *row
+				redacted.Data = c.encodeWithoutValue()
+				rows[i], l.dirty.Records[row.ID()] = &redacted, &redacted
+			}
+		}
+	}
+}
+
+func (n *Change) encodeWithoutValue() []byte {
+	n.Value, n.ValueOmitted = "", true
+	return mustEncode(n.MarshalMsg(nil))
+}
+
+// RedactEvents returns a copy of row.Data without the values of the signals to the runs
+// in [Flush].Redacted. It returns nil if there are none, or if the row is unreadable.
+func (f *Flush) RedactEvents(row PackedEvents) []byte {
+	d := storedEventDecoder{b: row.Data}
+	if !bytes.Contains(row.Data, changeValueTag) || d.byte() != journalVersion {
+		return nil
+	}
+	d.varint()
+
+	var redacted []byte
+	copied := 0
+	for len(d.b) > 0 {
+		start := len(row.Data) - len(d.b)
+		var e EventRecord
+		if d.event(&e); d.malformed {
+			return nil
+		}
+		if e.Change.Value == "" {
+			continue
+		}
+		if id, err := ParseRunID(e.Change.Target); err == nil && row.Index <= f.Redacted[id] {
+			const header = 2 // kind and outcome
+			redacted = appendText(append(redacted, row.Data[copied:start+header]...), string(e.Change.encodeWithoutValue()))
+			copied = len(row.Data) - len(d.b)
+		}
+	}
+	if redacted == nil {
+		return nil
+	}
+	return append(redacted, row.Data[copied:]...)
+}

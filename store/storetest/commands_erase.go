@@ -1,0 +1,43 @@
+package storetest
+
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
+
+// deleteOrPurge generates a command that deletes finished runs, or sometimes a purge.
+func (g *Generator) deleteOrPurge(s *store.State) store.Command {
+	if g.oneIn(5) {
+		return store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: g.rng.Int64N(int64(time.Hour))}}
+	}
+
+	c := &store.DeleteRuns{AsOf: g.index - min(g.index, uint64(g.rng.IntN(3)))}
+	listed := make(map[store.RunID]bool)
+	for range 1 + g.rng.IntN(4) {
+		id := g.pickRun()
+		if row, ok := g.rows[id]; ok && !listed[id] {
+			c.Runs, listed[id] = append(c.Runs, row.run.AsDeleted(g.pickSegment(s, id))), true
+		}
+	}
+	return store.Command{Kind: store.KindDeleteRuns, DeleteRuns: c}
+}
+
+// pickSegment returns one of the segments that may hold the finished run id.
+func (g *Generator) pickSegment(s *store.State, id store.RunID) store.SegmentKey {
+	at := hourSegment(id, 0)
+	for seg := range s.Segments() {
+		if seg.Kind == store.RunSegment && seg.Time == at.Time && seg.Part > at.Part && g.oneIn(2) {
+			at = seg.Key()
+		}
+	}
+	return at
+}
+
+// withRetention gives some runs of an enqueue command their own retention.
+func (g *Generator) withRetention(c store.Command) store.Command {
+	spec := g.spec()
+	spec.Retain, spec.RetainFailed = int64(g.rng.IntN(3))*int64(time.Hour), int64(g.rng.IntN(2))*int64(100*time.Hour)
+	c.Enqueue.Specs[1] = spec.Encode()
+	return c
+}
