@@ -79,7 +79,7 @@ func causeAlerts(in *alertRuleInput) (alerts []Need) {
 		alerts = append(alerts, Need{
 			Kind: "cause", Level: "failed", Since: c.First, Proof: c.Error,
 			Title:  c.Task + " keeps failing with the same error",
-			Text:   fmt.Sprintf("%s: %d failed permanently, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
+			Text:   fmt.Sprintf("%s: %d failed permanently in the last 15 minutes, %d retrying.", plural(c.N, "run"), c.Failed, c.Retrying),
 			Values: NeedAbout{Task: c.Task, Queue: c.Queue, Cause: c.Cause, Run: c.Run, Count: c.N, Failed: c.Failed, Retrying: c.Retrying},
 		})
 	}

@@ -9,13 +9,17 @@ import (
 
 // healthAlerts raises an alert for each of the nodes' errors and warnings.
 func healthAlerts(in *alertRuleInput) (alerts []Need) {
+	shared := make(map[string]bool) // every node reports what it finds in the replicated state
 	for _, h := range in.health {
 		for _, p := range h.Problems {
-			if p.Severity == health.Info {
+			if p.Severity == health.Info || shared[p.Reason] {
 				continue
 			}
+			resource, _ := p.About()
+			shared[p.Reason] = resource != health.Self
+
 			alert := newHealthAlert(h.Node, p)
-			if !h.OK {
+			if p.Severity == health.Error {
 				alert.Level = "failed"
 			}
 			alerts = append(alerts, alert)

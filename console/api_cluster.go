@@ -11,13 +11,21 @@ type Cluster struct {
 	Workers []scheduler.Worker `json:"workers"`
 	Health  scheduler.Health   `json:"health"`
 	Stats   scheduler.Stats    `json:"stats"`
+	Alerts  []Need             `json:"alerts,omitempty"` // the errors and warnings of all nodes
 
 	DiskUsed int64 `json:"disk_used,omitempty"` // bytes in the serving node's data directory
 	DiskFree int64 `json:"disk_free,omitempty"` // bytes available on that volume
 }
 
-// A Node is a cluster member. The contact, lag and clock fields are set only when
-// the leader serves the request.
+// A Status describes the whole cluster, whichever node serves it.
+type Status struct {
+	Nodes   []Node `json:"nodes"`
+	Alerts  []Need `json:"alerts"`            // most severe first
+	Partial bool   `json:"partial,omitempty"` // alerts about runs and schedules may be missing: the node is not ready, or is loading its history
+}
+
+// A Node is a cluster member. The contact, lag and clock fields are set only if the
+// serving node can reach the leader.
 type Node struct {
 	ID       string `json:"id"`
 	Address  string `json:"address,omitempty"`
@@ -31,6 +39,10 @@ type Node struct {
 	ClockOffset string  `json:"clock_offset,omitempty"` // how far its clock is ahead of the leader's
 	ClockError  string  `json:"clock_error,omitempty"`  // uncertainty of the offset
 	ClockDrift  float64 `json:"clock_drift,omitempty"`  // in seconds per second
+
+	// The overview omits these fields.
+	Status string            `json:"status,omitempty"` // ok, warning, not_ready, or unreachable from the serving node
+	Health *scheduler.Health `json:"health,omitempty"` // the node's own report, without leader_since, volatile and pressure
 }
 
 type nodePathParams struct {

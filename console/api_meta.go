@@ -18,4 +18,6 @@ type Meta struct {
 	Features []string  `json:"features"` // available features, mostly named by their first path segment
 
 	Retention string `json:"retention,omitempty"` // maximum age of finished runs; omitted if unlimited
+
+	Unauthenticated bool `json:"unauthenticated,omitempty"` // the console has no password, token or Authorize function
 }

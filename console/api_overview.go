@@ -22,9 +22,9 @@ type Overview struct {
 // A Need is an alert that requires an operator's attention. Title and Text are in
 // English; clients can localize it from Kind and Values.
 type Need struct {
-	Kind   string    `json:"kind"`  // health, cause, ticks, queue, no_worker, person, proposal
-	Level  string    `json:"level"` // failed, warn, blocked, person
-	Since  time.Time `json:"since,omitzero"`
+	Kind   string    `json:"kind"`           // health, cause, ticks, queue, no_worker, person, proposal
+	Level  string    `json:"level"`          // failed, warn, blocked, person
+	Since  time.Time `json:"since,omitzero"` // for cause, the start of the outage, up to a week back
 	Title  string    `json:"title"`
 	Text   string    `json:"text,omitempty"`
 	Proof  string    `json:"proof,omitempty"` // the underlying error message
@@ -52,7 +52,7 @@ type NeedAbout struct {
 	Signal   string          `json:"signal,omitempty"`  // name of the awaited signal
 	Outcome  string          `json:"outcome,omitempty"` // outcome of the latest affected tick
 	Count    int             `json:"count,omitempty"`   // number of affected runs, ticks or proposals
-	Failed   int             `json:"failed,omitempty"`  // runs that failed permanently
+	Failed   int             `json:"failed,omitempty"`  // runs that failed permanently in the last 15 minutes
 	Retrying int             `json:"retrying,omitempty"`
 	Limit    int             `json:"limit,omitempty"` // the queue's concurrency limit
 	Wait     string          `json:"wait,omitempty"`  // longest queue wait; for ticks, the age of the run that blocks them

@@ -71,7 +71,7 @@ func checkLocal(r *http.Request) error {
 		return errors.New("the client is on another machine")
 	case !isLoopback(r.Host): // also defeats DNS rebinding
 		return errors.New("the Host header is not a loopback address")
-	case r.ProtoMajor == 1 && r.ProtoMinor == 0: // the only trace of a bare nginx proxy_pass
+	case r.ProtoMajor == 1 && r.ProtoMinor == 0: // a bare proxy_pass in nginx before 1.29.7; later versions leave no trace
 		return errors.New("HTTP/1.0 indicates a proxy")
 	}
 

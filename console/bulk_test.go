@@ -188,7 +188,7 @@ func TestOverview_AlertsOnRepeatedFailures(t *testing.T) {
 		for _, n := range o.Needs {
 			got = append(got, fmt.Sprintf("%s: %s %s", n.Level, n.Title, n.Text))
 		}
-		want := []string{"failed: partner keeps failing with the same error 30 runs: 30 failed permanently, 0 retrying."}
+		want := []string{"failed: partner keeps failing with the same error 30 runs: 30 failed permanently in the last 15 minutes, 0 retrying."}
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("needs (-want +got):\n%s", diff)
 		}

@@ -3,13 +3,14 @@ package console
 import (
 	"fmt"
 	"net/http"
-	"time"
 
 	"github.com/escapement-go/scheduler"
+
 )
 
 type clusterHTTPHandler struct {
-	sched *scheduler.Scheduler
+	sched    *scheduler.Scheduler
+	overview *overviewHTTPHandler
 }
 
 var errClusterScope = fmt.Errorf("%w: cluster status requires access to all tenants and queues", errForbidden)
@@ -30,9 +31,12 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 		return out, errClusterScope
 	}
 	out.Health = h.sched.Health(q.ctx())
-	if out.Nodes, err = clusterMembers(q, h.sched, &out.Health); err != nil {
+	reports := internals.Node(h.sched).MemberHealth(q.ctx())
+	if out.Nodes, err = clusterMembers(q, h.sched, reports); err != nil {
 		return out, err
 	}
+	addMemberStatus(out.Nodes, reports)
+	out.Alerts = healthAlerts(&alertRuleInput{health: reports})
 	if out.Workers, err = h.sched.Workers(q.ctx()); err != nil {
 		return out, err
 	}
@@ -43,29 +47,24 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 	return out, err
 }
 
-func clusterMembers(q *apiRequest, sched *scheduler.Scheduler, health *scheduler.Health) ([]Node, error) {
-	rows := []Node{}
-	nodes, err := sched.Nodes(q.ctx())
-	applied, sinceContact := make(map[string]uint64), make(map[string]time.Duration)
-	for _, m := range internals.Node(sched).Replica.Members() {
-		applied[m.ID], sinceContact[m.ID] = m.Applied, m.Silent
+func (h *clusterHTTPHandler) status(q *apiRequest, _ noContent) (out Status, err error) {
+	if !q.scope.unrestricted() {
+		return out, errClusterScope
 	}
-	for _, n := range nodes {
-		row := Node{ID: n.ID, Address: n.Address, Voter: n.Voter, Leader: n.Leader, Observer: n.Observer, Self: n.ID == health.Node}
-		if health.Role == "leader" && !row.Self {
-			if n.Contact >= 0 {
-				row.Contact = n.Contact.Round(time.Millisecond).String()
-				row.Behind = health.Applied - min(applied[n.ID], health.Applied)
-			} else if sinceContact[n.ID] > 0 { // no contact in this term; it may be the previous leader
-				row.Contact = sinceContact[n.ID].Round(time.Millisecond).String()
-			}
-			if n.ClockError > 0 {
-				row.ClockOffset, row.ClockError, row.ClockDrift = n.ClockOffset.String(), n.ClockError.String(), n.ClockDrift
-			}
+	in := &alertRuleInput{now: h.overview.now(), health: internals.Node(h.sched).MemberHealth(q.ctx())}
+	if out.Nodes, err = clusterMembers(q, h.sched, in.health); err != nil {
+		return out, err
+	}
+	addMemberStatus(out.Nodes, in.health)
+
+	// The state of a node that is not ready may be stale, and reading it may block.
+	if q.partial = !h.sched.Health(q.ctx()).OK; !q.partial {
+		if err := h.overview.loadAlertInput(q, in); err != nil {
+			return out, err
 		}
-		rows = append(rows, row)
 	}
-	return rows, err
+	out.Alerts, out.Partial = evaluateAlerts(in), q.partial
+	return out, nil
 }
 
 func (h *clusterHTTPHandler) removeNode(q *apiRequest, in nodePathParams) (noContent, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
+	"github.com/escapement-go/scheduler/internal/health"
 )
 
 // New returns a handler that serves the web console and HTTP API under any mount
@@ -20,6 +21,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 	}
 	if c.localOnly() {
 		log.Warn("console has no authentication and serves only local requests; do not expose it through a proxy until Password, Token or Authorize is set in console.Config")
+		internals.Node(s).AddHealthCheck(func() []health.Problem { return []health.Problem{health.ConsoleOpen.New("")} })
 	}
 
 	rt := &router{config: &c, mux: http.NewServeMux(), live: newLiveView(s, &c), denials: &accessDenialLog{sched: s, repeats: make(map[denialDedupKey]map[string]int)}}

@@ -19,7 +19,7 @@ type metadataHTTPHandler struct {
 }
 
 // globalFeatures are hidden from users restricted to certain tenants or queues.
-var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings"}
+var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings", "status"}
 
 func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
@@ -27,6 +27,7 @@ func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 		Title: h.config.Title, User: q.user, Version: buildVersion(), Node: health.Node,
 		Zone: internals.Node(h.sched).Zone(), Now: h.now().UTC().Truncate(time.Millisecond), ReadOnly: h.config.ReadOnly, Allowed: []Action{}, Features: h.features,
 	}
+	m.Unauthenticated = h.config.localOnly()
 	if age := internals.Node(h.sched).RetentionPeriod(); age > 0 {
 		m.Retention = age.String()
 	}

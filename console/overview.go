@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+
+	"github.com/escapement-go/scheduler/internal/health"
 )
 
 type overviewHTTPHandler struct {
@@ -20,6 +21,7 @@ type overviewHTTPHandler struct {
 	queues    *queueHTTPHandler
 	schedules *scheduleReadHTTPHandler
 	advisor   http.Handler // may be nil
+	hasBanner bool         // every page says that the console has no authentication
 
 	causes      cachedValue[[]Cause]
 	signalWaits cachedValue[[]stepAwaitingSignal]
@@ -30,29 +32,30 @@ type overviewHTTPHandler struct {
 // overviewWindow is the period that the overview's metrics cover.
 const overviewWindow = 15 * time.Minute
 
+// overviewPeerTimeout keeps a dead node from delaying the overview.
+const overviewPeerTimeout = 300 * time.Millisecond
+
 func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) {
-	ctx := q.ctx()
 	out := Overview{Next: []NextTick{}, Longest: []Run{}, States: make(map[string]int)}
-	s, self := &alertRuleInput{now: h.now()}, h.sched.Health(ctx)
+	s := &alertRuleInput{now: h.now()}
 	if q.scope.unrestricted() { // problems may name out-of-scope tasks and schedules
-		s.health = []node.MemberHealth{internals.Node(h.sched).LocalHealth()}
+		ctx, cancel := context.WithTimeout(q.ctx(), overviewPeerTimeout)
+		s.health = internals.Node(h.sched).MemberHealth(ctx)
+		cancel()
 	}
 
-	var err error
-	if s.queues, s.unschedulable, err = h.queues.backlog(q); err != nil {
+	err := h.loadAlertInput(q, s)
+	if err != nil {
 		return out, err
 	}
 	if out.Queues = backloggedQueues(s.queues); len(out.Queues) > 0 {
 		out.Figures.LongestWait = out.Queues[0].Longest
 	}
-	if err := h.loadAlertInput(q, s); err != nil {
-		return out, err
-	}
 	s.proposals = h.openProposals(q)
-	out.Needs = evaluateAlerts(s)
+	out.Needs = slices.DeleteFunc(evaluateAlerts(s), func(n Need) bool { return h.hasBanner && n.problem().Is(health.ConsoleOpen) })
 
 	if out.Next = nextTicks(s.schedules); q.scope.unrestricted() {
-		if out.Nodes, err = clusterMembers(q, h.sched, &self); err != nil {
+		if out.Nodes, err = clusterMembers(q, h.sched, s.health); err != nil {
 			return out, err
 		}
 	}
@@ -65,10 +68,14 @@ func (h *overviewHTTPHandler) get(q *apiRequest, _ noContent) (Overview, error) 
 }
 
 func (h *overviewHTTPHandler) loadAlertInput(q *apiRequest, s *alertRuleInput) (err error) {
+	if s.queues, s.unschedulable, err = h.queues.backlog(q); err != nil {
+		return err
+	}
+
 	f := q.scopeMatcher()
 	f.FinishedSince = s.now.Add(-overviewWindow)
 
-	s.causes, err = cachedIfUnrestricted(q, &h.causes, shortTTL, func(ctx context.Context) ([]Cause, error) { return groupByCause(ctx, h.sched, f, 20) })
+	s.causes, err = cachedIfUnrestricted(q, &h.causes, shortTTL, func(ctx context.Context) ([]Cause, error) { return recentCauses(ctx, h.sched, f) })
 	if err := q.allowPartial(err); err != nil {
 		return err
 	}

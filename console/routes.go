@@ -114,6 +114,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET backup", Backup, "Download a backup of this node. Requires Config.AllowBackup.", h.backups.download),
 
 		newRoute("GET health", Read, "Get this node's health. The status is 503 if it is unhealthy.", h.cluster.health),
+		newRoute("GET status", Read, "Get the status of all nodes, and all alerts.", h.cluster.status),
 		newRoute("GET nodes", Read, "List nodes and workers, with this node's health.", h.cluster.get),
 		newRoute("DELETE nodes/{id}", ChangeCluster, "Remove a node from the cluster permanently.", h.cluster.removeNode),
 	}

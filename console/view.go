@@ -77,12 +77,12 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		calendars: &calendarHTTPHandler{sched: s},
 		audit:     &auditHTTPHandler{sched: s},
 		backups:   &backupHTTPHandler{sched: s, shutdown: shutdown},
-		cluster:   &clusterHTTPHandler{sched: s},
 	}
 	v.bulk = &bulkActionHTTPHandler{sched: s, config: c, redact: redact, runner: v.runner, keys: v.enqueues.keys}
 	v.schedules = &scheduleReadHTTPHandler{sched: s, redact: redact, ticks: v.ticks}
 	v.editor = &scheduleWriteHTTPHandler{sched: s, schedules: v.schedules}
-	v.overview = &overviewHTTPHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor}
+	v.overview = &overviewHTTPHandler{sched: s, now: now, stats: stats, queues: v.queues, schedules: v.schedules, advisor: c.Advisor, hasBanner: c.localOnly()}
+	v.cluster = &clusterHTTPHandler{sched: s, overview: v.overview}
 	v.routes = routeTable(v)
 	return v
 }

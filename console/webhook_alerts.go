@@ -95,9 +95,6 @@ func (e *alertEvaluator) workloadAlerts(ctx context.Context) (alerts []Need, err
 	q.http = r // loading a large history may exceed the request timeout
 
 	in := &alertRuleInput{now: time.Now()}
-	if in.queues, in.unschedulable, err = e.overview.queues.backlog(q); err != nil {
-		return nil, err
-	}
 	if err := e.overview.loadAlertInput(q, in); err != nil {
 		return nil, err
 	}

@@ -8,10 +8,12 @@ import (
 	"log/slog"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/notify"
 	"github.com/escapement-go/scheduler/records"
 )
@@ -31,6 +33,9 @@ type webhookNotifier struct {
 	hook  Webhook
 }
 
+// id distinguishes webhooks without revealing their URLs.
+func (n *webhookNotifier) id() string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(n.hook.URL))) }
+
 // An alertSource provides alerts and the storage for their delivery status.
 type alertSource struct {
 	store   notify.IncidentStore[Need]
@@ -42,7 +47,7 @@ type alertSource struct {
 // separate goroutines, because recording a cluster alert blocks without a quorum.
 func (n *webhookNotifier) run(ctx context.Context) {
 	evaluator := newAlertEvaluator(n.sched)
-	space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte(n.hook.URL)))
+	space := "console.webhook." + n.id()
 
 	var wg sync.WaitGroup
 	for _, source := range []alertSource{
@@ -71,15 +76,20 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 	tracker := &notify.IncidentTracker[Need]{Store: source.store, Delay: n.hook.Delay}
 	tracker.Send = func(ctx context.Context, incident notify.Incident[Need]) error {
 		if !source.active(ctx) {
-			return errors.New("this node is no longer the leader")
+			return fmt.Errorf("this node is no longer the leader, so %w", notify.ErrPaused)
 		}
 		return n.send(ctx, sender, incident)
 	}
+
+	var problems atomic.Pointer[[]health.Problem]
+	problems.Store(new([]health.Problem))
+	defer internals.Node(n.sched).AddHealthCheck(func() []health.Problem { return *problems.Load() })()
 
 	var lastWarning time.Time
 	for pause := minCheckInterval; clock.Sleep(ctx, pause); {
 		if !source.active(ctx) {
 			tracker.Reset()
+			problems.Store(new([]health.Problem))
 			continue
 		}
 
@@ -92,11 +102,23 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 		}
 
 		err = errors.Join(err, tracker.Deliver(deliveryCtx))
+		problems.Store(new(n.describeFailures(tracker.Failures())))
 		if err != nil && ctx.Err() == nil && time.Since(lastWarning) >= 5*time.Minute {
 			lastWarning = time.Now()
 			internals.Node(n.sched).Logger().WarnContext(ctx, "webhook notification failed; retrying", slog.Any(keyError, err))
 		}
 	}
+}
+
+// describeFailures reports the latest failed delivery. That raises an alert in turn,
+// whose own failure is ignored, or it would keep itself open.
+func (n *webhookNotifier) describeFailures(failures []notify.Failure[Need]) []health.Problem {
+	for _, f := range failures {
+		if !f.Problem.problem().Is(health.WebhookFailing) {
+			return []health.Problem{health.WebhookFailing.New(n.id(), f.Problem.Title, f.Err)}
+		}
+	}
+	return nil
 }
 
 func (n *webhookNotifier) send(ctx context.Context, sender *notify.WebhookSender, incident notify.Incident[Need]) error {

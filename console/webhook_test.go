@@ -2,8 +2,10 @@ package console_test
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,12 +18,17 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
+	"github.com/escapement-go/scheduler/records"
 )
 
 // A webhookReceiver is an in-memory transport that records one line per message.
-type webhookReceiver struct{ apitest.LineRecorder }
+type webhookReceiver struct {
+	apitest.LineRecorder
+	forbidden string // alerts whose proof contains this get status 403
+}
 
 func (w *webhookReceiver) RoundTrip(r *http.Request) (*http.Response, error) {
 	var body struct {
@@ -30,6 +37,9 @@ func (w *webhookReceiver) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if err := json.NewDecoder(r.Body).Decode(&body); err != nil {
 		return nil, err
+	}
+	if w.forbidden != "" && strings.Contains(body.Alert.Proof, w.forbidden) {
+		return &http.Response{StatusCode: http.StatusForbidden}, nil
 	}
 	if body.Text != "" {
 		w.Add("%s", body.Text)
@@ -122,6 +132,51 @@ func TestWebhook_GroupsFailuresAndEscapesForSlack(t *testing.T) {
 		hook.expect(t, "\n&lt;!channel&gt; &amp; co")
 		time.Sleep(16 * time.Minute)
 		hook.expect(t, "[RESOLVED] shop: charge")
+	})
+}
+
+func TestWebhook_ForbiddenAlertBlocksNoOtherAndShowsInHealth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		hook := webhookReceiver{forbidden: "SELECT"}
+		task := scheduler.NewTask[int, scheduler.None]("charge")
+		s := apitest.Start(t, hook.option(console.Webhook{}), scheduler.WithTasks("orphan"),
+			scheduler.WithFunc(task, func(context.Context, int) error { return scheduler.Permanent(errors.New("SELECT 1")) }))
+		for i := range 30 {
+			apitest.Enqueue(t, s, task, i)
+		}
+		apitest.Enqueue(t, s, scheduler.NewTask[int, int]("orphan"), 1)
+		failing := func() bool {
+			return slices.ContainsFunc(s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind == "webhook_failing" })
+		}
+
+		time.Sleep(time.Minute)
+		hook.expect(t, "No worker for orphan", `"charge keeps failing with the same error" cannot be delivered to a webhook: webhook rejected the message with HTTP 403`)
+		if !failing() {
+			t.Error("Health does not report the failed delivery")
+		}
+		time.Sleep(80 * time.Minute)
+		if hook.expect(t, "resolved Node"); failing() {
+			t.Error("Health still reports the failed delivery after it expired")
+		}
+	})
+}
+
+func TestWebhook_KeepsAlertOfEarlierReleaseOpen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var hook webhookReceiver
+		s := apitest.Start(t, hook.option(console.Webhook{}))
+		remove := apitest.Root.Node(s).AddHealthCheck(func() []health.Problem { return []health.Problem{health.BackupFailed.New("", "disk full")} })
+
+		// The record as the last release without kinds stored it.
+		space := fmt.Sprintf("console.webhook.%.8x", sha256.Sum256([]byte("https://hook.invalid/")))
+		key := fmt.Sprintf("health.%.12x", sha256.Sum256([]byte("the last backup failed")))
+		stored := json.RawMessage(`{"id":"X","opened":"2000-01-01T00:00:00Z","announced":true,
+			"problem":{"kind":"health","level":"warn","title":"Node a reports a problem","text":"the last backup failed: old","values":{"node":"a"}}}`)
+		apitest.NoError(t, apitest.ErrOf(records.Open[json.RawMessage](s, space).Put(t.Context(), key, stored, 0)))
+
+		hook.expect(t)
+		remove()
+		hook.expect(t, "resolved Node a reports a problem: the last backup failed: old")
 	})
 }
 

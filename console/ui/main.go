@@ -27,6 +27,7 @@ const dist = "../dist"
 const maxBytes = 150 << 10
 
 var generators = map[string]func() ([]byte, error){
+	"src/problems_gen.ts": generateProblems,
 	"src/messages_gen.ts": generateMessages,
 	"src/stored_gen.ts":   generateDisplayForms,
 	"src/types.ts":        generateTypes,

@@ -21,6 +21,13 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Node {{ $labels.node }} is unreachable"}
 
+      - alert: ClockSkew
+        # Use your MaxClockSkew if it is not the default.
+        expr: max by (node) (abs(escapement_node_clock_offset_seconds)) > 0.5
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "The clock of node {{ $labels.node }} differs from the leader's"}
+
       - alert: SlowCommits
         expr: histogram_quantile(0.99, sum by (le) (rate(escapement_commit_duration_seconds_bucket[5m]))) > 0.1
         for: 10m

@@ -37,6 +37,17 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'escapement_node_clock_offset_seconds{node="b"}', values: 0.01x10 -2592000x20}
+    alert_rule_test:
+      - {alertname: ClockSkew, eval_time: 10m}
+      - alertname: ClockSkew
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: warning, node: b}
+            exp_annotations: {summary: "The clock of node b differs from the leader's"}
+
+  - interval: 1m
+    input_series:
       - {series: 'escapement_commit_duration_seconds_bucket{le="0.1"}', values: 0+60x10 600x30}
       - {series: 'escapement_commit_duration_seconds_bucket{le="1"}', values: 0+60x40}
       - {series: 'escapement_commit_duration_seconds_bucket{le="+Inf"}', values: 0+60x40}

@@ -17,6 +17,7 @@ var (
 	NodeWaiting      = define("not_ready", Error, Self, message.NodeWaiting)
 	ClockSkewed      = define("clock_skewed", Error, Self, message.ClockSkewed)
 	ClockUnverified  = define("clock_unverified", Info, Self, message.ClockUnverified)
+	ClockOffset      = define("clock_offset", Warning, Peer, message.ClockOffset)
 	NodeUnreachable  = define("node_unreachable", Warning, Peer, message.NodeUnreachable)
 )
 
@@ -82,6 +83,8 @@ var (
 	WorkerStalled     = define("worker_stalled", Warning, Self, message.WorkerStalled)
 	DispatcherRebuilt = define("dispatcher_rebuilt", Warning, Self, message.DispatcherRebuilt)
 	BackgroundFailed  = define("background_failed", Warning, Self, message.BackgroundFailed)
+	WebhookFailing    = define("webhook_failing", Warning, Self, message.WebhookFailing)
+	ConsoleOpen       = define("console_unauthenticated", Warning, Self, message.ConsoleOpen)
 	OutboxStalled     = define("outbox_stalled", Warning, Self, message.OutboxStalled)
 	OutboxRejected    = define("outbox_rejected", Warning, Task, message.OutboxRejected)
 	OutboxNotPruned   = define("outbox_not_pruned", Warning, Self, message.OutboxNotPruned)

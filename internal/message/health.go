@@ -31,6 +31,7 @@ const (
 	NodeUnreachable       = "node %q has been unreachable since %s"
 	QuorumAtRisk          = "one more node failure will lose quorum"
 	ClockSkewed           = "this node's clock is out of sync with the other nodes"
+	ClockOffset           = "the clock of node %q differs from the leader's by %v: check its time synchronization (NTP)"
 	ClockUnverified       = "run expiry and age-based history cleanup are on hold after the restart until the system clock is verified (automatic, usually within ten minutes)"
 )
 
@@ -77,6 +78,8 @@ const (
 	OutboxRejected          = "outbox cannot enqueue task %q (attempts: %d): %s (run %v)"
 	OutboxStalled           = "outbox relay is stalled: %s"
 	OutboxNotPruned         = "cannot delete expired outbox.Once results: %s"
+	WebhookFailing          = "the alert %q cannot be delivered to a webhook: %s"
+	ConsoleOpen             = "the console has no authentication, and a proxy on this machine would open it to anyone: set Password, Token or Authorize in console.Config"
 	BackgroundFailed        = "a WithBackground function failed: %s"
 	ScheduleFilesRejected   = "schedule files were not applied: %s"
 	SchedulesUnchanged      = "a WithScheduleSource function failed, so the schedules that it last returned stay active: %s"

@@ -21,8 +21,18 @@ import (
 type diagnosticsCollector struct {
 	replica  *Replica
 	runs     *RunService
-	dispatch *dispatch.Dispatcher
+	dispatch dispatchInspector
 	log      *slog.Logger
+}
+
+// A dispatchInspector is the read-only side of a [dispatch.Dispatcher].
+type dispatchInspector interface {
+	BlockedTicks() []dispatch.QuotaBlockedSchedule
+	Ready() map[string]dispatch.ReadyRunStats
+	Repairs() dispatch.RepairStatus
+	StalledQueues() []dispatch.StalledQueue
+	StalledSchedules() []dispatch.StalledSchedule
+	Unschedulable() map[dispatch.UnschedulableRuns]int
 }
 
 // describeStalls describes the schedules, queues and runs that cannot make progress. Some

@@ -73,7 +73,8 @@ func (n *Node) Health() Health {
 		}
 		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
 	}
-	h.Problems = append(h.Problems, unreachableVoters(n.Replica.raft.Members())...)
+	members := n.Replica.raft.Members()
+	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), unreachableVoters(members))
 	if n.cfg.Undeclared != nil {
 		h.Problems = append(h.Problems, n.cfg.Undeclared()...)
 	}
@@ -83,11 +84,32 @@ func (n *Node) Health() Health {
 	}
 	h.Backup, backupProblems = n.backups.Status()
 	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
-	n.healthChecks.Range(func(_, check any) bool {
-		h.Problems = append(h.Problems, check.(func() []health.Problem)()...)
-		return true
-	})
+	h.Problems = append(h.Problems, n.runHealthChecks()...)
 	return h
+}
+
+// runHealthChecks returns the distinct problems of the checks from [Node.AddHealthCheck].
+func (n *Node) runHealthChecks() (problems []health.Problem) {
+	for _, check := range n.healthChecks.Range {
+		problems = append(problems, check.(func() []health.Problem)()...)
+	}
+	slices.SortFunc(problems, func(a, b health.Problem) int { return cmp.Compare(a.Reason, b.Reason) })
+	return slices.CompactFunc(problems, func(a, b health.Problem) bool { return a.Reason == b.Reason })
+}
+
+// skewedMembers reports the members whose clocks are too far from the leader's. They
+// would stamp run IDs with the wrong time. Only the leader measures the offsets.
+func (n *Node) skewedMembers(members []cluster.Member) (problems []health.Problem) {
+	if n.cfg.Cluster == nil {
+		return nil
+	}
+	limit := cmp.Or(n.cfg.Cluster.MaxClockSkew, cluster.DefaultMaxClockSkew)
+	for _, m := range members {
+		if m.Error > 0 && m.Silent == 0 && m.Offset.Abs()-m.Error > limit {
+			problems = append(problems, health.ClockOffset.New(m.ID, m.ID, m.Offset.Abs().Round(10*time.Millisecond)))
+		}
+	}
+	return problems
 }
 
 func blockingProblems(st cluster.Status) (problems []health.Problem) {

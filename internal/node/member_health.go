@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
@@ -13,11 +15,25 @@ type MemberHealth struct {
 	OK       bool             `json:"ok,omitempty"`
 	Reasons  []string         `json:"reasons,omitempty"` // all that releases up to format level 2 send and read
 	Problems []health.Problem `json:"problems,omitempty"`
+
+	Role    string                     `json:"role,omitempty"`
+	Leader  string                     `json:"leader,omitempty"`
+	Applied uint64                     `json:"applied,omitempty"`
+	Level   int                        `json:"level,omitempty"`
+	Backup  backup.Status              `json:"backup,omitzero"`
+	Offsite backup.OffsiteUploadStatus `json:"offsite,omitzero"`
+	Members []cluster.Member           `json:"members,omitempty"` // from the leader only
 }
+
+// Responded reports whether the member answered the query.
+func (h *MemberHealth) Responded() bool { return h.OK || len(h.Problems) > 0 }
 
 // MemberHealth queries every cluster member, including this node. A member that
 // does not respond is not OK and has no problems.
 func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
+	if n.Replica.historical {
+		return []MemberHealth{n.LocalHealth()}
+	}
 	members := n.Replica.Members()
 	all := make([]MemberHealth, len(members))
 
@@ -40,7 +56,14 @@ func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
 // LocalHealth returns what this node reports to the other members.
 func (n *Node) LocalHealth() MemberHealth {
 	h := n.Health()
-	return MemberHealth{Node: h.Node, OK: h.OK, Reasons: health.Reasons(h.Problems), Problems: h.Problems}
+	report := MemberHealth{
+		Node: h.Node, OK: h.OK, Reasons: health.Reasons(h.Problems), Problems: h.Problems,
+		Role: h.Role, Leader: h.Leader, Applied: h.Applied, Level: h.Level, Backup: h.Backup, Offsite: h.Offsite,
+	}
+	if h.Role == roles[cluster.Leader] {
+		report.Members = n.Replica.Members()
+	}
+	return report
 }
 
 // addReleasedProblems fills in Problems for a member that sent only Reasons.

@@ -123,3 +123,56 @@ func TestSender_HandlesFailures(t *testing.T) {
 		}
 	})
 }
+
+type transportFunc func(*http.Request) (*http.Response, error)
+
+func (f transportFunc) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }
+
+// Status 0 stands for a receiver that never answers.
+func TestTracker_UndeliverableIncidentsBlockNoOthersAndExpire(t *testing.T) {
+	for status, expiry := range map[int]time.Duration{403: time.Hour, 409: time.Hour, 302: 24 * time.Hour, 500: 24 * time.Hour, 0: 24 * time.Hour} {
+		synctest.Test(t, func(t *testing.T) {
+			delivered := 0
+			sender := notify.WebhookSender{URL: "https://hook.invalid/", Transport: transportFunc(func(r *http.Request) (*http.Response, error) {
+				switch {
+				case r.Header.Get("Idempotency-Key") == "good":
+					delivered++
+					return &http.Response{StatusCode: http.StatusOK}, nil
+				case status == 0:
+					<-r.Context().Done()
+					return nil, r.Context().Err()
+				}
+				return &http.Response{StatusCode: status}, nil
+			})}
+			store := notify.MemoryStore[string]{}
+			tracker := notify.IncidentTracker[string]{Store: store, Send: func(ctx context.Context, i notify.Incident[string]) error {
+				return sender.Post(ctx, i.Problem, nil)
+			}}
+			rounds := func(n int, problems map[string]string) {
+				for range n {
+					if err := tracker.Observe(t.Context(), notify.ActiveProblems[string]{Problems: problems}); err != nil {
+						t.Fatal(err)
+					}
+					_ = tracker.Deliver(t.Context())
+				}
+			}
+
+			problems := map[string]string{"a": "bad", "b": "bad", "c": "bad", "d": "bad", "e": "bad"}
+			rounds(2, problems)
+			problems["z"] = "good"
+			if rounds(1, problems); delivered != 1 || len(tracker.Failures()) != 5 {
+				t.Errorf("status %d: got %d deliveries and %d failures, want 1 and 5", status, delivered, len(tracker.Failures()))
+			}
+
+			rounds(1, nil)
+			time.Sleep(expiry - 5*time.Minute)
+			if rounds(2, nil); len(store) != 5 {
+				t.Errorf("status %d: %d incidents are left before they expire, want 5", status, len(store))
+			}
+			time.Sleep(5 * time.Minute)
+			if rounds(2, nil); len(store) > 0 || len(tracker.Failures()) > 0 {
+				t.Errorf("status %d: got %d incidents and %d failures after %v, want none", status, len(store), len(tracker.Failures()), expiry)
+			}
+		})
+	}
+}

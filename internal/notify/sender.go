@@ -14,8 +14,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 )
 
-// ErrRejected means that the receiver rejected one message and may accept others.
-var ErrRejected = errors.New("webhook rejected the message")
+var (
+	// ErrRejected means that the receiver objects to a message or to its credentials,
+	// so that repeating it is unlikely to help.
+	ErrRejected = errors.New("webhook rejected the message")
+
+	// ErrPaused means that no message may be sent now. Any other error may concern
+	// only one message, because firewalls judge each by its content.
+	ErrPaused = errors.New("sending is paused")
+)
 
 const (
 	// RequestTimeout limits each request to the webhook.
@@ -40,7 +47,7 @@ type WebhookSender struct {
 func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body any) error {
 	wait := time.Until(s.notBefore)
 	if wait > minSpacing {
-		return errors.New("webhook requested a pause with Retry-After")
+		return fmt.Errorf("webhook sent Retry-After, so %w", ErrPaused)
 	}
 	if wait > 0 && !clock.Sleep(ctx, wait) {
 		return context.Cause(ctx)
@@ -67,6 +74,7 @@ func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body an
 	}
 	res, err := client.Do(req)
 	if err != nil {
+		s.notBefore = time.Now().Add(minSpacing)
 		return withoutURL(err)
 	}
 	_ = res.Body.Close() // only the status matters
@@ -77,7 +85,9 @@ func (s *WebhookSender) Post(ctx context.Context, idempotencyKey string, body an
 	switch code := res.StatusCode; {
 	case code/100 == 2:
 		return nil
-	case code == http.StatusBadRequest, code == http.StatusRequestEntityTooLarge, code == http.StatusUnprocessableEntity:
+	case code == http.StatusTooManyRequests:
+		return fmt.Errorf("webhook responded with HTTP %d, so %w", code, ErrPaused)
+	case code/100 == 4 && code != http.StatusRequestTimeout:
 		return fmt.Errorf("%w with HTTP %d", ErrRejected, code)
 	default:
 		return fmt.Errorf("webhook responded with HTTP %d", code)

@@ -5,7 +5,6 @@ package notify
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -53,12 +52,13 @@ type IncidentTracker[T any] struct {
 	Delay time.Duration // how long a problem must be present to open, or absent to resolve
 	Send  func(context.Context, Incident[T]) error
 
-	changedSince map[string]time.Time // by key: when a problem appeared or disappeared, until Delay has passed
+	changedSince map[string]time.Time  // by key: when a problem appeared or disappeared, until Delay has passed
+	failures     map[string]Failure[T] // by incident ID
 }
 
 // Reset restarts the measurement of how long each problem has been present or absent.
-// Call it after a gap in the calls to Observe.
-func (t *IncidentTracker[T]) Reset() { t.changedSince = nil }
+// It also forgets failed deliveries. Call it after a gap in the calls to Observe.
+func (t *IncidentTracker[T]) Reset() { t.changedSince, t.failures = nil, nil }
 
 // Observe opens an incident for each problem that has lasted for t.Delay, and
 // resolves those whose problem has been absent that long.
@@ -104,60 +104,4 @@ func (t *IncidentTracker[T]) Observe(ctx context.Context, active ActiveProblems[
 		}
 	}
 	return nil
-}
-
-// Deliver sends the pending notifications, and leaves failed ones for the next
-// call. It stops at the first error other than [ErrRejected].
-func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
-	var rejected error
-	for r, err := range t.Store.All(ctx) {
-		if err == nil {
-			err = t.deliver(ctx, &r)
-		}
-		if errors.Is(err, ErrRejected) {
-			// An incident that the webhook always rejects must expire, or it would count
-			// toward MaxIncidents forever and block new incidents for the same problem.
-			rejected, err = err, t.dropIfExpired(ctx, r)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return rejected
-}
-
-// rejectionTimeout is how long a resolved incident is kept so that notifications
-// rejected by the webhook can be retried.
-const rejectionTimeout = time.Hour
-
-// dropIfExpired deletes incident r if it was resolved at least rejectionTimeout ago.
-func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]]) error {
-	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < rejectionTimeout {
-		return nil
-	}
-	return t.Store.Delete(ctx, r.Key, r.Version)
-}
-
-// deliver sends an incident's opening and resolution notifications, if pending. It
-// records each delivery in the store, and updates r's version to match.
-func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (err error) {
-	if !r.Value.Announced {
-		opening := r.Value
-		opening.Resolved = time.Time{} // it may have cleared while the receiver was down
-		if err := t.Send(ctx, opening); err != nil {
-			return err
-		}
-		r.Value.Announced = true
-		if r.Version, err = t.Store.Put(ctx, r.Key, r.Value, r.Version); err != nil {
-			return err
-		}
-	}
-
-	if r.Value.Resolved.IsZero() {
-		return nil
-	}
-	if err := t.Send(ctx, r.Value); err != nil {
-		return err
-	}
-	return t.Store.Delete(ctx, r.Key, r.Version)
 }

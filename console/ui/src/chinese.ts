@@ -1,3 +1,3 @@
 // All that is Chinese. It is a file of its own, which only its readers load.
 export { messagesZh } from './messages_zh';
-export { chinese, translate } from './translate';
+export { chinese, translate, translateProblem } from './translate';

@@ -1,8 +1,8 @@
 import { lost, Problem } from './api';
 import { prefs } from './prefs';
 import { clock, ms, relative } from './time';
-import type { Explanation, Gate } from './types';
-import { type Key, t, tn, word } from './words';
+import type { Explanation, Gate, Need } from './types';
+import { type Key, problemText, t, tn, word } from './words';
 
 // The scheduler says its reasons in English.
 
@@ -42,13 +42,18 @@ const stamp = /(\d{4}-\d\d-\d\d)[T ]([\d:.]+)(?: UTC|(Z|[+-]\d\d:\d\d))/g;
 const uuid = /\b[0-9a-f]{8}-[0-9a-f-]{19}([0-9a-f]{8})\b/g;
 
 // said is a text of the scheduler. Times and IDs are written as everywhere else.
-export const said = (text: string) => word(text).replace(stamp, (_, day, time, off = 'Z') => clock(ms(`${day}T${time}${off}`))).replace(uuid, '$1');
+export const said = (text: string) => shorten(word(text));
+const shorten = (text: string) => text.replace(stamp, (_, day, time, off = 'Z') => clock(ms(`${day}T${time}${off}`))).replace(uuid, '$1');
 
 // sentence makes one of the scheduler's reasons: "it waits" becomes "It waits."
-export function sentence(text: string): string {
-  if (!text) return '';
+export const sentence = (text: string) => (text ? punctuate(said(text)) : '');
+
+// problemSentence is the sentence of a health alert.
+export const problemSentence = (alert: Need) => punctuate(shorten(problemText(alert)));
+
+function punctuate(whole: string): string {
+  if (!whole) return '';
   const zh = prefs.lang.value === 'zh';
-  const whole = said(text);
   return whole[0]!.toUpperCase() + whole.slice(1) + (/[.!?…)”。]$/.test(whole) ? '' : zh ? '。' : '.');
 }
 

@@ -71,6 +71,7 @@ function Connection() {
 const Header = () =>
   h(
     'header.header',
+    meta.value?.unauthenticated && h('div.unauthenticated', { role: 'note' }, t('This console has no authentication. A proxy or tunnel on this machine would open it to anyone.')),
     h(Connection),
     h(
       'div.bar',

@@ -1,5 +1,7 @@
-import { patterns } from './messages_gen';
+import { type MessageID, patterns } from './messages_gen';
 import { messagesZh } from './messages_zh';
+import { problemMessages } from './problems_gen';
+import type { NeedMessage } from './types';
 import { zh } from './zh';
 
 type Pattern = (typeof patterns)[number];
@@ -37,13 +39,26 @@ export function translate(text: string): string {
 function translateMessage(text: string, candidates: readonly Pattern[]): string | undefined {
   for (const { id, pattern } of candidates) {
     const match = pattern.exec(text);
-    if (!match) continue;
-    return messagesZh[id].replace(/\{(\w)\}/g, (_, name: string) => {
-      const value = match.groups?.[name.toLowerCase()] ?? '';
-      if (name !== name.toLowerCase()) return translate(value);
-      // Other arguments are user text, unless the scheduler itself stored them as a run's error.
-      return translateMessage(value, storedPatterns) ?? value;
-    });
+    if (match) return fill(id, name => match.groups?.[name]);
   }
   return undefined;
+}
+
+// translateProblem returns the Chinese for a health problem, or undefined if only a
+// later release defines it.
+export function translateProblem({ id, args, advice }: NeedMessage): string | undefined {
+  const message = problemMessages[id];
+  if (!message) return undefined;
+  const text = fill(message, name => args?.[name.charCodeAt(0) - 'a'.charCodeAt(0)]);
+  return advice ? `${text}；${translate(advice)}` : text;
+}
+
+// fill returns the Chinese of a message with its arguments, which are named a, b and so on.
+function fill(id: MessageID, argument: (name: string) => string | undefined): string {
+  return messagesZh[id].replace(/\{(\w)\}/g, (_, name: string) => {
+    const value = argument(name.toLowerCase()) ?? '';
+    if (name !== name.toLowerCase()) return translate(value);
+    // Other arguments are user text, unless the scheduler itself stored them as a run's error.
+    return (value.length <= maxLength ? translateMessage(value, storedPatterns) : undefined) ?? value;
+  });
 }

@@ -103,6 +103,7 @@ export type Changed = {
 };
 
 export type Cluster = {
+  alerts?: Array<Need>;
   disk_free?: number;
   disk_used?: number;
   health: Health;
@@ -409,6 +410,7 @@ export type Meta = {
   read_only: boolean;
   retention?: string;
   title?: string;
+  unauthenticated?: boolean;
   user?: string;
   version: string;
   zone: string;
@@ -470,10 +472,12 @@ export type Node = {
   clock_error?: string;
   clock_offset?: string;
   contact?: string;
+  health?: Health;
   id: string;
   leader?: boolean;
   observer?: boolean;
   self?: boolean;
+  status?: string;
   voter: boolean;
 };
 
@@ -768,6 +772,12 @@ export type Stats = {
   schedules: number;
   tenants?: Array<TenantStats>;
   unflushed?: number;
+};
+
+export type Status = {
+  alerts: Array<Need>;
+  nodes: Array<Node>;
+  partial?: boolean;
 };
 
 export type Step = {

@@ -2,7 +2,7 @@ import { signal } from '@preact/signals';
 import type { Kids } from './h';
 import type { MessageID } from './messages_gen';
 import { prefs } from './prefs';
-import type { Words } from './types';
+import type { Need, Words } from './types';
 import type { zh } from './zh';
 
 const chinese = signal<typeof import('./chinese') | undefined>(undefined);
@@ -51,6 +51,9 @@ export const say = (words: Words | undefined) => (words ? (prefs.lang.value === 
 
 // word is for texts that come from the server: those that are known are said in the reader's language.
 export const word = (text: string) => words()?.translate(text) ?? text;
+
+// problemText returns the text of a health alert in the reader's language.
+export const problemText = ({ message, text = '' }: Need) => (message && words()?.translateProblem(message)) ?? word(text);
 
 // messageTemplate returns the translation of a server message, with its placeholders, or undefined in English.
 export const messageTemplate = (id: MessageID): string | undefined => words()?.messagesZh[id];

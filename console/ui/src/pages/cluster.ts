@@ -6,11 +6,11 @@ import { icon } from '../icons';
 import { useData } from '../live';
 import { mark } from '../marks';
 import { button, facts, failed, input, link, note, pageHead, Since, snippet, waiting, when } from '../parts';
-import { sentence } from '../reasons';
+import { problemSentence, sentence } from '../reasons';
 import { asOf, mount, to } from '../router';
 import { can } from '../session';
 import { goDuration, ms, span } from '../time';
-import type { Cluster as Answer, Node, Worker } from '../types';
+import type { Cluster as Answer, Need, Node, Worker } from '../types';
 import { type Key, num, size, t, tn, tx } from '../words';
 
 // Cluster answers whether a node may be lost: who leads, who hears whom, and whose clock is off.
@@ -23,7 +23,7 @@ export function Cluster() {
   return h(
     'div',
     pageHead(t('Cluster'), h('p.lead', health.volatile ? t('In-memory mode. All data is lost when the process exits.') : !health.ok && health.leader ? t('This node is unhealthy.') : safety(c.nodes))),
-    h('div.note-list', (health.reasons ?? []).map(r => h('div.gap-below', { key: r }, note(health.ok ? 'amber' : 'ruby', health.ok ? 'warn' : 'failed', sentence(r))))),
+    h('div.note-list', (c.alerts ?? []).map(x => problem(x, c.nodes.length > 1))),
     c.nodes.length > 1 && h('div.nodes', c.nodes.map(n => h(NodeCard, { key: n.id, node: n, cluster: c }))), // a lone one has nobody to compare with
     h(
       'section.section',
@@ -59,6 +59,13 @@ export function Cluster() {
   );
 }
 
+const problem = (x: Need, named: boolean) =>
+  h(
+    'div.gap-below',
+    { key: `${x.values.node} ${x.text}` },
+    note(x.level === 'failed' ? 'ruby' : 'amber', x.level, [problemSentence(x), named && [' ', tx('Reported by node {id}.', { id: h('span.id', x.values.node) })]]),
+  );
+
 const names = (w: Worker | undefined) => w?.tasks?.join('\n');
 
 // has says what a worker has besides handlers and slots.
@@ -90,7 +97,7 @@ const worker = (w: Worker, before: Worker | undefined) =>
 const figure = (name: Key, value: unknown, under = '') => h('div', h('dt', t(name)), h('dd', value), under && h('dd.sub', h('p', under)));
 
 // silent are the nodes from which the leader has heard nothing for a while.
-export const silent = (n: Node) => !n.leader && goDuration(n.contact) > 3000;
+export const silent = (n: Node) => !n.leader && (goDuration(n.contact) > 3000 || (!n.contact && n.status === 'unreachable'));
 
 export const place = (n: Node) => t(n.leader ? 'Leader' : silent(n) ? 'Unreachable' : n.observer ? 'Observer' : 'Follower');
 
@@ -140,13 +147,13 @@ function NodeCard({ node: n, cluster: c }: { node: Node; cluster: Answer }) {
       dial(off),
       facts(
         n.leader && ['Leader for', c.health.leader_since ? h(Since, { from: ms(c.health.leader_since) }) : '–'],
-        !n.leader && ['Last contact', n.contact ? h('span', { class: silent(n) ? 'c-ruby' : '' }, t('{d} ago', { d: span(goDuration(n.contact)) })) : t('shown on the leader')],
+        !n.leader && ['Last contact', n.contact ? h('span', { class: silent(n) ? 'c-ruby' : '' }, t('{d} ago', { d: span(goDuration(n.contact)) })) : '–'],
         !!n.contact && ['Log', (n.behind ?? 0) > 200 ? t('{n} entries behind', { n: n.behind! }) : t('Up to date')],
         !!works && ['Slots in use', t('{n} of {m}', { n: num(works.runs ?? 0), m: num(works.slots) })],
         !!n.clock_error && ['Clock accuracy', `± ${span(goDuration(n.clock_error))}`],
       ),
     ),
-    silent(n) && h('div.note.ruby', mark('failed'), h('span', t('No contact with the leader for {d}.', { d: span(goDuration(n.contact)) }))),
+    silent(n) && !!n.contact && h('div.note.ruby', mark('failed'), h('span', t('No contact with the leader for {d}.', { d: span(goDuration(n.contact)) }))),
     far && h('div.note.amber', mark('warn'), h('span', t('Clock is off by {d}. Check time synchronization (NTP) on this node.', { d: span(off) }))),
   );
 }

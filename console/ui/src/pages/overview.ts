@@ -6,12 +6,12 @@ import { useData } from '../live';
 import { mark, spark } from '../marks';
 import { button, copy, link, Since, waiting, when } from '../parts';
 import { RangeChart } from '../rangechart';
-import { sentence } from '../reasons';
+import { problemSentence } from '../reasons';
 import { asOf, route, to } from '../router';
 import { can } from '../session';
 import { Pulsing, usePulse } from '../shell';
 import { displayError } from '../stored';
-import { goDuration, hm, ms, now, span } from '../time';
+import { clock, goDuration, hm, ms, now, span } from '../time';
 import { rangePicker } from '../timerange';
 import type { Need, Node, Overview as Answer, Pulse, Run } from '../types';
 import { type Key, percent, t, tn, tx } from '../words';
@@ -63,8 +63,8 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
       return [
         tx('{task} keeps failing with the same error', { task: id(v.task) }),
         v.retrying
-          ? t('{m} of {n} failed permanently, {k} retrying.', { n: v.count ?? 0, m: v.failed ?? 0, k: v.retrying })
-          : tn('{n} run failed permanently.', '{n} runs failed permanently.', v.failed ?? v.count ?? 0),
+          ? t('{m} failed permanently in the last 15 minutes, {k} retrying.', { m: v.failed ?? 0, k: v.retrying })
+          : tn('{n} run failed permanently in the last 15 minutes.', '{n} runs failed permanently in the last 15 minutes.', v.failed ?? v.count ?? 0),
       ];
     case 'ticks skipped':
       return [
@@ -87,7 +87,7 @@ function sayNeed(x: Need): [title: Kids, say: Kids] {
     case 'no_worker':
       return [tx('No worker has a handler for {task}', { task: id(v.task) }), t('Check whether the task was renamed or removed in a release.')];
     case 'health':
-      return [sentence(x.text ?? ''), tx('Reported by node {id}.', { id: id(v.node) })];
+      return [problemSentence(x), tx('Reported by node {id}.', { id: id(v.node) })];
     case 'person':
       return [
         v.task ? tx('{task} is waiting for approval', { task: id(v.task) }) : tn('{n} workflow is waiting for approval', '{n} workflows are waiting for approval', v.count ?? 1),
@@ -111,10 +111,11 @@ function steps(x: Need): [text: Key, href: string][] {
   if (v.cause || x.kind === 'no_worker') list.push(['View runs', runsOf(x)]);
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);
   else if (v.run) list.push(['View run', to('runs', v.run)]);
+  else if (x.kind === 'health' && v.task) list.push(['View runs', to('runs', v.problem === 'input_undecodable' ? { task: v.task, state: 'scheduled' } : { task: v.task })]);
   if (v.schedule) list.push(['View history', to('schedules', v.schedule)]);
-  if (x.kind === 'queue') list.push(['View queue', to('queues')]);
+  if (x.kind === 'queue' || (x.kind === 'health' && v.queue)) list.push(['View queue', to('queues')]);
   if (x.kind === 'proposal') list.push(['Review', to('advisor')]);
-  if (x.kind === 'health') list.push(['View cluster', to('cluster')]);
+  if (x.kind === 'health' && !list.length) list.push(['View cluster', to('cluster')]);
   return list;
 }
 
@@ -123,12 +124,12 @@ function need(x: Need, i: number) {
   const queue = x.kind === 'cause' && x.values.queue;
   return h(
     'li.need',
-    { key: x.kind + JSON.stringify([x.values.task, x.values.schedule, x.values.queue, x.values.cause]) },
+    { key: x.kind + JSON.stringify([x.values.task, x.values.schedule, x.values.queue, x.values.cause, x.values.node, x.values.problem, x.values.subject]) },
     h('div', { class: x.level === 'blocked' ? 'c-amber' : '' }, mark(x.level, 18)),
     h(
       'div.stack.tight.grow',
       h('h2', title),
-      h('p.muted', say, ' ', x.since && h('span.faint.nowrap', t('Since {at}', { at: hm(ms(x.since)) }))),
+      h('p.muted', say, ' ', x.since && h('span.faint.nowrap', t('Since {at}', { at: clock(ms(x.since)) }))),
       x.proof && h('p.id.small.c-ruby.clip', { 'data-tip': displayError(x.proof) }, causeText(x.proof)),
     ),
     h(

@@ -1,0 +1,128 @@
+package notify
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/records"
+)
+
+// A Failure is the last attempt to send a notification that is still pending.
+type Failure[T any] struct {
+	Problem T
+	At      time.Time
+	Err     error
+}
+
+const (
+	// retryBudget is how long one call of Deliver goes on after a failure.
+	retryBudget = 30 * time.Second
+
+	// An undeliverable incident must expire, or it would count toward MaxIncidents
+	// forever and hide a recurrence of its problem. These are the times from its
+	// resolution, for [ErrRejected] and for other errors.
+	rejectionTimeout = time.Hour
+	failureTimeout   = 24 * time.Hour
+)
+
+// Deliver sends the pending notifications, and leaves failed ones for the next call.
+// New notifications go first, and then those that failed longest ago, so none can
+// block another. It stops early at [ErrPaused] or a failure of the store.
+func (t *IncidentTracker[T]) Deliver(ctx context.Context) error {
+	pending, err := t.loadPending(ctx)
+	if err != nil {
+		return err
+	}
+
+	var failed error
+	started := time.Now()
+	for _, r := range pending {
+		sendErr, err := t.deliver(ctx, &r)
+		if err != nil {
+			return err
+		}
+		if sendErr == nil {
+			delete(t.failures, r.Value.ID)
+			continue
+		}
+
+		failed = sendErr
+		t.failures[r.Value.ID] = Failure[T]{r.Value.Problem, time.Now(), sendErr}
+		if err := t.dropIfExpired(ctx, r, sendErr); err != nil {
+			return err
+		}
+		if errors.Is(sendErr, ErrPaused) || ctx.Err() != nil || time.Since(started) >= retryBudget {
+			break
+		}
+	}
+	return failed
+}
+
+// Failures returns the failed deliveries that will be retried, newest first.
+func (t *IncidentTracker[T]) Failures() []Failure[T] {
+	return slices.SortedFunc(maps.Values(t.failures), func(a, b Failure[T]) int { return b.At.Compare(a.At) })
+}
+
+// loadPending returns the incidents that have a notification to send, in the order of
+// sending. It forgets the failures of all others.
+func (t *IncidentTracker[T]) loadPending(ctx context.Context) (pending []records.Record[Incident[T]], _ error) {
+	failures := make(map[string]Failure[T])
+	for r, err := range t.Store.All(ctx) {
+		if err != nil {
+			return nil, err
+		}
+		if r.Value.Announced && r.Value.Resolved.IsZero() {
+			continue
+		}
+		pending = append(pending, r)
+		if f, ok := t.failures[r.Value.ID]; ok {
+			failures[r.Value.ID] = f
+		}
+	}
+	t.failures = failures
+	slices.SortStableFunc(pending, func(a, b records.Record[Incident[T]]) int {
+		return failures[a.Value.ID].At.Compare(failures[b.Value.ID].At)
+	})
+	return pending, nil
+}
+
+// deliver sends an incident's opening and resolution notifications, if pending. It
+// records each delivery in the store, and updates r's version to match.
+func (t *IncidentTracker[T]) deliver(ctx context.Context, r *records.Record[Incident[T]]) (sendErr, storeErr error) {
+	if !r.Value.Announced {
+		opening := r.Value
+		opening.Resolved = time.Time{} // it may have cleared while the receiver was down
+		if err := t.Send(ctx, opening); err != nil {
+			return err, nil
+		}
+		r.Value.Announced = true
+		if r.Version, storeErr = t.Store.Put(ctx, r.Key, r.Value, r.Version); storeErr != nil {
+			return nil, storeErr
+		}
+	}
+
+	if r.Value.Resolved.IsZero() {
+		return nil, nil
+	}
+	if err := t.Send(ctx, r.Value); err != nil {
+		return err, nil
+	}
+	return nil, t.Store.Delete(ctx, r.Key, r.Version)
+}
+
+// dropIfExpired deletes incident r, whose notification failed with sendErr, if it was
+// resolved long enough ago.
+func (t *IncidentTracker[T]) dropIfExpired(ctx context.Context, r records.Record[Incident[T]], sendErr error) error {
+	timeout := failureTimeout
+	if errors.Is(sendErr, ErrRejected) {
+		timeout = rejectionTimeout
+	}
+	if r.Value.Resolved.IsZero() || time.Since(r.Value.Resolved) < timeout {
+		return nil
+	}
+	delete(t.failures, r.Value.ID)
+	return t.Store.Delete(ctx, r.Key, r.Version)
+}
