@@ -26,6 +26,7 @@ func checkDecodes[In any](input []byte) error {
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {
 	decode, warner := fastjson.Decoder[In](), new(unknownFieldWarner)
+	watcher := new(workflow.Watcher)
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
 		input, err := resolveInput(ctx, x)
 		if err != nil {
@@ -45,11 +46,19 @@ func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handl
 			return nil, fmt.Errorf("decode checkpoint: %w", err)
 		}
 
+		ctx, goroutines := watcher.Watch(ctx, x.Run())
+		if goroutines != nil {
+			defer goroutines.Close()
+			if steps, ok := x.Flow(nil).(*workflowAttempt); ok { // middleware has declared steps
+				steps.WatchGoroutines(ctx)
+			}
+		}
+
 		// Commit the steps that the handler declared before reporting its result.
 		if steps := x.Run().Steps(); steps != nil && steps.Added > 0 {
 			_, _ = currentWorkflow(ctx) // cancel steps that an earlier release declared and this one does not
 		}
-		out, err := callHandler(ctx, x, f, in)
+		out, err := callHandler(ctx, x, watcher, f, in)
 		if steps, ok := x.Flow(nil).(*workflowAttempt); ok {
 			var continued bool
 			if continued, err = steps.finish(ctx, err); continued {
@@ -93,13 +102,14 @@ func handlerError(x *worker.Execution, err error) error {
 
 // callHandler calls handler f. Even if f panics, the [Undo] and [Finally] steps
 // that it declared are stored, so that they can run later.
-func callHandler[In, Out any](ctx context.Context, x *worker.Execution, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
+func callHandler[In, Out any](ctx context.Context, x *worker.Execution, watcher *workflow.Watcher, f func(context.Context, In) (Out, error), in In) (out Out, err error) {
 	returned := false
 	defer func() {
 		steps, ok := x.Flow(nil).(*workflowAttempt)
 		if !ok {
 			return
 		}
+		watcher.MarkWorkflow()
 		steps.Exit(ctx, returned && err == nil)
 		if !returned && !x.Left() {
 			_ = steps.Fail(ctx) // the panic takes precedence

@@ -54,13 +54,11 @@ func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 		return Call{err: fmt.Errorf("uninitialized Task; use NewTask: %w", ErrInvalid)}
 	}
 	c := Call{settings: t.base, err: t.base.err}.with(opts)
-	if c.err != nil {
-		return c
-	}
 
+	// The input is encoded even if an option is invalid, because a replayed step ignores its options.
 	input, err := fastjson.Marshal(in)
 	if err != nil {
-		c.err = fmt.Errorf("encode input: %w: %w", ErrInvalid, err)
+		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, err))
 		return c
 	}
 	c.input = input

@@ -127,7 +127,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 	o := newStepSettings(opts)
 	var zero In
 	call := t.With(zero, o.run...)
-	call.err = cmp.Or(call.err, in.err)
+	call.err = cmp.Or(in.err, call.err)
 	return declareStep[Out](ctx, "step", name, call.from(in.id, o), o)
 }
 
@@ -178,8 +178,11 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 		return f(ctx)
 	}
 	var out T
-	if err := cmp.Or(err, runspec.CheckName("step name", name)); err != nil {
+	if err != nil {
 		return out, opError(err, "step %q", name)
+	}
+	if err := runspec.CheckName("step name", name); err != nil {
+		return out, fl.NoteMisuse(opError(err, "step %q", name))
 	}
 
 	outcome, err := fl.Inline(ctx, name, func(ctx context.Context) (_ []byte, failed error) {
@@ -193,7 +196,7 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 		return value, failed
 	})
 	if err != nil {
-		return out, opError(err, "step %q", name)
+		return out, fl.NoteMisuse(opError(err, "step %q", name))
 	}
 	if outcome.Replayed {
 		if out, err = decodeResult[T](outcome.Value); err != nil && outcome.Err == nil {
@@ -234,7 +237,7 @@ func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], 
 			return nil, err
 		}
 		if !fl.Has(store.RunID(last.id)) {
-			return nil, fmt.Errorf("scheduler: a workflow must return the future of one of its own steps, got run %v: %w", last.id, ErrInvalid)
+			return nil, fl.NoteMisuse(fmt.Errorf("scheduler: a workflow must return the future of one of its own steps, got run %v: %w", last.id, ErrInvalid))
 		}
 		r, err := fl.Follow(ctx, store.RunID(last.id))
 		if r == nil || err != nil {
@@ -290,6 +293,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 //
 // Errors: [ErrInvalid].
 func Version(ctx context.Context, change string, latest int) (version int, err error) {
+	defer noteMisuse(ctx, &err)
 	defer annotate(&err, "get workflow version for change %q", change)
 	f, err := currentWorkflow(ctx)
 	if err := cmp.Or(err, runspec.CheckName("change name", change)); err != nil {

@@ -61,6 +61,8 @@ func currentWorkflow(ctx context.Context) (*workflowAttempt, error) {
 	}
 	f.StepTracker = workflow.NewStepTracker(x, f.log, f)
 	f.UseReplayer(ctx)
+	f.UseInputChecker(ctx)
+	f.WatchGoroutines(ctx)
 	return x.Flow(func() any { return f }).(*workflowAttempt), nil
 }
 
@@ -71,6 +73,7 @@ func (f *workflowAttempt) Result(ctx context.Context, step *store.Run) ([]byte, 
 	case f.client.Codec() == nil:
 		return worker.Open[Run](ctx, nil, Run{}, step.More.Result)
 	}
+	defer f.BeginCall()()
 	ctx, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
 	defer cancel()
 	run := publicFinishedRun(step)
@@ -124,6 +127,17 @@ func (*workflowAttempt) AttemptError(err error) error {
 
 func publicFinishedRun(r *store.Run) Run { return publicRun(r, 0, 0) }
 
+// noteMisuse passes *err to [workflow.StepTracker.NoteMisuse] if ctx belongs to a
+// workflow. It is meant to be deferred.
+func noteMisuse(ctx context.Context, err *error) {
+	if *err == nil {
+		return
+	}
+	if f, noWorkflow := currentWorkflow(ctx); noWorkflow == nil {
+		_ = f.NoteMisuse(*err)
+	}
+}
+
 // declareStep adds a task or timer step to the calling handler's workflow. noun
 // names the kind of step in errors.
 func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *stepSettings) Future[Out] {
@@ -137,12 +151,23 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 		id, err = f.Declare(ctx, n, spec)
 	}
 	if err != nil {
-		return Future[Out]{err: opError(err, "%s %q", noun, name)}
+		return Future[Out]{err: f.NoteMisuse(opError(err, "%s %q", noun, name))}
 	}
+	f.CheckInput(ctx, id, call.input)
 	return Future[Out]{client: f.client, id: RunID(id)}
 }
 
 func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
+	if o.repeat != (workflow.StepRerunPolicy{}) {
+		f.SetRerunPolicy(name, o.repeat)
+	}
+	// An existing step keeps its options. One that is computed from a deadline, for
+	// example, may have become invalid since.
+	if call.settings != nil && call.err != nil && errors.Is(call.err, call.settings.err) {
+		if recorded, err := f.Recorded(ctx, name); err != nil || recorded {
+			call.err = err
+		}
+	}
 	if err := cmp.Or(o.err, call.check(f.maxPayload), runspec.CheckName("step name", name)); err != nil {
 		return n, nil, err
 	}
@@ -170,9 +195,6 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 
 	if !set.at.IsZero() {
 		o.step.At = set.at.UnixNano()
-	}
-	if o.repeat != (workflow.StepRerunPolicy{}) {
-		f.SetRerunPolicy(name, o.repeat)
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
 	n.Step.Name, n.Step.Delay = name, int64(set.delay)
@@ -219,6 +241,7 @@ func (f *workflowAttempt) EncodeResult(ctx context.Context, value []byte) ([]byt
 // A handler may still save results and add cleanup steps after its attempt times out
 // or is canceled. The codec therefore gets a longer-lived context with ctx's values.
 func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
+	defer f.BeginCall()()
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
 	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)

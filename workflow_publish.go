@@ -20,6 +20,7 @@ import (
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrFormatLevel].
 func Publish(ctx context.Context, v any) (err error) {
+	defer noteMisuse(ctx, &err)
 	defer annotate(&err, "publish")
 	f, err := currentWorkflow(ctx)
 	if err != nil {

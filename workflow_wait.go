@@ -205,6 +205,7 @@ type AnyFuture interface {
 // is not a step of this run; [ErrDuplicate]; [ErrFormatLevel]; the cause of ctx.
 // The index is -1 with an error.
 func WaitAny(ctx context.Context, name string, futures ...AnyFuture) (winner int, err error) {
+	defer noteMisuse(ctx, &err)
 	defer annotate(&err, "wait for any %q", name)
 	f, err := currentWorkflow(ctx)
 	if err := cmp.Or(err, runspec.CheckName("step name", name)); err != nil {

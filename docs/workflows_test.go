@@ -64,7 +64,7 @@ func TestFulfill_SurvivesReplay(t *testing.T) {
 		s.Advance(time.Minute)
 		s.WantRuns(t, "pay", 1)
 		s.WantRuns(t, "fulfill", 1)
-	}, append(new(fakeShop).options(), schedulertest.ForceReplay(t))...)
+	}, append(new(fakeShop).options(), schedulertest.ForceReplay(t), schedulertest.CheckInputs(t))...)
 }
 
 func TestFulfill_RefundsFailedShipment(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 // The test fails if a restarted handler succeeds but leaves out a step that it had
 // before the restart. Branching on the time or a random number can cause that. Side
 // effects outside of steps are repeated, so the test's assertions can detect them.
+// Add [CheckInputs] to detect steps whose input changes.
 //
 // Restarts use no attempts and no virtual time. There is no restart:
 //   - while the function passed to a Step call is executing

@@ -200,6 +200,7 @@ func (f *runFinalizer) finish(r, n *Run, outcome Outcome) {
 // If the handler asked to continue in a new run, finalize starts that run.
 func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	n.Finished, n.Index, n.Place = f.meta.Wall, f.meta.Index, PlaceHeld
+	f.recordFinishOrder(n)
 	f.transferRevoked(r, n, outcome)
 	if n.More != nil && n.More.Schedule != "" {
 		f.scheduleHandler.setFailureStreak(n)

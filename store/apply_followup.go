@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // propagate notifies the dependents and parent of each step that just finished. That can
 // finish more steps, so it repeats until none are left.
@@ -40,6 +44,8 @@ func (f *runFinalizer) stepFinished(n *Run) {
 
 		switch r := f.runs.LiveRun(other.run); {
 		case r == nil: // already finished
+		case mustSkip && format.SkipReasonKeepsCause.Open(f):
+			f.skip(r, n.FaultWithCause())
 		case mustSkip:
 			f.skip(r, n.Fault())
 		case other.run == n.Step.Parent || r.Step.When == StepNow:
@@ -59,7 +65,7 @@ func (f *runFinalizer) stepFinished(n *Run) {
 func (f *runFinalizer) skip(r *Run, reason string) {
 	n := r.mutableCopy()
 	n.State = Skipped
-	n.More.Error = "skipped: " + reason
+	n.More.Error = skippedPrefix + reason
 	f.finish(r, &n, 0)
 }
 
@@ -136,6 +142,8 @@ func (f *runFinalizer) notifyParent(n *Run) {
 			if n.More != nil {
 				next.More.Result = n.More.Result
 			}
+		case requiredFailed && n.State == Skipped && format.SkipReasonKeepsCause.Open(f):
+			next.editSteps().Failed = n.FaultWithCause()
 		case requiredFailed:
 			next.editSteps().Failed = n.describeFailure()
 		default: // cleanup continues, and errors accumulate up to maxCleanupErrorBytes

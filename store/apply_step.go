@@ -231,6 +231,9 @@ func (h *workflowStepCommandHandler) suspend(r, n *Run, rep *Report) {
 		step := h.runs.LiveRun(id)
 		return !step.isStepOf(r.ID) || step.Step.When != StepNow
 	})
+	if r.Waits().Misuse != nil { // the code has been fixed
+		st.editWaits().Misuse = nil
+	}
 	n.More.ExpireAt = 0 // it met its start deadline
 	n.Clock, n.Due = Elapsed, Never
 	if len(st.Awaits) == 0 || rep.AwaitsAny && len(st.Awaits) < len(rep.Awaits) { // nil, as decoding would produce

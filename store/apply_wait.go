@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/chainid"
+	"github.com/escapement-go/scheduler/internal/format"
 )
 
 // canceledWithParent is the error of a step whose workflow failed or was canceled.
@@ -90,13 +91,16 @@ func (st *Steps) updateWaits(u *WaitUpdate) {
 	if len(u.Unread) > 0 {
 		st.Signals = slices.Concat(u.Unread, st.Signals)
 	}
-	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline { // most workflows
+	if st.Waits == nil && len(u.Handled)+len(u.Causes)+len(u.Withdraw) == 0 && u.Next == nil && !u.Inline && !u.Concurrent && u.Misuse == nil { // most workflows
 		st.Waits = &noWaits
 		return
 	}
 	w := st.editWaits()
 	w.Handled, w.Causes = w.Handled.With(u.Handled...), slices.Concat(u.Causes)
-	w.Inline = w.Inline || u.Inline
+	w.Inline, w.Concurrent = w.Inline || u.Inline, w.Concurrent || u.Concurrent
+	if u.Misuse != nil {
+		w.Misuse = new(*u.Misuse)
+	}
 	if u.Next != nil {
 		w.Next = &Continuation{Run: u.Next.Run, Fence: u.Next.Fence, Input: nilIfEmpty(u.Next.Input)}
 	}
@@ -168,6 +172,18 @@ func (f *runFinalizer) resumeChild(n *Run) {
 			break
 		}
 		group.steps[i-1], group.steps[i] = group.steps[i], group.steps[i-1]
+	}
+}
+
+// recordFinishOrder sets [StepMore].FinishedAfter on n, a copy of a run that is finishing.
+func (f *runFinalizer) recordFinishOrder(n *Run) {
+	if n.Step == nil || n.Step.Kind == StepValue || !format.ConcurrentWorkflows.Open(f) {
+		return
+	}
+	if parent := f.runs.LiveRun(n.Step.Parent); parent != nil && parent.Waits().Concurrent {
+		n.Step = new(*n.Step)
+		n.Step.More = n.Step.More.Clone()
+		n.Step.More.FinishedAfter = parent.Steps().Added
 	}
 }
 

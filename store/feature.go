@@ -81,6 +81,12 @@ var features = append([]versionGatedFeature{
 	}},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
+	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
+	}},
+	{"recording a workflow's programming error", format.WorkflowMisuse.Level(), func(c *Command) bool {
+		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Misuse != nil
+	}},
 }, specCommandFeatures()...)
 
 func specCommandFeatures() (all []versionGatedFeature) {

@@ -43,6 +43,11 @@ func format3Records() map[string]record {
 		store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: 1}},
 	)
 
+	misuse := &store.Misuse{Fence: 1, Error: "duplicate name"}
+	records["wait-concurrent"] = &store.Waits{Concurrent: true, Misuse: misuse}
+	records["wait-concurrent-update"] = &store.WaitUpdate{Concurrent: true, Misuse: misuse}
+	records["wait-concurrent-step"] = &store.StepMore{FinishedAfter: 2}
+
 	return records
 }
 

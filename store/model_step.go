@@ -290,6 +290,23 @@ func (r *Run) Fault() string {
 	return strings.ToValidUTF8(text[:min(len(text), maxSkipReasonBytes)], "")
 }
 
+// FaultWithCause is like [Run.Fault], but also says why a skipped step was skipped. Of a
+// long chain of skipped steps, it keeps the end, which is the original failure. It
+// replaces Fault from format level 3 on.
+func (r *Run) FaultWithCause() string {
+	if r.State != Skipped || r.More == nil {
+		return r.Fault()
+	}
+	cause := strings.TrimPrefix(r.More.Error, skippedPrefix)
+	if excess := len(cause) - maxSkipReasonBytes; excess > 0 {
+		cause = "…" + strings.ToValidUTF8(cause[excess:], "")
+	}
+	return r.Fault() + ": " + cause
+}
+
+// skippedPrefix precedes the reason in the error of a skipped step.
+const skippedPrefix = "skipped: "
+
 func (r *Run) describeFailure() string {
 	text := fmt.Sprintf("step %q %v", r.Step.Name, r.State)
 	if r.More != nil && r.More.Error != "" && r.State != Skipped {

@@ -35,9 +35,21 @@ type Waits struct {
 	// may still declare the compensation for that step.
 	Inline bool `msg:"i,omitempty"`
 
+	// Concurrent is set once a goroutine other than the handler's has waited for a step
+	// or executed one; see [StepMore].FinishedAfter. It requires level 3.
+	Concurrent bool `msg:"cg,omitempty"`
+	// Misuse is kept until the handler is next suspended; see [Run.Misuse]. It requires level 3.
+	Misuse *Misuse `msg:"mu,omitempty"`
+
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
+}
+
+// A Misuse is a programming error in a workflow's handler, such as a duplicate step name.
+type Misuse struct {
+	Fence uint64 `msg:"f"` // of the attempt that it failed
+	Error string `msg:"e"`
 }
 
 // A WaitUpdate is a change to a workflow's [Waits]. For example, it can record that the
@@ -59,6 +71,9 @@ type WaitUpdate struct {
 	Guard   *WaitGuard     `msg:"g,omitempty"`
 	Verdict *SignalVerdict `msg:"v,omitempty"`
 	Inline  bool           `msg:"i,omitempty"` // sets [Waits].Inline
+
+	Concurrent bool    `msg:"cg,omitempty"` // sets [Waits].Concurrent
+	Misuse     *Misuse `msg:"mu,omitempty"` // replaces [Waits].Misuse
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same
@@ -151,6 +166,9 @@ type StepMore struct {
 	// Precedes is the number of an older step that the handler had not reached
 	// when it first declared this one, as happens when a release inserts a step.
 	Precedes uint32 `msg:"b,omitempty"`
+	// FinishedAfter is the number of steps that the workflow had when this one
+	// finished. It is set only if [Waits].Concurrent was.
+	FinishedAfter uint32 `msg:"fa,omitempty"`
 	// Guard is set on a [StepSignal] that other steps depend on.
 	Guard SignalGuard `msg:"g,omitempty"`
 	// Inherited is set on a step that is not executed, because its workflow acted
@@ -258,6 +276,6 @@ func (w *Waits) cloneForRetry() *Waits {
 	}
 	n := *w
 	n.Repeat, n.Causes, n.Next = slices.Concat(w.Repeat, w.Causes), nil, nil
-	n.Held, n.WakeHandler = nil, false
+	n.Held, n.WakeHandler, n.Misuse = nil, false, nil
 	return &n
 }

@@ -389,6 +389,67 @@ func (z *InheritedOutcome) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z Misuse) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 2
+	// string "f"
+	o = append(o, 0x82, 0xa1, 0x66)
+	o = msgp.AppendUint64(o, z.Fence)
+	// string "e"
+	o = append(o, 0xa1, 0x65)
+	o = msgp.AppendString(o, z.Error)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *Misuse) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "f":
+			z.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Fence")
+				return
+			}
+		case "e":
+			z.Error, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Error")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z Misuse) Msgsize() (s int) {
+	s = 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Error)
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z Position) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 2
@@ -557,8 +618,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(9)
-	var zb0001Mask uint16 /* 9 bits */
+	zb0001Len := uint32(10)
+	var zb0001Mask uint16 /* 10 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -588,13 +649,17 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Guard == 0 {
+	if z.FinishedAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Inherited == nil {
+	if z.Guard == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x100
+	}
+	if z.Inherited == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -650,11 +715,16 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendUint32(o, z.Precedes)
 		}
 		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "fa"
+			o = append(o, 0xa2, 0x66, 0x61)
+			o = msgp.AppendUint32(o, z.FinishedAfter)
+		}
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			o = msgp.AppendUint8(o, uint8(z.Guard))
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "i"
 			o = append(o, 0xa1, 0x69)
 			if z.Inherited == nil {
@@ -773,6 +843,12 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Precedes")
 				return
 			}
+		case "fa":
+			z.FinishedAfter, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "FinishedAfter")
+				return
+			}
 		case "g":
 			{
 				var zb0004 uint8
@@ -818,7 +894,7 @@ func (z *StepMore) Msgsize() (s int) {
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}
-	s += 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2
+	s += 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.Uint32Size + 3 + msgp.Uint32Size + 2 + msgp.Uint8Size + 2
 	if z.Inherited == nil {
 		s += msgp.NilSize
 	} else {
@@ -940,8 +1016,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(11)
-	var zb0001Mask uint16 /* 11 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -979,13 +1055,21 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.InheritUnread == false {
+	if z.Concurrent == false {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Unread == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400
+	}
+	if z.InheritUnread == false {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1116,11 +1200,31 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Inline)
 		}
 		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "cg"
+			o = append(o, 0xa2, 0x63, 0x67)
+			o = msgp.AppendBool(o, z.Concurrent)
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "mu"
+			o = append(o, 0xa2, 0x6d, 0x75)
+			if z.Misuse == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "f"
+				o = append(o, 0x82, 0xa1, 0x66)
+				o = msgp.AppendUint64(o, z.Misuse.Fence)
+				// string "e"
+				o = append(o, 0xa1, 0x65)
+				o = msgp.AppendString(o, z.Misuse.Error)
+			}
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -1368,6 +1472,58 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
+		case "cg":
+			z.Concurrent, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Concurrent")
+				return
+			}
+		case "mu":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Misuse = nil
+			} else {
+				if z.Misuse == nil {
+					z.Misuse = new(Misuse)
+				}
+				var zb0010 uint32
+				zb0010, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Misuse")
+					return
+				}
+				for zb0010 > 0 {
+					zb0010--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Misuse")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "f":
+						z.Misuse.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse", "Fence")
+							return
+						}
+					case "e":
+						z.Misuse.Error, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse", "Error")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse")
+							return
+						}
+					}
+				}
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1375,16 +1531,16 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "u":
-			var zb0010 uint32
-			zb0010, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0011 uint32
+			zb0011, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Unread")
 				return
 			}
-			if cap(z.Unread) >= int(zb0010) {
-				z.Unread = (z.Unread)[:zb0010]
+			if cap(z.Unread) >= int(zb0011) {
+				z.Unread = (z.Unread)[:zb0011]
 			} else {
-				z.Unread = make([]Signal, zb0010)
+				z.Unread = make([]Signal, zb0011)
 			}
 			for za0006 := range z.Unread {
 				bts, err = z.Unread[za0006].UnmarshalMsg(bts)
@@ -1441,7 +1597,13 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.BoolSize
 	}
-	s += 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3
+	if z.Misuse == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Misuse.Error)
+	}
+	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0006 := range z.Unread {
 		s += z.Unread[za0006].Msgsize()
 	}
@@ -1452,8 +1614,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1503,20 +1665,28 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Origin.IsZero() {
+	if z.Concurrent == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Next == nil {
+	if z.Misuse == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Next == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x10000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -1649,6 +1819,26 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Inline)
 		}
 		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "cg"
+			o = append(o, 0xa2, 0x63, 0x67)
+			o = msgp.AppendBool(o, z.Concurrent)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "mu"
+			o = append(o, 0xa2, 0x6d, 0x75)
+			if z.Misuse == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// map header, size 2
+				// string "f"
+				o = append(o, 0x82, 0xa1, 0x66)
+				o = msgp.AppendUint64(o, z.Misuse.Fence)
+				// string "e"
+				o = append(o, 0xa1, 0x65)
+				o = msgp.AppendString(o, z.Misuse.Error)
+			}
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -1657,7 +1847,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -1670,7 +1860,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -1912,6 +2102,58 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Inline")
 				return
 			}
+		case "cg":
+			z.Concurrent, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Concurrent")
+				return
+			}
+		case "mu":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Misuse = nil
+			} else {
+				if z.Misuse == nil {
+					z.Misuse = new(Misuse)
+				}
+				var zb0011 uint32
+				zb0011, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Misuse")
+					return
+				}
+				for zb0011 > 0 {
+					zb0011--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Misuse")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "f":
+						z.Misuse.Fence, bts, err = msgp.ReadUint64Bytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse", "Fence")
+							return
+						}
+					case "e":
+						z.Misuse.Error, bts, err = msgp.ReadStringBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse", "Error")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Misuse")
+							return
+						}
+					}
+				}
+			}
 		case "o":
 			bts, err = z.Origin.UnmarshalMsg(bts)
 			if err != nil {
@@ -1955,7 +2197,7 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Waits) Msgsize() (s int) {
-	s = 1 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.ArrayHeaderSize + (len(z.Handled) * (msgp.Uint64Size)) + 2 + msgp.ArrayHeaderSize
 	for za0002 := range z.Causes {
 		s += z.Causes[za0002].Msgsize()
 	}
@@ -1975,7 +2217,13 @@ func (z *Waits) Msgsize() (s int) {
 	for za0008 := range z.Held {
 		s += 1 + 2 + msgp.Uint64Size + 2 + z.Held[za0008].Step.Msgsize() + 2 + msgp.Int64Size
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + z.Origin.Msgsize() + 2
+	s += 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3
+	if z.Misuse == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Misuse.Error)
+	}
+	s += 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {
 		s += msgp.NilSize
 	} else {

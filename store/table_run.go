@@ -23,6 +23,7 @@ type runTable struct {
 	cachedBytes int       // sum of [Eviction.savings] over decoded
 
 	incompatible map[RunID]struct{} // see [State.Misfits]
+	misused      map[RunID]struct{} // see [State.Misuses]
 	undecodable  map[string]Unread  // by task, see [State.Unread]
 	paused       int                // number of directly paused runs
 
@@ -73,6 +74,7 @@ func (t *runTable) count(r *Run, delta int) {
 	}
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		t.countSuccessor(r, delta)
+		t.countMisuse(r, delta)
 	}
 	if reason := r.incompatibility(); reason != 0 {
 		t.countIncompatible(r, reason, delta)

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"runtime/pprof"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
@@ -77,6 +78,7 @@ func (p *Pool) wakeGoroutineLocked(now int64) {
 func (p *Pool) work(g *executor) {
 	defer p.exitExecutor(g)
 	g.id = goroutineID()
+	pprof.SetGoroutineLabels(p.base) // a handler that yields may have started this goroutine, but does not own it
 
 	p.mu.Lock()
 	p.executors.waking = false

@@ -50,3 +50,16 @@ const RetentionClasses Gate = 3
 // every node's files, and records when data was deleted. Before, only retention deleted
 // runs, and their data stayed in the Raft log until it was truncated by size.
 const Erasure Gate = 3
+
+// ConcurrentWorkflows lets a workflow record that its handler has goroutines. Its steps
+// then record their position when they finish, so that a replay can keep the goroutines
+// in order. Before, such a handler could not be suspended safely.
+const ConcurrentWorkflows Gate = 3
+
+// SkipReasonKeepsCause passes the original failure along a chain of skipped steps.
+// Before, a step that depended on a skipped step named only that step.
+const SkipReasonKeepsCause Gate = 3
+
+// WorkflowMisuse lets a workflow record that a programming error failed its attempt.
+// Before, that looked like any other failure.
+const WorkflowMisuse Gate = 3

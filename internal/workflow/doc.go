@@ -12,4 +12,8 @@
 //     step, and signal_waits.go withdraws those that the handler does not read.
 //   - A declared step exists before any call that blocks or refers to it, see
 //     barrier.go.
+//
+// A handler may start goroutines. It is suspended only while all of them wait for
+// steps (goroutines.go, block.go), and a replay returns their waits in the original
+// order (replay_order.go).
 package workflow

@@ -72,12 +72,18 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 	case t.mismatch:
 		return t.abortErr
 	case err == nil && t.abortErr == nil:
-		return t.succeedLocked(ctx, next)
+		if err = t.succeedLocked(ctx, next); isMisuse(t.NoteMisuse(err)) {
+			t.recordMisuseLocked(ctx)
+		}
+		return err
 	case err == nil || !t.attempt.Ended():
 		err = cmp.Or(t.abortErr, err)
 	}
 
 	wrapped := t.outcomes.wrappedBy(err)
+	if len(wrapped) == 0 {
+		t.recordMisuseLocked(ctx)
+	}
 	causes := wrapped
 	if len(causes) == 0 {
 		causes = t.outcomes.quotedBy(fmt.Sprint(err))
@@ -148,6 +154,7 @@ func (t *StepTracker) Fail(ctx context.Context) error {
 	if t.mismatch {
 		return nil
 	}
+	t.recordMisuseLocked(ctx)
 	t.outcomes.selectCauses(nil, t.discardLocked(), t.history.inherited, t.attempt.Ended() || t.history.replaying())
 	return t.flushFinalLocked(ctx)
 }

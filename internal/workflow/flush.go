@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -126,14 +127,14 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 		all = slices.Concat(all, b.resumeAfter)
 		add.Steps = all[:count]
 	}
-	if err := t.resolveNeedsLocked(ctx, all); err != nil {
-		return nil, err
-	}
-
 	upgraded, err := t.atLevel2Locked(ctx)
 	if err != nil {
 		return nil, err
 	}
+	if err := t.resolveNeedsLocked(ctx, all); err != nil {
+		return nil, err
+	}
+
 	if !upgraded {
 		for i := range add.Steps {
 			step := &add.Steps[i].Step
@@ -204,7 +205,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 		for _, id := range n.Step.Needs {
 			if other := adding[id]; other != nil {
 				if other.Skipped != "" {
-					n.Skipped = fmt.Sprintf("step %q skipped", other.Step.Name)
+					n.Skipped = t.faultLocked(&store.Run{State: store.Skipped, Step: &other.Step, More: &store.RunMore{Error: other.Skipped}})
 				}
 				unmet = append(unmet, id)
 				continue
@@ -221,7 +222,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 				unmet = append(unmet, id)
 				continue
 			case r.State != store.Succeeded:
-				n.Skipped = r.Fault()
+				n.Skipped = t.faultLocked(r)
 			}
 			met = append(met, id)
 		}
@@ -232,4 +233,12 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 		}
 	}
 	return nil
+}
+
+// faultLocked returns the reason to store for a step that is skipped because of r.
+func (t *StepTracker) faultLocked(r *store.Run) string {
+	if t.level >= format.SkipReasonKeepsCause.Level() {
+		return r.FaultWithCause()
+	}
+	return r.Fault()
 }

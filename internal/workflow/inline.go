@@ -30,15 +30,15 @@ type InlineStepResult struct {
 // that write, the error is discarded and a retry calls fn again.
 func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc) (out InlineStepResult, err error) {
 	var scope *inlineStepScope
+	var record *store.Run
 	n := store.NewStep{Step: store.Step{Name: name, Kind: store.StepValue}}
-	err = t.withLock(ctx, func(logCtx context.Context) error {
+	err = t.locked(ctx, func(logCtx context.Context) error {
 		found, err := t.reserveNameLocked(logCtx, name, sequential)
 		if err != nil {
 			return err
 		}
 		t.outcomes.markProgress()
-		record, err := t.valueRecordLocked(logCtx, name, found, store.Failed)
-		if err != nil {
+		if record, err = t.valueRecordLocked(logCtx, name, found, store.Failed); err != nil {
 			return err
 		}
 		if record != nil {
@@ -51,15 +51,23 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		if err := t.markUsesInlineLocked(logCtx); err != nil {
 			return err
 		}
+		if err := t.markConcurrentLocked(logCtx); err != nil {
+			return err
+		}
 		n.Run.ID, scope = found.id, t.scopes.enter(ctx)
 		t.executing++
 		return nil
 	})
-	if err != nil || out.Replayed {
+	if err != nil {
 		return out, err
 	}
+	if out.Replayed {
+		t.awaitTurn(ctx, record)
+		return out, nil
+	}
 
-	if out, err = t.executeInline(ctx, scope, n, fn); err == nil && out.Err == nil {
+	out, err = t.executeInline(ctx, scope, n, fn)
+	if t.awaitTurn(ctx, nil); err == nil && out.Err == nil {
 		t.forceReplay(ctx, n.Run.ID)
 	}
 	return out, err
@@ -68,7 +76,7 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer t.inlineDone()
 	name := n.Step.Name
-	value, stepErr := callInScope(ctx, scope, fn)
+	value, stepErr := t.callInline(ctx, scope, fn)
 	if stepErr == nil {
 		if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
 			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
@@ -87,6 +95,15 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 	t.addInlineLocked(scope, n)
 	t.mu.Unlock()
 	return out, t.withLock(ctx, t.flushResultLocked)
+}
+
+// callInline calls the function of an inline step. Goroutines that it leaves behind do
+// not keep the handler in memory, since a replay would not start them either.
+func (t *StepTracker) callInline(ctx context.Context, scope *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
+	t.order.leave()
+	group := t.goroutines.group()
+	defer group.Show(ctx)
+	return callInScope(group.Nest(ctx), scope, fn)
 }
 
 // prepareInlineLocked commits buffered changes before [StepTracker.Inline] calls its

@@ -115,7 +115,8 @@ func (t *StepTracker) replayFailedWaitLocked(ctx context.Context, scope *inlineS
 		return nil, err
 	}
 	t.scopes.advance(scope, sequence, 1)
-	return &returnedStepError{err: rec.Error, steps: []stepRef{{id: r.ID}}}, nil
+	t.order.noteDeclared(r)
+	return &returnedStepError{err: rec.Error, steps: []stepRef{{id: r.ID}}, marker: r}, nil
 }
 
 // recordFailedWaitLocked buffers the error of a failed wait, so that a replay of the

@@ -41,6 +41,8 @@ type returnedStepError struct {
 	// may be a sentinel that the handler also returns for other reasons.
 	original bool
 	scope    *inlineStepScope // that encloses the inline step
+
+	marker *store.Run // the record of a replayed wait's error
 }
 
 // A stepRef identifies a failed workflow step, so that the step can be marked as

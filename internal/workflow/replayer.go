@@ -72,6 +72,9 @@ func (t *StepTracker) forceReplay(ctx context.Context, id store.RunID) {
 	}
 	t.mu.Lock()
 	restart := t.executing == 0 && t.replay.run.claimRestart(id, t.declared)
+	if restart {
+		t.goroutines.stop(nil)
+	}
 	t.mu.Unlock()
 	if restart {
 		t.attempt.Leave(nil, id)

@@ -54,6 +54,16 @@ func (s *workflowWaitSequencer) current(ctx context.Context) *inlineStepScope {
 	return nil
 }
 
+// othersActive reports whether a [StepTracker.Inline] call is in progress that the
+// caller is not running in.
+func (s *workflowWaitSequencer) othersActive(ctx context.Context) bool {
+	others := len(s.active)
+	for scope := s.current(ctx); scope != nil; scope = scope.parent {
+		others--
+	}
+	return others > 0
+}
+
 // advance adds n to the wait counter named sequence and returns the new value. scope is
 // the [StepTracker.Inline] call that contains the waits, or nil.
 func (s *workflowWaitSequencer) advance(scope *inlineStepScope, sequence string, n uint32) uint32 {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,7 +28,7 @@ func (t *StepTracker) enableValidationLocked(ctx context.Context, id store.RunID
 	if ok, err := t.atLevel2Locked(ctx); !ok {
 		return err
 	}
-	t.validator.start(ctx, t.pollSignals)
+	t.validator.start(ctx, t.goroutines.group(), t.pollSignals)
 
 	for {
 		if err := t.resendLocked(ctx); err != nil {
@@ -121,12 +122,13 @@ type signalPoller struct {
 }
 
 // start calls poll periodically until stop is called. Further calls have no effect.
-func (p *signalPoller) start(ctx context.Context, poll func(context.Context)) {
+func (p *signalPoller) start(ctx context.Context, handler *spawn.Group, poll func(context.Context)) {
 	if p.started() || p.stopped {
 		return
 	}
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.wg.Go(func() {
+		handler.Hide()
 		ticker := time.NewTicker(signalValidationInterval)
 		defer ticker.Stop()
 		for {

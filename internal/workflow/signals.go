@@ -54,7 +54,7 @@ func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter
 			err = t.replaceWaitStepLocked(ctx, w, r, afterRejection)
 		}
 	} else if r != nil && !r.State.Final() && r.Step.Guard() != store.GuardNone {
-		if t.validator.start(ctx, t.pollSignals); r.Answer() != nil {
+		if t.validator.start(ctx, t.goroutines.group(), t.pollSignals); r.Answer() != nil {
 			err = t.validateSignalsLocked(ctx)
 		}
 	}

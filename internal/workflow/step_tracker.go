@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
@@ -24,6 +25,10 @@ type StepTracker struct {
 	host    PublicAPIAdapter
 	attempt *worker.Execution
 	run     *store.Run // as leased
+
+	goroutines goroutineSet
+	order      replayOrder
+	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
 
 	mu        chansync.Locker        // guards all below; held during calls to the log
 	declared  map[store.RunID]string // step names used by this attempt
@@ -54,6 +59,7 @@ type StepTracker struct {
 	executing      int   // inline steps whose outcome is not recorded yet
 	inlineReturned sync.Cond
 	replay         *determinismCheckState // nil outside of tests
+	inputs         inputCheckState
 }
 
 // NewStepTracker returns the StepTracker of an attempt.
@@ -69,6 +75,8 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
 	f.signals = newSignalWaiterSet(waits)
 	f.usesInline = waits.Inline
+	f.goroutines.concurrent.Store(waits.Concurrent)
+	f.order.init(run)
 	return f
 }
 
@@ -169,7 +177,19 @@ func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order 
 	if found.id != id {
 		t.declared[found.id] = name
 	}
+	t.order.noteDeclared(found.record)
+	t.inputs.noteDeclared(found.record)
 	return found, err
+}
+
+// Recorded reports whether declaring the named step would find an existing one.
+func (t *StepTracker) Recorded(ctx context.Context, name string) (ok bool, err error) {
+	err = t.withLock(ctx, func(logCtx context.Context) error {
+		found, err := t.history.find(logCtx, t.history.id(name), name, inserted)
+		ok = found.record != nil
+		return err
+	})
+	return ok, err
 }
 
 // Has reports whether this attempt has declared the step.
@@ -208,9 +228,27 @@ func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
 // withLock runs the given function with t.mu held. If the function fails for any reason
 // but an invalid request, the attempt is aborted; see [StepTracker.Check].
 func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Context) error) error {
+	return t.locked(ctx, func(logCtx context.Context) error {
+		if err := do(logCtx); err != nil {
+			return err
+		}
+		return t.flushForOthersLocked(logCtx)
+	})
+}
+
+// locked is withLock for a function whose success must not be followed by a write that
+// may fail.
+func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
+		defer t.order.beginCall()()
+		group := t.goroutines.group()
+		group.Pause()
+		defer group.Resume()
 		t.mu.Lock()
 		defer t.mu.Unlock()
+		if t.goroutines.stopped.Load() && !t.attempt.OnOwnGoroutine() {
+			return errSuspended
+		}
 		if t.abortErr != nil && !t.attempt.Ended() { // deferred calls may still declare cleanup
 			return t.abortErr
 		}
@@ -235,8 +273,8 @@ func (t *StepTracker) logContext(ctx context.Context) context.Context {
 // attempt. On the handler's goroutine, Check then never returns. On other goroutines it
 // returns an error that later overrides the handler's result.
 func (t *StepTracker) Check(ctx context.Context, err error) error {
-	if err == nil || isRejection(err) && !t.attempt.Ended() {
-		return err
+	if err == nil || errors.Is(err, errSuspended) || isRejection(err) && !t.attempt.Ended() {
+		return t.NoteMisuse(err)
 	}
 	if mismatch, ok := errors.AsType[replayMismatchError](err); ok {
 		return t.AbortMismatch(errors.New(string(mismatch)))

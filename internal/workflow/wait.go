@@ -7,21 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
-	"time"
 
-	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
-
-// suspendAfter is how long a workflow handler may block on a step before it is
-// suspended. Suspending frees the handler's goroutine, but the handler must later
-// run again from the top. For a short wait, keeping the goroutine is cheaper.
-const suspendAfter = time.Minute
-
-// maxAwaitedInMemory is the number of steps above which WaitAny suspends the handler
-// immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
-var maxAwaitedInMemory = threshold.New(32, 1)
 
 // Wait waits for a step to finish and returns its record, with an error if the step
 // did not succeed. If the wait is long or interrupted, Wait may end the attempt instead
@@ -55,6 +43,7 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 		return err
 	})
 	if err == nil && race.record != nil {
+		t.awaitTurn(ctx, race.record)
 		err = t.awaitRepeatedNeeds(ctx, ids[winner])
 	}
 	if err != nil || race.record != nil {
@@ -135,6 +124,9 @@ func (t *StepTracker) finishWaitAnyLocked(ctx context.Context, runs []*store.Run
 func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []store.RunID) (runs []*store.Run, first int, err error) {
 	var waitErr *returnedStepError
 	err = t.withLock(ctx, func(logCtx context.Context) (err error) {
+		if err := t.markConcurrentLocked(logCtx); err != nil {
+			return err
+		}
 		if err := t.activateWaitsLocked(logCtx, ids); err != nil {
 			return err
 		}
@@ -170,7 +162,11 @@ func (t *StepTracker) waitFirst(ctx context.Context, subject store.RunID, ids []
 		})
 	}
 	if waitErr != nil {
-		err = waitErr.err
+		t.awaitTurn(ctx, waitErr.marker)
+		return runs, first, waitErr.err
+	}
+	if err == nil {
+		t.awaitTurn(ctx, runs[first])
 	}
 	return runs, first, err
 }
@@ -226,22 +222,24 @@ func (t *StepTracker) firstFinishedLocked(ctx context.Context, ids []store.RunID
 // order, or -1 if none has. Ties go by signal arrival or finish time, then by deadline if
 // both steps reached one, as after an outage, and then by position.
 func earliest(runs []*store.Run) int {
-	at := func(r *store.Run) int64 {
-		if answer := r.Answer(); answer != nil {
-			return answer.At
-		}
-		return r.Finished
-	}
 	first := -1
 	for i, r := range runs {
 		if !r.State.Final() {
 			continue
 		}
-		if first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(at(r), at(runs[first])), compareDeadlines(r, runs[first])) < 0 {
+		if first < 0 || cmp.Or(cmp.Compare(r.Index, runs[first].Index), cmp.Compare(finishTime(r), finishTime(runs[first])), compareDeadlines(r, runs[first])) < 0 {
 			first = i
 		}
 	}
 	return first
+}
+
+// finishTime returns when a step finished, or when its signal was sent.
+func finishTime(r *store.Run) int64 {
+	if answer := r.Answer(); answer != nil {
+		return answer.At
+	}
+	return r.Finished
 }
 
 // compareDeadlines orders two finished steps by the deadlines that ended them. It returns
@@ -261,81 +259,6 @@ func compareDeadlines(a, b *store.Run) int {
 		return cmp.Compare(x, y)
 	}
 	return 0
-}
-
-// block waits for one of the steps in runs to finish, stores its final record in runs
-// and returns true. It returns false if ctx is done first. If the wait is long, block
-// may end the attempt to free the goroutine, and never return. The handler then runs
-// again from the top once a step finishes.
-func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
-	// Only the handler's goroutine can suspend the attempt, and nothing would
-	// resume it at the deadline of ctx.
-	var timeout time.Duration
-	suspendable := ctx.Err() == nil && !t.attempt.Bounded(ctx) && t.attempt.OnOwnGoroutine()
-	if suspendable {
-		if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, mayFinishSoon) {
-			t.suspend(runs)
-		}
-		timeout = suspendAfter
-	}
-
-	resume := t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
-	err = t.awaitAny(ctx, runs, timeout)
-	gaveUp := ctx.Err() != nil && !t.attempt.Ended()
-	if err != nil && !gaveUp && suspendable {
-		t.suspend(runs)
-	}
-	if err != nil && !gaveUp && t.attempt.OnOwnGoroutine() {
-		return false, t.abort(ctx, err) // without queuing for a slot
-	}
-
-	resumeErr := resume(ctx)
-	switch {
-	case t.attempt.Ended():
-		return false, t.abort(ctx, nil)
-	case ctx.Err() == nil && cmp.Or(err, resumeErr) != nil:
-		return false, t.abort(ctx, cmp.Or(err, resumeErr))
-	}
-	return err == nil, nil
-}
-
-func mayFinishSoon(r *store.Run) bool {
-	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
-}
-
-// suspend ends the attempt. The run resumes when one of the given steps has finished.
-func (t *StepTracker) suspend(runs []*store.Run) {
-	ids := make([]store.RunID, len(runs))
-	for i, r := range runs {
-		ids[i] = r.ID
-	}
-	t.attempt.LeaveForAny(ids...)
-}
-
-// awaitAny waits for one of the steps to finish and updates its record.
-func (t *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
-	await := func(ctx context.Context, i int) error {
-		r, err := t.log.Await(ctx, runs[i].ID, timeout)
-		if err == nil {
-			runs[i] = r
-		}
-		return err
-	}
-	if len(runs) == 1 {
-		return await(ctx, 0)
-	}
-
-	racing, stop := context.WithCancelCause(ctx)
-	defer stop(nil)
-	var wg sync.WaitGroup
-	for i := range runs {
-		wg.Go(func() { stop(await(racing, i)) })
-	}
-	wg.Wait()
-	if earliest(runs) >= 0 {
-		return nil
-	}
-	return context.Cause(racing)
 }
 
 // observeFailedWaitLocked records in t.outcomes that a wait ended early with waitErr,

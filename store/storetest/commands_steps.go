@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -110,6 +111,10 @@ func liveStepIDs(s *store.State, run store.RunID) (ids []store.RunID) {
 func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpdate {
 	number := func() uint32 { return g.rng.Uint32N(a.Before + 1) }
 	u := &store.WaitUpdate{Inline: g.oneIn(3)}
+	u.Concurrent = format.ConcurrentWorkflows.Open(s) && g.oneIn(3)
+	if format.WorkflowMisuse.Open(s) && g.oneIn(3) {
+		u.Misuse = &store.Misuse{Fence: a.Fence, Error: "duplicate name"}
+	}
 	if r := s.LiveRun(a.Run); r != nil && len(r.Waits().Held) > 0 {
 		u.Verdict = &store.SignalVerdict{Number: r.Waits().Held[0].Number, Rejected: g.oneIn(2)}
 	}

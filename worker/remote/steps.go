@@ -322,6 +322,9 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 			}
 		}
 	}
+	if add.Waits != nil && add.Waits.Misuse != nil {
+		add.Waits.Misuse.Error = worker.CutError(add.Waits.Misuse.Error)
+	}
 	return add, w.checkWaits(add.Waits)
 }
 

@@ -53,7 +53,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/backup", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"cluster", "store", "worker", "internal/runspec"}},
+		{Path: "internal/workflow", May: []string{"internal/spawn", "cluster", "store", "worker", "internal/runspec"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -111,6 +111,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/clock"},
 		{Path: "internal/invariant"},
 		{Path: "internal/memlimit"},
+		{Path: "internal/spawn"},
 		{Path: "internal/stall"},
 		{Path: "internal/telemetry", May: []string{"store"}},
 

@@ -1,0 +1,254 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// suspendAfter is how long a workflow handler may block on a step before it is
+// suspended. Suspending frees the handler's goroutine, but the handler must later
+// run again from the top. For a short wait, keeping the goroutine is cheaper.
+const suspendAfter = time.Minute
+
+// firstRecheck is how long a handler waits before it checks again whether its other
+// goroutines are still working. The interval doubles up to suspendAfter.
+const firstRecheck = 50 * time.Millisecond
+
+// maxAwaitedInMemory is the number of steps above which WaitAny suspends the handler
+// immediately. Each awaited step costs a goroutine and, on a remote worker, an RPC.
+var maxAwaitedInMemory = threshold.New(32, 1)
+
+// block waits for one of the steps in runs to finish, stores its final record in runs
+// and returns true. It returns false if ctx is done first. If the wait is long, block
+// may end the attempt to free the goroutine, and never return. The handler then runs
+// again from the top once a step finishes that any of its goroutines waits for.
+func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bool, err error) {
+	// Nothing would resume a suspended handler at the deadline of ctx.
+	resumable := ctx.Err() == nil && !t.attempt.Bounded(ctx)
+	own := t.attempt.OnOwnGoroutine() // only that goroutine can suspend the attempt
+	defer t.order.rejoin()
+
+	var resume func(context.Context) error
+	if own {
+		resume, err = t.awaitOnHandler(ctx, runs, resumable)
+	} else {
+		resume, err = t.awaitOnOther(ctx, runs, resumable)
+	}
+	if resume == nil {
+		return false, err
+	}
+	if gaveUp := ctx.Err() != nil && !t.attempt.Ended(); err != nil && !gaveUp && own {
+		return false, t.abort(ctx, err) // without queuing for a slot
+	}
+
+	resumeErr := resume(ctx)
+	switch {
+	case t.attempt.Ended():
+		return false, t.abort(ctx, nil)
+	case ctx.Err() == nil && cmp.Or(err, resumeErr) != nil:
+		return false, t.abort(ctx, cmp.Or(err, resumeErr))
+	}
+	return err == nil, nil
+}
+
+// awaitOnOther is the wait of a goroutine other than the handler's. resume regains the
+// worker slot. It is nil if the caller must return err at once.
+func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
+	waiting, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(patience(runs)), cancel: cancel}
+	t.goroutines.begin(w)
+	defer t.goroutines.end(ctx, w)
+
+	t.order.leave()
+	resume = t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	if err = t.awaitAny(waiting, runs, 0); t.goroutines.stopped.Load() {
+		return nil, errSuspended
+	}
+	return resume, err
+}
+
+// awaitOnHandler is awaitOnOther for the handler's goroutine, which it may suspend.
+func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
+	t.goroutines.begin(nil)
+	defer t.goroutines.end(ctx, nil)
+	alone := t.goroutines.alone()
+	if !alone {
+		err = t.locked(ctx, t.flushForOthersLocked)
+	}
+
+	var timeout time.Duration
+	s := suspension{runs: runs, recheck: firstRecheck}
+	if err == nil && resumable {
+		timeout = patience(runs)
+		if deadline, ok := ctx.Deadline(); ok && !alone { // at the deadline it is too late to look for goroutines
+			timeout = min(timeout, time.Until(deadline)/2)
+		}
+		if timeout <= 0 {
+			timeout, err = t.trySuspend(ctx, &s, len(runs) > maxAwaitedInMemory.Get())
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	resume = t.attempt.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	for {
+		t.order.leave()
+		due := time.Now().Add(timeout)
+		switch err = t.awaitAny(ctx, runs, timeout); {
+		case err == nil || !resumable:
+			return resume, err
+		case t.attempt.Ended():
+			t.suspendInterrupted(ctx, runs)
+			return resume, err
+		case ctx.Err() != nil:
+			return resume, err
+		}
+
+		failed := time.Now().Before(due)
+		next, suspendErr := t.trySuspend(ctx, &s, failed)
+		if timeout = next; failed || suspendErr != nil {
+			return resume, cmp.Or(suspendErr, err)
+		}
+	}
+}
+
+// patience returns how long to wait in memory for one of the steps in runs.
+func patience(runs []*store.Run) time.Duration {
+	if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, mayFinishSoon) {
+		return 0
+	}
+	return suspendAfter
+}
+
+func mayFinishSoon(r *store.Run) bool {
+	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
+}
+
+// A suspension is the state of one wait's attempts to suspend the handler.
+type suspension struct {
+	runs    []*store.Run
+	counted spawn.Mark // the last census that it used
+	recheck time.Duration
+}
+
+func (s *suspension) postpone() time.Duration {
+	d := s.recheck
+	s.recheck = min(2*d, suspendAfter)
+	return d
+}
+
+// trySuspend ends the attempt if each of the handler's goroutines waits for a step.
+// Otherwise it returns how long to wait before trying again.
+func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool) (retryAfter time.Duration, err error) {
+	if t.goroutines.alone() {
+		t.attempt.LeaveForAny(runIDs(s.runs)...)
+	}
+
+	others := t.goroutines.others()
+	awaits := append(runIDs(s.runs), others.steps...)
+	slices.SortFunc(awaits, store.RunID.Compare)
+	awaits = slices.Compact(awaits)
+
+	var nested, working bool
+	inspect := func(context.Context) error {
+		nested, working = t.scopes.current(ctx) != nil, t.scopes.othersActive(ctx) || t.order.hasQueued()
+		return nil
+	}
+	switch err := t.locked(ctx, inspect); {
+	case err != nil:
+		return 0, err
+	// Below the format level that orders a replay's goroutines, they stay in memory.
+	case working, others.pinned, len(awaits) > store.MaxNeeds, len(others.steps) > 0 && !t.goroutines.concurrent.Load():
+		return s.postpone(), nil
+	}
+	if d := time.Until(others.until); d > 0 {
+		return d, nil
+	}
+
+	group := t.goroutines.group()
+	count, wait := group.Count(spawn.Query{After: max(others.changed, s.counted), Nested: nested, Urgent: urgent})
+	if wait > 0 {
+		return wait, nil
+	}
+	if s.counted = count.Taken; count.Live > 0 {
+		return s.postpone(), nil
+	}
+	if group == nil && t.run.Steps() == nil { // the replay will be watched
+		awaits = t.replayAtOnce()
+	}
+
+	var stopped bool
+	err = t.locked(ctx, func(logCtx context.Context) error {
+		_ = inspect(logCtx)
+		err := t.flushLocked(logCtx)
+		stopped = err == nil && !working && t.goroutines.stop(&others)
+		return err
+	})
+	if stopped {
+		t.attempt.LeaveForAny(awaits...)
+	}
+	return s.postpone(), err
+}
+
+// suspendInterrupted suspends a waiting handler whose attempt has ended, as in a
+// shutdown, so that the wait costs no attempt. It returns if the attempt timed out
+// during another goroutine's inline step, because that is a failure.
+func (t *StepTracker) suspendInterrupted(ctx context.Context, runs []*store.Run) {
+	if t.goroutines.alone() {
+		t.attempt.LeaveForAny(runIDs(runs)...)
+	}
+	t.mu.Lock()
+	executing := t.scopes.othersActive(ctx)
+	t.mu.Unlock()
+	if !executing || !errors.Is(t.attempt.Context().Err(), context.DeadlineExceeded) {
+		// The other goroutines have been canceled, so only a replay shows their waits.
+		t.attempt.LeaveForAny(t.replayAtOnce()...)
+	}
+}
+
+// replayAtOnce returns a list of awaited steps that does not delay a suspended run.
+func (t *StepTracker) replayAtOnce() []store.RunID { return []store.RunID{t.run.ID} }
+
+func runIDs(runs []*store.Run) []store.RunID {
+	ids := make([]store.RunID, len(runs))
+	for i, r := range runs {
+		ids[i] = r.ID
+	}
+	return ids
+}
+
+// awaitAny waits for one of the steps to finish and updates its record.
+func (t *StepTracker) awaitAny(ctx context.Context, runs []*store.Run, timeout time.Duration) error {
+	await := func(ctx context.Context, i int) error {
+		r, err := t.log.Await(ctx, runs[i].ID, timeout)
+		if err == nil {
+			runs[i] = r
+		}
+		return err
+	}
+	if len(runs) == 1 {
+		return await(ctx, 0)
+	}
+
+	racing, stop := context.WithCancelCause(ctx)
+	defer stop(nil)
+	var wg sync.WaitGroup
+	for i := range runs {
+		wg.Go(func() { stop(await(racing, i)) })
+	}
+	wg.Wait()
+	if earliest(runs) >= 0 {
+		return nil
+	}
+	return context.Cause(racing)
+}

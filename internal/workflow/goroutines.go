@@ -1,0 +1,176 @@
+package workflow
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/spawn"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// errSuspended ends the calls of a handler's other goroutines when it is suspended.
+var errSuspended = fmt.Errorf("the workflow was suspended: %w", context.Canceled)
+
+// watchedAttempts is how many attempts of a task a [Watcher] watches before it
+// concludes that the task is not a workflow.
+const watchedAttempts = 100
+
+// A Watcher lets the workflows of one task find their goroutines. Watching has to begin
+// before the handler shows whether it is a workflow, so a Watcher stops for tasks that
+// never do. Its zero value is ready to use.
+type Watcher struct {
+	attempts atomic.Int32
+	workflow atomic.Bool
+}
+
+// Watch is called on the goroutine of a handler for run r, before the handler. Unless
+// the group is nil, the caller must close it afterward.
+func (w *Watcher) Watch(ctx context.Context, r *store.Run) (context.Context, *spawn.Group) {
+	if w.workflow.Load() || r.Steps() != nil || w.attempts.Load() < watchedAttempts && w.attempts.Add(1) > 0 {
+		return spawn.Watch(ctx)
+	}
+	return ctx, nil
+}
+
+// MarkWorkflow records that an attempt of the task used workflow functions.
+func (w *Watcher) MarkWorkflow() {
+	if !w.workflow.Load() {
+		w.workflow.Store(true)
+	}
+}
+
+// A goroutineSet tracks the waits of a handler's goroutines, so that the handler is
+// suspended only while all of them wait, and resumes for any of their steps. A
+// goroutine is hidden from the group while it waits, so those that a census finds
+// are working. It is safe for concurrent use.
+type goroutineSet struct {
+	watched      atomic.Pointer[spawn.Group] // nil if the attempt is not watched
+	handlerWaits atomic.Bool                 // the handler's own goroutine is blocked in a wait
+	concurrent   atomic.Bool                 // as stored in [store.Waits].Concurrent
+	stopped      atomic.Bool                 // the handler is being suspended; written under mu
+
+	mu      sync.Mutex
+	waits   lazySet[*goroutineWait] // of the other goroutines
+	seen    bool                    // another goroutine has waited
+	changes uint64                  // counts the waits that began or ended
+	changed spawn.Mark              // at the last change
+}
+
+// A goroutineWait is a wait for steps on a goroutine other than the handler's.
+type goroutineWait struct {
+	steps  []store.RunID
+	pinned bool      // it cannot be resumed, so the handler must stay in memory
+	until  time.Time // until then, it may finish too soon for suspending to pay off
+	cancel context.CancelCauseFunc
+}
+
+// An otherWaits summarizes the waits of the other goroutines at one moment.
+type otherWaits struct {
+	steps   []store.RunID
+	pinned  bool
+	until   time.Time
+	changes uint64
+	changed spawn.Mark
+}
+
+func (s *goroutineSet) group() *spawn.Group { return s.watched.Load() }
+
+// alone reports whether the handler certainly has no other goroutines.
+func (s *goroutineSet) alone() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return !s.seen && s.group().Alone()
+}
+
+// begin records that the caller waits. w is nil on the handler's goroutine.
+func (s *goroutineSet) begin(w *goroutineWait) {
+	s.group().Pause()
+	s.group().Hide()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changes, s.changed = s.changes+1, spawn.Now()
+	switch {
+	case w == nil:
+		s.handlerWaits.Store(true)
+	case s.stopped.Load():
+		w.cancel(errSuspended)
+	default:
+		s.seen = true
+		s.waits.add(w)
+	}
+}
+
+// end records that the wait passed to begin is over.
+func (s *goroutineSet) end(ctx context.Context, w *goroutineWait) {
+	s.group().Show(ctx)
+	s.group().Resume()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changes, s.changed = s.changes+1, spawn.Now()
+	if delete(s.waits, w); w == nil {
+		s.handlerWaits.Store(false)
+	}
+}
+
+func (s *goroutineSet) others() otherWaits {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := otherWaits{changes: s.changes, changed: s.changed}
+	for w := range s.waits {
+		all.steps, all.pinned = append(all.steps, w.steps...), all.pinned || w.pinned
+		if w.until.After(all.until) {
+			all.until = w.until
+		}
+	}
+	return all
+}
+
+// stop ends the waits of the other goroutines and fails their later calls, so that a
+// deferred call of the handler can wait for them. If asOf is not nil and a wait has
+// begun or ended since, stop does nothing and returns false.
+func (s *goroutineSet) stop(asOf *otherWaits) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if asOf != nil && asOf.changes != s.changes {
+		return false
+	}
+	s.stopped.Store(true)
+	for w := range s.waits {
+		w.cancel(errSuspended)
+	}
+	return true
+}
+
+// WatchGoroutines connects the tracker to the group that [Watcher.Watch] put in ctx.
+func (t *StepTracker) WatchGoroutines(ctx context.Context) {
+	if g := spawn.From(ctx); g != nil {
+		t.goroutines.watched.Store(g)
+	}
+}
+
+// markConcurrentLocked is called before a wait or an inline step. If the caller is not
+// on the handler's goroutine, it records that replays must keep the goroutines in order.
+func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
+	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.attempt.OnOwnGoroutine() {
+		return nil
+	}
+	if _, err := t.atLevel2Locked(ctx); err != nil || t.level < format.ConcurrentWorkflows.Level() {
+		return err
+	}
+	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Concurrent: true})
+	t.goroutines.concurrent.Store(err == nil)
+	return err
+}
+
+// flushForOthersLocked commits the steps that other goroutines have declared while the
+// handler waits. They would otherwise not start before that wait has ended.
+func (t *StepTracker) flushForOthersLocked(ctx context.Context) error {
+	if !t.goroutines.handlerWaits.Load() || !t.batch.hasRunnable() || t.attempt.Ended() {
+		return nil
+	}
+	return t.flushLocked(ctx)
+}

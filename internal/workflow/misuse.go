@@ -1,0 +1,39 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// NoteMisuse must be passed the errors that workflow functions return for their own
+// arguments, and returns err. If err is a programming error that no retry can fix,
+// such as a duplicate step name, and the attempt then fails, the run records it.
+func (t *StepTracker) NoteMisuse(err error) error {
+	if isMisuse(err) {
+		t.misuse.Store(new(err))
+	}
+	return err
+}
+
+func isMisuse(err error) bool {
+	return err != nil && (errors.Is(err, store.ErrInvalid) || errors.Is(err, store.ErrDuplicate) ||
+		errors.Is(err, store.ErrUnknownTask) || errors.Is(err, store.ErrPayloadTooLarge))
+}
+
+// recordMisuseLocked stores the programming error of a failing attempt, if it had one,
+// so that every node can report it.
+func (t *StepTracker) recordMisuseLocked(ctx context.Context) {
+	misuse := t.misuse.Load()
+	if misuse == nil || t.attempt.Ended() {
+		return
+	}
+	if _, err := t.atLevel2Locked(ctx); err != nil || t.level < format.WorkflowMisuse.Level() {
+		return
+	}
+	record := &store.Misuse{Fence: t.attempt.Fence(), Error: worker.CutError((*misuse).Error())}
+	_ = t.updateWaitsLocked(ctx, store.WaitUpdate{Misuse: record}) // the attempt fails anyway, and the next one records it
+}
