@@ -37,6 +37,18 @@ func (f Fields) unmask(prev *scheduler.Schedule) error {
 	return nil
 }
 
+// checkUnmasked rejects new data that contains the redaction placeholder. It was
+// copied from a response, and would be stored instead of the secret.
+func checkUnmasked(field string, value json.RawMessage) error {
+	if !bytes.ContainsRune(value, '•') && !bytes.Contains(value, []byte(`\u2022`)) {
+		return nil // avoids parsing most inputs
+	}
+	if _, err := unmask(value, nil); err != nil {
+		return invalidField(field, "%w", err)
+	}
+	return nil
+}
+
 // unmask returns sent with each redaction placeholder replaced by its value in stored.
 func unmask(sent, stored json.RawMessage) (json.RawMessage, error) {
 	dec := json.NewDecoder(bytes.NewReader(sent))

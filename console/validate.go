@@ -44,8 +44,10 @@ func (req *enqueueRequest) validate(prefix string) error {
 		return invalidField(prefix+"attempts", "must be between 0 and %d, got %d", uint32(math.MaxUint32), req.Attempts)
 	}
 	_, err := req.parseTableOptions(prefix)
-	return err
+	return cmp.Or(err, checkUnmasked(prefix+"input", req.Input), checkUnmasked(prefix+"payload", req.Payload))
 }
+
+func (in *signalInput) validate() error { return checkUnmasked("value", in.Value) }
 
 // checkNewNames rejects surrounding whitespace in the name of a queue or tenant
 // that the request would create. Existing names stay valid.
