@@ -1,7 +1,8 @@
-import { signal } from '@preact/signals';
+import { computed, signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { type Kids, h } from './h';
+import { route } from './router';
 import { t } from './words';
 
 // What floats above a page: dialogs, menus, notes at its foot, and the tooltip.
@@ -16,6 +17,23 @@ export function dialog(title: string, draw: (close: () => void) => Kids, cls?: s
 }
 
 export const dialogOpen = () => dialogs.peek().length > 0;
+
+// A dialog belongs to the page that opened it.
+const closeDialogs = () => {
+  dialogs.value = [];
+};
+addEventListener('popstate', closeDialogs);
+computed(() => route.value.path.join('/')).subscribe(closeDialogs);
+
+// submitOnEnter presses a dialog's primary button when Enter is pressed in a text field, as in a form. Enter keeps
+// its own meaning in a list of suggestions and in an input method, and a key held since the dialog opened is ignored.
+function submitOnEnter(ev: KeyboardEvent) {
+  const field = ev.target;
+  if (ev.key !== 'Enter' || ev.repeat || ev.isComposing || ev.keyCode === 229) return;
+  if (!(field instanceof HTMLInputElement) || field.type !== 'text' || field.form || field.list) return;
+  ev.preventDefault(); // the key must not reach the button that regains focus
+  (ev.currentTarget as Element).querySelector<HTMLElement>('.dialog-foot .primary')?.click();
+}
 
 function Dialog({ open }: { open: Open }) {
   const ref = useRef<HTMLDialogElement>(null);
@@ -35,6 +53,7 @@ function Dialog({ open }: { open: Open }) {
       class: open.class,
       'aria-label': open.title,
       onclose: gone,
+      onkeydown: submitOnEnter,
       onclick: (ev: Event) => {
         if (ev.target === ref.current && open.class) close(); // a click beside the palette closes it; a form is not lost that way
       },

@@ -88,6 +88,12 @@ export const skeleton = () =>
     Array.from({ length: 9 }, (_, i) => h('span.skeleton', { style: { width: `${92 - ((i * 17) % 40)}%` } })),
   );
 
+// pending stands in for a chart or number that has not loaded, so that it does not read as empty or zero.
+export const pending = (data: Data<unknown>, size: { width?: string; height?: string } = {}) =>
+  data.problem
+    ? h('span.faint.small', { 'data-tip': complaint(data.problem) }, t('unavailable'))
+    : h('span.skeleton', { role: 'img', 'aria-label': t('Loading'), style: size });
+
 // waiting is what a page shows as long as it has nothing to show: nothing, a skeleton, or what is wrong.
 export function waiting(data: Data<unknown>): Kids {
   if (data.problem instanceof Problem && data.problem.status === 404) return missing();

@@ -6,7 +6,7 @@ import { button, empty, facts, failed, link, note, pageHead, waiting, when } fro
 import { sentence } from '../reasons';
 import { to } from '../router';
 import { can } from '../session';
-import { ms } from '../time';
+import { ms, now } from '../time';
 import { type Key, num, t, tx, word } from '../words';
 import { Ask } from './ask';
 import { diff } from './versions';
@@ -74,7 +74,8 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
     }
     await reload();
   };
-  const { before, after, next } = p.effect;
+  const { before, after } = p.effect;
+  const next = (p.effect.next ?? []).filter(at => ms(at) > now.value); // predicted when the proposal was made
   const applied = (p.state === 'watched' || p.state === 'kept') && !!p.changes && !!(p.version || p.queue);
   return h(
     'section.panel',
@@ -99,7 +100,7 @@ function One({ proposal: p, reload }: { proposal: Proposal; reload: () => Promis
           'dl.facts',
           p.evidence.flatMap(e => [h('dt', { key: e.name }, word(evidenceLabels.get(e.name) ?? e.name)), h('dd', { key: `${e.name}=` }, e.value)]),
         ),
-      p.state === 'open' && facts(!!next?.length && !!p.changes && ['Upcoming ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
+      p.state === 'open' && facts(next.length > 0 && !!p.changes && ['Upcoming ticks', next.slice(0, 3).map((at, i) => [i > 0 && ', ', when(ms(at), true)])]),
       p.why && h('p.muted', tx('Rationale from {author}: {why}', { author: p.author, why: p.why })),
       !!p.log?.length &&
         h(

@@ -1,45 +1,33 @@
 import { useSignal } from '@preact/signals';
-import { useEffect } from 'preact/hooks';
-import { call, get, newID, parse } from '../api';
+import { useRef } from 'preact/hooks';
+import { call, newID, parse } from '../api';
 import { dialog, dialogBody, dialogFoot, toast } from '../floats';
 import { h } from '../h';
 import { useData } from '../live';
 import { button, input, note, snippet } from '../parts';
 import { complaint } from '../reasons';
 import { go, mount, to } from '../router';
-import { can } from '../session';
 import { inGo } from '../time';
-import type { Run, RunPage, Tasks } from '../types';
+import type { Run, Tasks } from '../types';
 import { t } from '../words';
 import { useDispatchOptions, useDuplicateOptions } from './enqueueoptions';
+import { useInputTemplate } from './inputtemplate';
 
-// openEnqueue asks for a new run. Its input begins as that of the task's last run, since nobody knows its fields by heart.
+// openEnqueue asks for a new run. Its input stays empty until the user fills it in.
 export const openEnqueue = (task = '') => dialog(t('New run'), close => h(Enqueue, { first: task, close }));
 
 function Enqueue({ first, close }: { first: string; close: () => void }) {
   const tasks = useData<Tasks>('tasks', '').value?.tasks ?? [];
   const task = useSignal(first);
   const text = useSignal('');
-  const touched = useSignal(false);
   const delay = useSignal('');
   const timeout = useSignal('');
   const queue = useSignal('');
   const fault = useSignal('');
   const duplicates = useDuplicateOptions();
   const dispatch = useDispatchOptions();
-
-  useEffect(() => {
-    if (!task.value || touched.peek() || !can('read_input')) return;
-    let left = false;
-    void (async () => {
-      const last = (await get<RunPage>(`runs?task=${encodeURIComponent(task.value)}&limit=1`)).runs[0];
-      const run = last && (await get<Run>(`runs/${last.id}`));
-      if (!left && !touched.peek()) text.value = run?.input === undefined ? '' : JSON.stringify(run.input, null, 2);
-    })().catch(() => {});
-    return () => {
-      left = true;
-    };
-  }, [task.value]);
+  const template = useInputTemplate(task.value);
+  const sent = useRef({ request: '', key: '' });
 
   let payload: unknown;
   let wrong = '';
@@ -54,8 +42,11 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
 
   const run = async () => {
     fault.value = '';
+    // Submitting the same form again, after a double click or a lost response, must not enqueue a second run.
+    const request = JSON.stringify(body);
+    if (sent.current.request !== request) sent.current = { request, key: newID() };
     try {
-      const made = await call<Run>('POST', 'runs', body, { headers: { 'Idempotency-Key': newID() } });
+      const made = await call<Run>('POST', 'runs', body, { headers: { 'Idempotency-Key': sent.current.key } });
       close();
       toast(t('{id} triggered', { id: task.value }), { text: t('View run'), run: () => go(to('runs', made.id)) });
     } catch (err) {
@@ -74,7 +65,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
       h(
         'label.block',
         t('Input'),
-        h('small', t('JSON, prefilled from the last run')),
+        h('small', 'JSON'),
         h(
           'span.field',
           h('textarea.mono', {
@@ -83,13 +74,13 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
             'aria-invalid': String(!!wrong),
             value: text.value,
             oninput: (ev: Event) => {
-              touched.value = true;
               text.value = (ev.target as HTMLTextAreaElement).value;
             },
           }),
         ),
         wrong && h('small.c-ruby', wrong),
       ),
+      h('div.row', button(t('Insert empty fields'), () => (text.value = template), { kind: 'tiny', disabled: !template || !!text.value.trim(), tip: t('Uses the field names of the task’s latest run, without its values') })),
       h(
         'div.row.loose.top',
         h('label.block.grow', t('Delay'), h('span.field', input(delay, { placeholder: t('now') }))),

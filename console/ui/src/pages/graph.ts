@@ -9,21 +9,60 @@ import { t } from '../words';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 
-const boxWidth = 178;
 const boxHeight = 54;
-const laneHeight = 76;
-const leastGap = 44;
 
 type Props = { workflow: Workflow; chosen: Step | undefined; pick: (s: Step) => void };
 
-// Graph draws the steps in columns, what they need to their left.
+type Point = { x: number; y: number };
+
+// A Layout places the steps' boxes, and draws the arrow between two boxes given their corners.
+type Layout = { width: number; height: number; boxWidth: number; at: (s: Step) => Point; arrow: (from: Point, to: Point) => string };
+
+const arrowhead = 'm-4 -3.5l4 3.5-4 3.5';
+
+// inColumns puts each step to the right of its dependencies.
+function inColumns(w: Workflow, width: number): Layout {
+  const [boxWidth, laneHeight, leastGap] = [178, 76, 44];
+  const columns = Math.max(w.columns, 1);
+  const dx = Math.max(boxWidth + leastGap, Math.min((width - boxWidth - 6) / Math.max(columns - 1, 1), boxWidth + 120));
+  return {
+    width: (columns - 1) * dx + boxWidth + 6,
+    height: Math.max(w.lanes, 1) * laneHeight,
+    boxWidth,
+    at: s => ({ x: s.column * dx, y: 8 + s.lane * laneHeight }),
+    arrow: (a, b) => {
+      const [x1, y1, y2] = [a.x + boxWidth, a.y + boxHeight / 2, b.y + boxHeight / 2];
+      const m = (x1 + b.x) / 2;
+      return `M${x1} ${y1}C${m} ${y1} ${m} ${y2} ${b.x - 5} ${y2}${arrowhead}`;
+    },
+  };
+}
+
+// inRows puts each step below its dependencies, with the arrows in a margin, so that any graph fits a phone's width.
+// The steps of one column stay close together.
+function inRows(w: Workflow, width: number): Layout {
+  const [margin, rowHeight, columnGap] = [48, boxHeight + 8, 12];
+  const sorted = [...w.steps].sort((a, b) => a.column - b.column || a.lane - b.lane);
+  const rows = new Map(sorted.map((s, i) => [s, i]));
+  return {
+    width,
+    height: 8 + sorted.length * rowHeight + (w.columns - 1) * columnGap,
+    boxWidth: width - margin - 8,
+    at: s => ({ x: margin, y: 8 + rows.get(s)! * rowHeight + s.column * columnGap }),
+    arrow: (a, b) => {
+      const [y1, y2] = [a.y + boxHeight - 14, b.y + 18];
+      const bend = margin - Math.min(26 + (y2 - y1) / 10, margin + 12);
+      return `M${margin} ${y1}C${bend} ${y1} ${bend} ${y2} ${margin - 5} ${y2}${arrowhead}`;
+    },
+  };
+}
+
+// Graph draws the steps and their dependencies.
 export function Graph({ workflow: w, chosen, pick }: Props) {
   const { ref, width } = useWidth();
-  const columns = Math.max(w.columns, 1);
-  const dx = Math.max(boxWidth + leastGap, Math.min((width - boxWidth - 4) / Math.max(columns - 1, 1), boxWidth + 120));
-  const W = (columns - 1) * dx + boxWidth + 6;
-  const H = Math.max(w.lanes, 1) * laneHeight;
-  const at = (s: Step) => ({ x: s.column * dx, y: 8 + s.lane * laneHeight });
+  const columns = inColumns(w, width);
+  const { width: W, height: H, boxWidth, at, arrow } = width < 600 && columns.width > width ? inRows(w, width) : columns;
+  const nameLength = Math.floor((boxWidth - 42) / 8);
   const byName = new Map(w.steps.map(s => [nameOf(s), s]));
 
   // Of hundreds of steps the box shows a few: at first those around the chosen one.
@@ -47,16 +86,10 @@ export function Graph({ workflow: w, chosen, pick }: Props) {
 
   function edge(from: Step | undefined, to: Step) {
     if (!from) return null;
-    const a = at(from);
-    const b = at(to);
-    const x1 = a.x + boxWidth;
-    const y1 = a.y + boxHeight / 2;
-    const y2 = b.y + boxHeight / 2;
-    const m = (x1 + b.x) / 2;
     return h('path.edge', {
       key: `${nameOf(from)}→${nameOf(to)}`,
       class: from.state === 'succeeded' ? 'done' : '',
-      d: `M${x1} ${y1}C${m} ${y1} ${m} ${y2} ${b.x - 5} ${y2}m-4 -3.5l4 3.5-4 3.5`,
+      d: arrow(at(from), at(to)),
     });
   }
 
@@ -75,7 +108,7 @@ export function Graph({ workflow: w, chosen, pick }: Props) {
         role: 'button',
         'aria-pressed': String(s === chosen),
         'aria-description': stateWord(kind),
-        'data-tip': nameOf(s).length > 17 ? nameOf(s) : undefined,
+        'data-tip': nameOf(s).length > nameLength ? nameOf(s) : undefined,
         onclick: () => pick(s),
         onkeydown: (ev: KeyboardEvent) => {
           if (ev.key !== 'Enter' && ev.key !== ' ') return;
@@ -86,7 +119,7 @@ export function Graph({ workflow: w, chosen, pick }: Props) {
       parts.length > 0 && h('rect.pile', { x: 4, y: -4, width: boxWidth, height: boxHeight, rx: 7 }),
       h('rect.box', { width: boxWidth, height: boxHeight, rx: 7 }),
       h('g', { transform: 'translate(12 11)' }, mark(s.signal ? 'person' : kind)),
-      h('text.name', { x: 34, y: 22.5 }, cut(nameOf(s), 17)),
+      h('text.name', { x: 34, y: 22.5 }, cut(nameOf(s), nameLength)),
       parts.length
         ? parts.length > 40
           ? shares(parts)

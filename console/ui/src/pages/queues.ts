@@ -5,14 +5,14 @@ import { call } from '../api';
 import { dialog, dialogBody, dialogFoot, toast } from '../floats';
 import { type Kids, h } from '../h';
 import { icon } from '../icons';
-import { useData } from '../live';
+import { type Data, useData } from '../live';
 import { spark } from '../marks';
-import { button, empty, failed, input, note, pageHead, snippet, waiting } from '../parts';
+import { button, empty, failed, input, note, pageHead, pending, snippet, waiting } from '../parts';
 import { mount, to } from '../router';
 import { gateWord } from '../reasons';
 import { can } from '../session';
 import { goDuration, span } from '../time';
-import type { Queue, Rate, Tally, TenantStats as Tenant } from '../types';
+import type { Count, Queue, Rate, Tally, TenantStats as Tenant } from '../types';
 import { type Key, num, percent, t, tn, tx } from '../words';
 import { goRate, useQueueControls } from './queuecontrols';
 
@@ -221,12 +221,22 @@ function faster(q: Queue, n: number): Kids {
   return h('p.muted', t('The backlog of {r} will clear in about {a} at the current rate, or about {b} with a limit of {m}.', { r: num(ready(q)), a: span(takes), m: num(n), b: span((takes * q.limit!) / n) }));
 }
 
+function byTenant(counts: Count[]): Map<string, number> {
+  const sums = new Map<string, number>();
+  for (const { tenant = '', n } of counts) sums.set(tenant, (sums.get(tenant) ?? 0) + n);
+  return sums;
+}
+
 // Tenants are there where runs have any: what each has of the busy slots, beside what it is due by its weight.
 function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<void> }) {
   const all = useSignal(false);
-  const kept = useData<Tally>('runs/tally?by=tenant', '', 10000).value?.counts ?? [];
-  const ready = new Map(useData<Tally>('runs/tally?by=tenant&state=ready', '', 10000).value?.counts?.map(c => [c.tenant, c.n]));
-  const runs = new Map(kept.map(c => [c.tenant, c.n]));
+  const retained = useData<Tally>('runs/tally?by=tenant', '', 10000);
+  const backlog = useData<Tally>('runs/tally?by=tenant,state&state=ready,scheduled,retrying', 'queues', 3000); // the states that queues count as waiting
+  const kept = retained.value?.counts ?? [];
+  const runs = byTenant(kept);
+  const waiting = byTenant(backlog.value?.counts ?? []);
+  const ready = byTenant(backlog.value?.counts?.filter(c => c.state === 'ready') ?? []);
+  const count = (data: Data<Tally>, n = 0) => (data.value ? h('span', { class: n ? '' : 'faint' }, num(n)) : pending(data));
   const known = new Map(set.map(one => [one.name, one]));
   const names = [...new Set([...set.map(one => one.name), ...kept.map(c => c.tenant)])].filter(name => !!name) as string[];
   if (!names.length) return null;
@@ -265,13 +275,14 @@ function Tenants({ set = [], reload }: { set?: Tenant[]; reload: () => Promise<v
                 h('span.meter.share', h('i', { class: 'bg-slate', style: { width: `${100 * share}%` } }), due > 0 && h('b', { style: { insetInlineStart: `${100 * due}%` } })),
               ),
               h('td.num.end', { class: is?.leased ? '' : 'faint' }, num(is?.leased ?? 0), !!is?.limit && h('span.faint', ` / ${num(is.limit)}`)),
-              h('td.num.end', { class: ready.get(name) ? '' : 'faint' }, num(ready.get(name) ?? 0)),
-              h('td.num.end.hide-s', num(runs.get(name) ?? 0)),
+              h('td.num.end', count(backlog, waiting.get(name))),
+              h('td.num.end.hide-s', count(retained, runs.get(name))),
               h('td.end', is && can('change_queue') && pauser(!!is.paused, paused => pauseTenant(name, paused).then(reload))),
             );
           }),
       ),
     ),
+    waiting.has('') && h('p.small.faint.gap-above', tn('{n} waiting run has no tenant.', '{n} waiting runs have no tenant.', waiting.get('')!)),
     !all.value && names.length > many && button(t('Show {n} more', { n: names.length - many }), () => (all.value = true), { icon: 'down', kind: 'quiet' }),
   );
 }

@@ -39,6 +39,8 @@ export function Run({ id }: { id: string }) {
   const attempts = attemptsOf(r);
   const failures = attempts.filter(a => a.error && a.outcome !== 'interrupted');
   const end = expectedEnd(r, goDuration(usual?.took_p50));
+  const error = failure(r, failures);
+  const advice = failures.length > 0 && h(Advice, { key: r.id, kind: 'run', id: r.id, why: r.state === 'failed' });
   return h(
     'div',
     h('nav.crumb', { 'aria-label': t('Breadcrumb') }, link(to('runs'), t('Runs')), ' / ', link(to('runs', { task: r.task }), r.task)),
@@ -52,6 +54,7 @@ export function Run({ id }: { id: string }) {
       h('div.row.wrap', acts(r, data)),
     ),
     h('p.say', why ? reason({ ...why, run: r }) : ' '),
+    error && h('div.stack.loose.run-error', error, advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
     !!r.progress && !isFinal(r) && h('div.progress', h('progress', { max: 1, value: r.progress, 'aria-label': t('Progress') }), h('span.small.muted', `${Math.round(r.progress * 100)}%`, [r.note, end && t('estimated finish {at}', { at: hm(end) })].filter(Boolean).map(x => ` · ${x}`))),
@@ -71,8 +74,8 @@ export function Run({ id }: { id: string }) {
       'div.cols.section',
       h(
         'div.stack.loose',
-        failure(r, failures),
-        failures.length > 0 && h(Advice, { key: r.id, kind: 'run', id: r.id, why: r.state === 'failed' }),
+        !error && failures.length > 0 && h('details', h('summary.small', t('Earlier errors')), failures.map(a => errorText(a.error!))),
+        !error && advice,
         publishedState(r),
         payload('Input', r.input, can('read_input')),
         r.result !== undefined && payload('Result', r.result, true),
@@ -173,12 +176,11 @@ function gates(all: Gate[]) {
 
 const head = (title: string, ...more: Kids[]) => h('div.row.gap-below', h('h2', title), more);
 
+// failure shows the error of a run that failed or will be retried.
 function failure(r: Answer, failures: Attempt[]) {
   const last = failures.at(-1);
   const text = r.error || last?.error;
-  if (!text || (isFinal(r) && r.state !== 'failed')) {
-    return failures.length > 0 && h('details', h('summary.small', t('Earlier errors')), failures.map(a => errorText(a.error!)));
-  }
+  if (!text || (isFinal(r) && r.state !== 'failed')) return null;
   return h(
     'section',
     head(

@@ -4,7 +4,7 @@ import { dialog } from '../floats';
 import { h } from '../h';
 import { useData } from '../live';
 import { legend, outcomes } from '../marks';
-import { button, link, note, waiting, when } from '../parts';
+import { button, link, note, pending, waiting, when } from '../parts';
 import { go, route, to } from '../router';
 import { can, has } from '../session';
 import { clock, date, hm, hms, ms, now, relative, weekday } from '../time';
@@ -120,7 +120,7 @@ function Past({ schedule: s }: { schedule: Answer }) {
         button(t('Show earlier'), () => show(rowStart(last, scale, zone, scale.rows - 1)), { kind: 'tiny quiet' }),
         until > 0 && button(t('Show latest'), () => show(Infinity), { kind: 'tiny quiet' }),
       ),
-      h(Ledger, { ticks, soon: [...new Set(coming)], until: last, since: ms(s.created), scale, zone, chosen: wanted || ms(chosen?.at), choose }),
+      data.value ? h(Ledger, { ticks, soon: [...new Set(coming)], until: last, since: ms(s.created), scale, zone, chosen: wanted || ms(chosen?.at), choose }) : pending(data, { height: '95px' }),
       kinds.length > 0 && legend(kinds, Object.fromEntries([...counts].map(([k, n]) => [k, num(n)]))),
       data.value && !ticks.length && h('p.muted', t('No ticks in this period.')),
       data.value?.more && note('', 'note', t('Too many ticks to display. The chart ends at {at}.', { at: clock(ms(data.value.more), zone) })),

@@ -4,7 +4,7 @@ import { type Kids, h } from '../h';
 import { icon } from '../icons';
 import { useData } from '../live';
 import { legend, mark, strip } from '../marks';
-import { button, empty, pageHead, waiting, when } from '../parts';
+import { button, empty, pageHead, pending, waiting, when } from '../parts';
 import { sentence } from '../reasons';
 import { go, route, to } from '../router';
 import { can } from '../session';
@@ -145,7 +145,8 @@ const steps = 144;
 // Load is the day to come by ten minutes, with its hottest minute in words.
 function Load() {
   const { ref, width } = useWidth();
-  const f = useData<Forecast>('forecast', '', 60000).value;
+  const forecast = useData<Forecast>('forecast', '', 60000);
+  const f = forecast.value;
   const H = 46;
   const from = Math.floor(now.value / step) * step;
   const n = new Array<number>(steps).fill(0);
@@ -166,7 +167,9 @@ function Load() {
     h(
       'div',
       { ref, style: { height: `${H + 20}px` } },
-      width > 0 &&
+      !f && pending(forecast, { height: `${H}px` }),
+      f &&
+        width > 0 &&
         h(
           'svg.strip',
           { width, height: H + 20, viewBox: `0 0 ${width} ${H + 20}`, role: 'img', 'aria-label': t('Ticks in the next 24 hours') },

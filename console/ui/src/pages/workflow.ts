@@ -72,7 +72,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
     h(UnreadSignals, { run: r }),
     h(
       'div.cols.ledger-cols.section',
-      h('div.stack', h('h2', t('Timeline')), h(Gantt, { workflow: w, chosen, pick })),
+      h(Gantt, { workflow: w, chosen, pick }),
       h('aside.stack.loose', chosen && h(About, { key: nameOf(chosen), workflowID: r.id, step: chosen, reload: data.reload }), publishedState(r)),
     ),
   );
