@@ -188,8 +188,8 @@ func WithBackups(dir string, every time.Duration, keep int) Option {
 // is empty. Any other empty node joins the cluster as usual.
 //
 // [Scheduler.Start] starts empty if there are no backups, and fails if they are
-// unreachable, corrupt or ambiguous. Stop the old instance first: Start waits while
-// that instance is still writing backups, but cannot detect it while it is idle.
+// unreachable, corrupt or ambiguous. It waits while another instance, even an idle one,
+// is still writing them. After a crash, that check takes twelve seconds.
 func WithAutoRestore() Option {
 	return optionFunc(func(c *schedulerConfig) { c.AutoRestore = true })
 }

@@ -177,6 +177,9 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 // review them first, start with WithConcurrency([NoWorkers]) and cancel those that
 // must not repeat.
 //
+// RestoreAt does not check that the old nodes have stopped. Package recovery does, and
+// can also create a paused copy of a running cluster.
+//
 // Errors: those of Restore; [ErrNotFound], listing the available ranges, if t is
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
@@ -204,7 +207,7 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 // At returns a read-only view of the scheduler at time t, built from the
 // [WithBackups] archive. The view supports every query, returns [ErrClosed] for writes,
 // and needs no Shutdown. At(ctx, event.Time) shows the state just after an [Event].
-// If the wall clock was set back, the first occurrence of t is used.
+// If the wall clock was set back so that t occurred twice, the first occurrence is used.
 //
 // The view lacks handler progress, history that retention deleted after t, and the
 // outcome of any run that was retried after t. Custom triggers use the current code.

@@ -148,7 +148,7 @@ func checkMembership(members raft.Configuration, id string, clustered bool) erro
 	case !clustered && !isMember(members, id):
 		return corruptf("files belong to different nodes: this is node %q, but the log belongs to %s", id, memberIDs(members))
 	case !isMember(members, id):
-		return fmt.Errorf("%w: node %q was removed (the remaining members are %s); rejoin with an empty data directory", ErrNotMember, id, memberIDs(members))
+		return fmt.Errorf("%w: node %q was removed (the remaining members are %s); %s", ErrNotMember, id, memberIDs(members), rejoinHint)
 	case !clustered && len(members.Servers) > 1:
 		return fmt.Errorf("%w: data directory belongs to a cluster with members %s, but no cluster is configured; to run without the other nodes, run `escapement recover`",
 			ErrConflict, memberIDs(members))

@@ -238,7 +238,7 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 			_ = conn.Close()
 		}
 		if cluster := n.replica.meta().Cluster; resp.NonMember && resp.Cluster == cluster {
-			return "", fmt.Errorf("%w: removed from cluster %s; rejoin with an empty data directory", ErrNotMember, cluster)
+			return "", fmt.Errorf("%w: removed from cluster %s; %s", ErrNotMember, cluster, rejoinHint)
 		}
 		if resp.Leader == resp.From {
 			leader = resp.From

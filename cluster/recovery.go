@@ -46,12 +46,25 @@ func ReadLog(log LogStore, at store.Meta) iter.Seq2[store.Entry, error] {
 // commands applied to that state. It compares timestamps, because an unrelated
 // cluster's log can have the same index and term.
 func LogContains(log LogStore, at store.Meta) bool {
-	for index := at.Index; index > 0; index-- {
+	wall, ok := timestampAt(log, at.Index)
+	return ok && wall == at.Wall
+}
+
+// LogContradicts reports whether log holds a different batch of commands than the last
+// one applied to a state. It returns false if that part of the log is missing or unreadable.
+func LogContradicts(log LogStore, at store.Meta) bool {
+	wall, ok := timestampAt(log, at.Index)
+	return ok && wall != at.Wall
+}
+
+// timestampAt returns the timestamp of the last batch of commands up to an index.
+func timestampAt(log LogStore, index uint64) (wall int64, ok bool) {
+	for ; index > 0; index-- {
 		if e, err := readEntry(log, index); err != nil || len(e.Data) > 0 {
-			return err == nil && e.Wall() == at.Wall
+			return e.Wall(), err == nil
 		}
 	}
-	return false
+	return 0, false
 }
 
 // A recovered cluster has a new ID, so the old members cannot join it. They
@@ -109,8 +122,11 @@ func (n *Node) fence(reason string) {
 }
 
 func fencedError(reason string) error {
-	return fmt.Errorf("%w: %s; rejoin with an empty data directory", ErrNotMember, reason)
+	return fmt.Errorf("%w: %s; %s", ErrNotMember, reason, rejoinHint)
 }
+
+// rejoinHint tells a former member how to return to its cluster.
+const rejoinHint = "to rejoin, start it with an empty data directory and with Join or Peers naming a current member, because without them it creates a second cluster"
 
 // beforeBootstrap calls Setup.BeforeBootstrap if the node has no data, and loads
 // any state that the hook restored.

@@ -19,6 +19,7 @@ import (
 type dataDirBuilder struct {
 	dir, source string
 	opts        Options
+	dryRun      bool // dir is temporary
 
 	issued backup.IDHighWaterMarks
 	report Report
@@ -54,24 +55,54 @@ func (b *dataDirBuilder) build(ctx context.Context) error {
 }
 
 func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {
+	if err := b.checkSourceStopped(ctx); err != nil {
+		return err
+	}
 	plan, err := b.openBackup(ctx, b.source)
 	if err != nil {
 		return err
 	}
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
 
-	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ backup.IDHighWaterMarks, err error) {
+	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ node.Provenance, err error) {
 		if err = b.applyBackup(ctx, plan, db); err == nil {
 			err = b.report.fillFromDB(db)
 		}
-		return b.issued, err
+		if err == nil && b.opts.Copy {
+			err = backup.PauseAll(db)
+		}
+		return node.Provenance{Issued: b.issued, Copy: b.opts.Copy}, err
 	})
 	if err != nil {
 		return err
 	}
 
-	b.report.warnOfLoss()
+	if b.opts.Copy {
+		b.report.warnf("all queues and schedules of the copy are paused, and it writes no backups to a location that has its source's")
+	} else {
+		b.report.warnOfLoss()
+	}
 	return nil
+}
+
+// checkSourceStopped fails if the cluster that a restore would replace is still running.
+func (b *dataDirBuilder) checkSourceStopped(ctx context.Context) error {
+	source, err := b.opts.openLocation(b.source)
+	if err != nil || b.opts.Copy || b.dryRun {
+		return err
+	}
+
+	selected := func(*backup.RestoreTimeline) bool { return true }
+	if b.opts.History != "" { // unrelated clusters may share the location
+		histories, err := source.Histories(ctx)
+		i := slices.IndexFunc(histories, func(h backup.RestoreTimeline) bool { return h.ID == b.opts.History })
+		if err != nil {
+			return err
+		} else if i >= 0 {
+			selected = histories[i].Related
+		}
+	}
+	return b.checkStopped(ctx, source, selected, "stop all of its nodes, pass --copy for a paused copy")
 }
 
 func (b *dataDirBuilder) openBackup(ctx context.Context, location string) (*backup.RestorePlan, error) {

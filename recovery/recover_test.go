@@ -114,6 +114,8 @@ func TestRecover_FencesReturningMajority(t *testing.T) {
 		report, err := recovery.Inspect(t.Context(), c.Dirs["b"], recovery.Options{})
 		noError(t, err)
 		wantText(t, "its data is outdated", report.Warnings...)
+		_, err = recovery.Recover(t.Context(), t.TempDir(), c.Dirs["b"], recovery.Options{})
+		apitest.WantErr(t, "recover a fenced node", err, scheduler.ErrConflict)
 	})
 }
 
@@ -127,8 +129,10 @@ func crashedNode(t *testing.T) (dir, backups string) {
 	enqueue(t, s, 3)
 	time.Sleep(3 * time.Second)
 	enqueue(t, s, 2)
-	synctest.Wait()
-	return apitest.CrashCopy(t, dir), apitest.CrashCopy(t, backups)
+	crashed, crashedBackups := apitest.CrashCopy(t, dir), apitest.CrashCopy(t, backups)
+	apitest.Shutdown(t, s)
+	noError(t, os.RemoveAll(backups)) // the shutdown made them newer than the copy
+	return crashed, crashedBackups
 }
 
 func compactLog(t *testing.T, dir string) {
@@ -220,6 +224,7 @@ func TestRecover_RejectsBadArguments(t *testing.T) {
 			"in place":          {source, source, scheduler.ErrInvalid},
 			"inside the source": {filepath.Join(source, "a", "b"), source, scheduler.ErrInvalid},
 			"backup directory":  {t.TempDir(), backups, scheduler.ErrInvalid},
+			"missing source":    {t.TempDir(), source + "-typo", scheduler.ErrNotFound},
 			"nonempty target":   {backups, source, scheduler.ErrConflict},
 		} {
 			_, err := recovery.Recover(t.Context(), tc.dir, tc.source, recovery.Options{})

@@ -8,9 +8,10 @@
 //   - a directory written by scheduler.WithBackups
 //   - the s3:// URL given to offsite.WithBackups
 //
-// Sources are never modified, and may come from any earlier release. Errors match
-// the sentinels of package scheduler: ErrCorrupt, ErrNewer, ErrNotFound, ErrInvalid,
-// ErrInUse if a node is running, and ErrConflict if the target is not empty.
+// Sources may come from any earlier release, and only [DeleteHistory] and [ReleaseHold]
+// modify them. Errors match the sentinels of package scheduler: ErrCorrupt, ErrNewer,
+// ErrNotFound, ErrInvalid, ErrInUse if a node is running, and ErrConflict if the target
+// is not empty or newer data would be lost.
 package recovery
 
 import (
@@ -39,15 +40,27 @@ type Options struct {
 	// one, which will not be among the configured peers.
 	NodeID string
 
-	// At is the time to restore a backup location to. Default: the latest state.
+	// At is the time to restore a backup location to. Default: the latest state. If the
+	// backups stopped before that time while the cluster may have been running, the
+	// call fails with ErrNotFound.
 	At time.Time
 
 	// History selects a [History] of a backup location by ID. It is required if
 	// several are current.
 	History string
 
-	// Backups is a backup location from which Recover rebuilds a corrupt state.db.
+	// Backups is a backup location from which Recover rebuilds a corrupt state.db, or
+	// takes the changes that had not reached the node.
 	Backups string
+
+	// Copy makes Restore create a copy for testing or investigation, while the source
+	// may be running. The copy's queues and schedules are paused, and it writes no
+	// backups to a location that has the source's.
+	Copy bool
+
+	// Force proceeds although the source's cluster is running or newer data exists.
+	// Runs may then be lost or execute twice.
+	Force bool
 
 	// Credentials and Transport are used for an s3:// location, with the same
 	// defaults as in offsite.Config.
@@ -85,10 +98,20 @@ func (o *Options) progress(step string, done, total int64) {
 // then Index. A corrupt state.db is rebuilt from the log if the log is still
 // complete, and otherwise from [Options.Backups] followed by the log.
 //
+// Recover compares the result with Options.Backups and with the locations to which the
+// directory was last backed up. If a cluster member or a corrupt log is behind
+// Options.Backups, it uses those instead. It fails with ErrConflict if any other backups
+// are newer, and with ErrInUse if the cluster is still writing them.
+//
 // Give the recovered node its old ID and address, so that members of the old cluster
 // connect to it and halt permanently. If a majority of the old members cannot reach
 // the recovered node, the old cluster keeps running.
 func Recover(ctx context.Context, dir, source string, opts Options) (*Report, error) {
+	if _, err := os.Stat(source); errors.Is(err, os.ErrNotExist) && !isURL(source) {
+		return nil, opError("recover", source, &explainedError{"no such directory", store.ErrNotFound})
+	} else if errors.Is(err, os.ErrPermission) {
+		return nil, opError("recover", source, err)
+	}
 	if !isDataDir(source) {
 		return nil, opError("recover", source, fmt.Errorf("not a data directory; for a backup, run `escapement restore`: %w", store.ErrInvalid))
 	}
@@ -97,7 +120,8 @@ func Recover(ctx context.Context, dir, source string, opts Options) (*Report, er
 
 // Restore creates dir, which must be empty or absent, from a backup location. The
 // result is a new single-node cluster, which other nodes join with empty data
-// directories. Stop all old nodes first.
+// directories. Stop all old nodes first: Restore fails with ErrInUse if one is still
+// writing to the location. After a crash, that check takes twelve seconds.
 func Restore(ctx context.Context, dir, location string, opts Options) (*Report, error) {
 	if isDataDir(location) {
 		return nil, fmt.Errorf("restore: %s is a data directory; run `escapement recover` instead: %w", location, store.ErrInvalid)
@@ -145,7 +169,7 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 	}
 	defer os.RemoveAll(dir) //nolint:errcheck // temporary files
 
-	b := &dataDirBuilder{dir: dir, source: source, opts: opts}
+	b := &dataDirBuilder{dir: dir, source: source, opts: opts, dryRun: true}
 	err = b.build(ctx)
 	report := &b.report
 	if !isDataDir(source) && len(report.Members) > 1 {
@@ -188,27 +212,6 @@ func backupRemedy(location string) string {
 	}
 	return strings.ReplaceAll("run `escapement backups list SOURCE`, then `escapement restore SOURCE NEW_DIR --at TIME` with a time before the corrupt file",
 		"SOURCE", node.ShellQuote(location))
-}
-
-// ListBackups returns the contents of a backup location, oldest first.
-func ListBackups(ctx context.Context, location string, opts Options) ([]History, error) {
-	source, err := opts.openLocation(location)
-	if err != nil {
-		return nil, opError("list backups in", location, err)
-	}
-	histories, err := source.Histories(ctx)
-	if err != nil {
-		return nil, opError("list backups in", location, err)
-	}
-
-	list := make([]History, len(histories))
-	for i, h := range histories {
-		list[i] = History{ID: h.ID, From: h.From, To: h.To, Current: h.Current}
-		for _, s := range h.Snapshots {
-			list[i].Snapshots = append(list[i].Snapshots, Snapshot(s))
-		}
-	}
-	return list, nil
 }
 
 func (o *Options) openLocation(location string) (backup.RestoreSource, error) {

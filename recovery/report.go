@@ -39,6 +39,19 @@ type History struct {
 	To        time.Time  `json:"to,omitzero"`   // last restorable time
 	Current   bool       `json:"current"`       // no other history continues or replaces it
 	Snapshots []Snapshot `json:"snapshots,omitempty"`
+
+	// Held means that an off-site history has changes which its replacement lacks. It
+	// does not expire until [ReleaseHold].
+	Held bool `json:"held"`
+
+	Cluster string `json:"cluster,omitzero"` // the first part of the cluster's ID
+	Index   uint64 `json:"index,omitzero"`   // of the last log entry
+
+	// These come from the heartbeats of the nodes that wrote it, and are unset if there
+	// are none.
+	Nodes          []string  `json:"nodes,omitempty"`
+	Heartbeat      time.Time `json:"heartbeat,omitzero"` // the latest
+	UnfinishedRuns *int64    `json:"unfinished_runs,omitempty"`
 }
 
 // A Snapshot is a full backup.

@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -28,12 +27,16 @@ type stateRebuilder struct {
 	db   *boltstore.Store // of the new directory
 	log  cluster.LogStore // a copy; nil if corrupt
 
-	logApplied bool // the log was applied to its end
+	logApplied  bool // the log was applied to its end
+	fromBackups bool // newer backups replaced the node's state and log
 }
 
 func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 	if !b.opts.At.IsZero() {
 		return fmt.Errorf("point-in-time recovery requires a backup location, not a data directory: %w", store.ErrInvalid)
+	}
+	if b.opts.Copy {
+		return fmt.Errorf("a copy requires a backup location, not a data directory: %w", store.ErrInvalid)
 	}
 	s := &stateRebuilder{dataDirBuilder: b, from: dataDirReader{b.source, b.opts.progress}}
 	unlock, err := s.from.lock()
@@ -52,13 +55,13 @@ func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 		s.addProblem(node.IDFile, errors.New("file is missing or invalid"))
 	}
 
-	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (backup.IDHighWaterMarks, error) {
+	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (node.Provenance, error) {
 		s.db = db
 		err := s.rebuildState(ctx)
 		if err == nil {
 			err = s.finish(ctx)
 		}
-		return b.issued, err
+		return node.Provenance{Issued: b.issued}, err
 	})
 	return err
 }
@@ -84,8 +87,10 @@ func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	if node.IsCorruption(err) {
 		s.addProblem("replay", err)
 		return s.unrecoverable()
+	} else if err != nil {
+		return err
 	}
-	return err
+	return s.compareWithBackups(ctx)
 }
 
 // loadBase loads the state to which the Raft log will be applied. That is state.db
@@ -190,16 +195,12 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 
 	if len(r.Members) > 1 || !s.logApplied {
 		r.warnOfLoss()
-		s.warnOfNewerBackups(ctx)
 	}
 	if len(r.Members) > 1 {
 		r.warnf("the recovered node starts a new cluster: other members of the old one (%s) halt when they connect to it, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
 	}
-	if s.from.hasAny(node.FencedFile) {
-		r.warnf("an earlier recovery replaced this node's cluster, so its data is outdated; if the new cluster still exists, join it with an empty data directory instead")
-	}
 
-	for _, name := range []string{node.RunLogsFile, node.RecoveredFromFile} {
+	for _, name := range []string{node.RunLogsFile, node.RecoveredFromFile, node.BackupLocationsFile} {
 		if !s.from.hasAny(name) {
 			continue
 		}
@@ -208,22 +209,6 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 		}
 	}
 	return cluster.FenceCluster(s.dir, r.Cluster)
-}
-
-func (s *stateRebuilder) warnOfNewerBackups(ctx context.Context) {
-	if s.opts.Backups == "" {
-		return
-	}
-	var last time.Time
-	source, err := s.opts.openLocation(s.opts.Backups)
-	if err == nil {
-		last, err = backup.LastChange(ctx, source)
-	}
-	if err != nil {
-		s.report.warnf("cannot check whether the backups are newer than the data directory: %v", err)
-	} else if last.After(s.report.Time) {
-		s.report.warnf("the backups contain newer writes, up to %s, so `escapement restore` may lose less data", last.Format(time.RFC3339Nano))
-	}
 }
 
 func (s *stateRebuilder) addProblem(file string, err error) {

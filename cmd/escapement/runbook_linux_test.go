@@ -1,12 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,7 +21,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
-func TestMain(m *testing.M) { testmain.Run(m) }
+func TestMain(m *testing.M) {
+	offset := os.Getenv("CLOCK_OFFSET")
+	if offset == "" {
+		testmain.Run(m)
+	} else if err := runSkewedNode(offset); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
 
 // drills maps the functions in testdata/drills.sh to their runbook headings.
 var drills = map[string]string{
@@ -28,6 +39,15 @@ var drills = map[string]string{
 	"corrupt_database":   "Corrupt state.db",
 	"rotate_secret":      "Rotate the secret",
 	"deploy_single_node": "Deploy a single node",
+}
+
+// mistakes does the same for testdata/mistakes.sh.
+var mistakes = map[string]string{
+	"recover_outdated_directory": "Corrupt state.db",
+	"recover_lagging_survivor":   "Two of three nodes lost",
+	"restore_after_wrong_clock":  "Every disk lost",
+	"start_staging_copy":         "Every disk lost",
+	"reboot_after_handover":      "Deploy a single node",
 }
 
 func TestRunbook_ProceduresHaveAtMostThreeCommands(t *testing.T) {
@@ -47,15 +67,21 @@ func TestRunbook_Drills(t *testing.T) {
 		t.Fatalf("build: %v\n%s", err, out)
 	}
 
-	for drill := range drills {
+	for _, drill := range slices.Concat(slices.Sorted(maps.Keys(drills)), slices.Sorted(maps.Keys(mistakes))) {
 		t.Run(drill, func(t *testing.T) {
 			t.Parallel()
 			runDrill(t, bin, drill)
 		})
 	}
-	t.Run("lose_every_disk_s3", func(t *testing.T) {
+	t.Run("s3", func(t *testing.T) {
 		t.Parallel()
-		runDrill(t, bin, "lose_every_disk", "S3_URL="+s3test.Start(t), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
+		url := s3test.Start(t)
+		for _, drill := range []string{"lose_every_disk", "recover_outdated_directory", "recover_lagging_survivor", "restore_after_wrong_clock", "start_staging_copy"} {
+			t.Run(drill, func(t *testing.T) {
+				t.Parallel()
+				runDrill(t, bin, drill, "S3_URL="+s3test.WithPrefix(url, drill), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
+			})
+		}
 	})
 }
 
@@ -83,18 +109,23 @@ trap 'echo "FAILED: $BASH_COMMAND" >&2' ERR
 trap 'kill -KILL -- -$$' TERM # sent if the test process dies
 . testdata/hosts.sh
 . testdata/drills.sh
+. testdata/mistakes.sh
 cd "$WORK"
 exec >drill.log 2>&1
 %s
 procedure() {
 %s}
 %s`
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
 	work := t.TempDir()
-	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(script, runbookBlock(t, "Setup"), runbookBlock(t, drills[drill]), drill))
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(ctx, "bash", "-c", fmt.Sprintf(script, runbookBlock(t, "Setup"), runbookBlock(t, cmp.Or(drills[drill], mistakes[drill])), drill))
 	cmd.Stderr, cmd.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
-	cmd.Env = append(env, "PATH="+bin+":"+os.Getenv("PATH"), "SERVICE="+bin+"/service", "WORK="+work, "TMPDIR="+work)
+	cmd.Env = append(env, "PATH="+bin+":"+os.Getenv("PATH"), "SERVICE="+bin+"/service", "SKEWED_NODE="+self, "WORK="+work, "TMPDIR="+work)
 	for _, host := range []string{"a", "b", "c"} {
 		cmd.Env = append(cmd.Env, "HTTP_"+host+"="+harness.FreeAddress(), "RAFT_"+host+"="+harness.FreeAddress())
 	}
@@ -102,7 +133,7 @@ procedure() {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	err := cmd.Wait()
+	err = cmd.Wait()
 	_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // fails if none are left
 	if err == nil {
 		return

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -50,7 +52,9 @@ type logArchiver struct {
 	rotateCost time.Duration // time spent writing the newest segment's snapshot
 	rotateErr  error
 
-	diverged atomic.Pointer[error] // set if this node's log does not continue the archive
+	diverged atomic.Pointer[error] // set if this node must not write to the archive
+
+	synced, beatAt time.Time // for heartbeats; owned by run
 
 	verifiedAt    time.Time // owned by the backup goroutine, like badSegment
 	badSegment    string    // path of the segment that failed verification
@@ -83,8 +87,7 @@ func (a *logArchiver) run(ctx context.Context) {
 	ticker := time.NewTicker(archiveInterval)
 	defer ticker.Stop()
 	for started := false; ; {
-		err := a.catchUp(ctx)
-		a.recordResult(ctx, err)
+		err := a.sync(ctx, true)
 		if !started && (err != nil || a.safeIndex.Load() != 0) { // otherwise the cluster has no ID yet
 			close(a.started)
 			started = true
@@ -93,8 +96,7 @@ func (a *logArchiver) run(ctx context.Context) {
 		case <-ticker.C:
 		case <-ctx.Done():
 			// Archive the final entries. Shutdown does not wait for this if the disk hangs.
-			last := context.WithoutCancel(ctx)
-			a.recordResult(last, a.catchUp(last))
+			_ = a.sync(context.WithoutCancel(ctx), false) // already logged
 			close(a.stopped)
 			a.writeLock <- struct{}{}
 			if a.w != nil {
@@ -103,6 +105,14 @@ func (a *logArchiver) run(ctx context.Context) {
 			return
 		}
 	}
+}
+
+// sync archives the new entries and writes a heartbeat. running is false at shutdown.
+func (a *logArchiver) sync(ctx context.Context, running bool) error {
+	started := a.clock.Now()
+	err := a.catchUp(ctx)
+	a.recordResult(ctx, cmp.Or(err, a.beat(started, err, running)))
+	return err
 }
 
 func (a *logArchiver) recordResult(ctx context.Context, err error) {
@@ -185,6 +195,12 @@ func (a *logArchiver) open() (ready bool, err error) {
 		return false, nil
 	}
 
+	if err := a.checkDetached(); err != nil {
+		a.diverged.Store(&err)
+		a.safeIndex.Store(math.MaxUint64)
+		return false, err
+	}
+
 	w, err := archive.Resume(dir, a.replica.ID())
 	if errors.Is(err, store.ErrCorrupt) {
 		a.log.Warn("newest archive segment is corrupt; starting a new one", keyError, err)
@@ -206,6 +222,19 @@ func (a *logArchiver) open() (ready bool, err error) {
 	a.safeIndex.Store(w.Last())
 	a.rescan()
 	return true, nil
+}
+
+// checkDetached fails if the cluster is a copy and the directory has its source's backups.
+func (a *logArchiver) checkDetached() error {
+	var origin *store.Origin
+	a.replica.Log().View(func(st *store.State) { origin = st.Meta().Origin })
+	if !archive.IsCopy(origin) {
+		return nil
+	}
+	if _, err := os.Stat(filepath.Join(a.backupDir, archive.DirName(origin.Cluster))); err == nil {
+		return CopyError(a.backupDir, origin)
+	}
+	return nil
 }
 
 // checkContinuity reports whether archiving can resume. It returns false, nil if the

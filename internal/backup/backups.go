@@ -196,7 +196,8 @@ func (s *Service) prune(dir string) error {
 	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index), archive.PruneRemovedNodes(dir, isRemoved, before))
+	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index),
+		archive.PruneRemovedNodes(dir, isRemoved, before), pruneHeartbeats(dir, isRemoved, before))
 }
 
 // window returns how long it takes to create as many backups as the policy retains.

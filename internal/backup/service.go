@@ -37,6 +37,7 @@ type ReplicaToBackUp interface {
 type RaftLogReader interface {
 	Entries(after uint64, bytes int) (list []store.Entry, err error)
 	Image(ctx context.Context, read func(*store.Image) error) error
+	View(read func(*store.State))
 	Status() cluster.Status
 	Members() []cluster.Member
 }

@@ -31,20 +31,13 @@ type RestoreSource interface {
 	Verify(ctx context.Context, progress ProgressFunc) (corrupt []error, err error)
 }
 
-// A RestoreTimeline is one sequence of snapshots and log entries in a [RestoreSource].
-type RestoreTimeline struct {
-	ID        string
-	From, To  time.Time // restorable range; zero if nothing is restorable
-	Current   bool      // no other timeline continues or replaces it
-	Snapshots []Snapshot
-}
-
-// A Snapshot describes a full backup.
-type Snapshot struct {
-	Name  string
-	Time  time.Time
-	Index uint64
-	Bytes int64
+// A HistoryEditor is a [RestoreSource] whose timelines can be deleted. Its methods
+// return [store.ErrNotFound] for an unknown ID.
+type HistoryEditor interface {
+	// DeleteHistory deletes a timeline, except for the files that others need.
+	DeleteHistory(ctx context.Context, id string) error
+	// ReleaseHold lets a held timeline expire.
+	ReleaseHold(ctx context.Context, id string) error
 }
 
 // A RestorePlan is a snapshot and the log entries to apply to it.
@@ -143,18 +136,12 @@ const (
 // Replay applies entries to the state in db, and returns how many it applied.
 func Replay(ctx context.Context, db cluster.Storage, entries RaftEntryIteratorFunc, progress ProgressFunc) (replayed uint64, err error) {
 	progress.Report("loading the state", 0, 0)
-	img, err := db.Image()
+	state, eviction, err := loadState(db)
 	if err != nil {
 		return 0, err
 	}
-	eviction := &store.Eviction{CacheBytes: store.DefaultCacheBytes}
-	eviction.Source, _ = db.(store.RunSource)
-	state := store.NewEvictingState(eviction)
-	if err := state.Load(img); err != nil {
-		return 0, err
-	}
 
-	for e, err := range entries(img.Meta) {
+	for e, err := range entries(state.Meta()) {
 		if err := errors.Join(err, ctx.Err()); err != nil {
 			return 0, err
 		}
@@ -173,6 +160,17 @@ func Replay(ctx context.Context, db cluster.Storage, entries RaftEntryIteratorFu
 		progress.Report("replaying the log", int64(replayed), 0)
 	}
 	return replayed, flushState(state, eviction, db)
+}
+
+func loadState(db cluster.Storage) (*store.State, *store.Eviction, error) {
+	img, err := db.Image()
+	if err != nil {
+		return nil, nil, err
+	}
+	eviction := &store.Eviction{CacheBytes: store.DefaultCacheBytes}
+	eviction.Source, _ = db.(store.RunSource)
+	state := store.NewEvictingState(eviction)
+	return state, eviction, state.Load(img)
 }
 
 func flushState(state *store.State, eviction *store.Eviction, db cluster.Storage) error {
@@ -194,16 +192,4 @@ func flushState(state *store.State, eviction *store.Eviction, db cluster.Storage
 		more = state.Evict(f)
 	}
 	return nil
-}
-
-// LastChange returns the latest restorable time in a source, or the zero time if
-// there is none.
-func LastChange(ctx context.Context, s RestoreSource) (last time.Time, err error) {
-	histories, err := s.Histories(ctx)
-	for _, h := range histories {
-		if h.To.After(last) {
-			last = h.To
-		}
-	}
-	return last, err
 }

@@ -30,8 +30,9 @@ func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error
 	}
 
 	for _, a := range all {
-		h := RestoreTimeline{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all)}
+		h := RestoreTimeline{ID: filepath.Base(a.Dir), Current: !a.SupersededBy(all), Cluster: a.Cluster(), Earlier: earlierClusters(a, all), Heartbeats: readHeartbeats(a.Dir)}
 		h.From, h.To = a.Extent()
+		h.Index, h.Wall = a.End()
 		for _, f := range a.Backups {
 			if info, err := os.Stat(f.Path); err == nil { // otherwise it was just pruned
 				h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index, Bytes: info.Size()})
@@ -43,9 +44,21 @@ func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error
 	return list, nil
 }
 
+// earlierClusters follows the restores that led to a, as far as the archives record them.
+func earlierClusters(a *archive.Archive, all []*archive.Archive) (names []string) {
+	for name := a.RestoredFrom(); name != "" && !slices.Contains(names, name); {
+		names = append(names, name)
+		if i := slices.IndexFunc(all, func(o *archive.Archive) bool { return o.Cluster() == name }); i >= 0 {
+			name = all[i].RestoredFrom()
+		}
+	}
+	return names
+}
+
 // Open implements [RestoreSource].
 func (d DirSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
-	if t.IsZero() || t.After(archive.Newest) {
+	latest := t.IsZero()
+	if latest || t.After(archive.Newest) {
 		t = archive.Newest
 	}
 	dir := string(d)
@@ -60,17 +73,22 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 		return nil, err
 	}
 	covering, _ := last.Covering(t)
-	from, index, err := covering.BackupFor(t)
+	from, cut, err := covering.BackupFor(t)
 	if err != nil {
 		return nil, err
 	}
 
-	plan := &RestorePlan{Entries: archivedEntries(covering, index)}
+	plan := &RestorePlan{Entries: archivedEntries(covering, cut.Index), Warnings: cut.Warnings()}
+	if !latest && !cut.Passed {
+		if plan.Warnings, err = CheckReaches(t, cut.Index, time.Unix(0, cut.Wall), readHeartbeats(covering.Dir)); err != nil {
+			return nil, err
+		}
+	}
 	for _, a := range all {
 		fence, session := a.Highest()
 		plan.Issued = IDHighWaterMarks{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
 	}
-	for _, older := range covering.BackupsBefore(index)[1:] {
+	for _, older := range covering.BackupsBefore(cut.Index)[1:] {
 		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return os.Open(older.Path) })
 	}
 	plan.Snapshot, err = os.Open(from.Path)
@@ -114,6 +132,34 @@ func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt [
 	}
 	more, err := RunChecks(ctx, checks, 1, progress)
 	return append(corrupt, more...), err
+}
+
+// DeleteHistory implements [HistoryEditor]. It leaves unknown files in place.
+func (d DirSource) DeleteHistory(_ context.Context, id string) error {
+	all, err := archive.OpenAll(string(d))
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(a *archive.Archive) bool { return filepath.Base(a.Dir) == id })
+	if i < 0 {
+		return fmt.Errorf("%s has no backup history named %q: %w", d, id, store.ErrNotFound)
+	}
+	a := all[i]
+	if earlier := a.Predecessor(); earlier != nil && a.SupersededBy(all) { // the earlier one would look current
+		return fmt.Errorf("delete the earlier history %s first: %w", filepath.Base(earlier.Dir), store.ErrConflict)
+	}
+
+	everyNode := func(string) bool { return true }
+	if err := errors.Join(archive.PruneRemovedNodes(a.Dir, everyNode, archive.Newest), pruneHeartbeats(a.Dir, everyNode, archive.Newest)); err != nil {
+		return err
+	}
+	_ = os.Remove(a.Dir) // fails if it holds other files
+	return nil
+}
+
+// ReleaseHold implements [HistoryEditor].
+func (d DirSource) ReleaseHold(context.Context, string) error {
+	return fmt.Errorf("a backup directory has no holds, because it keeps every replaced history until you run `escapement backups delete`: %w", store.ErrInvalid)
 }
 
 // RunChecks runs file integrity checks concurrently and collects their

@@ -73,7 +73,7 @@ func (a *app) rootCommand() *cobra.Command {
 
 Online commands connect to the console at --url or ESCAPEMENT_URL. They
 authenticate with ESCAPEMENT_TOKEN, or with ESCAPEMENT_USER and
-ESCAPEMENT_PASSWORD. Offline commands never modify their source.`,
+ESCAPEMENT_PASSWORD. Offline commands work on files and buckets.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -39,9 +40,11 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 
 	for _, cmd := range []*cobra.Command{restore, rebuild} {
 		cmd.Flags().StringVar(&c.options.NodeID, "node", "", "`ID` of the node that will use the directory")
+		cmd.Flags().BoolVar(&c.options.Force, "force", false, "proceed although the cluster is running or newer data exists")
 	}
+	restore.Flags().BoolVar(&c.options.Copy, "copy", false, "create a paused copy that never writes to the source's backups")
 	for _, cmd := range []*cobra.Command{inspect, rebuild} {
-		cmd.Flags().StringVar(&c.options.Backups, "backups", "", "`location` of backups, used if state.db is corrupt and the log is incomplete")
+		cmd.Flags().StringVar(&c.options.Backups, "backups", "", "`location` of backups, used if they are newer or state.db is corrupt")
 	}
 	for _, cmd := range []*cobra.Command{inspect, verify, restore} {
 		timeFlag(cmd, &c.options.At, "at", "use the backups as of this `time` (default latest)")
@@ -52,7 +55,11 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 
 	list := newCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)
 	list.Long = list.Short + ".\n\nLOCATION is " + locationHelp
-	return []*cobra.Command{inspect, verify, parentCommand("backups", "List backups", list), restore, rebuild}
+	release := newCommand("release LOCATION HISTORY", "Let a held backup history expire", c.releaseHold)
+	remove := newCommand("delete LOCATION HISTORY", "Permanently delete a backup history", c.deleteHistory)
+	remove.Flags().BoolVar(&c.options.Force, "force", false, "delete it even if it is in use or no other history is current")
+
+	return []*cobra.Command{inspect, verify, parentCommand("backups", "List and delete backups", list, release, remove), restore, rebuild}
 }
 
 func (c *recoveryCommands) reportCommand(name, short string, f recoveryCommandFunc) *cobra.Command {
@@ -102,10 +109,42 @@ func (c *recoveryCommands) listBackups(ctx context.Context, args []string) error
 		return err
 	}
 	snapshots := func(doc json.RawMessage) (rows [][]string) {
-		for _, history := range jsonElements(jsonField(doc, "histories")) {
-			rows = appendSection(rows, table("snapshots", "snapshot=name", "time", "index", "bytes")(history))
+		for i, history := range jsonElements(jsonField(doc, "histories")) {
+			if section := table("snapshots", "snapshot=name", "time", "index", "bytes")(history); len(section) > 0 {
+				rows = appendSection(rows, append([][]string{{"Snapshots of history " + cmp.Or(histories[i].ID, args[0]) + ":"}}, section...))
+			}
 		}
 		return rows
 	}
-	return c.print(map[string]any{"histories": histories}, table("histories", "history=id", "from", "to", "current"), snapshots)
+	summary := table("histories", "history=id", "from", "to", "index", "nodes", "unfinished=unfinished_runs", "heartbeat", "held", "current")
+	if len(histories) == 0 {
+		err = exitErrorf(exitNotFound, "%s has no backups; check the path or prefix", args[0])
+		if !c.json {
+			return err
+		}
+	}
+	return errors.Join(err, c.print(map[string]any{"histories": histories}, summary, snapshots))
+}
+
+func (c *recoveryCommands) releaseHold(ctx context.Context, args []string) error {
+	if err := c.confirm(ctx, fmt.Sprintf("Backup history %s has changes that the cluster lacks. Let it expire?", args[1])); err != nil {
+		return err
+	}
+	if err := recovery.ReleaseHold(ctx, args[0], args[1], c.options); err != nil {
+		return err
+	}
+	return c.print(map[string]any{"released": args[1]}, details())
+}
+
+func (c *recoveryCommands) deleteHistory(ctx context.Context, args []string) error {
+	if err := c.confirm(ctx, fmt.Sprintf("Permanently delete backup history %s?", args[1])); err != nil {
+		return err
+	}
+	stop := c.showProgress(func() string { return "Deleting the backups" })
+	err := recovery.DeleteHistory(ctx, args[0], args[1], c.options)
+	stop()
+	if err != nil {
+		return err
+	}
+	return c.print(map[string]any{"deleted": args[1]}, details())
 }

@@ -28,8 +28,13 @@ func TestRecovery_BackupRestoreAndRecover(t *testing.T) {
 	sh.run("restore jobs.backup restored", 4)
 	sh.run("restore missing.backup other", 3)
 	sh.run("restore backups earlier --at 2000-01-01T00:01:30Z --json", 0, `"unfinished_runs": 3`)
-	from := regexp.MustCompile(`2000-\S+`).FindString(sh.run("backups list backups", 0, `CURRENT\n.*true`, `\.backup`))
+	from := regexp.MustCompile(`2000-\S+`).FindString(sh.run("backups list backups", 0, `CURRENT\n.* a +6 .*true`, `Snapshots of history`, `\.backup`))
 	sh.run("inspect backups --at "+from, 0, `unfinished_runs: +0`)
+
+	sh.run("backups list earlier/log", 3, `no backups`)
+	sh.run("backups delete backups unknown -y", 3)
+	sh.run("restore backups staging --copy", 0, `paused`)
+	sh.run("recover dta recovered -y", 3, `no such directory`)
 
 	sh.write("data/state.db", "garbage")
 	sh.run("verify data", 8, `problems: +state.db`, `Error: .*escapement recover data NEW_DIR`)

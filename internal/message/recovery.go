@@ -11,6 +11,6 @@ const (
 	BackupsIgnored       = "this cluster started empty, but %s has backups of cluster %s up to %v: if a disk was lost, stop the nodes and run `escapement restore`"
 	OffsiteFailed        = "the off-site backup failed: %s"
 	OffsiteNeedsSnapshot = "recent changes cannot be restored from the off-site backup until a snapshot is uploaded"
-	OffsiteHeld          = "backup history %s in %s contains changes that the cluster lost when a node started from an outdated data directory. To recover them, run `escapement restore` with --history. To let these backups expire instead, delete %s from the bucket"
+	OffsiteHeld          = "backup history %s in %s contains changes that the cluster lost through a restore or an outdated data directory. To recover them, run `escapement restore` with --history. To let these backups expire instead, run `escapement backups release` or delete %s from the bucket"
 	OffsiteShared        = "another instance also wrote backups to %s (backup history ID %s): stop that instance or give it a different path in the bucket, and check `escapement backups list`"
 )

@@ -6,24 +6,20 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // autoRestoreMarker is the content of restoringFile during an automatic restore.
 const autoRestoreMarker = "automatic\n"
-
-// backupQuietPeriod is how long the backups must stay unchanged before an automatic
-// restore begins. A change means that another instance is still running. By default a
-// running node updates its backups every second, so this period is long enough to notice.
-const backupQuietPeriod = 3 * time.Second
 
 func (c *Config) backupSources() (sources []backup.RestoreSource) {
 	if c.Backups.Dir != "" {
@@ -38,7 +34,10 @@ func (c *Config) backupSources() (sources []backup.RestoreSource) {
 // beforeBootstrap runs when the node is about to create a new cluster. It
 // restores the latest backup instead, if there is one.
 func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error {
-	source, err := n.awaitQuietBackups(ctx)
+	if err := n.awaitQuietBackups(ctx); err != nil {
+		return err
+	}
+	source, err := n.newestBackups(ctx)
 	if err != nil {
 		return err
 	}
@@ -49,42 +48,59 @@ func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error 
 
 	n.lifecycle.setStep(message.RestoringBackup)
 	if err := n.restoreInPlace(ctx, source, log); err != nil {
-		return WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
+		return autoRestoreError(source, err)
 	}
 	return nil
 }
 
-// awaitQuietBackups waits until the backups stop changing. It returns the location
-// that changed last, or nil if all are empty.
-//
-// Changing backups mean that the old instance is still running, as in a rolling
-// deployment. Restoring then would execute runs twice and lose its last writes.
-func (n *Node) awaitQuietBackups(ctx context.Context) (backup.RestoreSource, error) {
-	for previous := (time.Time{}); ; {
-		var newest backup.RestoreSource
-		var latest time.Time
-		for _, source := range n.cfg.backupSources() {
-			last, err := backup.LastChange(ctx, source)
-			if err != nil {
-				return nil, WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
-			}
-			if last.After(latest) {
-				newest, latest = source, last
-			}
-		}
-		if latest.Equal(previous) || n.cfg.Clock.Now().Sub(latest) > time.Minute {
-			return newest, nil
-		}
+func autoRestoreError(source backup.RestoreSource, err error) error {
+	return WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
+}
 
-		if !previous.IsZero() {
-			n.log.Warn("another instance is still writing backups; waiting for it to stop", keyLocation, newest.String())
-		}
-		previous = latest
-		n.lifecycle.setStep(message.AwaitingQuietBackups)
-		if !clock.Sleep(ctx, backupQuietPeriod) {
-			return nil, ctx.Err()
+// awaitQuietBackups waits until no running cluster writes the backups. One does during a
+// rolling deployment, or if this node was given another's location by mistake. Restoring
+// then would execute runs twice and lose that cluster's last writes.
+func (n *Node) awaitQuietBackups(ctx context.Context) error {
+	n.lifecycle.setStep(message.AwaitingQuietBackups)
+	for _, source := range n.cfg.backupSources() {
+		for logged := false; ; logged = true {
+			active, err := backup.ActiveTimeline(ctx, source, n.cfg.Clock, func(*backup.RestoreTimeline) bool { return true })
+			if err != nil {
+				return autoRestoreError(source, err)
+			}
+			if active == nil {
+				break
+			}
+			if !logged {
+				n.log.Warn("another instance is still writing backups; waiting for it to stop", keyLocation, source.String())
+			}
 		}
 	}
+	return nil
+}
+
+// newestBackups returns the location whose backups include those of the other, or nil
+// if both are empty. Errors: [store.ErrInvalid] if neither does.
+func (n *Node) newestBackups(ctx context.Context) (newest backup.RestoreSource, err error) {
+	var best *backup.RestoreTimeline
+	for _, source := range n.cfg.backupSources() {
+		histories, err := source.Histories(ctx)
+		if err != nil {
+			return nil, autoRestoreError(source, err)
+		}
+		histories = slices.DeleteFunc(histories, func(h backup.RestoreTimeline) bool { return !h.Current || h.To.IsZero() })
+		switch {
+		case len(histories) > 1:
+			return source, nil // opening it fails and lists the choices
+		case len(histories) == 0, best != nil && best.Supersedes(&histories[0]):
+		case best == nil || histories[0].Supersedes(best):
+			newest, best = source, &histories[0]
+		default:
+			return nil, fmt.Errorf("automatic restore: %s has backups of cluster %s, but %s has those of cluster %s; choose one with `escapement restore`: %w",
+				newest, best.Cluster, source, histories[0].Cluster, store.ErrInvalid)
+		}
+	}
+	return newest, nil
 }
 
 // restoreInPlace restores a backup into the node's open, empty storage and log.

@@ -23,9 +23,9 @@ import (
 // [CreateDataDir].
 func Restore(ctx context.Context, dir string, plan *backup.RestorePlan, id string) error {
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
-	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (backup.IDHighWaterMarks, error) {
+	_, err := CreateDataDir(dir, id, func(db *boltstore.Store) (Provenance, error) {
 		_, err := plan.Apply(ctx, db, nil)
-		return plan.Issued, err
+		return Provenance{Issued: plan.Issued}, err
 	})
 	return err
 }
@@ -35,13 +35,18 @@ func RestoreInto(ctx context.Context, db cluster.Storage, log cluster.LogStore, 
 	if _, err := plan.Apply(ctx, db, nil); err != nil {
 		return err
 	}
-	_, err := initCluster(db, id, plan.Issued, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
+	_, err := initCluster(db, id, Provenance{Issued: plan.Issued}, func(at store.Meta, id string) ([]byte, error) { return cluster.RestoredLog(log, at, id) })
 	return err
 }
 
-// A StorageInitFunc writes the state of a new data directory to db. It returns upper
-// bounds on the fencing tokens and session IDs issued so far.
-type StorageInitFunc func(db *boltstore.Store) (backup.IDHighWaterMarks, error)
+// A StorageInitFunc writes the state of a new data directory to db.
+type StorageInitFunc func(db *boltstore.Store) (Provenance, error)
+
+// Provenance describes how a new cluster relates to the one that its state came from.
+type Provenance struct {
+	Issued backup.IDHighWaterMarks // by the source
+	Copy   bool                    // the new cluster does not replace the source
+}
 
 // CreateDataDir creates the data directory of a new single-node cluster and returns
 // the node's ID. dir must be empty or absent. fill writes the initial state, for example
@@ -88,7 +93,7 @@ const (
 // leftoverPatterns matches the files that an interrupted restore may leave.
 var leftoverPatterns = []string{
 	restoringFile, StateFile, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
-	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile,
+	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile,
 }
 
 // removeLeftovers deletes the files that an interrupted restore left in dir. If dir
@@ -137,11 +142,11 @@ func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 
-	issued, err := fill(db)
+	from, err := fill(db)
 	if err != nil {
 		return "", err
 	}
-	id, err = initCluster(db, id, issued, func(at store.Meta, id string) ([]byte, error) { return cluster.Restored(dir, at, id) })
+	id, err = initCluster(db, id, from, func(at store.Meta, id string) ([]byte, error) { return cluster.Restored(dir, at, id) })
 	if err != nil {
 		return "", err
 	}
@@ -151,7 +156,7 @@ func createFiles(dir, id string, fill StorageInitFunc) (_ string, err error) {
 // initCluster turns the state in db into a new single-node cluster and returns the
 // node's ID. The initLog callback must initialize the Raft log at the given position
 // and return the encoded cluster membership.
-func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, initLog func(at store.Meta, id string) ([]byte, error)) (string, error) {
+func initCluster(db cluster.Storage, id string, from Provenance, initLog func(at store.Meta, id string) ([]byte, error)) (string, error) {
 	img, err := db.Image()
 	if err != nil {
 		return "", err
@@ -164,7 +169,10 @@ func initCluster(db cluster.Storage, id string, issued backup.IDHighWaterMarks, 
 	id = cmp.Or(id, newNodeID())
 
 	meta := restoredMeta(img.Meta, time.Now())
-	meta.Fence, meta.Session = max(meta.Fence, issued.Fence), max(meta.Session, issued.Session) // the clock may be behind
+	meta.Fence, meta.Session = max(meta.Fence, from.Issued.Fence), max(meta.Session, from.Issued.Session) // the clock may be behind
+	if from.Copy {
+		meta.Origin.Index = 0 // see archive.IsCopy
+	}
 	members, err := initLog(meta, id)
 	if errors.Is(err, cluster.ErrConflict) {
 		return "", fmt.Errorf("%w: %w", store.ErrConflict, err)

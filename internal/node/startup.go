@@ -42,6 +42,9 @@ func (n *Node) openDataDir(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if err := n.cfg.recordBackupLocations(); err != nil {
+		n.log.Warn("failed to record the backup locations in the data directory", keyError, err)
+	}
 	n.Replica.setID(dir.id)
 	n.Replica.storage = dir.storage
 	n.snapshots.startedEmpty = dir.storage.Configuration() == nil

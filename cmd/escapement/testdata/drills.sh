@@ -87,13 +87,13 @@ replace_node() {
 }
 
 lose_quorum() {
-  start_cluster
+  start_cluster "BACKUP_DIR=$BACKUPS"
   seed
   lose_disks b c
   eventually exits_with 6 online a health
   online a backup leaderless.backup
   has_seed leaderless.backup
-  procedure
+  SURVIVOR=a OTHERS='b c' procedure
   check a b c
 }
 

@@ -20,7 +20,16 @@ systemd-run() {
   "$@"
 }
 
+reboot() {
+  signal_service KILL
+  [ ! -e enabled ] || systemctl restart escapement
+}
+
 systemctl() {
+  case $1 in
+  enable) touch enabled && return ;;
+  disable) rm -f enabled ;; # with --now
+  esac
   signal_service TERM
   [ "$1" = restart ] || return 0
   rm -f pid status

@@ -1,7 +1,7 @@
 // Code generated from internal/message by go generate ./console. DO NOT EDIT.
 
 export const patterns = [
-  { id: 'OffsiteHeld', stored: false, pattern: /^backup history (?<a>(?:[^;]|;\S)+?) in (?<b>(?:[^;]|;\S)+?) contains changes that the cluster lost when a node started from an outdated data directory\. To recover them, run `escapement restore` with --history\. To let these backups expire instead, delete (?<c>(?:[^;]|;\S)+?) from the bucket$/ },
+  { id: 'OffsiteHeld', stored: false, pattern: /^backup history (?<a>(?:[^;]|;\S)+?) in (?<b>(?:[^;]|;\S)+?) contains changes that the cluster lost through a restore or an outdated data directory\. To recover them, run `escapement restore` with --history\. To let these backups expire instead, run `escapement backups release` or delete (?<c>(?:[^;]|;\S)+?) from the bucket$/ },
   { id: 'LintCalendarWorkdays', stored: false, pattern: /^an excluded holiday calendar seems to also list weekend days that are workdays, so they are excluded too: to fire on those days, filter them out with ICSFilter\.Skip and add them with WorkingDays$/ },
   { id: 'LintHotMinute', stored: false, pattern: /^(?<a>-?\d+) schedules start in the same minute at (?<b>(?:[^;]|;\S)+?) \(busy minutes in the next 7 days, including this one: (?<c>-?\d+)\): spread them out with Jitter, or with H \(a hashed value\) in the cron minute field$/ },
   { id: 'CronEitherDayAll', stored: false, pattern: /^fires every day because only one of the two day fields has to match, and one covers every day; set that field to \*, or write \+(?<a>(?:[^;]|;\S)+?) as the day of week to require both to match$/ },

@@ -347,7 +347,7 @@ export const messagesZh: Record<MessageID, string> = {
   BackupsIgnored: '本集群以空数据启动，但 {a} 中有集群 {b} 截至 {c} 的备份：如果磁盘已丢失，请停止节点并运行 `escapement restore`',
   OffsiteFailed: '异地备份失败：{a}',
   OffsiteNeedsSnapshot: '快照上传完成前，无法从异地备份恢复最近的更改',
-  OffsiteHeld: '有节点从过时的数据目录启动，{b} 中的备份历史 {a} 含有集群缺少的更改：如需这些更改，请运行 `escapement restore` 并指定 --history；要允许清理该历史，请删除对象 {c}',
+  OffsiteHeld: '{b} 中的备份历史 {a} 含有集群因恢复或使用过时的数据目录而丢失的更改：如需这些更改，请运行 `escapement restore` 并指定 --history；要允许清理该历史，请运行 `escapement backups release` 或删除对象 {c}',
   OffsiteShared: '另一个实例也写入了 {a}（历史 {b}）：请停止它或为它指定单独的前缀，并检查 `escapement backups list`',
   ArchiveGap: '日志归档缺少 {a} 到 {b} 的部分',
   ArchiveNeedsBackup: '缺口之后的更改要到下次备份后才能恢复',

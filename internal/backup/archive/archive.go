@@ -52,7 +52,8 @@ type Segment struct {
 	To   time.Time // time of its last entry; zero for the node's newest segment
 	Last uint64    // index of its last entry; [math.MaxUint64] if unknown
 
-	prev uint64 // start index of the node's previous segment, or 0
+	prev     uint64 // start index of the node's previous segment, or 0
+	lastWall int64  // timestamp of Last, if it is known
 }
 
 // An Archive lists a cluster's backups and archived Raft log files as of [Open].
@@ -120,7 +121,7 @@ func (a *Archive) markBad(f File, next uint64, err error) {
 // scans s unless next directly follows s, in which case next's header h records both.
 func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
 	if next.prev == s.Index {
-		s.Last, s.To = h.After, time.Unix(0, h.Until).UTC()
+		s.Last, s.To, s.lastWall = h.After, time.Unix(0, h.Until).UTC(), h.Until
 		return nil
 	}
 	return s.scanEnd()
@@ -129,14 +130,15 @@ func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
 // scanEnd finds the segment's last readable entry. Corruption is an error; a torn
 // tail is not.
 func (s *Segment) scanEnd() error {
-	s.To = s.From
+	s.lastWall = s.Meta.Wall
 	last, err := s.read(s.Index, func(e store.Entry) bool {
-		if wall := time.Unix(0, e.Wall()).UTC(); wall.After(s.To) {
-			s.To = wall
-		}
+		s.lastWall = cmp.Or(e.Wall(), s.lastWall)
 		return true
 	})
-	s.Last = last
+	s.Last, s.To = last, time.Unix(0, s.lastWall).UTC()
+	if s.To.Before(s.From) && s.lastWall >= s.Meta.Wall { // a restored cluster's entries can precede its first segment
+		s.To = s.From
+	}
 	if errors.Is(err, frames.ErrTorn) {
 		return nil
 	}
@@ -322,20 +324,22 @@ func (a *Archive) segmentAt(t time.Time, index uint64) (*Segment, error) {
 	return nil, a.notArchivedError(t, nil)
 }
 
-// Until is like [Archive.Entries], but stops before the first entry with a timestamp
-// after t, even if later entries have earlier timestamps because the clock was set back.
-func (a *Archive) Until(after uint64, t time.Time) iter.Seq2[store.Entry, error] {
+// until yields the entries from a segment's snapshot up to time t; see [Cut].
+func (a *Archive) until(from *Segment, t time.Time) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
-		end, last := t.UnixNano(), int64(0)
-		for e, err := range a.Entries(after) {
-			if err != nil && last == end { // the missing entries come after t
-				return
-			}
+		cut, err := a.cutAt(from, t)
+		if err != nil && cut.Wall != t.UnixNano() { // otherwise the missing entries come after t
+			yield(store.Entry{}, a.notArchivedError(t, err))
+			return
+		}
+		if cut.Index == from.Index {
+			return
+		}
+		for e, err := range a.Entries(from.Index) {
 			if err != nil {
-				yield(e, a.notArchivedError(t, err))
-				return
+				err = a.notArchivedError(t, err)
 			}
-			if last = max(last, e.Wall()); last > end || !yield(e, nil) {
+			if !yield(e, err) || err != nil || e.Index >= cut.Index {
 				return
 			}
 		}
@@ -363,7 +367,7 @@ func (a *Archive) State(ctx context.Context, t time.Time, common uint64, evictio
 		return nil, 0, err
 	}
 	defer state.Rest(nil)
-	for e, err := range a.Until(segment.Index, t) {
+	for e, err := range a.until(segment, t) {
 		if err == nil {
 			err = state.Replay(e)
 		}
@@ -405,12 +409,34 @@ func (a *Archive) Highest() (fence, session uint64) {
 	return fence, session
 }
 
+// IsCopy reports whether a cluster with this origin is a detached copy. A copy shares no
+// log with its source, so it never continues or supersedes the source's backups.
+func IsCopy(o *store.Origin) bool { return o != nil && o.Cluster != "" && o.Index == 0 }
+
+// ReplacedCluster returns the short ID of the cluster that one with this origin was
+// restored from and replaces, or "".
+func ReplacedCluster(o *store.Origin) string {
+	if o == nil || IsCopy(o) {
+		return ""
+	}
+	return DirName(o.Cluster)
+}
+
+// RestoredFrom returns [ReplacedCluster] for the archive's cluster.
+func (a *Archive) RestoredFrom() string {
+	if len(a.Segments) == 0 {
+		return ""
+	}
+	return ReplacedCluster(a.Segments[0].Meta.Origin)
+}
+
 // Predecessor returns the archive of the cluster that this one was restored from, or nil.
 func (a *Archive) Predecessor() *Archive {
-	if len(a.Segments) == 0 || a.Segments[0].Meta.Origin == nil {
+	name := a.RestoredFrom()
+	if name == "" {
 		return nil
 	}
-	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), DirName(a.Segments[0].Meta.Origin.Cluster)))
+	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), name))
 	if err != nil || len(predecessor.Segments) == 0 {
 		return nil
 	}

@@ -307,8 +307,8 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 		at          time.Time
 		from, index uint64
 	}{{w.time(15), 10, 15}, {newest, 30, 30}} {
-		if from, index, err := open(t, dir).BackupFor(test.at); err != nil || from.Index != test.from || index != test.index {
-			t.Errorf("at %v: got backup %d, entry %d, %v; want backup %d, entry %d", test.at, from.Index, index, err, test.from, test.index)
+		if from, cut, err := open(t, dir).BackupFor(test.at); err != nil || from.Index != test.from || cut.Index != test.index {
+			t.Errorf("at %v: got backup %d, entry %d, %v; want backup %d, entry %d", test.at, from.Index, cut.Index, err, test.from, test.index)
 		}
 	}
 
@@ -322,8 +322,8 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 	if _, _, err := open(t, dir).BackupFor(newest); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), segments[1]) {
 		t.Errorf("corrupt newest segment: got %v", err)
 	}
-	if _, index, err := open(t, dir).BackupFor(w.time(15)); err != nil || index != 15 {
-		t.Errorf("before the corrupt segment: got entry %d, %v", index, err)
+	if _, cut, err := open(t, dir).BackupFor(w.time(15)); err != nil || cut.Index != 15 {
+		t.Errorf("before the corrupt segment: got entry %d, %v", cut.Index, err)
 	}
 }
 
@@ -346,8 +346,8 @@ func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
 	if last := w.time(15).UTC().Format(time.RFC3339Nano); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), "changes after "+last+" may be lost") {
 		t.Errorf("latest state: got %v", err)
 	}
-	if _, index, err := open(t, dir).BackupFor(w.time(15)); err != nil || index != 15 {
-		t.Errorf("suggested time: got entry %d, %v", index, err)
+	if _, cut, err := open(t, dir).BackupFor(w.time(15)); err != nil || cut.Index != 15 {
+		t.Errorf("suggested time: got entry %d, %v", cut.Index, err)
 	}
 }
 

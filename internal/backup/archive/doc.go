@@ -5,6 +5,7 @@
 //
 //	7f3a9c21/20261019T030000Z-1234567-a.backup   full backup
 //	7f3a9c21/20261019T020411Z-1230001-a.log      segment
+//	7f3a9c21/a.heartbeat                         written by package backup
 //
 // A segment holds a state snapshot at its index and the entries that follow, so that
 // rebuilding any time needs only a short replay. Only a node's newest segment

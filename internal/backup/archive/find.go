@@ -94,9 +94,30 @@ func OpenAll(dir string) (all []*Archive, err error) {
 // a backup creates a new cluster, which writes its own archive. The result is true if
 // any of the given archives belongs to a cluster that was restored from this archive.
 func (a *Archive) SupersededBy(others []*Archive) bool {
-	return slices.ContainsFunc(others, func(o *Archive) bool {
-		return len(o.Segments) > 0 && o.Segments[0].Meta.Origin != nil && DirName(o.Segments[0].Meta.Origin.Cluster) == filepath.Base(a.Dir)
-	})
+	return slices.ContainsFunc(others, func(o *Archive) bool { return o.RestoredFrom() == a.Cluster() })
+}
+
+// Cluster returns the short ID of the archive's cluster.
+func (a *Archive) Cluster() string {
+	if len(a.Segments) == 0 || a.Segments[0].Meta.Cluster == "" {
+		return filepath.Base(a.Dir)
+	}
+	return DirName(a.Segments[0].Meta.Cluster) // the directory may be a renamed copy
+}
+
+// End returns the last log index in the archive, and its timestamp in Unix ns or 0 if
+// only a backup has that entry.
+func (a *Archive) End() (index uint64, wall int64) {
+	a.scanEnds()
+	for _, s := range a.Segments {
+		if s.Last > index {
+			index, wall = s.Last, s.lastWall
+		}
+	}
+	if n := len(a.Backups); n > 0 && a.Backups[n-1].Index > index {
+		return a.Backups[n-1].Index, 0
+	}
+	return index, wall
 }
 
 // Extent returns the first and last restorable times, or zero times if the archive

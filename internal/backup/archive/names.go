@@ -1,6 +1,7 @@
 package archive
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"os"
@@ -50,7 +51,8 @@ type File struct {
 	Path string
 }
 
-// List returns the files with a suffix, oldest first. A missing directory is empty.
+// List returns the files with a suffix in log order, since the times in their names
+// may come from a wrong clock. A missing directory is empty.
 func List(dir, suffix string) (files []File, err error) {
 	all, err := os.ReadDir(dir) // sorted
 	if os.IsNotExist(err) {
@@ -61,6 +63,7 @@ func List(dir, suffix string) (files []File, err error) {
 			files = append(files, File{n, filepath.Join(dir, f.Name())})
 		}
 	}
+	slices.SortStableFunc(files, func(a, b File) int { return cmp.Compare(a.Index, b.Index) })
 	return files, err
 }
 
@@ -69,11 +72,11 @@ func OfNode(node string, files []File) []File {
 	return slices.DeleteFunc(slices.Clone(files), func(f File) bool { return f.Node != node })
 }
 
-// NextName returns a name that sorts after the node's existing files, even if the
-// clock was set back.
+// NextName returns a name that [List] puts after the node's existing files, even if the
+// clock was set back and the log has not advanced.
 func NextName(dir, suffix string, n FileName) (string, error) {
 	files, err := List(dir, suffix)
-	if own := OfNode(n.Node, files); len(own) > 0 {
+	if own := OfNode(n.Node, files); len(own) > 0 && own[len(own)-1].Index == n.Index {
 		if next := own[len(own)-1].Started.Add(time.Second); n.Started.Before(next) {
 			n.Started = next
 		}

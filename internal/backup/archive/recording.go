@@ -59,7 +59,7 @@ func (a *Archive) Record(ctx context.Context, w io.Writer, from, to time.Time, c
 		}
 		return err
 	}
-	for e, err := range at.Until(segment.Index, to) {
+	for e, err := range at.until(segment, to) {
 		if err == nil {
 			e, err = v.redactEntry(e)
 		}

@@ -138,25 +138,25 @@ func describeTime(t time.Time) string {
 }
 
 // BackupFor plans a restore to time t. It returns the newest backup to start from,
-// and the log index up to which to replay. If archiving had failed, the backup may
+// and the log position up to which to replay. If archiving had failed, the backup may
 // be newer than the last archived entry.
 //
 // Errors: [store.ErrNotFound], listing the restorable ranges; [store.ErrCorrupt],
 // including when an unreadable segment may hold the last entries.
-func (a *Archive) BackupFor(t time.Time) (from File, index uint64, err error) {
-	index, err = a.indexAt(t)
+func (a *Archive) BackupFor(t time.Time) (from File, cut Cut, err error) {
+	cut, err = a.restoreCut(t)
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
-		return from, 0, err
+		return from, cut, err
 	}
 	a.scanEnds()
 
 	if err == nil {
-		from = a.backupBefore(index)
+		from = a.backupBefore(cut.Index)
 	}
 	if from.Path == "" {
-		return from, 0, fmt.Errorf("no backup covers %s; %s: %w", describeTime(t), describeSpans(a.lineageSpans(restorable), "restored"), store.ErrNotFound)
+		return from, cut, fmt.Errorf("no backup covers %s; %s: %w", describeTime(t), describeSpans(a.lineageSpans(restorable), "restored"), store.ErrNotFound)
 	}
-	return from, index, nil
+	return from, cut, nil
 }
 
 func (a *Archive) scanEnds() {
@@ -197,56 +197,44 @@ func (a *Archive) BackupsBefore(index uint64) (usable []File) {
 	return usable
 }
 
-// indexAt returns the last log index as of time t. Errors: see [Archive.BackupFor].
-func (a *Archive) indexAt(t time.Time) (uint64, error) {
+// restoreCut returns the log position as of time t. Errors: see [Archive.BackupFor].
+func (a *Archive) restoreCut(t time.Time) (Cut, error) {
 	segment, err := a.segmentAt(t, math.MaxUint64)
 	if err != nil {
-		return 0, err
+		return Cut{}, err
 	}
-
-	index := segment.Index
-	last := segment.From // time of the newest entry
-	if segment.Started.After(last) {
-		last = segment.Started
+	cut, err := a.cutAt(segment, t)
+	last := slices.MaxFunc([]time.Time{time.Unix(0, cut.Wall), segment.From, segment.Started}, time.Time.Compare) // known to be archived
+	switch {
+	case cut.Passed:
+		return cut, nil
+	case err == nil:
+		return a.cutBeyondLog(cut, last, t)
+	case !last.Before(t): // the gap or corruption comes after t
+		cut.Passed = true
+		return cut, nil
+	case errors.Is(err, store.ErrCorrupt):
+		return cut, dataLossError(last, err)
 	}
-	for e, err := range a.Entries(segment.Index) {
-		if err != nil && !last.Before(t) {
-			return index, nil // the gap or corruption comes after t
-		}
-		if errors.Is(err, store.ErrCorrupt) {
-			return 0, dataLossError(last, err)
-		}
-		if err != nil {
-			return 0, err
-		}
-		wall := e.Wall()
-		if wall > t.UnixNano() {
-			return index, nil
-		}
-		index = e.Index
-		if at := time.Unix(0, wall); at.After(last) {
-			last = at
-		}
-	}
-	return a.indexBeyondLog(index, last, t)
+	return cut, err
 }
 
-// indexBeyondLog returns the log index to restore to when the archived log ends before
-// the target time t. index and last are the final archived entry's index and time.
-// It fails if an unreadable archive file may hold further changes made before t.
-func (a *Archive) indexBeyondLog(index uint64, last, t time.Time) (uint64, error) {
+// cutBeyondLog returns the position to restore to when the archived log ends before
+// the target time t, at cut and at the time last. It fails if an unreadable archive
+// file may hold further changes made before t.
+func (a *Archive) cutBeyondLog(cut Cut, last, t time.Time) (Cut, error) {
 	// If log archiving failed, a backup may be ahead of the archived log.
 	for _, backup := range a.Backups {
-		if backup.Index > index && !backup.Started.After(t) {
-			index, last = backup.Index, backup.Started
+		if backup.Index > cut.Index && !backup.Started.After(t) {
+			cut.Index, cut.Wall, last = backup.Index, backup.Started.UnixNano(), backup.Started
 		}
 	}
 	for _, f := range a.BadSegments {
 		if f.Started.After(last) && !f.Started.After(t) {
-			return 0, dataLossError(last, f.Err)
+			return cut, dataLossError(last, f.Err)
 		}
 	}
-	return index, nil
+	return cut, nil
 }
 
 func dataLossError(last time.Time, cause error) error {

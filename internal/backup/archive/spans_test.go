@@ -107,7 +107,7 @@ func TestOpen_IgnoresConcurrentlyDeletedSegment(t *testing.T) {
 }
 
 // backupFor selects a backup as a restore does.
-func backupFor(t *testing.T, dir string, at time.Time) (archive.File, uint64, error) {
+func backupFor(t *testing.T, dir string, at time.Time) (archive.File, archive.Cut, error) {
 	t.Helper()
 	last, _, err := archive.Find(dir)
 	if err != nil {
@@ -160,8 +160,8 @@ func TestBackupFor_ListsRestorableRanges(t *testing.T) {
 
 	w.addBackup(dir, 45)
 	wantSuggestedTimes(t, dir, w.time(42), 4)
-	if from, index, err := open(t, dir).BackupFor(archive.Newest); err != nil || from.Index != 45 || index != 60 {
-		t.Errorf("latest state: got backup %d, entry %d, %v; want backup 45, entry 60", from.Index, index, err)
+	if from, cut, err := open(t, dir).BackupFor(archive.Newest); err != nil || from.Index != 45 || cut.Index != 60 {
+		t.Errorf("latest state: got backup %d, entry %d, %v; want backup 45, entry 60", from.Index, cut.Index, err)
 	}
 }
 

@@ -31,6 +31,8 @@ type leaderTermBackup struct {
 	snapshots []snapshotObject  // oldest first
 	head      logPosition       // end of the newest chunk, or Start
 
+	heartbeat *backup.Heartbeat // nil if there is none
+
 	restorable bool // it or an ancestor has a snapshot
 	superseded bool // a later stream of its lineage has replaced it
 	held       bool // a marker object protects its latest state from pruning
@@ -42,6 +44,10 @@ func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err := s.loadManifest(ctx, b); err != nil {
+		return err
+	}
+
+	if err := s.loadHeartbeat(ctx, b); err != nil { // before the log, which then has all that it promises
 		return err
 	}
 
@@ -117,12 +123,21 @@ func (s *leaderTermBackup) baseSnapshots() (list []snapshotObject) {
 	return list
 }
 
-// lastWrite returns the time of the newest data backed up in s, in Unix ns.
-func (s *leaderTermBackup) lastWrite() int64 {
-	if n := len(s.snapshots); n > 0 {
-		return max(s.started, s.head.Wall, s.snapshots[n-1].created)
+// end returns the last position that s can restore. A snapshot can be ahead of the log.
+func (s *leaderTermBackup) end() logPosition {
+	if n := len(s.snapshots); n > 0 && s.snapshots[n-1].Index > s.head.Index {
+		return s.snapshots[n-1].logPosition
 	}
-	return max(s.started, s.head.Wall)
+	return s.head
+}
+
+// lastWrite returns the time at which s was last written, in Unix ns.
+func (s *leaderTermBackup) lastWrite() int64 {
+	last := max(s.started, s.head.Wall, s.lastActive())
+	if n := len(s.snapshots); n > 0 {
+		return max(last, s.snapshots[n-1].created)
+	}
+	return last
 }
 
 // takeoverTime returns a cutoff in Unix ns. Any other backup of the same scheduler

@@ -2,10 +2,11 @@
 // restores from it.
 //
 // Each leader term writes its own stream, a directory with a unique name. No two
-// processes write to one stream and no object changes, so the store needs neither
-// locks nor conditional writes, only consistent listings:
+// processes write to one stream and only its heartbeat changes, so the store needs
+// neither locks nor conditional writes, only consistent listings:
 //
 //	LINEAGE-STARTED-RANDOM/stream.json
+//	LINEAGE-STARTED-RANDOM/heartbeat.json
 //	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL.zst
 //	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.s2
 //	LINEAGE-STARTED-RANDOM.hold
@@ -20,9 +21,9 @@
 // streams, and their entries are never mixed.
 //
 // A stream is superseded once a restorable stream of its lineage starts, or takes
-// two snapshots, after its last write. The others are current. Retention never
-// deletes the latest state of a current stream, and a restore does not choose
-// between several.
+// two snapshots, after its last write or recent heartbeat. The others are current.
+// Retention never deletes the latest state of a current stream, and a restore does
+// not choose between several.
 //
 // A leader that lacks some changes of a stream that it is about to supersede first
 // writes that stream's hold marker, whose contents are constant. Retention then

@@ -20,9 +20,10 @@ const formatVersion = 1
 
 // Object names within the directory of one leader term's backups.
 const (
-	manifestName = "/stream.json"
-	snapshotsDir = "/snapshots/"
-	chunksDir    = "/log/"
+	manifestName  = "/stream.json"
+	heartbeatName = "/heartbeat.json"
+	snapshotsDir  = "/snapshots/"
+	chunksDir     = "/log/"
 )
 
 // A leaderTermBackupManifest describes the backups of one leader term. It is uploaded first.

@@ -26,7 +26,8 @@ import (
 
 func TestMain(m *testing.M) { testmain.Run(m) }
 
-// A memBucket is an in-memory bucket that fails the test if an object changes.
+// A memBucket is an in-memory bucket that fails the test if an object other than a
+// heartbeat changes.
 type memBucket struct {
 	t *testing.T
 
@@ -59,7 +60,7 @@ func (b *memBucket) Put(ctx context.Context, key string, r io.Reader, _ int64) e
 		return errors.New("quota exceeded")
 	}
 	data, err := io.ReadAll(r)
-	if old := b.swap(key, data); old != nil && !bytes.Equal(old, data) {
+	if old := b.swap(key, data); old != nil && !bytes.Equal(old, data) && !strings.HasSuffix(key, "/heartbeat.json") {
 		b.t.Errorf("object %s was changed", key)
 	}
 	if b.loseReplies.Load() {

@@ -2,7 +2,7 @@ package objstore
 
 import (
 	"context"
-	"slices"
+	"fmt"
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/health"
@@ -17,19 +17,14 @@ const holdText = "Delete this object to let the backup history of the same name 
 // directory, not inside it, so listing the bucket's top level finds all the markers.
 func (s *leaderTermBackup) holdKey() string { return s.id + ".hold" }
 
-// holdDivergedStreams protects a backup from pruning if it has log entries that are
-// missing from this node, as after a start from an outdated data directory. lineage
-// lists this scheduler's backups. Only those in lineage.current() are checked.
+// holdDivergedStreams protects a backup from pruning if it has log entries that this
+// cluster lacks, as after a restore to an earlier time or a start from an outdated data
+// directory. lineage lists this scheduler's backups. Only the current ones are checked.
 func (u *Uploader) holdDivergedStreams(ctx context.Context, lineage backupCatalog, meta *store.Meta) error {
-	if meta.Origin != nil { // a restore discards the changes of earlier clusters deliberately
-		first := slices.IndexFunc(lineage, func(s *leaderTermBackup) bool { return s.Cluster == meta.Cluster })
-		if first < 0 {
-			return nil
-		}
-		lineage = lineage[first:]
-	}
-
 	for _, s := range lineage.current() {
+		if o := meta.Origin; o != nil && s.Cluster == o.Cluster && s.end().Index <= o.Index {
+			continue
+		}
 		// A log that was compacted during an upload outage is ahead of the stream.
 		if found, err := u.logContains(s.head); s.Cluster == meta.Cluster && (found || err != nil) {
 			continue
@@ -51,4 +46,17 @@ func (c backupCatalog) describeHolds(b Bucket) (problems []health.Problem) {
 		}
 	}
 	return problems
+}
+
+// ReleaseHold implements [backup.HistoryEditor].
+func (src RestoreSource) ReleaseHold(ctx context.Context, id string) error {
+	c, err := src.catalog(ctx)
+	if err != nil {
+		return err
+	}
+	s := c.find(id)
+	if s == nil || !s.held {
+		return fmt.Errorf("no backup history with the ID %q is held: %w", id, store.ErrNotFound)
+	}
+	return src.Bucket.Delete(ctx, []string{s.holdKey()})
 }

@@ -32,6 +32,7 @@ func (w *leaderTermBackupWriter) startMaintenance(ctx context.Context) {
 	var running sync.WaitGroup
 	w.stopMaintenance = func() { cancel(); running.Wait() }
 	running.Go(func() { w.maintain(ctx) })
+	running.Go(func() { w.beatWhileLeading(ctx) })
 }
 
 // maintain uploads snapshots and deletes expired backups until ctx is done.

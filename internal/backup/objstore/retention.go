@@ -2,8 +2,11 @@ package objstore
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"slices"
+
+	"github.com/escapement-go/scheduler/store"
 )
 
 // prune deletes expired backup objects, keeping enough to restore to any time since
@@ -21,12 +24,7 @@ func (c backupCatalog) prune(ctx context.Context, b Bucket, cutoff int64) error 
 			}
 			continue
 		}
-
-		end := snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
-		if err := s.deleteBefore(ctx, b, end); err != nil {
-			return err
-		}
-		if err := b.Delete(ctx, []string{s.id + manifestName}); err != nil {
+		if err := s.deleteAll(ctx, b); err != nil {
 			return err
 		}
 	}
@@ -61,6 +59,56 @@ func (c backupCatalog) oldestNeeded(cutoff int64) map[*leaderTermBackup]snapshot
 		}
 	}
 	return needed
+}
+
+// DeleteHistory implements [backup.HistoryEditor].
+func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
+	c, err := src.catalog(ctx)
+	if err != nil {
+		return err
+	}
+	chosen := c.find(id)
+	if chosen == nil {
+		return fmt.Errorf("no backup history has the ID %q: %w", id, store.ErrNotFound)
+	}
+
+	neededBy := make(map[*leaderTermBackup]string)
+	for _, h := range c.histories() {
+		if h.ID == id {
+			continue
+		}
+		for s := range c.find(h.ID).ancestry() {
+			neededBy[s] = h.ID
+		}
+	}
+	if other := neededBy[chosen]; other != "" {
+		return fmt.Errorf("backup history %s continues this one and needs its files: %w", other, store.ErrConflict)
+	}
+
+	// Delete the oldest first, so that an interrupted call can be repeated with the same ID.
+	var streams backupCatalog
+	for s := range chosen.ancestry() {
+		if neededBy[s] == "" {
+			streams = append(streams, s)
+		}
+	}
+	for _, s := range slices.Backward(streams) {
+		if err := s.deleteAll(ctx, src.Bucket); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *leaderTermBackup) deleteAll(ctx context.Context, b Bucket) error {
+	end := snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
+	if err := s.deleteBefore(ctx, b, end); err != nil {
+		return err
+	}
+	if err := b.Delete(ctx, []string{s.id + heartbeatName, s.holdKey()}); err != nil {
+		return err
+	}
+	return b.Delete(ctx, []string{s.id + manifestName})
 }
 
 // deleteBefore deletes the snapshots and Raft log chunks that precede base. Snapshots

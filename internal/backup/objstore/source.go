@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -43,20 +44,32 @@ func (c backupCatalog) histories() (list []backup.RestoreTimeline) {
 			return child.parent == s && (child.Start == s.head || child.started > s.lastWrite())
 		}
 		if !s.superseded || s.held || !slices.ContainsFunc(c, continues) {
-			list = append(list, s.history())
+			list = append(list, c.history(s))
 		}
 	}
 	return list
 }
 
-func (s *leaderTermBackup) history() backup.RestoreTimeline {
-	h := backup.RestoreTimeline{ID: s.id, Current: s.restorable && !s.superseded}
+func (c backupCatalog) history(s *leaderTermBackup) backup.RestoreTimeline {
+	h := backup.RestoreTimeline{
+		ID: s.id, Current: s.restorable && !s.superseded, Held: s.held, Cluster: archive.DirName(s.Cluster),
+		Index: s.end().Index, Wall: s.end().Wall, Heartbeats: s.heartbeats(),
+	}
+	if h.Cluster != s.lineage {
+		h.Earlier = append(h.Earlier, s.lineage)
+	}
+	for _, earlier := range c[:slices.Index(c, s)] {
+		if name := archive.DirName(earlier.Cluster); earlier.lineage == s.lineage && name != "" && !h.Includes(name) {
+			h.Earlier = append(h.Earlier, name)
+		}
+	}
+
 	bases := s.baseSnapshots()
 	for _, b := range slices.Backward(bases) {
 		h.Snapshots = append(h.Snapshots, backup.Snapshot{Name: b.key(), Time: utc(b.created), Index: b.Index, Bytes: b.size})
 	}
 	if len(bases) > 0 {
-		h.From, h.To = utc(bases[len(bases)-1].Wall), utc(max(s.head.Wall, bases[0].Wall))
+		h.From, h.To = utc(bases[len(bases)-1].Wall), utc(h.Wall)
 	}
 	return h
 }
@@ -98,12 +111,27 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 	}
 
 	for _, s := range slices.Backward(candidates) {
-		bases := slices.DeleteFunc(s.baseSnapshots(), func(b snapshotObject) bool { return b.Wall > until })
+		bases, last := s.baseSnapshots(), s.end().Index
+		if !t.IsZero() {
+			bases = s.basesFor(until)
+		}
 		if len(bases) == 0 {
 			continue
 		}
+		if !t.IsZero() {
+			cut, err := src.cutAt(ctx, s, bases[0].logPosition, until)
+			warnings := cut.Warnings()
+			if err == nil && !cut.Passed {
+				warnings, err = lineage.checkReaches(s, &cut, until)
+			}
+			if err != nil {
+				return nil, err
+			}
+			last, plan.Warnings = cut.Index, append(plan.Warnings, warnings...)
+		}
+
 		plan.Entries = func(after store.Meta) iter.Seq2[store.Entry, error] {
-			return src.entries(ctx, s, logPosition{after.Index, after.Wall}, until)
+			return src.entries(ctx, s, logPosition{after.Index, after.Wall}, last)
 		}
 		for _, older := range bases[1:] {
 			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src.Bucket) })
@@ -161,39 +189,45 @@ func (c backupCatalog) issuedIDs() (ids backup.IDHighWaterMarks) {
 }
 
 // entries downloads and yields the Raft log entries of s that follow the given
-// position. It stops before the first entry with a timestamp later than "until" (Unix ns).
-func (src RestoreSource) entries(ctx context.Context, s *leaderTermBackup, at logPosition, until int64) iter.Seq2[store.Entry, error] {
+// position, up to index last.
+func (src RestoreSource) entries(ctx context.Context, s *leaderTermBackup, at logPosition, last uint64) iter.Seq2[store.Entry, error] {
 	return func(yield func(store.Entry, error) bool) {
-		fail := func(err error) {
-			if errors.Is(err, store.ErrCorrupt) {
-				if at.Wall == until { // only later entries are affected
-					return
-				}
-				err = fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", utc(at.Wall).Format(time.RFC3339Nano), err)
-			}
-			yield(store.Entry{}, err)
-		}
-
-		chunks, listErr := src.chunksAfter(ctx, s, at.Index)
+		chunks, failure := src.chunksAfter(ctx, s, at.Index)
+		chunks = slices.DeleteFunc(chunks, func(c logChunk) bool { return c.first > last })
 		read := func(ctx context.Context, c logChunk) ([]store.Entry, error) { return c.read(ctx, src.Bucket) }
 		for entries, err := range backup.Prefetch(ctx, chunks, maxDownloads, read) {
 			if err != nil {
-				fail(err)
-				return
+				failure = err
+				break
 			}
 			for _, e := range entries {
-				if e.Index <= at.Index {
+				if e.Index <= at.Index || e.Index > last {
 					continue
 				}
-				if at.advance(e); at.Wall > until || !yield(e, nil) {
+				if at.advance(e); !yield(e, nil) {
 					return
 				}
 			}
 		}
-		if listErr != nil {
-			fail(listErr)
+
+		switch {
+		case at.Index >= last:
+		case failure == nil:
+			yield(store.Entry{}, dataLossError(at.Wall, missingEntriesError(s, at.Index)))
+		case errors.Is(failure, store.ErrCorrupt):
+			yield(store.Entry{}, dataLossError(at.Wall, failure))
+		default:
+			yield(store.Entry{}, failure)
 		}
 	}
+}
+
+func dataLossError(wall int64, cause error) error {
+	return fmt.Errorf("changes after %s may be lost; restore to that time instead: %w", utc(wall).Format(time.RFC3339Nano), cause)
+}
+
+func missingEntriesError(s *leaderTermBackup, after uint64) error {
+	return &store.CorruptError{Reason: fmt.Sprintf("backup history %s is missing log entries after index %d", s.id, after)}
 }
 
 // chunksAfter returns the chunks that continue the log of s from an index, oldest
@@ -220,7 +254,7 @@ func (src RestoreSource) chunksAfter(ctx context.Context, s *leaderTermBackup, i
 		index = chunks[n].last.Index
 	}
 	if index < s.head.Index {
-		err = &store.CorruptError{Reason: fmt.Sprintf("backup history %s is missing log entries after index %d", s.id, index)}
+		err = missingEntriesError(s, index)
 	}
 	return chunks[:n], err
 }

@@ -57,7 +57,7 @@ func TestUploader_ReportsOutdatedDataDirectory(t *testing.T) {
 			s := b.start(dir, scheduler.WithAutoRestore(), scheduler.WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
 			enqueue(t, s, 1)
 			apitest.Shutdown(t, s)
-			if got := strings.Contains(log.String(), "outdated data directory"); got != want {
+			if got := strings.Contains(log.String(), "an outdated data directory"); got != want {
 				t.Errorf("%s: reported %v, want %v", name, got, want)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -50,6 +51,9 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	if !u.leadsIn(term) {
 		return nil, nil
 	}
+	if u.refusal != nil {
+		return nil, u.refusal
+	}
 	c, err := loadCatalog(ctx, u.Bucket)
 	if err != nil {
 		return nil, err
@@ -59,6 +63,13 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	s := u.newStream(c, &meta)
 	if meta.Cluster == "" || !u.leadsIn(term) {
 		return nil, nil
+	}
+
+	if archive.IsCopy(meta.Origin) && slices.ContainsFunc(c, func(s *leaderTermBackup) bool {
+		return s.Cluster == meta.Origin.Cluster || s.lineage == archive.DirName(meta.Origin.Cluster)
+	}) {
+		u.refusal = backup.CopyError(u.String(), meta.Origin)
+		return nil, u.refusal
 	}
 
 	// Protect diverged streams first: once the manifest supersedes them, they can expire.

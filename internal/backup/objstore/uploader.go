@@ -32,6 +32,7 @@ type Uploader struct {
 	closing chan struct{}
 	running sync.WaitGroup
 	writer  *leaderTermBackupWriter // nil unless leading; owned by run
+	refusal error                   // why this node must never write to the bucket, or nil; owned by run
 
 	mu     sync.Mutex
 	status uploadStatus
@@ -51,6 +52,7 @@ const (
 	uploadingLog backupOperationKind = iota
 	uploadingSnapshot
 	pruning
+	beating
 	numOperationKinds
 )
 
@@ -80,7 +82,6 @@ func (u *Uploader) Close(ctx context.Context) {
 }
 
 func (u *Uploader) run(ctx context.Context) {
-	defer u.endStream()
 	ticker := time.NewTicker(u.policy.SyncInterval)
 	defer ticker.Stop()
 	for {
@@ -98,6 +99,7 @@ func (u *Uploader) run(ctx context.Context) {
 		if err != nil {
 			u.node.Logger.Error("latest changes are missing from the off-site backup", keyError, err)
 		}
+		u.endStream(ctx, err == nil)
 		return
 	}
 }
@@ -113,7 +115,7 @@ func (u *Uploader) sync(ctx context.Context) (err error) {
 		case leading:
 			return err
 		}
-		u.endStream() // the next stream covers what is left
+		u.endStream(ctx, false) // the next stream covers what is left
 	}
 
 	if u.writer, err = u.startStream(ctx); u.writer == nil {
@@ -126,9 +128,12 @@ func (u *Uploader) leadsIn(term uint64) bool {
 	return u.node.Raft.Leading() && u.node.Raft.Term() == term
 }
 
-func (u *Uploader) endStream() {
+// endStream stops writing the current stream. complete means that the node is shutting
+// down and has uploaded everything.
+func (u *Uploader) endStream(ctx context.Context, complete bool) {
 	if u.writer != nil {
 		u.writer.stopMaintenance()
+		u.writer.putLastHeartbeat(ctx, complete)
 		u.writer = nil
 	}
 	u.updateStatus(func(s *uploadStatus) { *s = uploadStatus{} })

@@ -154,7 +154,7 @@ func TestUploader_TwoInstancesOnOnePrefix(t *testing.T) {
 				case "copied":
 					second = b.start(apitest.CrashCopy(t, dir))
 				case "restored":
-					second = b.start(t.TempDir(), scheduler.WithAutoRestore())
+					second = b.start(b.restoreDir(latest, false))
 				default:
 					second = b.start(t.TempDir())
 					wantReason(t, second, "started empty")

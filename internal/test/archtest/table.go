@@ -80,7 +80,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
-		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/throttle"}},
+		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
@@ -136,7 +136,7 @@ var Escapement = ImportPolicy{
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
 			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node", "internal/runspec",
-			"internal/backup/objstore", "internal/backup/s3",
+			"internal/backup/archive", "internal/backup/objstore", "internal/backup/s3",
 		}},
 		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},
 		{Path: "internal/backup/objstore", May: []string{"cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive"}},

@@ -210,8 +210,8 @@ func TestWithBackups_IntervalSurvivesRestart(t *testing.T) {
 			apitest.Shutdown(t, s)
 		}
 		wantBackups("three starts after the clock was corrected", 3)
-		if names := backupsIn(t, dir); !slices.Equal(names[:2], before) {
-			t.Errorf("newest backup does not sort last: %q", names)
+		if names := backupsIn(t, dir); !slices.Equal(names[1:], before) {
+			t.Errorf("newest backup is not named by the corrected time: %q", names)
 		}
 	})
 }

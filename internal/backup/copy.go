@@ -1,0 +1,49 @@
+package backup
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// CopyError explains why a copy of a cluster writes no backups to a location.
+func CopyError(location string, origin *store.Origin) error {
+	return fmt.Errorf("this cluster is a copy of cluster %s, whose backups are in %s; configure another backup location for the copy",
+		archive.DirName(origin.Cluster), location)
+}
+
+// PauseAll pauses every queue and schedule of the state in db, which no node is using.
+func PauseAll(db cluster.Storage) error {
+	state, eviction, err := loadState(db)
+	if err != nil {
+		return err
+	}
+
+	var commands []store.Command
+	queues := []string{runspec.DefaultQueue}
+	for _, q := range state.Queues() {
+		if _, isTenant := q.OfTenant(); !isTenant && q.Name != store.Locks {
+			queues = append(queues, q.Name)
+		}
+	}
+	for _, name := range queues {
+		commands = append(commands, store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: name, Paused: true, Known: true}, QueuePart: store.QueuePause})
+	}
+	for ref := range state.Schedules() {
+		commands = append(commands, store.Command{Kind: store.KindPauseSchedule, Pause: &store.PauseSchedule{ID: ref.Schedule().ID, Paused: true}})
+	}
+
+	const batchSize = 1000
+	for batch := range slices.Chunk(commands, batchSize) {
+		m := state.Meta()
+		results, _ := state.Apply(m.Index+1, m.Term, &store.Batch{Level: m.Level, Wall: m.Wall, Elapsed: m.Elapsed, Commands: batch})
+		if i := slices.IndexFunc(results, func(r store.Result) bool { return r.Code != store.OK }); i >= 0 {
+			return fmt.Errorf("pause the copy: %v: %s", results[i].Code, results[i].Text)
+		}
+	}
+	return flushState(state, eviction, db)
+}
