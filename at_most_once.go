@@ -13,7 +13,7 @@ var ErrInterrupted = errors.New("outcome unknown: the run was interrupted")
 //
 // The handler is called again only after a [Snooze], a manual retry of the run or its
 // workflow, or a restore of a backup taken before the run started. To retry a workflow
-// step whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
+// step that succeeded or whose outcome is unknown, pass its ID to [Scheduler.RetrySteps].
 //
 // AtMostOnce overrides a task's default [Retry]. It requires format level 2; see
 // [ErrFormatLevel]. Combining it with [Preemptible], [Broadcast] or a Retry of several

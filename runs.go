@@ -76,7 +76,12 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 //   - Steps whose errors the handler returned or wrapped.
 //   - If it returned no step's error, the steps whose errors it received after
 //     declaring its last step.
-//   - [Finally] steps and the dependencies whose work they cleaned up.
+//   - [Finally] steps and the dependencies whose work they cleaned up, except for
+//     [AtMostOnce] steps that succeeded.
+//
+// A failed or interrupted step keeps its checkpoint, unless its input has changed or a
+// dependency was cleaned up. [StrictRetry] selects simpler rules, and [Scheduler.PlanRetry]
+// shows what a retry would do.
 //
 // A workflow whose [Undo] steps have run cannot resume; use [Scheduler.RunAgain].
 //
@@ -94,7 +99,8 @@ func (s *Scheduler) Cancel(ctx context.Context, id RunID) (err error) {
 //
 // Errors: [ErrNotFound]; [ErrConflict] if the run is running, succeeded or was
 // compensated, or if retention may have deleted some of its steps; ErrConflict if an
-// [AtMostOnce] step with an unknown outcome would repeat (use [Scheduler.RetrySteps]).
+// AtMostOnce step that may have had its effect would repeat, or StrictRetry refuses the
+// retry (use [Scheduler.RetrySteps]).
 func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	defer annotate(&err, "retry run %v", id)
 	if err := s.checkAndSyncRun(ctx, id); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
-	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -32,7 +32,7 @@ type stepSettings struct {
 	step store.Step
 	err  error // first invalid option or dependency
 
-	repeat              workflow.StepRerunPolicy
+	repeat              retryplan.Policy
 	validateAfterReturn bool
 }
 
@@ -92,14 +92,16 @@ func Undo() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Wh
 //
 // A Finally step is assumed to revert its dependencies, as by releasing a lock that
 // one acquired. If the workflow is retried ([Scheduler.RetryNow]):
-//   - Those dependencies run again, for example to reacquire the lock.
+//   - Those dependencies run again, for example to reacquire the lock. An [AtMostOnce]
+//     step does so only if [Scheduler.RetrySteps] names it.
 //   - Steps that depend on them run again too, with their original idempotency keys.
 //     A warning is logged for any that had succeeded.
 //   - A child workflow that runs again keeps its handled failures, race winners and
 //     [AtMostOnce] results. If its input is unchanged, it also keeps the signals that
 //     it received, except those received after a step that it cleaned up itself.
 //
-// [KeepDependents] and [RepeatWithNeeds] change which steps run again.
+// [KeepDependents] and [RepeatWithNeeds] change which steps run again. With [StrictRetry],
+// none does.
 func Finally() StepOption {
 	return stepOptionFunc(func(s *stepSettings) { s.step.When = store.StepFinally })
 }
@@ -262,7 +264,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 	declared := make(map[string]Future[json.RawMessage], len(steps.All))
 	for _, s := range steps.All {
 		o := &stepSettings{step: store.Step{When: s.When, Optional: s.Optional}}
-		o.repeat = workflow.StepRerunPolicy{KeepDependents: s.KeepDependents, WithNeeds: s.RepeatWithNeeds}
+		o.repeat = retryplan.Policy{KeepDependents: s.KeepDependents, WithNeeds: s.RepeatWithNeeds}
 		for _, need := range s.Needs {
 			o.step.Needs = append(o.step.Needs, store.RunID(declared[need].id))
 		}

@@ -118,6 +118,20 @@ func (f *workflowAttempt) SameInput(ctx context.Context, execution *store.Run) (
 	return bytes.Equal(earlier, current), nil
 }
 
+func (f *workflowAttempt) HadInput(ctx context.Context, step *store.Run, input []byte) (bool, error) {
+	if same := bytes.Equal(step.Input, input); same || f.client.Codec() == nil {
+		return same, nil
+	}
+	run := publicFinishedRun(step)
+	earlier, earlierErr := worker.Open(ctx, f.client.Codec(), run, step.Input)
+	current, err := worker.Open(ctx, f.client.Codec(), run, input)
+	if err := cmp.Or(earlierErr, err); err != nil {
+		// The cause is not wrapped, so that it always aborts the attempt.
+		return false, fmt.Errorf("scheduler: read input of step %q: %v", step.Step.Name, err)
+	}
+	return bytes.Equal(earlier, current), nil
+}
+
 func (*workflowAttempt) AttemptError(err error) error {
 	if busy, ok := errors.AsType[*OverloadedError](toPublicError(err)); ok && busy.RetryAfter > 0 {
 		return worker.Snooze(busy.RetryAfter)
@@ -158,13 +172,10 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 }
 
 func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
-	if o.repeat != (workflow.StepRerunPolicy{}) {
-		f.SetRerunPolicy(name, o.repeat)
-	}
 	// An existing step keeps its options. One that is computed from a deadline, for
 	// example, may have become invalid since.
 	if call.settings != nil && call.err != nil && errors.Is(call.err, call.settings.err) {
-		if recorded, err := f.Recorded(ctx, name); err != nil || recorded {
+		if recorded, err := f.Recorded(ctx, name, o.repeat); err != nil || recorded {
 			call.err = err
 		}
 	}
@@ -197,7 +208,7 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 		o.step.At = set.at.UnixNano()
 	}
 	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
-	n.Step.Name, n.Step.Delay = name, int64(set.delay)
+	n.Step.Name, n.Step.Delay, n.Step.Rerun = name, int64(set.delay), o.repeat.Flags()
 	n.Step.Needs = append(n.Step.Needs, findFutureIDs(call.input)...)
 	plainSize := len(call.input)
 	if call.input, err = f.BindInput(ctx, call.input, n.Step.Needs); err != nil {

@@ -21,7 +21,7 @@ func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 	// handler that starts over and repeats its checkpoints has not advanced either.
 	if format.CheckpointProgress.Open(h) {
 		p := r.attemptProgress()
-		if p.Sum = xxhash.Sum64(c.Data); p.Sum == p.StartSum {
+		if p.Sum = checkpointSum(c.Data); p.Sum == p.StartSum {
 			n.Crashes, n.Interrupts = p.Crashes, p.Interrupts
 		}
 		n.More.Progress = &p
@@ -29,6 +29,8 @@ func (h *attemptCommandHandler) checkpoint(c *Checkpoint) Result {
 	h.runs.publish(r, &n, EventCheckpointed)
 	return Result{}
 }
+
+func checkpointSum(data []byte) uint64 { return xxhash.Sum64(data) }
 
 // attemptProgress returns the checkpoint progress of r's current attempt.
 func (r *Run) attemptProgress() CheckpointProgress {

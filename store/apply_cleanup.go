@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // Cleanup steps are those with [StepUndo] or [StepFinally]. [runFinalizer.advanceCleanup]
 // releases them. This file covers their adoption by an ancestor, their failures
@@ -150,21 +154,22 @@ func (f *runFinalizer) propagateToOwner(step *Run) {
 	}
 
 	var failed []FailedCleanup
-	atMostOnce := step.Spec.AtMostOnce && step.hasStarted()
+	atMostOnce := step.Spec.AtMostOnce && (step.hasStarted() || step.Step.skipsExecution() && format.StepRetryFacts.Open(f))
+	strict := step.Spec.StrictRetry
 	if st := step.Steps(); st != nil {
-		failed, atMostOnce = slices.Clip(st.FailedCleanup), atMostOnce || st.AtMostOnce
+		failed, atMostOnce, strict = slices.Clip(st.FailedCleanup), atMostOnce || st.AtMostOnce, strict || st.StrictSteps
 	}
 	if step.cleanupFailed() {
 		failed = append(failed, FailedCleanup{Run: step.ID, Name: step.Step.Name, Undo: step.Step.When == StepUndo})
 	}
 	progress := owner.Failures > 0 && owner.Steps().Ending == 0 && owner.FailurePause() == nil && step.Step.When == StepNow && !step.Step.Marker
-	if len(leases)+len(failed) == 0 && !progress && (!atMostOnce || owner.Steps().AtMostOnce) {
+	if len(leases)+len(failed) == 0 && !progress && (!atMostOnce || owner.Steps().AtMostOnce) && (!strict || owner.Steps().StrictSteps) {
 		return
 	}
 
 	n := owner.mutableCopy()
 	st := n.editSteps()
-	st.AtMostOnce = st.AtMostOnce || atMostOnce
+	st.AtMostOnce, st.StrictSteps = st.AtMostOnce || atMostOnce, st.StrictSteps || strict
 	if progress {
 		n.Failures = 0
 	}

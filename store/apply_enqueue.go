@@ -111,7 +111,7 @@ func (h *enqueueCommandHandler) expedite(r *Run) Result {
 	case n > 0:
 		return Result{}
 	case r.State != Scheduled:
-		return Result{Code: CodeConflict, Run: r.ID, Text: "run has started"}
+		return alreadyStarted(r)
 	case r.Debouncing():
 		return h.reschedule(&Reschedule{ID: r.ID, SetDue: true})
 	case r.Due == Never && (r.Step != nil || r.Steps() != nil): // blocked by steps
@@ -189,11 +189,13 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 	n.More = n.cloneMore()
 	n.beginRetry(h.meta.Elapsed)
 	if old := n.More.Steps; old != nil {
-		*n.editSteps() = Steps{Added: old.Added, Tidied: old.Tidied, Signals: old.Signals, AtMostOnce: old.AtMostOnce} // unread signals survive
+		*n.editSteps() = Steps{Added: old.Added, Tidied: old.Tidied, Signals: old.Signals, AtMostOnce: old.AtMostOnce, StrictSteps: old.StrictSteps} // unread signals survive
 		n.More.Steps.Published, n.More.Steps.Waits = old.Published, old.Waits.cloneForRetry()
 		h.stepIndex.ensure(n.ID)
 	}
 	n.More.setStartDeadline(n.Spec, n.Due)
+	n.keepDeadline(c.Row)
+	n.More.EndedWithParent = false
 	if n.More.Unique != "" {
 		h.uniques.acquire(&n)
 	}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -128,7 +129,10 @@ func (f *runFinalizer) pauseRun(c *RunCommand, paused bool) Result {
 // cancel cancels an unfinished run, unpausing it first so that cleanup can start. A
 // run that is already cleaning up continues, so a second call cannot abort compensation.
 // One that is paused on failure starts its cleanup, and fails.
-func (f *runFinalizer) cancel(r *Run, reason string) {
+func (f *runFinalizer) cancel(r *Run, reason string) { f.cancelAs(r, reason, false) }
+
+// cancelAs is [runFinalizer.cancel] with a value for [RunMore].EndedWithParent.
+func (f *runFinalizer) cancelAs(r *Run, reason string, withParent bool) {
 	r = f.setPaused(r, false)
 	if f.cleaningUp(r) {
 		return
@@ -139,7 +143,7 @@ func (f *runFinalizer) cancel(r *Run, reason string) {
 	}
 	n := r.mutableCopy()
 	n.State = Canceled
-	n.More.Error = reason
+	n.More.Error, n.More.EndedWithParent = reason, withParent
 	f.finish(r, &n, OutcomeCanceled)
 }
 
@@ -257,6 +261,9 @@ func (f *runFinalizer) deferFinish(r, n *Run, outcome Outcome) bool {
 	unsuccessful := st.Ending != Succeeded
 	st.Cut = unsuccessful && group.live > max(maxCancelBatch-f.batched, 0) // the budget is shared by the whole entry
 	if unsuccessful {
+		if n.isStrictChild() {
+			st.EndBy = cmp.Or(n.More.EndBy, st.EndBy)
+		}
 		n.More.EndBy = 0 // compensation has no deadline
 	}
 	if f.AtLevel(Level2) {
@@ -317,7 +324,7 @@ func (f *runFinalizer) cancelSteps(group *workflowStepSet, limit int) (remaining
 			return 0
 		}
 		f.batched++
-		f.cancel(r, canceledWithParent)
+		f.cancelWithParent(r)
 		limit--
 	}
 	return limit
@@ -349,7 +356,7 @@ func (f *runFinalizer) blocksCleanup(r *Run) bool {
 // changed, and whether it stopped early at the limit for one log entry.
 func (f *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 	for r := range f.stepIndex.Tree(run.ID) {
-		if r.State != Scheduled || !r.hasStarted() || r.Due == Never || r.Asked && !all || f.timeUntilDue(r) <= 0 {
+		if !f.inBackoff(r, all) {
 			continue
 		}
 		if f.batched >= maxCancelBatch {
@@ -364,11 +371,17 @@ func (f *runFinalizer) expedite(run *Run, all bool) (n int, more bool) {
 	return n, false
 }
 
+// inBackoff reports whether r has started and waits for its next attempt. A delay that
+// its handler requested counts only if requested is true.
+func (f *runFinalizer) inBackoff(r *Run, requested bool) bool {
+	return r.State == Scheduled && r.hasStarted() && r.Due != Never && (!r.Asked || requested) && f.timeUntilDue(r) > 0
+}
+
 // cancelIfOrphaned cancels step id if its workflow has failed or was canceled. It spares
 // the step if it is running, or if one of the workflow's cleanup steps needs its result.
 func (f *runFinalizer) cancelIfOrphaned(id RunID) {
 	if r := f.runs.LiveRun(id); r != nil && r.State != Running && f.orphaned(r) && !f.neededByCleanup(r) {
-		f.cancel(r, canceledWithParent)
+		f.cancelWithParent(r)
 	}
 }
 

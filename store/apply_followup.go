@@ -96,6 +96,9 @@ func (f *runFinalizer) unblock(r *Run) {
 // r's dependencies have succeeded.
 func (f *runFinalizer) makeDue(r *Run) {
 	due := f.after(r.Step.Delay)
+	if m := r.Step.More; m != nil && m.Due != 0 {
+		due = max(m.Due, f.meta.Elapsed)
+	}
 	timed := r.Step.At != 0 && r.Step.At > f.meta.Wall
 	if timed {
 		due = f.after(r.Step.At - f.meta.Wall)
@@ -116,6 +119,10 @@ func (f *runFinalizer) makeDue(r *Run) {
 		r.More.ExpireAt = m.ExpireAt
 	}
 	r.setDeadline(due)
+	if m := r.Step.More; m != nil && m.EndBy != 0 {
+		r.More = r.cloneMore()
+		r.More.EndBy = m.EndBy
+	}
 }
 
 // notifyParent records a finished step's result or failure on its workflow.

@@ -212,7 +212,7 @@ func (f *runFinalizer) stopWaiting(r *Run) {
 	// r failed or was canceled, so stop the steps that were left to finish.
 	for step := range f.stepIndex.LiveSteps(r.ID) {
 		if step.hasStarted() && !f.stepIndex.neededBy(step, StepUndo) {
-			f.cancel(step, canceledWithParent)
+			f.cancelWithParent(step)
 		}
 	}
 }

@@ -100,7 +100,7 @@ func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "the ID of a step has the time of its run"}
 		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Run.Debounce != nil || n.Step.When != StepNow && n.Step.Kind != StepTask:
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
-		case !n.Step.validInheritance():
+		case !n.Step.validInheritance(), !n.validContinuation():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !h.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}
@@ -186,6 +186,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 			r.More.Meta = InheritMeta(more.Meta, n.Run.Meta)
 		}
 	}
+	h.continueExecution(r, n)
 	unmet := h.stepIndex.addDependencies(node, n.Open())
 	if unmet == 0 && step.When == StepNow && !step.skipsExecution() {
 		h.finalizer.makeDue(r)

@@ -293,7 +293,7 @@ func (c *clockJumpAdjuster) predatesLeap(r *Run, t, offset int64) bool {
 	// A step, manual run or rescheduled run can get its deadline after its creation.
 	// For those, compare the start of the timeout, t-offset, with the jump.
 	switch m := r.More; {
-	case r.Step != nil && r.Step.More != nil && r.Step.More.ExpireAt == t: // inherited from an older step
+	case r.Step != nil && r.Step.More != nil && (r.Step.More.ExpireAt == t || r.Step.More.EndBy == t && t != 0): // inherited from an older step
 		return t-offset < c.Over[0].To
 	case !c.precedesJump(r.Created) || m != nil && m.Revived > 0:
 		return false

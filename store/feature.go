@@ -69,6 +69,9 @@ var features = append([]versionGatedFeature{
 	{"type-checking a codec-encoded signal value", Level2, func(c *Command) bool { return c.Signal != nil && !c.Signal.Signal.CheckedFor.IsZero() }},
 	{"SendOrStart", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.Signal != nil }},
 	{"adding steps to a canceled run", Level2, func(c *Command) bool { return c.Steps != nil && c.Steps.Late != nil }},
+	{"recording how a workflow step is retried", format.StepRetryFacts.Level(), addsStep((*Step).hasRetryFacts)},
+	{"resuming a workflow step from its checkpoint", format.StepKeepsCheckpoint.Level(), addsNewStep(func(n *NewStep) bool { return len(n.Checkpoint) > 0 })},
+	{"StrictRetry", format.StrictRetry.Level(), addsNewStep((*NewStep).continuesStrictly)},
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicate runs in a batch enqueue", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},
@@ -117,9 +120,13 @@ func usesSpec(tag string, matches func(*Spec) bool) func(*Command) bool {
 }
 
 func addsStep(matches func(*Step) bool) func(*Command) bool {
+	return addsNewStep(func(n *NewStep) bool { return matches(&n.Step) })
+}
+
+func addsNewStep(matches func(*NewStep) bool) func(*Command) bool {
 	return func(c *Command) bool {
 		for i := 0; c.Steps != nil && i < len(c.Steps.Steps); i++ {
-			if matches(&c.Steps.Steps[i].Step) {
+			if matches(&c.Steps.Steps[i]) {
 				return true
 			}
 		}

@@ -27,6 +27,18 @@ func format3Records() map[string]record {
 	run.Step.More = run.Step.More.Clone()
 	run.Step.More.Order = 9
 
+	more.EndedWithParent = true
+	more.Steps.StrictSteps, more.Steps.EndBy = true, 6
+	run.Spec = run.Spec.Copy()
+	run.Spec.StrictRetry = true
+	run.Step.Rerun = store.RerunRecorded | store.RerunWithNeeds
+	run.Step.More.AfterFailures, run.Step.More.Winner, run.Step.More.Due, run.Step.More.EndBy = []uint32{1}, id(2), 3, 4
+	for _, c := range batch.Commands {
+		if c.Steps != nil && len(c.Steps.Steps) > 0 {
+			c.Steps.Steps[0].Checkpoint, c.Steps.Steps[0].Answer = []byte("7"), &store.Signal{Name: "s", Value: []byte("8")}
+		}
+	}
+
 	meta.Unpurged, meta.Purge, meta.PurgeDue = 1, 2, 3
 	id := store.RunID{1, 2, 3, 4, 5, 6, 0x70, 8, 0x80}
 	retained := store.Spec{Task: "payroll", Queue: "default", Retain: 1, RetainFailed: 2}

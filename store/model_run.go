@@ -156,6 +156,8 @@ type RunMore struct {
 	Debounce    *DebounceState `msg:"db,omitempty"` // level 2
 	Rescheduled int64          `msg:"rs,omitempty"` // ns wall at which a caller last changed Due; level 2
 
+	EndedWithParent bool `msg:"wp,omitempty"` // a step that was canceled only because its workflow ended; level 3
+
 	Effects  Effects             `msg:"ef,omitempty"` // of an at-most-once run; level 3
 	Progress *CheckpointProgress `msg:"cp,omitempty"` // nil without a checkpoint; level 3
 

@@ -940,8 +940,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(31)
-	var zb0001Mask uint32 /* 31 bits */
+	zb0001Len := uint32(32)
+	var zb0001Mask uint32 /* 32 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1051,21 +1051,25 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000000
 	}
-	if z.Effects == 0 {
+	if z.EndedWithParent == false {
 		zb0001Len--
 		zb0001Mask |= 0x8000000
 	}
-	if z.Progress == nil {
+	if z.Effects == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000000
 	}
-	if z.Attempts == nil {
+	if z.Progress == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
+	}
+	if z.Steps == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1223,11 +1227,16 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.Rescheduled)
 		}
 		if (zb0001Mask & 0x8000000) == 0 { // if not omitted
+			// string "wp"
+			o = append(o, 0xa2, 0x77, 0x70)
+			o = msgp.AppendBool(o, z.EndedWithParent)
+		}
+		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
 			// string "ef"
 			o = append(o, 0xa2, 0x65, 0x66)
 			o = msgp.AppendUint8(o, uint8(z.Effects))
 		}
-		if (zb0001Mask & 0x10000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
 			// string "cp"
 			o = append(o, 0xa2, 0x63, 0x70)
 			if z.Progress == nil {
@@ -1240,7 +1249,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x20000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
@@ -1252,7 +1261,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1473,6 +1482,12 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Rescheduled")
 				return
 			}
+		case "wp":
+			z.EndedWithParent, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "EndedWithParent")
+				return
+			}
 		case "ef":
 			{
 				var zb0003 uint8
@@ -1560,7 +1575,7 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Debounce.Msgsize()
 	}
-	s += 3 + msgp.Int64Size + 3 + msgp.Uint8Size + 3
+	s += 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3
 	if z.Progress == nil {
 		s += msgp.NilSize
 	} else {

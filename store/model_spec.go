@@ -60,6 +60,8 @@ type Spec struct {
 	AtMostOnce      bool // any unsuccessful attempt fails the run, even an interrupted one; level 2
 	UniquePerTenant bool // its unique key is scoped to the tenant as well as the task; level 2
 
+	StrictRetry bool `json:",omitempty"` // a retry of the workflow repeats no successful step; level 3
+
 	Cost uint32 // units of its queue's Rate and KeyRate per start; 0 means 1; level 2
 
 	Timeout     int64 // ns an attempt may run; 0 = no limit, but see [RunMore].Limit; [NoTimeout]
@@ -93,6 +95,7 @@ type encodedRunSpec struct {
 	Preemptible     bool     `msg:"g,omitempty"`
 	AtMostOnce      bool     `msg:"ao,omitempty"`
 	UniquePerTenant bool     `msg:"ut,omitempty"`
+	StrictRetry     bool     `msg:"sr,omitempty"`
 	Cost            uint32   `msg:"co,omitempty"`
 	Timeout         int64    `msg:"o,omitempty"`
 	ExpireAfter     int64    `msg:"x,omitempty"`
@@ -122,6 +125,7 @@ var specFeatures = []struct {
 	{"PauseOnFailure", format.PauseOnFailure.Level(), "pf", func(s *Spec) bool { return s.PauseOnFailure != 0 }},
 	{"Retain", format.RetentionClasses.Level(), "rt", func(s *Spec) bool { return s.Retain > 0 }},
 	{"RetainFailed", format.RetentionClasses.Level(), "rf", func(s *Spec) bool { return s.RetainFailed > 0 }},
+	{"StrictRetry", format.StrictRetry.Level(), "sr", func(s *Spec) bool { return s.StrictRetry }},
 	{"Broadcast", Level2, BroadcastLabel, func(s *Spec) bool {
 		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
 	}},

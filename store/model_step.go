@@ -37,11 +37,23 @@ type Step struct {
 	Marker         bool      `msg:"wk,omitempty"` // a [StepValue] that records the outcome of a wait rather than work
 	Nested         bool      `msg:"wn,omitempty"` // declared inside an inline step, so a replay may not declare it again
 
+	Rerun RerunFlags `msg:"rf,omitempty"` // level 3
+
 	// Root is the outermost workflow, or zero if that is Parent. It requires format level 3.
 	Root RunID `msg:"rt,omitzero"`
 
 	node *stepGraphNode // nil unless the step is live
 }
+
+// RerunFlags holds the options of a step that affect a retry of its workflow.
+type RerunFlags uint8
+
+// The flags of a step.
+const (
+	RerunRecorded       RerunFlags = 1 << iota // the other flags, and the level 3 fields of [StepMore], are reliable
+	RerunKeepDependents                        // repeating the step does not repeat its dependents
+	RerunWithNeeds                             // the step starts over if a dependency was cleaned up
+)
 
 // An Adoption records that a compensation step ([StepUndo]) now belongs to an
 // ancestor workflow. When a child workflow succeeds, it passes its compensation
@@ -97,7 +109,12 @@ type Steps struct {
 
 	Waits *Waits `msg:"ww,omitempty"`
 
-	FailurePause *FailurePause `msg:"fp,omitempty"` // level 3
+	// The following fields require format level 3.
+
+	StrictSteps bool  `msg:"ss,omitempty"` // a finished step, at any depth, had [Spec].StrictRetry
+	EndBy       int64 `msg:"se,omitempty"` // of a strict child workflow: the [RunMore].EndBy that its cleanup lifted
+
+	FailurePause *FailurePause `msg:"fp,omitempty"`
 }
 
 // A FailurePause is the state of a workflow that has failed, and waits for a retry
@@ -198,6 +215,12 @@ type NewStep struct {
 	Error  string `msg:"e,omitempty"` // of a StepValue that has failed
 
 	Skipped string `msg:"k,omitempty"` // if a dependency has already failed, the reason for creating the step as skipped
+
+	// A step that continues an earlier execution takes these from it. They require
+	// format level 3.
+
+	Checkpoint []byte  `msg:"c,omitempty"`
+	Answer     *Signal `msg:"a,omitempty"` // that a [StepSignal] had received, but not yet accepted
 }
 
 // Open returns the step's dependencies that had not finished when it was declared.

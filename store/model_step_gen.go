@@ -581,8 +581,8 @@ func (z FailurePause) Msgsize() (s int) {
 func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.Met == 0 {
 		zb0001Len--
@@ -599,6 +599,14 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Skipped == "" {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Checkpoint == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
+	}
+	if z.Answer == nil {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -638,6 +646,24 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendString(o, z.Skipped)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "c"
+			o = append(o, 0xa1, 0x63)
+			o = msgp.AppendBytes(o, z.Checkpoint)
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			if z.Answer == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Answer.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Answer")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -697,6 +723,29 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Skipped")
 				return
 			}
+		case "c":
+			z.Checkpoint, bts, err = msgp.ReadBytesBytes(bts, z.Checkpoint)
+			if err != nil {
+				err = msgp.WrapError(err, "Checkpoint")
+				return
+			}
+		case "a":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Answer = nil
+			} else {
+				if z.Answer == nil {
+					z.Answer = new(Signal)
+				}
+				bts, err = z.Answer.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Answer")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -711,7 +760,12 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewStep) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Step.Msgsize() + 2 + msgp.Uint32Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.StringPrefixSize + len(z.Skipped)
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Step.Msgsize() + 2 + msgp.Uint32Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.StringPrefixSize + len(z.Skipped) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2
+	if z.Answer == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Answer.Msgsize()
+	}
 	return
 }
 
@@ -782,6 +836,34 @@ func (z *Published) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Published) Msgsize() (s int) {
 	s = 1 + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z RerunFlags) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint8(o, uint8(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *RerunFlags) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint8
+		zb0001, bts, err = msgp.ReadUint8Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = RerunFlags(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z RerunFlags) Msgsize() (s int) {
+	s = msgp.Uint8Size
 	return
 }
 
@@ -1081,8 +1163,8 @@ func (z *Signal) Msgsize() (s int) {
 func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(16)
-	var zb0001Mask uint16 /* 16 bits */
+	zb0001Len := uint32(17)
+	var zb0001Mask uint32 /* 17 bits */
 	_ = zb0001Mask
 	if z.Kind == 0 {
 		zb0001Len--
@@ -1132,9 +1214,13 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Root.IsZero() {
+	if z.Rerun == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
+	}
+	if z.Root.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x10000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1251,6 +1337,11 @@ func (z *Step) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Nested)
 		}
 		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+			// string "rf"
+			o = append(o, 0xa2, 0x72, 0x66)
+			o = msgp.AppendUint8(o, uint8(z.Rerun))
+		}
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "rt"
 			o = append(o, 0xa2, 0x72, 0x74)
 			o, err = z.Root.MarshalMsg(o)
@@ -1456,6 +1547,16 @@ func (z *Step) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Nested")
 				return
 			}
+		case "rf":
+			{
+				var zb0007 uint8
+				zb0007, bts, err = msgp.ReadUint8Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Rerun")
+					return
+				}
+				z.Rerun = RerunFlags(zb0007)
+			}
 		case "rt":
 			bts, err = z.Root.UnmarshalMsg(bts)
 			if err != nil {
@@ -1492,7 +1593,7 @@ func (z *Step) Msgsize() (s int) {
 	} else {
 		s += z.More.Msgsize()
 	}
-	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + z.Root.Msgsize()
+	s += 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint8Size + 3 + z.Root.Msgsize()
 	return
 }
 
@@ -1556,8 +1657,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(19)
-	var zb0001Mask uint32 /* 19 bits */
+	zb0001Len := uint32(21)
+	var zb0001Mask uint32 /* 21 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -1623,9 +1724,17 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.FailurePause == nil {
+	if z.StrictSteps == false {
 		zb0001Len--
 		zb0001Mask |= 0x40000
+	}
+	if z.EndBy == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80000
+	}
+	if z.FailurePause == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1792,6 +1901,16 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+			// string "ss"
+			o = append(o, 0xa2, 0x73, 0x73)
+			o = msgp.AppendBool(o, z.StrictSteps)
+		}
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
+			// string "se"
+			o = append(o, 0xa2, 0x73, 0x65)
+			o = msgp.AppendInt64(o, z.EndBy)
+		}
+		if (zb0001Mask & 0x100000) == 0 { // if not omitted
 			// string "fp"
 			o = append(o, 0xa2, 0x66, 0x70)
 			if z.FailurePause == nil {
@@ -2108,6 +2227,18 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ss":
+			z.StrictSteps, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "StrictSteps")
+				return
+			}
+		case "se":
+			z.EndBy, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "EndBy")
+				return
+			}
 		case "fp":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2200,7 +2331,7 @@ func (z *Steps) Msgsize() (s int) {
 	} else {
 		s += z.Waits.Msgsize()
 	}
-	s += 3
+	s += 3 + msgp.BoolSize + 3 + msgp.Int64Size + 3
 	if z.FailurePause == nil {
 		s += msgp.NilSize
 	} else {

@@ -149,8 +149,8 @@ type StepMore struct {
 	// prototype: null matches anything, 0 an integer, 0.5 any number, and the
 	// key "*" every member of an object. Other keys match case-insensitively.
 	Shape string `msg:"s,omitempty"`
-	// ExpireAt is the expiry, in ns elapsed, that a [StepSignal] inherits from
-	// the withdrawn wait that it replaces.
+	// ExpireAt is the expiry, in ns elapsed, that a step inherits from the withdrawn
+	// wait that it replaces, or from the execution that it continues.
 	ExpireAt int64 `msg:"x,omitempty"`
 	// Replaces is the original [StepSignal] that was abandoned and that this one continues.
 	Replaces RunID `msg:"o,omitzero"`
@@ -174,6 +174,18 @@ type StepMore struct {
 	// Inherited is set on a step that is not executed, because its workflow acted
 	// on the step's outcome before it restarted.
 	Inherited *InheritedOutcome `msg:"i,omitempty"`
+
+	// The following fields require format level 3.
+
+	// AfterFailures holds the numbers of the steps whose errors the handler had received
+	// when it declared this one, unless an earlier step lists them.
+	AfterFailures []uint32 `msg:"af,omitempty"`
+	// Winner is set on the marker of a race that an unsuccessful step won.
+	Winner RunID `msg:"rw,omitzero"`
+	// Due and EndBy are the due time and the completion deadline, in ns elapsed, of the
+	// execution that the step continues.
+	Due   int64 `msg:"cd,omitempty"`
+	EndBy int64 `msg:"ce,omitempty"`
 }
 
 // An InheritedOutcome is how a step ended before its child workflow was restarted by a

@@ -618,8 +618,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(10)
-	var zb0001Mask uint16 /* 10 bits */
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -660,6 +660,22 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Inherited == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
+	}
+	if z.AfterFailures == nil {
+		zb0001Len--
+		zb0001Mask |= 0x400
+	}
+	if z.Winner.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x800
+	}
+	if z.Due == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x1000
+	}
+	if z.EndBy == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x2000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -736,6 +752,33 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
+			// string "af"
+			o = append(o, 0xa2, 0x61, 0x66)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.AfterFailures)))
+			for za0002 := range z.AfterFailures {
+				o = msgp.AppendUint32(o, z.AfterFailures[za0002])
+			}
+		}
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "rw"
+			o = append(o, 0xa2, 0x72, 0x77)
+			o, err = z.Winner.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Winner")
+				return
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+			// string "cd"
+			o = append(o, 0xa2, 0x63, 0x64)
+			o = msgp.AppendInt64(o, z.Due)
+		}
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+			// string "ce"
+			o = append(o, 0xa2, 0x63, 0x65)
+			o = msgp.AppendInt64(o, z.EndBy)
 		}
 	}
 	return
@@ -876,6 +919,43 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "af":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "AfterFailures")
+				return
+			}
+			if cap(z.AfterFailures) >= int(zb0005) {
+				z.AfterFailures = (z.AfterFailures)[:zb0005]
+			} else {
+				z.AfterFailures = make([]uint32, zb0005)
+			}
+			for za0002 := range z.AfterFailures {
+				z.AfterFailures[za0002], bts, err = msgp.ReadUint32Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "AfterFailures", za0002)
+					return
+				}
+			}
+		case "rw":
+			bts, err = z.Winner.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Winner")
+				return
+			}
+		case "cd":
+			z.Due, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Due")
+				return
+			}
+		case "ce":
+			z.EndBy, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "EndBy")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -900,6 +980,7 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Inherited.Msgsize()
 	}
+	s += 3 + msgp.ArrayHeaderSize + (len(z.AfterFailures) * (msgp.Uint32Size)) + 3 + z.Winner.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.Int64Size
 	return
 }
 

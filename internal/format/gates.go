@@ -63,3 +63,16 @@ const SkipReasonKeepsCause Gate = 3
 // WorkflowMisuse lets a workflow record that a programming error failed its attempt.
 // Before, that looked like any other failure.
 const WorkflowMisuse Gate = 3
+
+// StepRetryFacts stores with each workflow step what a retry of the workflow is planned
+// from: its rerun options, the failures that preceded it, and whether it ended with its
+// workflow. Before, only the handler had the options, and the rest was inferred.
+const StepRetryFacts Gate = 3
+
+// StepKeepsCheckpoint lets a step that a retry of its workflow resumes start from its
+// last checkpoint. Before, it started without one.
+const StepKeepsCheckpoint Gate = 3
+
+// StrictRetry allows the run option of that name, with which a retry of a workflow
+// repeats no step that succeeded, and continues the others with their deadlines.
+const StrictRetry Gate = 3

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -14,38 +15,18 @@ import (
 // is true, the caller must not retry the workflow itself, because a workflow may resume
 // only after its compensations have succeeded.
 func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
-	st := run.Steps()
-	if st == nil || !run.Becomes().Final() {
-		return false, nil
+	failed, err := r.cleanupToRetry(run)
+	if len(failed) == 0 {
+		return err != nil, err
 	}
-
-	// Retention may have dropped the record of a step, resolved or not.
-	var failed []store.FailedCleanup
-	var interrupted *store.Run
-	for _, c := range st.FailedCleanup {
-		switch step, err := r.Find(c.Run); {
-		case errors.Is(err, store.ErrNotFound):
-		case err != nil:
-			return true, err
-		case c.Unresolved(step):
-			if failed = append(failed, c); step.OutcomeUnknown() {
-				interrupted = step
-			}
-		}
-	}
-	// If only Finally steps failed, resuming the workflow executes them again.
-	resumable := run.State.Final() && run.State != store.Succeeded && !st.Undone
-	if len(failed) == 0 || resumable && !slices.ContainsFunc(failed, func(c store.FailedCleanup) bool { return c.Undo }) {
-		return false, nil
-	}
-	if interrupted != nil {
-		return true, unknownOutcomeError(interrupted, "retry the step by its own run ID")
+	if err := cleanupRefusal(retryplan.RetryCleanup(failed)); err != nil {
+		return true, err
 	}
 
 	var errs []error
-	for _, c := range failed {
-		if err := r.proposeChange(ctx, store.KindRetryNow, c.Run); err != nil {
-			errs = append(errs, fmt.Errorf("step %q: %w", c.Name, err))
+	for _, step := range failed {
+		if err := r.proposeChange(ctx, store.KindRetryNow, step.ID); err != nil {
+			errs = append(errs, fmt.Errorf("step %q: %w", step.Step.Name, err))
 		}
 	}
 	if len(errs) < len(failed) { // a step that is already running is no reason to fail the call
@@ -55,6 +36,32 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 		errs = append(errs, r.skipBackoff(ctx, run.ID))
 	}
 	return true, errors.Join(errs...)
+}
+
+// cleanupToRetry returns the failed cleanup steps that a retry of run retries instead of
+// resuming the workflow, if any.
+func (r *RunService) cleanupToRetry(run *store.Run) (failed []*store.Run, _ error) {
+	st := run.Steps()
+	if st == nil || !run.Becomes().Final() {
+		return nil, nil
+	}
+
+	// Retention may have dropped the record of a step, resolved or not.
+	for _, c := range st.FailedCleanup {
+		switch step, err := r.Find(c.Run); {
+		case errors.Is(err, store.ErrNotFound):
+		case err != nil:
+			return nil, err
+		case c.Unresolved(step):
+			failed = append(failed, step)
+		}
+	}
+	// If only Finally steps failed, resuming the workflow executes them again.
+	resumable := run.State.Final() && run.State != store.Succeeded && !st.Undone
+	if resumable && !slices.ContainsFunc(failed, func(step *store.Run) bool { return step.Step.When == store.StepUndo }) {
+		return nil, nil
+	}
+	return failed, nil
 }
 
 // skipBackoff ends the retry delay of a workflow's steps, making them due now.

@@ -6,33 +6,23 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // RetrySteps retries a finished workflow and repeats the given steps, even if their
 // failures were handled.
 func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
-	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
-		return err
-	}
 	for {
-		run, err := r.Get(Linearizable(ctx), id)
+		run, forced, err := r.checkRetrySteps(ctx, id, steps)
 		if err != nil {
 			return err
 		}
-		forced, err := r.withAncestors(id, steps)
-		if err != nil {
-			return err
-		}
-		if err := r.checkResumable(run); err != nil {
-			return err
-		}
-
 		c, err := r.retryCommand(ctx, run)
 		if err != nil {
 			return err
 		}
-		if err := r.checkAtMostOnce(ctx, c.Row, forced, false); err != nil {
+		if err := r.checkRetry(ctx, c.Row, forced); err != nil {
 			return err
 		}
 		if c.Row, err = r.withForcedSteps(c.Row, forced); err != nil {
@@ -42,6 +32,21 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 			return err
 		}
 	}
+}
+
+// checkRetrySteps validates the arguments of [RunService.RetrySteps]. It returns the
+// workflow, even if it cannot be retried, and the steps along with their ancestors.
+func (r *RunService) checkRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (run *store.Run, forced []store.RunID, err error) {
+	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
+		return nil, nil, err
+	}
+	if run, err = r.Latest(Linearizable(ctx), id); err != nil {
+		return nil, nil, err
+	}
+	if forced, err = r.withAncestors(run.ID, steps); err != nil {
+		return run, nil, err
+	}
+	return run, forced, r.checkResumable(run)
 }
 
 // checkResumable returns an error unless a workflow's steps may be retried. The workflow
@@ -68,7 +73,7 @@ func (r *RunService) checkResumable(run *store.Run) error {
 // them, in sorted order.
 func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
-		interrupted := false // an interrupted at-most-once step may be retried wherever it is
+		atMostOnce := false // such a step may be named wherever it is, if it may have had its effect
 		for id := first; id == first || id != root; {
 			step, err := r.Find(id)
 			switch {
@@ -78,18 +83,22 @@ func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all [
 				return nil, fmt.Errorf("cannot retry step %q because it has not finished: %w", step.Step.Name, store.ErrConflict)
 			case step.Step != nil && !step.State.Final():
 				return nil, fmt.Errorf("child workflow %q (%v) has not finished; retry its steps through its own ID: %w", step.Step.Name, id, store.ErrConflict)
-			case step.Step != nil && (interrupted || step.OutcomeUnknown()):
-				interrupted = true
+			case step.Step != nil && (atMostOnce || step.OutcomeUnknown() || retryplan.SucceededAtMostOnce(step)):
+				atMostOnce = true
 			case step.Step == nil || step.Step.When != store.StepNow:
 				return nil, fmt.Errorf("cannot retry run %v: it must be a regular (non-cleanup) step of the workflow being retried or of one of its child workflows: %w", first, store.ErrInvalid)
 			case step.State == store.Succeeded:
-				return nil, fmt.Errorf("cannot retry step %q because it has succeeded: %w", step.Step.Name, store.ErrConflict)
+				return nil, succeededStepError(step)
 			}
 			all, id = append(all, id), step.Step.Parent
 		}
 	}
 	slices.SortFunc(all, store.RunID.Compare)
 	return slices.Compact(all), nil
+}
+
+func succeededStepError(step *store.Run) error {
+	return fmt.Errorf("cannot retry step %q because it has succeeded: %w", step.Step.Name, store.ErrConflict)
 }
 
 // withForcedSteps returns a copy of a finished workflow's record, marked so that the
@@ -109,13 +118,5 @@ func (r *RunService) withForcedSteps(row *store.Run, forced []store.RunID) (*sto
 			waits.Causes = append(waits.Causes, id)
 		}
 	}
-	return withWaits(row, &waits), nil
-}
-
-func withWaits(row *store.Run, waits *store.Waits) *store.Run {
-	row = new(*row)
-	row.More = new(*row.More)
-	row.More.Steps = new(*row.More.Steps)
-	row.More.Steps.Waits = waits
-	return row
+	return retryplan.WithWaits(row, &waits), nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -276,7 +277,7 @@ func (r *RunService) proposeChange(ctx context.Context, kind store.Kind, id stor
 			if c, err = r.retryCommand(ctx, run); err != nil {
 				return err
 			}
-			if err := r.checkAtMostOnce(ctx, c.Row, nil, false); err != nil {
+			if err := r.checkRetry(ctx, c.Row, nil); err != nil {
 				return err
 			}
 		}
@@ -305,7 +306,7 @@ func (r *RunService) finishedRunCommand(ctx context.Context, id store.RunID) (st
 	if err != nil {
 		return c, StorageError(err)
 	}
-	c.Row, err = r.withHandledFailures(ctx, c.Row)
+	c.Row, err = retryplan.Upgrade(r.planSource(ctx), c.Row)
 	return c, err
 }
 

@@ -39,6 +39,12 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		if lookupErr != nil {
 			return id, lookupErr
 		}
+		if next, err := r.continuationOf(ctx, run); err != nil {
+			return id, err
+		} else if next != nil {
+			id = next.ID
+			continue
+		}
 		owner := run
 		if run.IsSignalWait() {
 			switch parent, err := r.Latest(ctx, run.Step.Parent); {

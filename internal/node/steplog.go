@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -52,14 +53,6 @@ func (s workflowStepStore) Dependency(ctx context.Context, id store.RunID) (*sto
 	return s.runs.Get(ctx, id)
 }
 
-func (s workflowStepStore) Inherited(ctx context.Context, name string) (*store.Run, error) {
-	if err := s.replica.Read(ctx); err != nil {
-		return nil, err
-	}
-	upgrade := func(run *store.Run) (*store.Run, error) { return s.runs.withHandledFailures(ctx, run) }
-	return workflow.FindInherited(s.runs.Find, upgrade, s.run, name)
-}
-
 func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
 		return s.runs.Await(ctx, id)
@@ -80,18 +73,8 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 			return false, err
 		}
 	}
-	if workflow.ReusesKeys(steps) {
-		if err := s.CatchUp(ctx); err != nil {
-			return false, err
-		}
-		if steps, err = workflow.CorrectInheritedKeys(s.runs.Find, steps); err != nil {
-			return false, err
-		}
-	}
-	if steps.Before == 0 && len(steps.Steps) > 0 && steps.Waits != nil && steps.Waits.InheritUnread {
-		if steps, err = s.withUnreadSignals(ctx, steps); err != nil {
-			return false, err
-		}
+	if steps, err = s.withInheritance(ctx, steps); err != nil {
+		return false, err
 	}
 	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
@@ -107,22 +90,6 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	default:
 		return false, fmt.Errorf("steps of run %v: %w", s.run, ResultError(res))
 	}
-}
-
-// withUnreadSignals returns add, which holds the workflow's first steps, with the
-// signals that the workflow had not read before it restarted.
-func (s workflowStepStore) withUnreadSignals(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
-	if err := s.CatchUp(ctx); err != nil {
-		return nil, err
-	}
-	unread, err := workflow.FindUnreadSignals(s.runs.Find, s.run)
-	if err != nil {
-		return nil, err
-	}
-	add = new(*add)
-	add.Waits = new(*add.Waits)
-	add.Waits.Unread = unread
-	return add, nil
 }
 
 // withWorkflowRecord returns a copy of the command that is valid without a lease. It
@@ -175,7 +142,7 @@ func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSt
 		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
 			continue
 		}
-		if row, err = s.runs.withHandledFailures(ctx, row); err != nil {
+		if row, err = retryplan.Upgrade(s.runs.planSource(ctx), row); err != nil {
 			return nil, err
 		}
 		if w := parent.Waits(); w.ForcedIn == parent.More.Revived {

@@ -102,6 +102,10 @@ var Fields = []RunOptionField{
 		"retain_failed", "2160h", durationCodec(func(t *RunTemplate) *int64 { return &t.RetainFailed }),
 		"Replaces retain for a run that fails, is canceled or expires.",
 	},
+	{
+		"strict_retry", true, boolCodec(func(t *RunTemplate) *bool { return &t.StrictRetry }),
+		"A retry of the workflow repeats no step that succeeded, and is refused if any step ran because of the failure.",
+	},
 }
 
 var enqueueOnlyFields = []RunOptionField{

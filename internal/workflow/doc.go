@@ -6,7 +6,7 @@
 //
 //   - An outcome that a handler acted on never changes. Every outcome is a
 //     step record. outcomes.go tracks which failures the handler moved past,
-//     and history.go selects the steps that a retry repeats. An error that is
+//     and package retryplan selects the steps that a retry repeats. An error that is
 //     not an outcome ends the attempt instead, see [StepTracker.Check].
 //   - A signal reaches exactly one wait. The state machine delivers it to one
 //     step, and signal_waits.go withdraws those that the handler does not read.

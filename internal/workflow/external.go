@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +24,7 @@ func (t *StepTracker) WaitExternal(ctx context.Context, id store.RunID, await fu
 				replayed, runErr = true, waitErr.err
 				return nil
 			}
-			r, err := t.findMarkerLocked(logCtx, internalName("result", subject))
+			r, err := t.findMarkerLocked(logCtx, retryplan.InternalName("result", subject))
 			if replayed = r != nil; replayed {
 				value, err = t.host.Result(logCtx, r)
 			}
@@ -70,7 +71,7 @@ func (t *StepTracker) recordExternal(ctx context.Context, id store.RunID, subjec
 		data, err := t.attempt.Seal(logCtx, value)
 		if err == nil && len(data) <= t.host.MaxPayload() { // another cluster may allow more
 			t.external.add(id)
-			t.addMarkerLocked(internalName("result", subject), data)
+			t.addMarkerLocked(retryplan.InternalName("result", subject), data)
 		}
 		return err
 	})

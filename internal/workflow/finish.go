@@ -96,7 +96,7 @@ func (t *StepTracker) Finish(ctx context.Context, err error, next *store.Continu
 		return !t.outcomes.failures[i].original || dropped[t.outcomes.failures[i].steps[0].id]
 	}) && !t.attempt.Ended() && t.attempt.OnOwnGoroutine()
 	if !ambiguous {
-		t.outcomes.selectCauses(causes, dropped, t.history.inherited, t.history.replaying())
+		t.outcomes.selectCauses(causes, dropped, t.inheritance.inherited, t.history.replaying())
 	}
 	if flushErr := t.flushFinalLocked(ctx); flushErr != nil {
 		// Do not wrap err: if it is permanent, no further attempt would write the
@@ -155,7 +155,7 @@ func (t *StepTracker) Fail(ctx context.Context) error {
 		return nil
 	}
 	t.recordMisuseLocked(ctx)
-	t.outcomes.selectCauses(nil, t.discardLocked(), t.history.inherited, t.attempt.Ended() || t.history.replaying())
+	t.outcomes.selectCauses(nil, t.discardLocked(), t.inheritance.inherited, t.attempt.Ended() || t.history.replaying())
 	return t.flushFinalLocked(ctx)
 }
 

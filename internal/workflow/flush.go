@@ -135,6 +135,9 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 		return nil, err
 	}
 
+	if !format.StepRetryFacts.Open(&t.level) {
+		dropRetryFacts(add.Steps)
+	}
 	if !upgraded {
 		for i := range add.Steps {
 			step := &add.Steps[i].Step
@@ -153,7 +156,7 @@ func (t *StepTracker) buildCommandLocked(ctx context.Context) (*store.AddSteps, 
 	update.Withdraw, err = t.signals.withdrawals(ctx, t.log, t.outcomes.handled)
 	first := b.written == 0 && len(add.Steps) > 0 // a non-nil Waits shows that the run records its handled failures
 	if first && err == nil {
-		update.InheritUnread, err = t.inheritsUnreadLocked(ctx)
+		update.InheritUnread, err = t.inheritance.hasUnreadSignals(ctx)
 	}
 	if first || len(update.Handled)+len(update.Withdraw)+len(update.Resume) > 0 || update.Next != nil ||
 		!slices.Equal(update.Causes, t.outcomes.savedCauses) {
@@ -237,7 +240,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 
 // faultLocked returns the reason to store for a step that is skipped because of r.
 func (t *StepTracker) faultLocked(r *store.Run) string {
-	if t.level >= format.SkipReasonKeepsCause.Level() {
+	if format.SkipReasonKeepsCause.Open(&t.level) {
 		return r.FaultWithCause()
 	}
 	return r.Fault()

@@ -158,7 +158,7 @@ func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
 	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.attempt.OnOwnGoroutine() {
 		return nil
 	}
-	if _, err := t.atLevel2Locked(ctx); err != nil || t.level < format.ConcurrentWorkflows.Level() {
+	if ok, err := t.level.reaches(ctx, format.ConcurrentWorkflows.Level()); !ok {
 		return err
 	}
 	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Concurrent: true})

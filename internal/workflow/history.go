@@ -1,19 +1,15 @@
 package workflow
 
 import (
-	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
-	"errors"
-	"slices"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A stepHistory looks up the steps that a workflow recorded in earlier attempts, and
-// decides which of them must execute again. Each manual restart of the finished run
-// (RetryNow) begins a new generation of step records.
+// A stepHistory looks up the steps that a workflow recorded in earlier attempts, and asks
+// the planner which of them must execute again. Each manual retry of the run (RetryNow)
+// begins a new generation of step records.
 type stepHistory struct {
 	log        StepLog
 	run        *store.Run
@@ -21,13 +17,9 @@ type stepHistory struct {
 	total      uint32 // steps that the run had when it was leased
 	caughtUp   bool
 
-	causes   lazySet[store.RunID]       // failed steps that made the workflow fail, and must be repeated
-	stale    lazySet[store.RunID]       // steps that were cleaned up or repeated, and their dependents
-	reverted lazySet[store.RunID]       // the stale steps whose dependents are repeated by default
-	policies map[string]StepRerunPolicy // by step name
-
-	inherited lazySet[store.RunID] // steps whose outcomes the handler acted on before the run restarted
-	sameInput map[store.RunID]bool // by earlier execution: whether it had the run's input
+	planner       retryplan.Planner
+	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
+	scratch       []*store.Run                  // backs the result of records
 
 	replayProgress
 }
@@ -42,122 +34,54 @@ const (
 )
 
 type stepLookupResult struct {
-	id           store.RunID
-	record       *store.Run  // nil if the step has to be executed
-	previous     *store.Run  // the execution that is being repeated, if any
-	first        store.RunID // the execution whose idempotency key is reused, if any
-	revertedNeed bool        // previous depended on a step that was cleaned up
+	id       store.RunID
+	record   *store.Run         // nil if the step has to be executed
+	previous *store.Run         // the execution that is being resumed or repeated, if any
+	rerun    retryplan.Decision // for previous
 }
 
 func newHistory(run *store.Run, log StepLog) stepHistory {
-	h := stepHistory{log: log, run: run}
-	if run.More != nil {
-		h.generation = run.More.Revived
-	}
+	h := stepHistory{log: log, run: run, generation: retryplan.Generation(run), planner: retryplan.NewPlanner(run)}
 	if st := run.Steps(); st != nil {
 		h.total, h.replayProgress = st.Added, newReplayProgress(st.Added)
-	}
-	for _, id := range run.Waits().Repeat {
-		h.causes.add(id)
 	}
 	return h
 }
 
-func (h *stepHistory) id(name string) store.RunID { return stepID(h.run.ID, name, h.generation) }
+func (h *stepHistory) id(name string) store.RunID {
+	return retryplan.StepID(h.run.ID, name, h.generation)
+}
 
 // find looks up a step of an earlier attempt. id must be h.id(name).
-func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepNumberingMode) (stepLookupResult, error) {
-	found := stepLookupResult{id: id}
+func (h *stepHistory) find(ctx context.Context, id store.RunID, name string, order stepNumberingMode, policy retryplan.Policy) (stepLookupResult, error) {
 	if h.total == 0 {
-		return found, nil
+		return stepLookupResult{id: id}, nil
 	}
-	latest, generation, err := h.latest(ctx, name, order)
-	if latest == nil {
-		return found, err
-	}
-
-	if more := latest.Step.More; more != nil {
-		generation = max(generation, more.Resumed)
-	}
-	if generation != h.generation && (h.cleanedUp(latest) || h.hasStaleNeed(latest)) {
-		h.stale.add(latest.ID) // dependents are always declared later
-	}
-	if generation == h.generation || !h.repeats(latest) {
-		if outcome := latest.Step.Inherited(); outcome != nil && outcome.State != store.Succeeded {
-			h.inherited.add(latest.ID)
-		}
-		return stepLookupResult{id: latest.ID, record: latest}, nil
+	records, err := h.records(ctx, name, order)
+	if len(records) == 0 {
+		return stepLookupResult{id: id}, err
 	}
 
-	found.previous, found.revertedNeed = latest, h.hasRevertedNeed(latest)
-	if st := latest.Steps(); !h.cleanedUp(latest) && (st == nil || !st.Undone) {
-		found.first = cmp.Or(latest.Step.First, latest.ID)
+	latest := records[len(records)-1]
+	if decision := h.planner.Decide(records, policy); decision.Action != retryplan.Keep {
+		return stepLookupResult{id: id, previous: latest, rerun: decision}, nil
 	}
-	return found, nil
+	return stepLookupResult{id: latest.ID, record: latest}, nil
 }
 
-// latest returns the most recent record of the named step, or nil, and notes that
-// the replay has reached that step. generation is the number of manual retries that
-// preceded the record.
-func (h *stepHistory) latest(ctx context.Context, name string, order stepNumberingMode) (latest *store.Run, generation uint32, err error) {
+// records returns the records of the named step, oldest first, and notes that the replay
+// has reached that step. The next call overwrites the result.
+func (h *stepHistory) records(ctx context.Context, name string, order stepNumberingMode) (_ []*store.Run, err error) {
 	if err := h.catchUp(ctx); err != nil {
-		return nil, 0, err
+		return nil, err
 	}
-	for g := range h.generation + 1 {
-		r, err := h.log.Step(ctx, stepID(h.run.ID, name, g))
-		if errors.Is(err, store.ErrNotFound) {
-			continue
-		}
-		if err != nil {
-			return nil, 0, err
-		}
-
-		if latest != nil {
-			h.stale.add(latest.ID)
-			order = inserted
-		}
-		if g != h.generation && !h.policies[name].KeepDependents && (slices.Contains(h.run.Steps().Tidied, r.ID) || h.hasRevertedNeed(r)) {
-			h.reverted.add(r.ID)
-		}
+	find := func(id store.RunID) (*store.Run, error) { return h.log.Step(ctx, id) }
+	h.scratch, err = retryplan.AppendRecords(h.scratch[:0], find, h.run, name)
+	for _, r := range h.scratch {
 		h.advance(r.Step, order)
-		latest, generation = r, g
+		order = inserted
 	}
-	return latest, generation, nil
-}
-
-// repeats reports whether a retried workflow must execute its earlier step r again.
-func (h *stepHistory) repeats(r *store.Run) bool {
-	waits := h.run.Waits()
-	switch {
-	case waits.Withdrawn.Has(r.Step.Number):
-		return false
-	case r.State == store.Succeeded:
-		// The marker of a failed wait is itself a successful step.
-		return h.cleanedUp(r) || h.hasRevertedNeed(r) && !r.Spec.AtMostOnce || r.Step.Kind == store.StepValue && h.causes[r.ID]
-	case r.Step.Inherited() != nil && !missedInheritance(r):
-		return h.causes[r.ID]
-	default:
-		return h.causes[r.ID] || r.CanceledWithParent() || !waits.Handled.Has(r.Step.Number)
-	}
-}
-
-// cleanedUp reports whether a retried workflow must run step r from scratch. A Finally
-// step ([store.StepFinally]) runs when a workflow ends, and may undo earlier work, such
-// as by deleting a machine. The result is true if:
-//
-//   - r is itself a Finally step;
-//   - a Finally step has undone the work of r; or
-//   - a dependency of r was undone or rerun, and r has [StepRerunPolicy].WithNeeds set.
-func (h *stepHistory) cleanedUp(r *store.Run) bool {
-	return r.Step.When == store.StepFinally || slices.Contains(h.run.Steps().Tidied, r.ID) || h.policies[r.Step.Name].WithNeeds && h.hasStaleNeed(r)
-}
-
-func (h *stepHistory) hasStaleNeed(r *store.Run) bool {
-	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.stale[need] })
-}
-
-func (h *stepHistory) hasRevertedNeed(r *store.Run) bool {
-	return slices.ContainsFunc(r.Step.Needs, func(need store.RunID) bool { return h.reverted[need] })
+	return h.scratch, err
 }
 
 // mayHavePassed reports whether an earlier attempt may have run past the handler's
@@ -177,26 +101,15 @@ func (h *stepHistory) catchUp(ctx context.Context) error {
 	return err
 }
 
-// resumable reports whether a retried workflow should resume this step where it
-// stopped rather than restart it. Only a child workflow can be resumed.
-func (l *stepLookupResult) resumable(spec *store.Spec) bool {
-	r := l.previous
-	// A restart would repeat the child's completed steps, unless cleanup reverted them.
-	return !l.first.IsZero() && !l.revertedNeed && r.Spec.Task == spec.Task && r.Step.When == store.StepNow && r.Steps() != nil && r.Steps().Added > 0
+// resumes reports whether the step, now declared with spec, continues its previous execution.
+func (l *stepLookupResult) resumes(spec *store.Spec) bool {
+	return l.rerun.Action == retryplan.Resume && l.previous.Spec.Task == spec.Task
 }
 
-// stepID derives a step's ID from its workflow's run ID, its name and the number
-// of manual retries (generation).
-//
-// The ID starts like the workflow's, so their records are adjacent in the database
-// and writing them does not rewrite the pages of older workflows.
-func stepID(run store.RunID, name string, generation uint32) store.RunID {
-	text := make([]byte, 0, 128)
-	text = append(binary.BigEndian.AppendUint32(append(text, run[:]...), generation), name...)
-	sum := sha256.Sum256(text)
-	entropy := [10]byte(sum[:10])
-	copy(entropy[:2], run[6:8])
-	return store.NewRunID(run.Time(), entropy)
+// resumesInPlace reports whether the step continues under its previous ID, as a child
+// workflow must in order to find its steps.
+func (l *stepLookupResult) resumesInPlace(spec *store.Spec) bool {
+	return l.resumes(spec) && retryplan.IsWorkflow(l.previous)
 }
 
 // SameTree reports whether two IDs share the prefix common to a workflow and its steps.

@@ -157,7 +157,7 @@ func TestRestartedChild_DoesNotRepeatAtMostOnceStep(t *testing.T) {
 	}
 }
 
-func TestRestartedChild_RepeatsCleanedUpAtMostOnceStep(t *testing.T) {
+func TestRestartedChild_RepeatsCleanedUpAtMostOnceStepIfNamed(t *testing.T) {
 	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
 		f.failSteps("ship")
 		f.runUnderLock(1, func(ctx context.Context) (string, error) {
@@ -165,9 +165,12 @@ func TestRestartedChild_RepeatsCleanedUpAtMostOnceStep(t *testing.T) {
 			effect.Step(ctx, "delete", "delete", scheduler.Needs(created), scheduler.Finally())
 			return created.Wait(ctx)
 		})
-		f.retry(scheduler.Failed)
+		f.retry(scheduler.Failed, "ship")
+		f.wantState(scheduler.Failed)
+		f.failSteps()
+		f.retrySteps("create")
 		f.wantResult("create")
-		f.wantEffects(strings.Fields("lock create delete unlock lock create delete ship unlock")...)
+		f.wantEffects(strings.Fields("lock create delete unlock lock delete unlock lock create delete ship unlock")...)
 	})
 }
 

@@ -55,6 +55,7 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 			return err
 		}
 		n.Run.ID, scope = found.id, t.scopes.enter(ctx)
+		t.outcomes.listReceived(&n.Step)
 		t.executing++
 		return nil
 	})
@@ -134,7 +135,8 @@ func (t *StepTracker) prepareInlineLocked(ctx context.Context) error {
 func (t *StepTracker) addInlineLocked(scope *inlineStepScope, n store.NewStep) {
 	t.scopes.exit(scope)
 	if len(scope.positions) > 0 {
-		n.Step.More = &store.StepMore{Positions: slices.Clone(scope.positions)}
+		n.Step.More = n.Step.More.Clone()
+		n.Step.More.Positions = slices.Clone(scope.positions)
 	}
 	t.signals.withdrawScope(scope)
 	t.addLocked(n, t.host.ValueSpec())

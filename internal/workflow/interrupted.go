@@ -52,7 +52,7 @@ func (t *StepTracker) flushFinalLocked(ctx context.Context) error {
 // This method writes those, and returns nil on success. It returns flushErr, the error
 // of the failed flush, if the lease was not the cause or there is nothing to write.
 func (t *StepTracker) flushWithoutLeaseLocked(ctx context.Context, flushErr error) error {
-	if !errors.Is(flushErr, worker.ErrLeaseLost) || t.level < store.Level2 {
+	if !errors.Is(flushErr, worker.ErrLeaseLost) || !t.level.AtLevel(store.Level2) {
 		return flushErr
 	}
 	if err := t.resolveUnknownWriteLocked(ctx); err != nil {

@@ -2,53 +2,54 @@ package workflow
 
 import (
 	"context"
-	"crypto/sha256"
 	"encoding/json"
-	"fmt"
 	"strconv"
-	"strings"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // A marker is a finished step that records an outcome which no other step
 // holds, such as a missed deadline. Names of markers are a storage format.
 
-// internalName returns a name for a step that the library adds on its own. A long
-// subject is shortened to fit the length limit for step names.
-func internalName(kind, subject string) string {
-	const maxSubject = 200
-	if len(subject) > maxSubject {
-		sum := sha256.Sum256([]byte(subject))
-		subject = fmt.Sprintf("%s~%x", strings.ToValidUTF8(subject[:maxSubject], ""), sum[:8])
-	}
-	return "$" + kind + " " + subject
-}
-
 // addMarkerLocked saves result for later attempts, in a new step that executes nothing,
 // and returns its ID. The step is lost if the handler fails before the next write.
 func (t *StepTracker) addMarkerLocked(name string, result []byte) store.RunID {
-	n := store.NewStep{
+	n := t.newMarker(name, result)
+	t.addLocked(n, t.host.ValueSpec())
+	return n.Run.ID
+}
+
+// addRaceMarkerLocked is addMarkerLocked for the outcome of a race.
+func (t *StepTracker) addRaceMarkerLocked(name string, result []byte, winner *store.Run) {
+	n := t.newMarker(name, result)
+	if winner.State.Final() && winner.State != store.Succeeded {
+		n.Step.More = &store.StepMore{Winner: winner.ID}
+	}
+	t.addLocked(n, t.host.ValueSpec())
+}
+
+func (t *StepTracker) newMarker(name string, result []byte) store.NewStep {
+	return store.NewStep{
 		Run:    store.NewRun{ID: t.history.id(name)},
 		Step:   store.Step{Name: name, Kind: store.StepValue, Marker: true},
 		Result: result,
 	}
-	t.addLocked(n, t.host.ValueSpec())
-	return n.Run.ID
 }
 
 // findMarkerLocked returns the named marker, or nil. A marker is an internal step that
 // saves a value so that later attempts of the workflow see the same value.
 func (t *StepTracker) findMarkerLocked(ctx context.Context, name string) (*store.Run, error) {
-	found, err := t.history.find(ctx, t.history.id(name), name, inserted)
+	found, err := t.history.find(ctx, t.history.id(name), name, inserted, retryplan.Policy{})
 	if err != nil {
 		return nil, err
 	}
+	t.inheritance.noteDeclared(found.id, retryplan.Policy{}, found.record)
 	return t.valueRecordLocked(ctx, name, found, store.Succeeded)
 }
 
 // mayHaveMarkers reports whether earlier attempts may have stored values for replay.
-func (t *StepTracker) mayHaveMarkers() bool { return t.history.total > 0 || t.restarted() }
+func (t *StepTracker) mayHaveMarkers() bool { return t.history.total > 0 || t.inheritance.restarted() }
 
 // A stepFailureRecord stores a failure so that a replayed workflow gets the same error.
 // It is used for failed waits and for steps that ran inside the workflow's own handler.
@@ -95,7 +96,7 @@ func (e *failedWaitError) Unwrap() error { return e.error }
 // subject) are counted. A handler may wait for one step several times, for example
 // timing out twice. The failures are numbered so that a replay sees them in the same
 // order. Successful waits need no number: once one succeeds, all later ones do too.
-func failedWaitCounter(subject string) string { return internalName("wait", subject) }
+func failedWaitCounter(subject string) string { return retryplan.InternalName("wait", subject) }
 
 func failedWaitName(subject string, position uint32) string {
 	return failedWaitCounter(subject) + " #" + strconv.Itoa(int(position))
@@ -139,7 +140,7 @@ func (t *StepTracker) Version(ctx context.Context, change string, latest int) (v
 		if version, ok = t.versions[change]; ok {
 			return nil
 		}
-		name := internalName("version", change)
+		name := retryplan.InternalName("version", change)
 		found, err := t.reserveNameLocked(logCtx, name, inserted)
 		if err != nil {
 			return err

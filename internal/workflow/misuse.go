@@ -31,7 +31,7 @@ func (t *StepTracker) recordMisuseLocked(ctx context.Context) {
 	if misuse == nil || t.attempt.Ended() {
 		return
 	}
-	if _, err := t.atLevel2Locked(ctx); err != nil || t.level < format.WorkflowMisuse.Level() {
+	if ok, _ := t.level.reaches(ctx, format.WorkflowMisuse.Level()); !ok {
 		return
 	}
 	record := &store.Misuse{Fence: t.attempt.Fence(), Error: worker.CutError((*misuse).Error())}

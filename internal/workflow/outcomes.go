@@ -14,7 +14,8 @@ import (
 // need a further retry.
 const maxCauses = 50_000
 
-// A stepFailureTracker decides which failed steps run again when a workflow is retried.
+// A stepFailureTracker records what a handler did about the failures of its steps, which
+// determines whether a retry of the workflow runs them again.
 //
 // A handler may recover from a failed step, for example by using a fallback. The step
 // is then stored as "handled", before the handler blocks or starts more work. A retry
@@ -23,6 +24,7 @@ const maxCauses = 50_000
 type stepFailureTracker struct {
 	failures []returnedStepError // in order of observation
 	passed   int                 // how many of them preceded the handler's last step
+	unlisted lazySet[uint32]     // numbers of their steps that no [store.StepMore].AfterFailures has
 
 	handled     store.StepSet   // steps stored as handled
 	savedCauses []store.RunID   // the stored value of causes
@@ -57,6 +59,26 @@ type stepRef struct {
 func (t *stepFailureTracker) observe(f returnedStepError) {
 	t.failures = append(t.failures, f)
 	t.markHandled(f.steps...)
+	for _, s := range f.steps {
+		if s.number != 0 {
+			t.unlisted.add(s.number)
+		}
+	}
+}
+
+// listReceived stores in a new step which failures it may be a reaction to.
+func (t *stepFailureTracker) listReceived(step *store.Step) {
+	if len(t.unlisted) > 0 {
+		step.More = step.More.Clone()
+		step.More.AfterFailures = slices.Sorted(maps.Keys(t.unlisted))
+	}
+}
+
+// markListed notes that later steps need not list the failures that step does.
+func (t *stepFailureTracker) markListed(step *store.Step) {
+	for i := 0; step.More != nil && i < len(step.More.AfterFailures); i++ {
+		delete(t.unlisted, step.More.AfterFailures[i])
+	}
 }
 
 // markHandled notes that the handler has seen these steps fail, and presumes that it

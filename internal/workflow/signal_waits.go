@@ -2,9 +2,9 @@ package workflow
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -28,16 +28,8 @@ type signalWaiter struct {
 	abandonedAt  int        // len(signalWaiterSet.all) when the handler gave up on it
 }
 
-// Reasons for giving a signal wait a new step, used in that step's stored name:
-//   - afterRejection: the old step received a signal that could not be decoded.
-//   - afterAbandonment: the handler stopped waiting, then later waited again.
-const (
-	afterRejection   = "retry"
-	afterAbandonment = "reopen"
-)
-
 func (w *signalWaiter) replacementName(kind string) string {
-	return fmt.Sprintf("%s #%d", internalName(kind, w.template.Step.Name), w.replacements+1)
+	return retryplan.ReplacementName(kind, w.template.Step.Name, w.replacements+1)
 }
 
 // replacement returns the step that continues the wait after its step old.

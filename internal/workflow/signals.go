@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -49,9 +50,9 @@ func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter
 	t.signals.bind(w, found.id)
 
 	if r := found.record; r != nil && t.signals.wasWithdrawn(r) {
-		var next *store.Run
-		if next, _, err = t.history.latest(ctx, w.replacementName(afterRejection), inserted); next != nil {
-			err = t.replaceWaitStepLocked(ctx, w, r, afterRejection)
+		var next []*store.Run
+		if next, err = t.history.records(ctx, w.replacementName(retryplan.AfterRejection), inserted); len(next) > 0 {
+			err = t.replaceWaitStepLocked(ctx, w, r, retryplan.AfterRejection)
 		}
 	} else if r != nil && !r.State.Final() && r.Step.Guard() != store.GuardNone {
 		if t.validator.start(ctx, t.goroutines.group(), t.pollSignals); r.Answer() != nil {
@@ -63,9 +64,10 @@ func (t *StepTracker) declareWaitStepLocked(ctx context.Context, w *signalWaiter
 
 // replaceWaitStepLocked adds a new workflow step so that w can keep waiting. The old
 // step was canceled or received an undecodable signal; kind specifies which. The old
-// deadline still applies, unless the run was manually retried after old was added.
+// deadline still applies, unless the run was manually retried after old was added
+// and does not have StrictRetry.
 func (t *StepTracker) replaceWaitStepLocked(ctx context.Context, w *signalWaiter, old *store.Run, kind string) error {
-	n := w.replacement(old, kind, old.ID == t.history.id(old.Step.Name))
+	n := w.replacement(old, kind, old.ID == t.history.id(old.Step.Name) || t.run.Spec.StrictRetry)
 	_, err := t.declareWaitStepLocked(ctx, w, n, inserted)
 	return err
 }
@@ -82,7 +84,7 @@ func (t *StepTracker) activateWaitsLocked(ctx context.Context, ids []store.RunID
 		}
 		if w.withdrawn != nil {
 			t.signals.renew(w)
-			if err := t.replaceWaitStepLocked(ctx, w, w.withdrawn, afterAbandonment); err != nil {
+			if err := t.replaceWaitStepLocked(ctx, w, w.withdrawn, retryplan.AfterAbandonment); err != nil {
 				return err
 			}
 		}
@@ -148,7 +150,7 @@ func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run)
 	case w.id != r.ID: // by another goroutine
 		return true, nil
 	case t.signals.wasWithdrawn(r):
-		return true, t.replaceWaitStepLocked(ctx, w, r, afterAbandonment)
+		return true, t.replaceWaitStepLocked(ctx, w, r, retryplan.AfterAbandonment)
 	case r.State != store.Succeeded:
 		return false, nil
 	case t.outcomes.handled.Has(r.Step.Number), r.Step.More == nil && t.history.replaying():
@@ -165,7 +167,7 @@ func (t *StepTracker) replaceIfUnusableLocked(ctx context.Context, r *store.Run)
 		return false, err
 	}
 	t.signals.reject(r)
-	return true, t.replaceWaitStepLocked(ctx, w, r, afterRejection)
+	return true, t.replaceWaitStepLocked(ctx, w, r, retryplan.AfterRejection)
 }
 
 // releaseUnreadLocked gives up the signal waits that a successful handler left

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -30,26 +31,25 @@ type StepTracker struct {
 	order      replayOrder
 	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
 
-	mu        chansync.Locker        // guards all below; held during calls to the log
-	declared  map[store.RunID]string // step names used by this attempt
-	history   stepHistory
-	batch     uncommittedStepBuffer
-	outcomes  stepFailureTracker
-	signals   signalWaiterSet
-	validator signalPoller
-	scopes    workflowWaitSequencer
-	level     uint16 // the cluster's data format version; 0 until queried
-	abortErr  error  // overrides the handler's result
-	mismatch  bool   // aborted because the code does not match the recorded steps
-	follows   bool   // a step's result will be the workflow's result
+	mu          chansync.Locker        // guards all below; held during calls to the log
+	declared    map[store.RunID]string // step names used by this attempt
+	history     stepHistory
+	inheritance stepInheritance
+	batch       uncommittedStepBuffer
+	outcomes    stepFailureTracker
+	signals     signalWaiterSet
+	validator   signalPoller
+	scopes      workflowWaitSequencer
+	level       clusterLevel
+	abortErr    error // overrides the handler's result
+	mismatch    bool  // aborted because the code does not match the recorded steps
+	follows     bool  // a step's result will be the workflow's result
 
 	idleTimers lazySet[store.RunID] // sleep steps to cancel when the handler returns
 	canceled   lazySet[store.RunID] // by the handler
 	external   lazySet[store.RunID] // other runs whose results this attempt recorded
 	publisher  queryableStatePublisher
 	versions   map[string]int
-
-	repeatedNeeds map[store.RunID][]store.RunID // by finished step: its dependencies that have run again since
 
 	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // a cleanup step was written without buffering
@@ -70,6 +70,8 @@ func NewStepTracker(attempt *worker.Execution, log StepLog, host PublicAPIAdapte
 func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host PublicAPIAdapter) *StepTracker {
 	f := &StepTracker{log: log, host: host, attempt: attempt, run: run, declared: make(map[store.RunID]string), history: newHistory(run, log)}
 	f.inlineReturned.L = &f.mu
+	f.level.log = log
+	f.inheritance = stepInheritance{run: run, log: log, host: host, level: &f.level, history: &f.history}
 	waits := run.Waits()
 	f.batch.written = f.history.total
 	f.outcomes.handled, f.outcomes.savedCauses = waits.Handled, waits.Causes
@@ -99,7 +101,7 @@ func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.
 }
 
 func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *store.Spec, order stepNumberingMode) (stepLookupResult, error) {
-	found, err := t.reserveNameLocked(ctx, n.Step.Name, order)
+	found, err := t.reserveStepLocked(ctx, n.Step.Name, order, retryplan.PolicyOf(&n.Step))
 	if err != nil {
 		return found, err
 	}
@@ -111,7 +113,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	}
 	if n.Step.When == store.StepNow {
 		t.outcomes.markProgress()
-		n.Step.Needs = t.withRepeatedNeedsLocked(n.Step.Needs)
+		n.Step.Needs = t.history.withRepeatedNeeds(n.Step.Needs)
 	}
 	if n.Step.Kind == store.StepSleep {
 		t.idleTimers.add(found.id)
@@ -121,12 +123,12 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		if r.Spec.Task != spec.Task {
 			return found, mismatchErrorf("step %q was a run of task %q, but the current code declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
 		}
-		t.noteRepeatedNeedsLocked(r, n.Step.Needs)
+		t.history.noteRepeatedNeeds(r, n.Step.Needs, t.declared)
 		return found, nil
 	}
 
 	resume := false
-	if found.resumable(spec) {
+	if found.resumesInPlace(spec) {
 		if resume, err = t.atLevel2Locked(ctx); err != nil {
 			return found, err
 		}
@@ -137,11 +139,11 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		t.batch.addResume(found.previous, n.Step.Needs)
 	} else {
 		n.Run.ID = found.id
-		if n.Step.First, err = t.idempotencyKeyLocked(ctx, &n.Step, found); err != nil {
+		if err := t.prepareRerunLocked(ctx, &n, spec, found); err != nil {
 			return found, err
 		}
-		if err := t.inheritOutcomeLocked(ctx, &n.Step, spec, found); err != nil {
-			return found, err
+		if n.Step.When == store.StepNow {
+			t.outcomes.listReceived(&n.Step)
 		}
 		t.keepCleanupOrder(&n.Step, found.previous)
 		t.addLocked(n, spec)
@@ -157,12 +159,19 @@ func (t *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 		n.Step.More = n.Step.More.Clone()
 		n.Step.More.Precedes = later
 	}
+	n.Step.Rerun |= store.RerunRecorded
+	t.outcomes.markListed(&n.Step)
 	t.batch.add(n, spec, t.run.Spec)
 }
 
 // reserveNameLocked fails if this attempt has already used the step name. Otherwise it
 // marks the name as used and looks up the step that an earlier attempt stored under it.
 func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order stepNumberingMode) (stepLookupResult, error) {
+	return t.reserveStepLocked(ctx, name, order, retryplan.Policy{})
+}
+
+// reserveStepLocked is reserveNameLocked for a step that may have a policy.
+func (t *StepTracker) reserveStepLocked(ctx context.Context, name string, order stepNumberingMode, policy retryplan.Policy) (stepLookupResult, error) {
 	id := t.history.id(name)
 	if _, duplicate := t.declared[id]; duplicate {
 		return stepLookupResult{}, fmt.Errorf("name is already in use: %w", store.ErrDuplicate)
@@ -173,7 +182,11 @@ func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order 
 	t.declared[id] = name
 	t.noteDeclaredLocked(name)
 
-	found, err := t.history.find(ctx, id, name, order)
+	found, err := t.history.find(ctx, id, name, order, policy)
+	t.inheritance.noteDeclared(id, policy, found.record)
+	if found.record != nil {
+		t.outcomes.markListed(found.record.Step)
+	}
 	if found.id != id {
 		t.declared[found.id] = name
 	}
@@ -183,9 +196,9 @@ func (t *StepTracker) reserveNameLocked(ctx context.Context, name string, order 
 }
 
 // Recorded reports whether declaring the named step would find an existing one.
-func (t *StepTracker) Recorded(ctx context.Context, name string) (ok bool, err error) {
+func (t *StepTracker) Recorded(ctx context.Context, name string, policy retryplan.Policy) (ok bool, err error) {
 	err = t.withLock(ctx, func(logCtx context.Context) error {
-		found, err := t.history.find(logCtx, t.history.id(name), name, inserted)
+		found, err := t.history.find(logCtx, t.history.id(name), name, inserted, policy)
 		ok = found.record != nil
 		return err
 	})
@@ -209,21 +222,35 @@ func (t *StepTracker) RequireLevel2(ctx context.Context, feature string) error {
 // RequireLevel is like [StepTracker.RequireLevel2] for any format level.
 func (t *StepTracker) RequireLevel(ctx context.Context, level uint16, feature string) error {
 	return t.withLock(ctx, func(logCtx context.Context) error {
-		if _, err := t.atLevel2Locked(logCtx); err != nil || t.level >= level {
+		if ok, err := t.level.reaches(logCtx, level); ok || err != nil {
 			return err
 		}
-		return &store.LevelError{Feature: feature, Required: level, Active: t.level}
+		return &store.LevelError{Feature: feature, Required: level, Active: t.level.active}
 	})
 }
 
 // atLevel2Locked reports whether the cluster has been upgraded to data format level 2
-// or later. The result does not change during an attempt.
+// or later.
 func (t *StepTracker) atLevel2Locked(ctx context.Context) (ok bool, err error) {
-	if t.level == 0 {
-		t.level, err = t.log.Level(ctx)
-	}
-	return t.level >= store.Level2, err
+	return t.level.reaches(ctx, store.Level2)
 }
+
+// A clusterLevel caches the cluster's data format level, so that it does not change
+// during an attempt.
+type clusterLevel struct {
+	log    StepLog
+	active uint16 // 0 until queried
+}
+
+func (l *clusterLevel) reaches(ctx context.Context, level uint16) (ok bool, err error) {
+	if l.active == 0 {
+		l.active, err = l.log.Level(ctx)
+	}
+	return l.AtLevel(level), err
+}
+
+// AtLevel implements [format.Cluster]. It is false until reaches has been called.
+func (l *clusterLevel) AtLevel(level uint16) bool { return l.active >= level }
 
 // withLock runs the given function with t.mu held. If the function fails for any reason
 // but an invalid request, the attempt is aborted; see [StepTracker.Check].

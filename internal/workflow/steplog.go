@@ -23,7 +23,7 @@ type StepLog interface {
 	// records may hold only the ID and state.
 	Dependency(ctx context.Context, id store.RunID) (*store.Run, error)
 	// Inherited returns the record of the named step from before the run restarted,
-	// or [store.ErrNotFound]; see [FindInherited]. It requires format level 2.
+	// or [store.ErrNotFound]; see [retryplan.Restart] and [UnreadSignalsName]. It requires format level 2.
 	Inherited(ctx context.Context, name string) (*store.Run, error)
 	// Add applies the command atomically. If outdated is true, it had no effect
 	// because a step that it refers to has changed. A lost lease is reported as
@@ -57,6 +57,8 @@ type PublicAPIAdapter interface {
 	// SameInput reports whether an earlier execution of the restarted child workflow
 	// had the same input as this one.
 	SameInput(ctx context.Context, execution *store.Run) (bool, error)
+	// HadInput reports whether a finished step had the given input, which is encoded.
+	HadInput(ctx context.Context, step *store.Run, input []byte) (bool, error)
 	// AttemptError converts err to the attempt's result; overload becomes a snooze.
 	AttemptError(err error) error
 	// ValueSpec returns the run options of steps that only store a value, such as inline

@@ -65,11 +65,12 @@ func (t *StepTracker) WaitAny(ctx context.Context, name string, ids []store.RunI
 				return err
 			}
 		}
+		won := runs[winner]
 		if err := t.finishWaitAnyLocked(logCtx, runs, winner); err != nil {
 			return err
 		}
 		result, _ := json.Marshal(t.declared[ids[winner]]) // a string always encodes
-		t.addMarkerLocked(name, result)
+		t.addRaceMarkerLocked(name, result, won)
 		return t.flushLocked(logCtx)
 	})
 	if err == nil {

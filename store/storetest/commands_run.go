@@ -65,6 +65,7 @@ func (g *Generator) spec() *store.Spec {
 	if g.Level >= format.PauseOnFailure.Level() && g.oneIn(4) {
 		spec.PauseOnFailure = g.rng.Int64N(int64(time.Minute))
 	}
+	spec.StrictRetry = g.Level >= format.StrictRetry.Level() && g.oneIn(4)
 	return spec
 }
 

@@ -81,7 +81,23 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	case 6:
 		n.Skipped, n.Met = "a step has failed", uint32(len(n.Step.Needs))
 	}
+	if g.Level >= format.StrictRetry.Level() && g.oneIn(4) {
+		g.continueExecution(&n)
+	}
 	return n
+}
+
+// continueExecution gives n what a step keeps when its workflow is retried.
+func (g *Generator) continueExecution(n *store.NewStep) {
+	n.Step.Rerun = store.RerunRecorded
+	n.Step.More = &store.StepMore{AfterFailures: []uint32{1}, Due: g.rng.Int64N(int64(time.Hour)), EndBy: g.rng.Int64N(int64(time.Hour))}
+	switch n.Step.Kind {
+	case store.StepTask:
+		n.Checkpoint = []byte("900")
+	case store.StepSignal:
+		n.Answer = &store.Signal{Name: "go", Value: []byte("1"), Direct: true}
+	default:
+	}
 }
 
 // deferToSteps sometimes rewrites rep, the report of a successful attempt, so that

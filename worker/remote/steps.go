@@ -248,7 +248,7 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 		return nil, scheduler.ErrNotFound
 	case step.Step.Parent != run:
 		// A restarted child workflow may read its earlier executions, to compare inputs.
-		if earlier, err := workflow.IsEarlierExecution(w.node.Runs.Find, run, step.ID); !earlier || q.GetGet() == nil {
+		if earlier, err := w.node.Runs.IsEarlierExecution(run, step.ID); !earlier || q.GetGet() == nil {
 			return nil, cmp.Or(err, scheduler.ErrNotFound)
 		}
 	}
@@ -315,6 +315,12 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 		}
 		if limit := w.node.RemoteWorkers.MaxPayload(); len(result) > limit {
 			return nil, runspec.PayloadTooLarge("result", len(result), limit)
+		}
+		if limit := w.node.RemoteWorkers.MaxPayload(); len(n.Checkpoint) > limit {
+			return nil, runspec.PayloadTooLarge("checkpoint", len(n.Checkpoint), limit)
+		}
+		if n.Answer != nil && len(n.Answer.Value) > 0 && !json.Valid(n.Answer.Value) {
+			return invalid(fmt.Errorf("step %q has a signal that is not JSON", n.Step.Name))
 		}
 		for _, value := range [][]byte{n.Run.Input, result} {
 			if len(value) > 0 && !json.Valid(value) {

@@ -250,6 +250,7 @@ export type Fields = {
   retain_failed?: string;
   start?: string;
   steps?: Array<StepFields>;
+  strict_retry?: boolean;
   task?: string;
   tenant?: string;
   timeout?: string;
@@ -301,6 +302,7 @@ export type FieldsPatch = {
   retain_failed?: unknown;
   start?: unknown;
   steps?: unknown;
+  strict_retry?: unknown;
   task?: unknown;
   tenant?: unknown;
   timeout?: unknown;
@@ -871,6 +873,7 @@ export type StepFields = {
   repeat_with_needs?: boolean;
   retain?: Fields['retain'];
   retain_failed?: Fields['retain_failed'];
+  strict_retry?: Fields['strict_retry'];
   task: Fields['task'];
   tenant?: Fields['tenant'];
   timeout?: Fields['timeout'];
@@ -905,6 +908,7 @@ export type Submission = {
   queue?: string;
   retain?: string;
   retain_failed?: string;
+  strict_retry?: boolean;
   task?: string;
   tenant?: string;
   timeout?: string;

@@ -38,13 +38,13 @@ var Escapement = ImportPolicy{
 	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/backup", "internal/node", "internal/workflow", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/node", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid",
 		}},
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
-			"internal/workflow", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
+			"internal/workflow", "internal/workflow/retryplan", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
 			"internal/backup", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
@@ -53,7 +53,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/backup", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/spawn", "cluster", "store", "worker", "internal/runspec"}},
+		{Path: "internal/workflow", May: []string{"internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -67,6 +67,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/threshold", Pure: true},
 		{Path: "store", Pure: true, May: []string{"dag", "internal/chainid", "internal/format", "internal/threshold"}},
 		{Path: "internal/runspec", Pure: true, May: []string{"store"}},
+		{Path: "internal/workflow/retryplan", Pure: true, May: []string{"store"}},
 		{Path: "internal/suggest", Pure: true},
 		{Path: "internal/textparse", Pure: true},
 		{Path: "internal/httpbind"},

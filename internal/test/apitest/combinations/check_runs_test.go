@@ -316,6 +316,24 @@ func (w *world) checkFailurePauses() {
 	}
 }
 
+// checkStrictRetries checks that the steps of a workflow with StrictRetry inherit it, and
+// that no retry gives a step that succeeded another run.
+func (w *world) checkStrictRetries() {
+	for _, r := range w.order {
+		if r.parent == nil || r.parent.last.Options["strict_retry"] == nil || r.last.State != scheduler.Succeeded || r.last.StepKind == "marker" {
+			continue
+		}
+		if r.last.StepKind == "" && r.last.Options["strict_retry"] == nil {
+			w.violateLocked("strict", "%v did not inherit StrictRetry", r)
+		}
+		for _, other := range w.order {
+			if other.parent == r.parent && other.last.Step == r.last.Step && other.last.StepNumber > r.last.StepNumber {
+				w.violateLocked("strict", "%v repeats %v, which had succeeded", other, r)
+			}
+		}
+	}
+}
+
 // checkOverlap checks that the runs of a schedule do not execute together unless it allows that.
 func (w *world) checkOverlap() {
 	w.checkClaims("overlap", "the limit of a schedule", w.activeClaims(), func(x *execution) (scope, bool) {

@@ -48,6 +48,7 @@ var guarantees = map[string]guarantee{
 	"total_timeout": checkedBy("times"), "expire_after": checkedBy("times"),
 	"exclusive":    checkedBy("exclusive"),
 	"at_most_once": checkedBy("at most once"),
+	"strict_retry": checkedBy("strict"),
 	"attempts":     checkedBy("attempts"), "backoff": checkedBy("attempts"), "max_backoff": checkedBy("attempts"),
 	"backoff_factor": checkedBy("attempts"), "backoff_jitter": checkedBy("attempts"),
 	"cost":             checkedBy("rates"),

@@ -29,6 +29,7 @@ type batch struct {
 	number     uint64
 	executions map[uint64]*execution // by seed
 	crashes    atomic.Int64
+	operator   func(*execution, context.Context, *scheduler.Scheduler) error
 }
 
 // An execution is a program and the outside world that it acts on.
@@ -43,14 +44,27 @@ type execution struct {
 	confirmed  sync.Map // idempotency keys whose signal was sent
 	results    sync.Map // of inline steps, by the workflow's run ID and the step's name
 	lastResult atomic.Int64
-	sent       int // messages accepted
+	sent       int  // messages accepted
+	reacts     bool // some errors are returned only after another step, and tasks save checkpoints
 
 	mu    sync.Mutex
 	trace []string
+	calls []call // since the last retry
 }
 
+// A call is one attempt of a step that has an effect.
+type call struct {
+	effect       string
+	key          scheduler.RunID
+	resumed      bool // it found a checkpoint
+	checkpointed bool // it saved one
+}
+
+// operatorFailed prefixes the last entry of a trace if the operator returned an error.
+const operatorFailed = "operator: "
+
 func newBatch(number uint64, f features) *batch {
-	b := &batch{number: number, executions: make(map[uint64]*execution)}
+	b := &batch{number: number, executions: make(map[uint64]*execution), operator: (*execution).operate}
 	for i := range uint64(batchSize) {
 		p := generate(number*batchSize+i, f)
 		b.executions[p.seed] = &execution{program: p, batch: b}
@@ -69,8 +83,8 @@ func (b *batch) run(t *testing.T, s *schedulertest.Scheduler) {
 		wg.Go(func() {
 			ctx, cancel := context.WithTimeout(t.Context(), 6*time.Hour)
 			defer cancel()
-			if err := x.operate(ctx, s.Scheduler); err != nil {
-				x.emit("operator: " + err.Error())
+			if err := b.operator(x, ctx, s.Scheduler); err != nil {
+				x.emit(operatorFailed + err.Error())
 			}
 		})
 	}
@@ -113,15 +127,7 @@ func (x *execution) emit(effect string) {
 // operate runs the program to its end. Then it repairs all faults and retries
 // what can be retried.
 func (x *execution) operate(ctx context.Context, s *scheduler.Scheduler) error {
-	var opts []scheduler.RunOption
-	if x.timeout > 0 {
-		opts = append(opts, scheduler.TotalTimeout(x.timeout))
-	}
-	id, err := s.Enqueue(ctx, workflowTask.With(ref{Seed: x.seed, Op: -1}, opts...))
-	if err != nil {
-		return err
-	}
-	run, err := x.await(ctx, s, id, x.cancelAfter)
+	run, err := x.start(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -132,11 +138,19 @@ func (x *execution) operate(ctx context.Context, s *scheduler.Scheduler) error {
 	if err := x.retryCleanup(ctx, s, run, resume); err != nil || !resume {
 		return err
 	}
-	if err := s.RetryNow(ctx, id); err != nil {
-		return err
+	return x.retry(ctx, s, run.ID)
+}
+
+// start runs the program until it first ends.
+func (x *execution) start(ctx context.Context, s *scheduler.Scheduler, opts ...scheduler.RunOption) (scheduler.Run, error) {
+	if x.timeout > 0 {
+		opts = append(opts, scheduler.TotalTimeout(x.timeout))
 	}
-	_, err = x.await(ctx, s, id, 0)
-	return err
+	id, err := s.Enqueue(ctx, workflowTask.With(ref{Seed: x.seed, Op: -1}, opts...))
+	if err != nil {
+		return scheduler.Run{}, err
+	}
+	return x.await(ctx, s, id, x.cancelAfter)
 }
 
 // await sends a run its messages, and records its outcome after quietTime.

@@ -15,6 +15,9 @@ const attempts = 3
 // sameKey marks an effect that is repeated with its original idempotency key.
 const sameKey = " with the same key"
 
+// reaction prefixes the name of a step that a workflow runs before it returns an error.
+const reaction = "react to "
+
 // A ref is the input of every task.
 type ref struct {
 	Seed   uint64
@@ -46,7 +49,10 @@ func (b *batch) handlers() []scheduler.Option {
 		scheduler.WithHandler(effectTask, func(ctx context.Context, r ref) (int, error) {
 			x, attempt := b.executions[r.Seed], scheduler.Current(ctx)
 			o := x.ops[r.Op]
+			x.recordCall(attempt, r.Effect)
 			switch {
+			case r.Effect == reaction+o.name():
+				o = new(op)
 			case r.Effect == o.cleanupName():
 				o = &op{takes: time.Duration(o.variant) * time.Second, broken: o.cleanupBroken}
 			case o.kind == opConfirm:
@@ -62,6 +68,14 @@ func (b *batch) handlers() []scheduler.Option {
 			return 0, x.perform(ctx, o, r.Effect)
 		}),
 	}
+}
+
+func (x *execution) recordCall(attempt *scheduler.Execution, effect string) {
+	c := call{effect: effect, key: attempt.IdempotencyKey(), resumed: attempt.Saved() != nil}
+	c.checkpointed = x.reacts && attempt.Checkpoint(true) == nil
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.calls = append(x.calls, c)
 }
 
 func lateSignal(o *op) scheduler.Signal[int] { return scheduler.NewSignal[int]("late " + o.name()) }
@@ -82,6 +96,9 @@ func (x *execution) block(ctx context.Context, ops []*op) error {
 		err := x.statement(ctx, o, tasks)
 		if err != nil && o.handled && (o.kind != opInline || errors.Is(err, errBroken)) {
 			err = x.block(ctx, o.fallback)
+		}
+		if err != nil && x.reacts && !o.handled && o.variant == 2 && (o.kind != opInline || errors.Is(err, errBroken)) {
+			_, _ = x.declare(ctx, o, reaction+o.name()).Wait(ctx)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", o.name(), err)

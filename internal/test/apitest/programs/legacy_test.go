@@ -10,7 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// This file replaces level2_test.go for a release that lacks those features.
+// This file replaces level2_test.go and retries_test.go for a release that lacks those features.
 
 func level2Options(*op) []scheduler.StepOption { return nil }
 
@@ -26,4 +26,12 @@ func (*execution) checkUnread(scheduler.Run) error { return nil }
 
 func (*execution) retryCleanup(context.Context, *scheduler.Scheduler, scheduler.Run, bool) error {
 	return nil
+}
+
+func (x *execution) retry(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) error {
+	err := s.RetryNow(ctx, id)
+	if err == nil {
+		_, err = x.await(ctx, s, id, 0)
+	}
+	return err
 }

@@ -51,7 +51,7 @@ func options() []scheduler.ScheduleOption {
 		scheduler.Except(scheduler.Days("2000-12-25", "2001-01-01"), scheduler.NamedCalendar("closed")),
 		scheduler.Except(scheduler.Blackout(at, at.Add(time.Nanosecond)), scheduler.BlackoutWindow("0 22 * * FRI", 8*time.Hour), scheduler.ICS([]byte(holidays))),
 
-		scheduler.Timeout(time.Minute), scheduler.Timeout(scheduler.NoTimeout), scheduler.TotalTimeout(time.Hour), scheduler.ExpireAfter(time.Hour), scheduler.Exclusive(), scheduler.Key("customer"),
+		scheduler.Timeout(time.Minute), scheduler.Timeout(scheduler.NoTimeout), scheduler.TotalTimeout(time.Hour), scheduler.ExpireAfter(time.Hour), scheduler.Exclusive(), scheduler.StrictRetry(), scheduler.Key("customer"),
 		scheduler.PauseOnFailure(time.Hour), scheduler.Cost(500), scheduler.InQueue("slow"), scheduler.ForTenant("acme"), scheduler.Priority(scheduler.Low), scheduler.Priority(scheduler.Critical),
 		scheduler.Retain(2160 * time.Hour), scheduler.RetainFailed(2160 * time.Hour),
 		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),

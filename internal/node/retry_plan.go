@@ -1,0 +1,217 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// maxNamedSteps limits the steps that the error of a refused retry names.
+const maxNamedSteps = 5
+
+// A RetryPlan is what a retry of a run would do.
+type RetryPlan struct {
+	Run     *store.Run
+	Steps   []retryplan.Step
+	Refusal error // that the retry would return; wraps [store.ErrConflict]
+}
+
+// PlanRetry returns what [RunService.Retry] would do or, if there are steps,
+// [RunService.RetrySteps]. It changes nothing.
+func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
+	if ctx, err = r.replica.CatchUp(Linearizable(ctx)); err != nil {
+		return plan, err
+	}
+	for {
+		if len(steps) > 0 {
+			plan, err = r.planRetrySteps(ctx, id, steps)
+		} else {
+			plan, err = r.planRetryNow(ctx, id)
+		}
+		switch {
+		case errors.Is(err, errOutdated):
+			continue
+		case errors.Is(err, store.ErrConflict) && plan.Run != nil:
+			plan.Refusal, err = err, nil
+		}
+		return plan, err
+	}
+}
+
+func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan RetryPlan, err error) {
+	if plan.Run, err = r.Latest(ctx, id); err != nil {
+		return plan, err
+	}
+	run := plan.Run
+	if cleanup, err := r.cleanupToRetry(run); len(cleanup) > 0 || err != nil {
+		plan.Steps = retryplan.RetryCleanup(cleanup)
+		return plan, cmp.Or(err, cleanupRefusal(plan.Steps))
+	}
+
+	switch paused := r.pausedIn(run.ID); {
+	case len(paused) > 0:
+		plan.Steps, err = r.planPaused(ctx, paused)
+		return plan, err
+	case run.State == store.Succeeded:
+		return plan, fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
+	case !run.State.Final():
+		return plan, r.checkCommand(&store.RunCommand{ID: run.ID})
+	}
+	plan.Steps, err = r.planCommand(ctx, run, nil)
+	return plan, err
+}
+
+// planPaused joins the plans of the workflows that [RunService.retryPausedIn] retries.
+func (r *RunService) planPaused(ctx context.Context, paused []*store.Run) (all []retryplan.Step, refused error) {
+	for _, run := range paused {
+		steps, err := r.planCommand(ctx, run, nil)
+		if err != nil && !errors.Is(err, store.ErrConflict) {
+			return nil, err
+		}
+		all, refused = append(all, steps...), cmp.Or(err, refused)
+	}
+	return all, refused
+}
+
+func (r *RunService) planRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
+	var forced []store.RunID
+	if plan.Run, forced, err = r.checkRetrySteps(ctx, id, steps); err == nil {
+		plan.Steps, err = r.planCommand(ctx, plan.Run, forced)
+	}
+	return plan, err
+}
+
+// planCommand plans the command that retries run, and returns the error that it would get.
+func (r *RunService) planCommand(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
+	c, err := r.retryCommand(ctx, run)
+	if errors.Is(err, store.ErrNotFound) {
+		err = errOutdated // it was retried or deleted meanwhile
+	}
+	if err != nil {
+		return nil, err
+	}
+	steps, err := r.planSteps(ctx, c.Row, forced)
+	return steps, cmp.Or(err, r.checkCommand(&c))
+}
+
+func (r *RunService) checkCommand(c *store.RunCommand) error {
+	var res store.Result
+	r.replica.View(func(st *store.State) { res = st.CheckRetry(c) })
+	if res.Code == store.CodeNotFound {
+		return errOutdated // it has finished meanwhile
+	}
+	return ResultError(res)
+}
+
+// checkRetry returns [ErrNotResumable] if the planner objects to a retry of run. forced
+// holds the steps that the caller has named, and the child workflows that contain them.
+func (r *RunService) checkRetry(ctx context.Context, run *store.Run, forced []store.RunID) error {
+	if !retryplan.MayObject(run) {
+		return nil
+	}
+	_, err := r.planSteps(ctx, run, forced)
+	return err
+}
+
+// planSteps is like [RunService.checkRetry], but always returns the plan.
+func (r *RunService) planSteps(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
+	steps, err := retryplan.Make(r.planSource(ctx), run, forced)
+	if err != nil {
+		return nil, err
+	}
+
+	// Naming a successful at-most-once step only lifts its protection.
+	runsAgain := make(map[store.RunID]bool, len(forced))
+	for i := 0; len(forced) > 0 && i < len(steps); i++ {
+		runsAgain[steps[i].Record.ID] = steps[i].Action != retryplan.Keep
+	}
+	for _, id := range forced {
+		if runsAgain[id] {
+			continue
+		}
+		if step, err := r.Find(id); err != nil {
+			return nil, fmt.Errorf("step %v: %w", id, err)
+		} else if retryplan.SucceededAtMostOnce(step) {
+			return steps, succeededStepError(step)
+		}
+	}
+	return steps, refusal(run, steps)
+}
+
+func (r *RunService) planSource(ctx context.Context) retryplan.Source {
+	return retryplan.Source{Run: r.Find, Level1: !r.replica.AtLevel(store.Level2), Steps: func(id store.RunID) (steps []*store.Run, _ error) {
+		for step, err := range r.allSteps(ctx, id) {
+			if err != nil {
+				return nil, err
+			}
+			steps = append(steps, step)
+		}
+		return steps, nil
+	}}
+}
+
+// refusal returns the error for the most important objection in a plan of run, or nil.
+func refusal(run *store.Run, plan []retryplan.Step) error {
+	const nameIt = `pass its ID to RetrySteps or "escapement runs retry-steps"`
+	objecting := func(o retryplan.Objection) (steps []*store.Run) {
+		for _, step := range plan {
+			if step.Objection == o {
+				steps = append(steps, step.Record)
+			}
+		}
+		return steps
+	}
+
+	if steps := objecting(retryplan.RanAfterFailure); len(steps) > 0 {
+		remedy := "to continue anyway, pass the failed steps to RetrySteps, or start over with RunAgain"
+		if run.Steps().Undone || slices.ContainsFunc(steps, func(s *store.Run) bool { return s.Step.When == store.StepUndo }) {
+			remedy = "start over with RunAgain"
+		}
+		return fmt.Errorf("the workflow has StrictRetry, and %s ran because of the failure; %s: %w", nameSteps(steps), remedy, ErrNotResumable)
+	}
+	if steps := objecting(retryplan.RepeatsStrictStep); len(steps) > 0 {
+		return fmt.Errorf("%s would start over, which StrictRetry does not allow; start over with RunAgain: %w", nameSteps(steps), ErrNotResumable)
+	}
+	if steps := objecting(retryplan.UnknownOutcome); len(steps) > 0 {
+		return unknownOutcomeError(steps[0], nameIt)
+	}
+	if steps := objecting(retryplan.RepeatsAtMostOnce); len(steps) > 0 {
+		return fmt.Errorf("at-most-once step %q (%v) has succeeded and would run again; to allow that, %s: %w", steps[0].Step.Name, steps[0].ID, nameIt, ErrNotResumable)
+	}
+	return nil
+}
+
+// cleanupRefusal is like refusal for a plan that retries only cleanup steps.
+func cleanupRefusal(plan []retryplan.Step) error {
+	for _, step := range plan {
+		if step.Objection != 0 {
+			return unknownOutcomeError(step.Record, "retry the step by its own run ID")
+		}
+	}
+	return nil
+}
+
+// unknownOutcomeError rejects a retry that would repeat an at-most-once workflow
+// step with an unknown outcome. remedy describes how to repeat it deliberately.
+func unknownOutcomeError(step *store.Run, remedy string) error {
+	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, ErrNotResumable)
+}
+
+func nameSteps(steps []*store.Run) string {
+	var names []string
+	for _, step := range steps[:min(len(steps), maxNamedSteps)] {
+		names = append(names, fmt.Sprintf("step %q (%v)", step.Step.Name, step.ID))
+	}
+	text := strings.Join(names, ", ")
+	if more := len(steps) - len(names); more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
+	}
+	return text
+}

@@ -1,0 +1,86 @@
+package workflow
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A step that a retry runs again gets a new record, unless it is a child workflow that
+// resumes. This file carries out the planner's decision by filling in that record.
+
+const keyStep = "step" // log attribute
+
+// prepareRerunLocked gives the new step n what it keeps from earlier executions, if any.
+func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, spec *store.Spec, found stepLookupResult) (err error) {
+	n.Step.First = found.rerun.Key
+	switch r := found.previous; {
+	case r == nil:
+		if n.Step.First, err = t.inheritance.key(ctx, &n.Step); err != nil {
+			return err
+		}
+	case found.resumes(spec):
+		if err := t.resumeLocked(ctx, n, r); err != nil {
+			return err
+		}
+	case found.rerun.Reason == retryplan.DependencyCleanedUp && !n.Step.First.IsZero() && n.Step.Kind == store.StepTask && (r.State == store.Succeeded || r.Steps() != nil):
+		t.attempt.PoolLogger().WarnContext(ctx, "workflow retry is redoing a step because a step it depends on was cleaned up and must run again; to keep the earlier result, set KeepDependents on the cleaned-up step", keyStep, n.Step.Name)
+	}
+	return t.inheritance.inheritOutcome(ctx, &n.Step, spec, found)
+}
+
+// resumeLocked makes the new step n continue its previous execution r.
+func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *store.Run) error {
+	if r.More == nil || r.Step.Kind != n.Step.Kind {
+		return nil
+	}
+	strict := retryplan.IsStrict(t.run, r)
+	if strict {
+		keepDeadlines(n, r)
+		n.Answer = r.Answer()
+	}
+	if len(r.More.Checkpoint) == 0 || r.PayloadLost() {
+		return nil
+	}
+
+	keep, err := t.level.reaches(ctx, format.StepKeepsCheckpoint.Level())
+	if keep && !strict { // a step with another input may work on a resource that the retry has replaced
+		keep, err = t.host.HadInput(ctx, r, n.Run.Input)
+	}
+	if keep {
+		n.Checkpoint = r.More.Checkpoint
+	}
+	return err
+}
+
+// keepDeadlines gives the new step n the due time and deadlines of its previous execution
+// r. If a deadline ended r, they start over instead, or n could never succeed.
+func keepDeadlines(n *store.NewStep, r *store.Run) {
+	more := n.Step.More.Clone()
+	n.Step.More = more
+	if r.State == store.Expired || r.More.TimedOut {
+		more.ExpireAt = 0
+		return
+	}
+	more.EndBy = r.More.EndBy
+	if r.Attempt == 0 {
+		more.ExpireAt = cmp.Or(r.More.ExpireAt, more.ExpireAt)
+		if r.Clock == store.Elapsed && r.Due != store.Never {
+			more.Due = r.Due
+		}
+	}
+}
+
+// dropRetryFacts removes from steps what [format.StepRetryFacts] adds.
+func dropRetryFacts(steps []store.NewStep) {
+	for i := range steps {
+		step := &steps[i].Step
+		if step.Rerun = 0; step.More != nil && (step.More.AfterFailures != nil || !step.More.Winner.IsZero()) {
+			step.More = step.More.Clone()
+			step.More.AfterFailures, step.More.Winner = nil, store.RunID{}
+		}
+	}
+}
