@@ -78,17 +78,30 @@
 //   - Clustering: [WithCluster], [Scheduler.Nodes], [Linearizable], [Relaxed]
 //   - Backups: [WithBackups], [Scheduler.Backup], [Restore]
 //
+// Some names are easy to confuse:
+//
+//   - [In] delays a run, and [At] gives it a due time. [After] is a trigger that
+//     repeats, and [Scheduler.At] opens a view of the past.
+//   - [Retry] sets a run's automatic retries. [Scheduler.RetryNow] resumes a failed
+//     run, [Scheduler.RunAgain] enqueues a copy of a run, and [Scheduler.RunNow]
+//     starts a schedule's task.
+//   - [WithHandler] and [WithFunc] register ordinary workflows too. [WithGraph], also
+//     named [WithWorkflow], is only for a static graph of steps.
+//   - [WithLogger] sets the logger, and [WithLog] the Raft log store.
+//   - [WithID] is a run option. The other With functions configure the scheduler.
+//   - [By] names the author of a change for the audit log, and [Note] is the lowest
+//     severity of [Scheduler.Lint].
+//   - [ErrParked] means that the node has halted.
+//
 // Package worker/exec runs programs, HTTP requests and containers as tasks.
 // Package schedulertest tests schedules and handlers in virtual time.
 //
 // # Compatibility
 //
 // Programs written against a release keep working: names are deprecated, never
-// removed or changed. Data stored by a release opens in every later one. The
-// formats are the first layout (commit a39920b), level 1 (commit d5bda56b), level 2
-// (commit a098e0ee) and the current level 3. Where the APIs of the first two
-// conflict, d5bda56b wins; docs/compatibility.md has the upgrade steps.
+// removed or changed. Data stored by a release opens in every later one. See
+// docs/compatibility.md for the details and upgrade steps.
 //
-// A feature that "requires format level 2" returns [ErrFormatLevel] until every
+// A feature that requires a format level returns [ErrFormatLevel] until every
 // node of the cluster has been upgraded to support it.
 package scheduler

@@ -133,7 +133,7 @@ func ExampleSignal() {
 }
 
 // The function only declares the steps. Each starts once its dependencies succeed.
-func ExampleWithWorkflow() {
+func ExampleWithGraph() {
 	word := scheduler.NewTask[string, string]("word")
 	join := scheduler.NewTask[[]scheduler.Future[string], string]("join")
 	greet := scheduler.NewTask[string, string]("greet")
@@ -144,7 +144,7 @@ func ExampleWithWorkflow() {
 			w, err := scheduler.WaitAll(ctx, words)
 			return fmt.Sprint(w), err
 		}),
-		scheduler.WithWorkflow(greet, func(ctx context.Context, name string) (scheduler.Future[string], error) {
+		scheduler.WithGraph(greet, func(ctx context.Context, name string) (scheduler.Future[string], error) {
 			words := []scheduler.Future[string]{word.Step(ctx, "first", "hello"), word.Step(ctx, "second", name)}
 			return join.Step(ctx, "join", words), nil
 		}),
@@ -164,7 +164,7 @@ func ExampleOptional() {
 			}
 			return what + " is done", nil
 		}),
-		scheduler.WithWorkflow(nightly, func(ctx context.Context, _ int) (scheduler.Future[string], error) {
+		scheduler.WithGraph(nightly, func(ctx context.Context, _ int) (scheduler.Future[string], error) {
 			export := work.Step(ctx, "export", "export")
 			work.Step(ctx, "archive", "archive", scheduler.Needs(export), scheduler.Optional())
 			return work.Step(ctx, "report", "report", scheduler.Needs(export)), nil

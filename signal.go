@@ -82,7 +82,7 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 
 // ValidateAfterReturn makes [Signal.Receive] fully decode a signal that arrives after
 // the handler has returned. That happens when a handler declares steps without waiting
-// for them, as [WithWorkflow] does. By default, only the JSON structure of such a
+// for them, as [WithGraph] does. By default, only the JSON structure of such a
 // signal is checked, so a malformed timestamp could reach the dependent steps.
 //
 // With this option, the handler is called again to decode the signal. It must declare the

@@ -65,7 +65,7 @@ func Needs(steps ...interface{ ID() RunID }) StepOption {
 	})
 }
 
-// Optional lets a [WithWorkflow] run succeed even if this step does not.
+// Optional lets a [WithGraph] run succeed even if this step does not.
 func Optional() StepOption { return stepOptionFunc(func(s *stepSettings) { s.step.Optional = true }) }
 
 // Undo makes a step a compensation, such as a refund. It runs only if its
@@ -212,11 +212,17 @@ func Step[T any](ctx context.Context, name string, f func(ctx context.Context) (
 // functions that take futures.
 func Value[T any](v T) Future[T] { return Future[T]{value: &v} }
 
-// WithWorkflow registers a handler that only declares steps. f returns the step
+// WithWorkflow is another name for [WithGraph]. An ordinary workflow, whose handler waits
+// for its steps, is registered with [WithHandler] or [WithFunc].
+func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
+	return WithGraph(task, f)
+}
+
+// WithGraph registers a handler that only declares steps. f returns the step
 // that provides the run's result. The scheduler then starts each step when its
 // dependencies have succeeded, without calling f again. The run succeeds if all
 // steps do, except for [Optional] ones.
-func WithWorkflow[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
+func WithGraph[In, Out any](task Task[In, Out], f func(ctx context.Context, in In) (Future[Out], error)) Option {
 	if f == nil {
 		return errorOption(fmt.Errorf("workflow of task %q is nil: %w", task.name, ErrInvalid))
 	}

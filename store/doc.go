@@ -1,6 +1,10 @@
 // Package store defines the scheduler's data model, the commands that change it,
 // and the deterministic state machine that applies them.
 //
+// Applications rarely need this package: the root package has its own types for runs
+// and schedules. The exceptions are [FormatLevel] and the limits, such as [MaxSteps].
+// The other names are exported for the scheduler's own packages.
+//
 // [State.Apply] reads no clock, randomness, disk or environment. The proposer
 // writes times, jitter, next ticks and IDs into the commands. States that have
 // applied the same batches have the same [State.Digest].
@@ -42,8 +46,6 @@
 // # Compatibility
 //
 // Programs written against a release keep working: names are deprecated, never
-// removed or changed. Data stored by a release opens in every later one. The
-// formats are the first layout (commit a39920b), level 1 (commit d5bda56b), level 2
-// (commit a098e0ee) and the current level 3. Where the APIs of the first two conflict,
-// d5bda56b wins; docs/compatibility.md has the upgrade steps.
+// removed or changed. Data stored by a release opens in every later one. See
+// docs/compatibility.md.
 package store

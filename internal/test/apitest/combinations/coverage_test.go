@@ -109,7 +109,8 @@ var guarantees = map[string]guarantee{
 	"WithMiddleware": unchecked(noEffect), "WithMeterProvider": unchecked(noEffect), "WithTracerProvider": unchecked(noEffect),
 
 	"WithFunc":       notDrawn("it calls WithHandler"),
-	"WithWorkflow":   notDrawn("its handler declares steps without waiting; package cleanup tests it"),
+	"WithWorkflow":   notDrawn("it calls WithGraph"),
+	"WithGraph":      notDrawn("its handler declares steps without waiting; package cleanup tests it"),
 	"WithBackground": notDrawn("it only starts a goroutine"),
 	"WithLog":        notDrawn("the log stores share a conformance suite"),
 	"WithRetention":  notDrawn("the checkers read the history that it deletes; make soak covers it"),
