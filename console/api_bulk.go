@@ -21,6 +21,8 @@ type Preview struct {
 	Refused  string      `json:"refused,omitempty"` // why permission would be denied; empty if allowed
 	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate
 	Examples []Run       `json:"examples"`          // up to five affected runs
+
+	Workflows int `json:"workflows,omitempty"` // affected runs that have steps; retry-plan shows what a retry of each would do
 }
 
 // LeftAlone counts the runs that a bulk action skips for one reason.

@@ -143,6 +143,9 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 			continue
 		}
 
+		if r.Steps > 0 {
+			out.Workflows++
+		}
 		if out.Will++; len(out.Examples) < 5 {
 			out.Examples = append(out.Examples, q.runSummary(r))
 		}

@@ -13,10 +13,19 @@ type retryStepsRequest struct {
 }
 
 func (h *runHTTPHandler) retrySteps(q *apiRequest, in retryStepsInput) (Run, error) {
-	for _, id := range in.Body.Steps { // steps may be in out-of-scope queues
-		if _, err := (&runPathParams{ID: id}).load(q, h.sched); err != nil {
-			return Run{}, err
-		}
+	if err := h.checkStepsInScope(q, in.Body.Steps); err != nil {
+		return Run{}, err
 	}
 	return reloadRun(q, h.sched, in.ID, h.sched.RetrySteps(q.ctx(), in.ID, in.Body.Steps...))
+}
+
+// checkStepsInScope returns an error unless the caller may see all the steps, which can
+// be in other queues than their workflow.
+func (h *runHTTPHandler) checkStepsInScope(q *apiRequest, steps []scheduler.RunID) error {
+	for _, id := range steps {
+		if _, err := (&runPathParams{ID: id}).load(q, h.sched); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -45,6 +45,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/{id}", Read, "Get a run with its input, result and attempts.", h.runs.get),
 		newRoute("GET runs/{id}/explain", Read, "Explain why a run is waiting or how it finished.", h.runs.explain),
 		newRoute("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", h.logs.get),
+		newRoute("GET runs/{id}/retry-plan", Read, "Show what a retry would do with each step of a workflow.", h.runs.planRetry),
 		newRoute("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", h.runs.retry),
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),
 		newRoute("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", h.runs.reschedule),

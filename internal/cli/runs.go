@@ -62,9 +62,7 @@ func (a *app) runsCommand() *cobra.Command {
 			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
-		a.buildCommand(apiCommand{
-			use: "retry-steps RUN", route: "POST runs/{id}/retry-steps", required: []string{"steps"}, runIDFlag: "steps", renderer: table("", runColumns...),
-		}),
+		a.retryStepsCommand(),
 		a.bulkCommand("Cancel", "first"),
 		a.buildCommand(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", renderer: table("", "id", "task", "state", "paused")}),
 		a.buildCommand(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", renderer: table("", "id", "task", "state", "paused")}),

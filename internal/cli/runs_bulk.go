@@ -30,27 +30,37 @@ func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 				return exitErrorf(exitUsage, "pass run IDs or at least one filter, such as --task")
 			case len(ids) == 0:
 				return a.changeMatchingRuns(ctx, verb, r, dryRun)
-			case len(r.query)+len(r.fields()) > 0 || dryRun:
+			case len(r.query)+len(r.fields()) > 0 || dryRun && action != "retry":
 				return exitErrorf(exitUsage, "run IDs cannot be combined with filters or other bulk flags")
 			}
-			return a.changeRuns(ctx, action, ids)
+			return a.changeRuns(ctx, action, ids, dryRun)
 		},
 	})
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only count the runs that the filter would affect")
+	usage := "only count the runs that the filter would affect"
+	if action == "retry" {
+		usage += ", or show the plan for each given run"
+	}
+	cmd.Flags().BoolVar(&dryRun, "dry-run", false, usage)
 	return cmd
 }
 
 // changeRuns applies an action to each run, continuing after failures.
-func (a *app) changeRuns(ctx context.Context, action string, ids []string) (err error) {
+func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRun bool) (err error) {
 	for i := range ids {
 		if ids[i], err = a.resolveRunID(ctx, ids[i], true); err != nil {
 			return err
 		}
 	}
-	if action == "cancel" {
-		if err := a.confirm(ctx, "Cancel "+strings.Join(ids, ", ")+"?"); err != nil {
-			return err
-		}
+	switch {
+	case dryRun:
+		return a.printRetryPlans(ctx, ids, nil)
+	case action == "cancel":
+		err = a.confirm(ctx, "Cancel "+strings.Join(ids, ", ")+"?")
+	default:
+		err = a.confirmRetry(ctx, ids, nil)
+	}
+	if err != nil {
+		return err
 	}
 
 	var changed runPage
@@ -83,7 +93,11 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	case dryRun || preview.Will == 0:
 		return a.print(preview, table("", "matching", "affected=will"), table("left", "skipped=n", "reason"))
 	}
-	if err := a.confirm(ctx, fmt.Sprintf("%s %d of %d matching runs?", verb, preview.Will, preview.Matching)); err != nil {
+	question := fmt.Sprintf("%s %d of %d matching runs?", verb, preview.Will, preview.Matching)
+	if verb == "Retry" {
+		question = bulkRetryWarning(preview.Workflows) + question
+	}
+	if err := a.confirm(ctx, question); err != nil {
 		return err
 	}
 

@@ -25,7 +25,7 @@ const path = (...parts: string[]) => parts.map(encodeURIComponent).join('/');
 
 export const retryRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'retry')), () => toast(t('Retry requested')));
 
-export const cancelRun = (id: string) => act(() => call<Run>('POST', path('runs', id, 'cancel')), () => toast(t('Run canceled')));
+export const cancelRun = (id: string, done = t('Run canceled')) => act(() => call<Run>('POST', path('runs', id, 'cancel')), () => toast(done));
 
 export const runAgain = (id: string) =>
   act(

@@ -29,6 +29,7 @@ const glyphs = {
   ],
   skipped: () => [h('circle', { ...ring, 'stroke-dasharray': '2.4 2' }), line('M4.5 7h5')],
   paused: () => [line('M4.7 3v8M9.3 3v8', { 'stroke-width': 2.4 })],
+  paused_on_failure: () => [line('M4.7 3v8M9.3 3v8', { 'stroke-width': 2.4 })],
   warn: () => [h('path', { d: 'M7 1 13.5 12.5H.5z', fill: 'currentColor' }), h('path', { d: 'M7 5v3.5M7 10.4v.1', ...cut })],
   note: () => [h('circle', ring), line('M7 6.6v3M7 4.3v.1')],
   person: () => [
@@ -52,6 +53,7 @@ const colors: Record<Mark, string> = {
   blocked: 'slate',
   skipped: 'slate',
   paused: 'slate',
+  paused_on_failure: 'amber',
   warn: 'amber',
   note: 'slate',
   person: 'brass',
@@ -70,6 +72,7 @@ export const states: Record<string, Key> = {
   blocked: 'Blocked',
   skipped: 'Skipped',
   paused: 'Paused',
+  paused_on_failure: 'Paused on failure',
 };
 
 export const mark = (kind: string, size = 14) => {

@@ -10,6 +10,7 @@ const gateWords: Record<string, Key> = {
   needs: 'Step dependencies',
   overlap: 'Overlap policy',
   paused: 'Queue status',
+  paused_on_failure: 'Paused on failure',
   breaker: 'Circuit breaker',
   key_breaker: 'Key circuit breaker',
   order: 'Key order',

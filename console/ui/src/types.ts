@@ -521,6 +521,21 @@ export type Part = {
   state: string;
 };
 
+export type PlannedStep = {
+  action: string;
+  after_failure?: boolean;
+  blocking?: boolean;
+  idempotency_key?: string;
+  new_key?: boolean;
+  parent: string;
+  queue: string;
+  reason: string;
+  run: string;
+  state: string;
+  step: string;
+  task: string;
+};
+
 export type Preview = {
   examples: Array<Run>;
   go: string;
@@ -528,6 +543,7 @@ export type Preview = {
   matching: number;
   refused?: string;
   will: number;
+  workflows?: number;
 };
 
 export type Problem = {
@@ -645,6 +661,15 @@ export type RetryOutcomes = {
   failed: number;
   pending: number;
   succeeded: number;
+};
+
+export type RetryPlan = {
+  needs_confirmation?: boolean;
+  omitted?: number;
+  refusal?: string;
+  run: string;
+  steps: Array<PlannedStep>;
+  strict?: boolean;
 };
 
 export type RetryStepsRequest = {

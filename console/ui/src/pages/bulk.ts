@@ -52,6 +52,7 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
         [retry ? 'To retry' : 'To cancel', h('b.num', tn('{n} run', '{n} runs', p.will))],
         !!p.left?.length && ['Excluded', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
       ),
+      retry && !!p.workflows && note('amber', 'warn', t('Workflows among these runs: {n}. Their retry may repeat steps that succeeded. Open one to view its retry plan.', { n: p.workflows })),
       p.refused && note('ruby', 'failed', p.refused),
       retry
         ? h(

@@ -14,7 +14,7 @@ const rowHeight = 28;
 const top = 22;
 const right = 8;
 const labelWidth = 96;
-const colors: Record<string, string> = { succeeded: 'green', running: 'blue', failed: 'ruby', retrying: 'amber', canceled: 'slate' };
+const colors: Record<string, string> = { succeeded: 'green', running: 'blue', failed: 'ruby', retrying: 'amber', paused_on_failure: 'amber', canceled: 'slate' };
 const day = 864e5;
 const tickSteps = [1, 2, 5, 10, 20, 50, 100, 200, 500, ...[1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 14400, 43200].map(s => s * 1000), day, 7 * day];
 

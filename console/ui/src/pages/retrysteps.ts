@@ -7,18 +7,19 @@ import { state } from '../marks';
 import { button, note } from '../parts';
 import { complaint } from '../reasons';
 import { can } from '../session';
-import type { Run, RunPage } from '../types';
+import type { RetryPlan, Run, RunPage } from '../types';
 import { t } from '../words';
+import { fetchPlan, PlanDetails, stepPaths } from './retryplan';
 
 // A RetryableStep is a step with its path through child workflows, such as "payroll / pay".
-type RetryableStep = { step: Run; path: string };
+type RetryableStep = { step: Pick<Run, 'id' | 'state' | 'outcome_unknown'>; path: string };
 
 const unsuccessful = ['failed', 'canceled', 'expired', 'skipped'];
 
 // retryStepsButton returns the button that retries a workflow with the steps that the user selects.
 export function retryStepsButton(run: Run, reload: () => unknown): Kids {
   const open = () => dialog(t('Retry this workflow?'), (close) => h(RetryStepsForm, { run, reload, close }));
-  const resumable = !!run.steps && !run.parent && !run.undone && unsuccessful.includes(run.state);
+  const resumable = !!run.paused_until || (!!run.steps && !run.parent && !run.undone && unsuccessful.includes(run.state));
   return resumable && can('retry') && button(t('Retry steps …'), open);
 }
 
@@ -58,17 +59,27 @@ async function findRetryable(workflow: Run, signal: AbortSignal, unknownOnly = f
   return found;
 }
 
+// findProtected returns the successful at-most-once steps that a retry repeats only if they are selected.
+async function findProtected(workflow: Run, signal: AbortSignal): Promise<RetryableStep[]> {
+  const plan = await fetchPlan(workflow.id, [], signal);
+  const paths = stepPaths(plan);
+  return plan.steps
+    .filter((step) => step.reason === 'at_most_once' || (!plan.strict && step.blocking && step.state === 'succeeded'))
+    .map((step) => ({ step: { id: step.run, state: step.state }, path: paths.get(step.run) ?? step.step }));
+}
+
 function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknown; close: () => void }): Kids {
   const steps = useSignal<RetryableStep[] | undefined>(undefined);
   const selected = useSignal<string[]>([]); // starts empty, so that each repetition is deliberate
   const sending = useSignal(false);
   const error = useSignal('');
+  const confirming = useSignal<RetryPlan | undefined>(undefined); // the plan for the selection, if it needs confirmation
 
   useEffect(() => {
     const request = new AbortController();
-    findRetryable(run, request.signal).then(
+    Promise.all([findRetryable(run, request.signal), findProtected(run, request.signal)]).then(
       (found) => {
-        steps.value = found.sort((a, b) => Number(!!b.step.outcome_unknown) - Number(!!a.step.outcome_unknown));
+        steps.value = found.flat().sort((a, b) => Number(!!b.step.outcome_unknown) - Number(!!a.step.outcome_unknown));
       },
       (err: unknown) => {
         error.value = complaint(err);
@@ -79,7 +90,14 @@ function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknow
 
   const send = async () => {
     sending.value = true;
+    error.value = '';
     try {
+      const plan = confirming.value ? undefined : await fetchPlan(run.id, selected.value);
+      if (plan?.needs_confirmation) {
+        confirming.value = plan;
+        sending.value = false;
+        return;
+      }
       await call<Run>('POST', `runs/${run.id}/retry-steps`, { steps: selected.value });
       close();
       toast(t('Retry requested'));
@@ -103,6 +121,21 @@ function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknow
     );
   };
 
+  const alert = error.value && h('div', { role: 'alert' }, note('ruby', 'failed', error.value));
+  if (confirming.value) {
+    const back = () => {
+      confirming.value = undefined;
+    };
+    return [
+      dialogBody(h(PlanDetails, { plan: confirming.value }), alert),
+      dialogFoot(
+        button(t('Go back'), back, { kind: 'quiet' }),
+        // The key makes it a new element, so that a repeated key press does not confirm.
+        h('span', { key: 'confirm' }, button(t('Retry anyway'), send, { kind: 'primary danger', disabled: sending.value })),
+      ),
+    ];
+  }
+
   return [
     dialogBody(
       h('p', t('The selected steps run again, along with those that an ordinary retry repeats. Do not select a step if a fallback has already done its work.')),
@@ -110,7 +143,7 @@ function RetryStepsForm({ run, reload, close }: { run: Run; reload: () => unknow
         note('amber', 'warn', t('An at-most-once step with an unknown outcome may already have taken effect. Check its side effects before selecting it.')),
       !steps.value && !error.value && h('p.muted', t('Loading …')),
       steps.value && (steps.value.length ? h('ul.entries', steps.value.map(row)) : h('p.muted', t('There are no steps to select. Use Retry instead.'))),
-      error.value && h('div', { role: 'alert' }, note('ruby', 'failed', error.value)),
+      alert,
     ),
     dialogFoot(
       button(t('Go back'), close, { kind: 'quiet' }),

@@ -15,8 +15,10 @@ import { type Key, num, t, tn, tx, word } from '../words';
 import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
+import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
 import { rescheduleButton } from './reschedule';
+import { retryPlanButton, retryWithPlan } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
@@ -53,7 +55,7 @@ export function Run({ id }: { id: string }) {
       ),
       h('div.row.wrap', acts(r, data)),
     ),
-    h('p.say', why ? reason({ ...why, run: r }) : ' '),
+    r.paused_until ? failurePauseNote(r) : h('p.say', why ? reason({ ...why, run: r }) : ' '),
     error && h('div.stack.loose.run-error', error, advice),
     continuation(r),
     why?.question && !r.signal && h('p', tx('Waiting for approval: {x}.', { x: runID(why.question) })), // there are the buttons
@@ -116,14 +118,14 @@ function Slow({ from, half, most }: { from: number; half: number; most: number }
 
 // retryButton returns the Retry or Run now button, if the run accepts a retry.
 export function retryButton(r: Answer, reload: () => unknown): Kids {
-  const retry = () => retryRun(r.id).then(reload);
+  const retry = () => (r.steps ? retryWithPlan : retryRun)(r.id).then(reload);
   const confirmRetry = () => ask(t('Retry this run?'), t('Its side effects may already have happened. Check them first.'), t('Retry'), retry, true);
   return (
-    ['failed', 'retrying', 'scheduled', 'expired', 'canceled'].includes(kindOf(r)) &&
+    ['failed', 'retrying', 'scheduled', 'expired', 'canceled', 'paused_on_failure'].includes(kindOf(r)) &&
     !(r.undone && isFinal(r)) &&
     !(r.parent && isFinal(r) && !isFailedCleanup(r)) && // it is retried with its run
     can('retry') &&
-    button(t(isFinal(r) ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' })
+    button(t(isFinal(r) || r.paused_until ? 'Retry' : 'Run now'), r.outcome_unknown ? confirmRetry : retry, { kind: 'primary', icon: 'retry', 'data-key': 'r' })
   );
 }
 
@@ -134,8 +136,11 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
     signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
     retryButton(r, data.reload),
     retryStepsButton(r, data.reload),
+    retryPlanButton(r, data.reload),
+    startCleanupButton(r, data.reload),
     rescheduleButton(r, data.reload),
     !isFinal(r) &&
+      !r.paused_until &&
       can('cancel') &&
       button(
         t('Cancel …'),

@@ -10,7 +10,7 @@ import type { Run } from '../types';
 import { t } from '../words';
 
 // kindOf is what lists call a state: a run that waits after a failure is told from one that was never tried.
-export const kindOf = (r: Run) => (r.retrying ? 'retrying' : r.state);
+export const kindOf = (r: Run) => (r.paused_until ? 'paused_on_failure' : r.retrying ? 'retrying' : r.state);
 
 export const isFinal = (r: { state: string }) => ['succeeded', 'failed', 'canceled', 'expired', 'skipped'].includes(r.state);
 
@@ -30,7 +30,7 @@ type Props = { run: Run; chosen: Signal<Set<string>>; query: URLSearchParams; fr
 
 export function RunRow({ run: r, chosen, query }: Props) {
   const kind = kindOf(r);
-  const error = !query.get('cause') && (kind === 'failed' || kind === 'retrying') ? r.error : '';
+  const error = !query.get('cause') && ['failed', 'retrying', 'paused_on_failure'].includes(kind) ? r.error : '';
   const picked = chosen.value.has(r.id);
   const tries = (r.failures ?? 0) + (r.crashes ?? 0);
   return h(

@@ -1,6 +1,6 @@
 import { type Signal, useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { cancelRun, isOver, operations, retryRun } from '../actions';
+import { cancelRun, isOver, operations } from '../actions';
 import { get, Problem } from '../api';
 import { barLegend } from '../bars';
 import { causeText, filterOf, isKey, values, withValue, without } from '../filter';
@@ -22,6 +22,7 @@ import { Track } from '../track';
 import type { Cause, Causes, Count, Run, RunPage, Tally } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
 import { openBulk } from './bulk';
+import { retryWithPlan } from './retryplan';
 import { openEnqueue } from './enqueue';
 import { FilterLine } from './filterline';
 import { isFinal, RunRow } from './runrow';
@@ -375,7 +376,7 @@ function Selection({ query, list, chosen, causes }: { query: URLSearchParams; li
     'div.bulk',
     { role: 'region', 'aria-label': t('Selected runs') },
     h('span', tn('{n} run selected', '{n} runs selected', n)),
-    can('retry') && button(t('Retry'), () => each(retryRun), { icon: 'retry', 'data-key': 'r' }),
+    can('retry') && button(t('Retry'), () => each(retryWithPlan), { icon: 'retry', 'data-key': 'r' }),
     can('cancel') &&
       button(t('Cancel …'), () => ask(tn('Cancel {n} run?', 'Cancel {n} runs?', n), t('This cannot be undone.'), tn('Cancel {n} run', 'Cancel {n} runs', n), () => each(cancelRun), true, runCall([...chosen.peek()][0]!, 'err = s.Cancel(ctx, id) // repeat for each run', 'cancel')), {
         icon: 'x',

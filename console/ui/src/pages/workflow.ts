@@ -15,8 +15,10 @@ import type { Step, Workflow as Answer } from '../types';
 import { t, tn } from '../words';
 import { approvalBanner, approvalButtons } from './approval';
 import { FailedCleanups } from './cleanup';
+import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Gantt } from './gantt';
 import { Graph } from './graph';
+import { retryPlanButton } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { retryButton } from './run';
 import { isFinal, kindOf } from './runrow';
@@ -53,9 +55,12 @@ export function Workflow({ name, id }: { name: string; id: string }) {
       ),
       h(
         'div.row.wrap',
-        isFinal(r) && retryButton(r, data.reload),
+        (isFinal(r) || !!r.paused_until) && retryButton(r, data.reload),
         retryStepsButton(r, data.reload),
+        retryPlanButton(r, data.reload),
+        startCleanupButton(r, data.reload),
         !isFinal(r) &&
+          !r.paused_until &&
           can('cancel') &&
           button(
             t('Cancel …'),
@@ -65,7 +70,8 @@ export function Workflow({ name, id }: { name: string; id: string }) {
         h('a.btn', { href: to('runs', r.id) }, t('View run details')),
       ),
     ),
-    asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : h('p.say', sentence(w.reason)),
+    !!r.paused_until && failurePauseNote(r),
+    asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : !r.paused_until && h('p.say', sentence(w.reason)),
     continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
     h(FailedCleanups, { run: r, reload: data.reload }),
@@ -123,6 +129,7 @@ function about(s: Step): string {
   if (s.state === 'succeeded') return s.started ? t('Succeeded in {d}.', { d: span(ms(s.finished) - ms(s.started)) }) : t('Succeeded.');
   if (s.state === 'failed') return t('Failed permanently.');
   if (s.retrying) return tn('Retrying after {n} failure.', 'Retrying after {n} failures.', s.failures ?? 1);
+  if (s.paused_until) return t('This workflow failed and is paused before its cleanup.');
   if (s.state === 'running') return t('Running on a worker.');
   return stateWord(s.state);
 }
