@@ -39,7 +39,7 @@ func fragments(source string) []string {
 func pages(t *testing.T) []string {
 	t.Helper()
 	top, err := filepath.Glob("*.md")
-	guides, fromErr := filepath.Glob("from/*.md")
+	guides, fromErr := filepath.Glob("*/*.md")
 	if err != nil || fromErr != nil || len(top) == 0 || len(guides) == 0 {
 		t.Fatalf("found no guides: %v, %v", err, fromErr)
 	}

@@ -309,7 +309,7 @@ func (f *fakeShop) options() []scheduler.Option {
 		scheduler.WithHandler(Purchase, purchase),
 		scheduler.WithFunc(Account, account),
 		scheduler.WithHandler(Dispatch, dispatch),
-		scheduler.WithWorkflow(Nightly, nightly),
+		scheduler.WithGraph(Nightly, nightly),
 	}
 	for _, task := range []interface{ Name() string }{Pay, Debit, Refund, Wallet, Ship, Courier, Remind, Deploy, Load, Export, Clean, Archive, Summary} {
 		opts = append(opts, scheduler.WithHandler(scheduler.NewTask[any, string](task.Name()), f.handle))

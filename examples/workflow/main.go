@@ -1,5 +1,5 @@
-// Command workflow demonstrates a saga, a fan-out and a human approval. Kill it at
-// any time, even with kill -9, and restart it to see them resume.
+// Command workflow demonstrates a saga, a retry after a fix, a fan-out and a human
+// approval. Kill it at any time, even with kill -9, and restart it to see them resume.
 //
 //	go run ./examples/workflow
 //
@@ -16,6 +16,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,7 +31,7 @@ var (
 	Pay     = scheduler.NewTask[string, string]("pay")
 	Refund  = scheduler.NewJob[string]("refund")
 	Ship    = scheduler.NewTask[string, string]("ship", scheduler.Retry(scheduler.Backoff{Initial: time.Second, Attempts: 2}))
-	Fulfill = scheduler.NewTask[Order, string]("order")
+	Fulfill = scheduler.NewTask[Order, string]("order", scheduler.StrictRetry(), scheduler.PauseOnFailure(24*time.Hour))
 	Load    = scheduler.NewTask[string, int]("load file")
 	LoadAll = scheduler.NewTask[int, int]("load all")
 	Release = scheduler.NewTask[string, string]("release")
@@ -85,9 +86,10 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, dir string, once bool) error {
-	report := func(text string) { fmt.Println(time.Now().Format("15:04:05 "), text) }
+func report(text string) { fmt.Println(time.Now().Format("15:04:05 "), text) }
 
+func run(ctx context.Context, dir string, once bool) error {
+	var restocked atomic.Bool
 	s, err := scheduler.New(
 		scheduler.WithDataDir(dir),
 		scheduler.WithHandler(Pay, func(_ context.Context, card string) (string, error) {
@@ -96,8 +98,8 @@ func run(ctx context.Context, dir string, once bool) error {
 		}),
 		scheduler.WithFunc(Refund, func(_ context.Context, payment string) error { report("   refunded the " + payment); return nil }),
 		scheduler.WithHandler(Ship, func(_ context.Context, goods string) (string, error) {
-			if goods == "a unicorn" {
-				return "", errors.New("there are no unicorns left")
+			if goods == "a unicorn" || goods == "blue shoes" && !restocked.Load() {
+				return "", errors.New("out of stock: " + goods)
 			}
 			report("   shipped " + goods)
 			return goods + " are on their way", nil
@@ -129,20 +131,17 @@ func run(ctx context.Context, dir string, once bool) error {
 		return err
 	}
 
-	for _, o := range []Order{{"visa", "red shoes"}, {"visa", "a unicorn"}} {
-		report("ordering " + o.Goods)
-		run, err := Fulfill.Enqueue(ctx, s, o)
-		if err != nil {
+	for _, o := range []Order{{"visa", "red shoes"}, {"visa", "blue shoes"}, {"visa", "a unicorn"}} {
+		onFailure := s.Cancel // ends the pause, so that the payment is refunded
+		if o.Goods == "blue shoes" {
+			onFailure = func(ctx context.Context, id scheduler.RunID) error {
+				restocked.Store(true)
+				return retry(ctx, s, id)
+			}
+		}
+		if err := placeOrder(ctx, s, o, onFailure); err != nil {
 			return err
 		}
-		text, err := run.Wait(ctx)
-		if failed := new(scheduler.RunError); errors.As(err, &failed) {
-			text, err = "order failed: "+failed.Err.Error(), nil
-		}
-		if err != nil {
-			return err
-		}
-		report(text)
 	}
 
 	report("loading 20 files in parallel")
@@ -177,6 +176,45 @@ func run(ctx context.Context, dir string, once bool) error {
 		report(text)
 	}
 	return err
+}
+
+// placeOrder runs an order to its end. It calls onFailure, in place of an operator,
+// if the order fails and is paused.
+func placeOrder(ctx context.Context, s *scheduler.Scheduler, o Order, onFailure func(context.Context, scheduler.RunID) error) error {
+	report("ordering " + o.Goods)
+	order, err := Fulfill.Enqueue(ctx, s, o)
+	if err != nil {
+		return err
+	}
+	for range time.Tick(100 * time.Millisecond) {
+		why, err := s.Explain(ctx, order.ID())
+		if err != nil {
+			return err
+		}
+		if why.Run.State.Final() {
+			report("order " + why.Run.State.String())
+			break
+		}
+		if !why.Run.PausedUntil.IsZero() {
+			report("   " + why.Reason)
+			if err := onFailure(ctx, order.ID()); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// retry shows what a retry of a workflow will do, and then retries it.
+func retry(ctx context.Context, s *scheduler.Scheduler, id scheduler.RunID) error {
+	plan, err := s.PlanRetry(ctx, id)
+	if err != nil {
+		return err
+	}
+	for _, step := range plan.Steps {
+		report(fmt.Sprintf("   retry plan: %s %s (%s)", step.Action, step.Step, step.Reason))
+	}
+	return s.RetryNow(ctx, id)
 }
 
 func promptApproval(ctx context.Context) (scheduler.Approval, error) {

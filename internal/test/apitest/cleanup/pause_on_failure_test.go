@@ -3,6 +3,8 @@ package cleanup_test
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -289,6 +291,33 @@ func TestPauseOnFailure_StaticGraph(t *testing.T) {
 		f.do(f.RetryNow, fixed)
 		f.want(time.Minute, "ship", "report")
 		f.wantState(fixed, scheduler.Succeeded)
+	})
+}
+
+func TestPauseOnFailure_ScheduleFile(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "schedules.yaml")
+	apitest.NoError(t, os.WriteFile(file, []byte(`schedules:
+  - id: orders
+    cron: "10 * * * *"
+    pause_on_failure: 3h
+    strict_retry: true
+    steps:
+      - {name: pay, task: quick, input: pay}
+      - {name: refund, task: quick, input: refund, undo: true, needs: [pay]}
+      - {name: ship, task: fragile, input: ship, needs: [pay]}
+`), 0o600))
+	scenario{options: []scheduler.Option{scheduler.WithScheduleFile(file)}}.runLocal(t, func(f *fixture) {
+		f.want(150*time.Minute, "pay") // the later ticks are skipped
+		runs := apitest.Collect(f.t, f.Runs(f.t.Context(), scheduler.RunFilter{Retrying: true}))
+		if len(runs) != 1 {
+			f.t.Fatalf("got %d retrying runs, want the paused one", len(runs))
+		}
+		f.wantPaused(runs[0].ID)
+
+		f.repaired.Store(true)
+		f.do(f.RetryNow, runs[0].ID)
+		f.want(time.Minute, "ship")
+		f.wantState(runs[0].ID, scheduler.Succeeded)
 	})
 }
 
