@@ -3,6 +3,7 @@ package workflow
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -56,7 +57,7 @@ type goroutineSet struct {
 	mu      sync.Mutex
 	waits   lazySet[*goroutineWait] // of the other goroutines
 	seen    bool                    // another goroutine has waited
-	changes uint64                  // counts the waits that began or ended
+	changes uint64                  // counts the events that outdate a census
 	changed spawn.Mark              // at the last change
 }
 
@@ -116,6 +117,23 @@ func (s *goroutineSet) end(ctx context.Context, w *goroutineWait) {
 	}
 }
 
+// show makes the caller visible again after it was hidden other than in a wait. Censuses
+// are shared, and those that were taken meanwhile have missed it.
+func (s *goroutineSet) show(ctx context.Context) {
+	s.group().Show(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.changes, s.changed = s.changes+1, spawn.Now()
+}
+
+// running returns the number of goroutines, other than the caller, that are not blocked.
+func (s *goroutineSet) running(ctx context.Context) int {
+	s.group().Hide()
+	defer s.show(ctx)
+	count, _ := s.group().Count(spawn.Query{After: spawn.Now(), Urgent: true})
+	return count.Running
+}
+
 func (s *goroutineSet) others() otherWaits {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -130,8 +148,8 @@ func (s *goroutineSet) others() otherWaits {
 }
 
 // stop ends the waits of the other goroutines and fails their later calls, so that a
-// deferred call of the handler can wait for them. If asOf is not nil and a wait has
-// begun or ended since, stop does nothing and returns false.
+// deferred call of the handler can wait for them. If asOf is not nil and is outdated,
+// stop does nothing and returns false.
 func (s *goroutineSet) stop(asOf *otherWaits) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,7 +173,7 @@ func (t *StepTracker) WatchGoroutines(ctx context.Context) {
 // markConcurrentLocked is called before a wait or an inline step. If the caller is not
 // on the handler's goroutine, it records that replays must keep the goroutines in order.
 func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
-	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.attempt.OnOwnGoroutine() {
+	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutine() {
 		return nil
 	}
 	if ok, err := t.level.reaches(ctx, format.ConcurrentWorkflows.Level()); !ok {
@@ -164,6 +182,27 @@ func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
 	err := t.updateWaitsLocked(ctx, store.WaitUpdate{Concurrent: true})
 	t.goroutines.concurrent.Store(err == nil)
 	return err
+}
+
+// handlerRoot is the outermost call site of the goroutines on which handlers run.
+var handlerRoot atomic.Uintptr
+
+// onHandlerGoroutine is like OnOwnGoroutine, which formats a stack trace, but is cheap
+// enough for every inline step. It does not tell one handler from another.
+func (t *StepTracker) onHandlerGoroutine() bool {
+	var stack [64]uintptr
+	n := runtime.Callers(2, stack[:])
+	if n < 2 || n == len(stack) {
+		return t.attempt.OnOwnGoroutine()
+	}
+	root := stack[n-2] // the last is runtime.goexit
+	if root != handlerRoot.Load() {
+		if !t.attempt.OnOwnGoroutine() {
+			return false
+		}
+		handlerRoot.Store(root)
+	}
+	return true
 }
 
 // flushForOthersLocked commits the steps that other goroutines have declared while the

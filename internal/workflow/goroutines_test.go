@@ -271,6 +271,23 @@ func TestGoroutine_AbortReachesWaitingHandler(t *testing.T) {
 
 var draft = scheduler.NewTask[string, string]("draft")
 
+// Another workflow takes a census while the goroutine is in an inline step, and so not
+// counted. The handler must not rely on that census once the step has returned.
+func TestGoroutine_WorksAfterInlineStep(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t}
+		f.run(answerAfter(func(ctx context.Context) error {
+			return errors.Join(delays["inline"](ctx, 10*time.Second), pause(ctx, time.Minute))
+		}), scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			go func() {}()
+			return "", scheduler.Sleep(ctx, "rest", time.Hour)
+		}))
+		apitest.Enqueue(t, f.s, child, "")
+		time.Sleep(70 * time.Second)
+		f.wantEffects("ask")
+	})
+}
+
 // The task has run so often without steps that its handler is no longer watched.
 func TestGoroutine_ProgressesInTaskThatRarelyHasSteps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -102,9 +102,8 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 // not keep the handler in memory, since a replay would not start them either.
 func (t *StepTracker) callInline(ctx context.Context, scope *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
 	t.order.leave()
-	group := t.goroutines.group()
-	defer group.Show(ctx)
-	return callInScope(group.Nest(ctx), scope, fn)
+	defer t.goroutines.show(ctx)
+	return callInScope(t.goroutines.group().Nest(ctx), scope, fn)
 }
 
 // prepareInlineLocked commits buffered changes before [StepTracker.Inline] calls its

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
-	"github.com/escapement-go/scheduler/internal/spawn"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -109,7 +108,8 @@ func (o *replayOrder) hasQueued() bool {
 
 // await blocks until the caller may act on the finished step r, or ctx is done. A nil
 // r stands for an outcome that has just occurred, such as that of an inline step.
-func (o *replayOrder) await(ctx context.Context, group *spawn.Group, r *store.Run) {
+// running counts the other goroutines that are not blocked.
+func (o *replayOrder) await(ctx context.Context, r *store.Run, running func() int) {
 	turn, name := o.newTurn(r), goroutineName()
 	o.update(func() {
 		at := len(o.queue)
@@ -141,7 +141,7 @@ func (o *replayOrder) await(ctx context.Context, group *spawn.Group, r *store.Ru
 			o.enabled.Store(false)
 		case !chansync.Wait(turn.wake, pause):
 			if pause = min(2*pause, time.Second); idle {
-				o.settleIfBlocked(group, turn, changes)
+				o.settleIfBlocked(turn, changes, running)
 			}
 		}
 	}
@@ -174,14 +174,13 @@ func (o *replayOrder) status(turn *replayTurn) (first, ready, idle bool, changes
 
 // settleIfBlocked stops waiting for the other goroutines if none is running, and none
 // has made a call since changes was read.
-func (o *replayOrder) settleIfBlocked(group *spawn.Group, turn *replayTurn, changes uint64) {
-	var count spawn.Count
-	if o.censuses.Add(1) <= maxCensuses {
-		count, _ = group.Count(spawn.Query{After: spawn.Now(), Urgent: true})
+func (o *replayOrder) settleIfBlocked(turn *replayTurn, changes uint64, running func() int) {
+	if o.censuses.Add(1) <= maxCensuses && running() > 0 {
+		return
 	}
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if count.Running == 0 && o.changes == changes {
+	if o.changes == changes {
 		o.active, o.reached = nil, max(o.reached, turn.needs)
 	}
 }
@@ -200,10 +199,8 @@ func (t *StepTracker) awaitTurn(ctx context.Context, r *store.Run) {
 	if !t.order.enabled.Load() {
 		return
 	}
-	group := t.goroutines.group()
-	group.Hide()
-	defer group.Show(ctx)
-	t.order.await(t.attempt.Context(), group, r) //nolint:contextcheck // the caller's deadline must not change the order
+	running := func() int { return t.goroutines.running(ctx) }
+	t.order.await(t.attempt.Context(), r, running) //nolint:contextcheck // the caller's deadline must not change the order
 }
 
 // BeginCall marks the start of work that may block, such as a call of a codec. The
