@@ -161,6 +161,7 @@ func newWorkerConfig(opts []Option) (node.Config, error) {
 		{"WithRetention", c.Retention != dispatch.RetentionPolicy(defaultRetention)},
 		{"WithBackups", c.Backups.Dir != "" || c.Offsite != nil},
 		{"WithAutoRestore", c.AutoRestore},
+		{"WithBackupKeys", c.BackupKeys.ID() != ""},
 		{"WithOnFailed", c.Failed != nil},
 		{"WithOnRecovered", c.Recovered != nil},
 		{"WithOnMissed", c.Missed != nil},

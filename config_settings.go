@@ -66,6 +66,7 @@ func (c *schedulerConfig) describe() []bridge.Setting {
 			formatIf(retention.FailedMaxAge > 0, ", %v h if unsuccessful", retention.FailedMaxAge.Hours())},
 		{Name: "WithBackups", Value: formatIf(c.Backups.Dir != "", "every %v to %s, retaining %d", c.Backups.Every, c.Backups.Dir, c.Backups.Keep)},
 		{Name: "offsite.WithBackups", Value: formatIf(c.Offsite != nil, "%v", c.Offsite)},
+		{Name: "encryption.WithBackupKeys", Value: formatIf(c.BackupKeys.ID() != "", "key %s", c.BackupKeys.ID())},
 		{Name: "WithAutoRestore", Value: formatIf(c.AutoRestore, "on")},
 		{Name: "WithCodec", Value: formatIf(c.codec != nil, "on")},
 		{Name: "WithDrainTimeout", Value: c.drainTimeout.String()},

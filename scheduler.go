@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -138,7 +139,8 @@ func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 // any node. On error, discard the output. See [WithBackups] for periodic backups.
 //
 // The backup is staged in the data directory, and fails if it would take more than
-// three quarters of the free space.
+// three quarters of the free space. With encryption.WithBackupKeys it is encrypted, and
+// only package recovery can restore it.
 //
 // Errors: [ErrClosed], including during shutdown; errors from ctx, w or the disk.
 func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
@@ -164,7 +166,8 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	return restore(dir, "BACKUP_FILE", nodeID, func(context.Context) (*backup.RestorePlan, error) {
-		return &backup.RestorePlan{Snapshot: io.NopCloser(r)}, nil
+		plain, _, err := crypt.Keys{}.Reader(r) // rejects an encrypted backup
+		return &backup.RestorePlan{Snapshot: io.NopCloser(plain)}, err
 	})
 }
 
@@ -184,7 +187,7 @@ func Restore(dir string, r io.Reader, nodeID string) (err error) {
 // not archived.
 func RestoreAt(dir, backups string, t time.Time, nodeID string) (err error) {
 	return restore(dir, backups, nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
-		return backup.DirSource(backups).Open(ctx, "", t)
+		return backup.DirSource{Dir: backups}.Open(ctx, "", t)
 	})
 }
 
@@ -293,6 +296,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	InvalidOption: errorOption,
 	Offsite: func(create func() backup.OffsiteUploader) Option {
 		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
+	},
+	BackupKeys: func(keys crypt.Keys) Option {
+		return optionFunc(func(c *schedulerConfig) { c.BackupKeys = keys })
 	},
 
 	Query: func(s *Scheduler, f *RunFilter) *store.Query { return f.query(componentsOf(s).node.Replica.Now()) },

@@ -2,8 +2,8 @@
 // that losing every disk loses only the last moments of work.
 //
 // The leader uploads compressed snapshots and, every second, the new part of its
-// Raft log. Objects never change once written. Restore them with
-// [scheduler.WithAutoRestore], package recovery or "escapement restore".
+// Raft log. Restore them with [scheduler.WithAutoRestore], package recovery or
+// "escapement restore". Package encryption encrypts them.
 //
 // Only programs that import this package or package recovery link the S3 client.
 package offsite
@@ -29,6 +29,9 @@ type Config struct {
 	// endpoint and optionally its region:
 	//
 	//	s3://backups/payroll?endpoint=https://s3.example.com&region=eu-west-1
+	//
+	// Add addressing=virtual or addressing=path if the service requires the bucket in the
+	// host name or in the path.
 	URL string
 
 	// Credentials must allow listing, reading, writing and deleting objects. By

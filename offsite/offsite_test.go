@@ -43,6 +43,7 @@ func TestWithBackups_RejectsInvalidConfig(t *testing.T) {
 		"with no path":            {URL: url + "/bucket"},
 		`"secret" is unknown`:     {URL: url + "&secret=hunter2"},
 		"not contain credentials": {URL: "s3://key:hunter2@bucket" + endpoint},
+		"path or virtual":         {URL: url + "&addressing=dns"},
 		"prefix has":              {URL: "s3://bucket/a/../b" + endpoint},
 		"Bucket name":             {URL: "s3:///prefix" + endpoint},
 		"no credentials":          {URL: url},
@@ -97,15 +98,15 @@ func testBucket(t *testing.T, url string) {
 	noError(t, b.Delete(ctx, nil))
 	noError(t, b.Delete(ctx, []string{"a/log/2-x", "a/log/3-x", "missing"}))
 	wantList("a/log/", "", "a/log/1-x", "a/log/4-x")
-	_, err = b.Get(ctx, "a/log/2-x")
+	_, err = b.Get(ctx, "a/log/2-x", 0)
 	apitest.WantErr(t, "deleted object", err, fs.ErrNotExist)
 
 	multipart := bytes.Repeat([]byte("seventeen bytes.."), 1<<20)
 	noError(t, b.Put(ctx, "large", bytes.NewReader(multipart), int64(len(multipart))))
-	r, err := b.Get(ctx, "large")
+	r, err := b.Get(ctx, "large", 5)
 	noError(t, err)
 	defer r.Close()
-	if got, err := io.ReadAll(r); !bytes.Equal(got, multipart) {
+	if got, err := io.ReadAll(r); !bytes.Equal(got, multipart[5:]) {
 		t.Errorf("large object differs: %d bytes, error %v", len(got), err)
 	}
 }
@@ -148,5 +149,7 @@ func testMisconfigured(t *testing.T, url string) {
 		if err := newNode(t, t.TempDir(), cfg).Start(apitest.Context(t)); err == nil {
 			t.Errorf("%s: the node started empty", name)
 		}
+		_, err := recovery.ListBackups(apitest.Context(t), cfg.URL, recovery.Options{Credentials: cfg.Credentials, Transport: &http.Transport{DisableKeepAlives: true}})
+		apitest.WantErr(t, name, err, map[string]error{"wrong secret": fs.ErrPermission, "missing bucket": scheduler.ErrNotFound}[name])
 	}
 }

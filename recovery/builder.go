@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
@@ -51,7 +52,21 @@ func (b *dataDirBuilder) build(ctx context.Context) error {
 	if r := &b.report; b.opts.NodeID == "" && len(r.Members) > 1 && !slices.Contains(r.Members, r.Node) {
 		r.warnf("the restored node has a new ID; to reuse your existing peer configuration, pass an old node's ID with --node")
 	}
+	b.warnOfOwner()
 	return nil
+}
+
+// warnOfOwner warns if root created the directory, but the node seems to run as another user.
+func (b *dataDirBuilder) warnOfOwner() {
+	if b.dryRun || os.Geteuid() != 0 {
+		return
+	}
+	for _, path := range []string{b.source, b.dir, filepath.Dir(filepath.Clean(b.dir))} {
+		if owner, ok := disk.Owner(path); ok && owner != 0 {
+			b.report.warnf("the new files belong to root, but %s belongs to user %d; if the node runs as that user, run `chown -R %[2]d %s`", path, owner, node.ShellQuote(b.dir))
+			return
+		}
+	}
 }
 
 func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {

@@ -227,12 +227,3 @@ func isSameFile(a, b string) bool {
 	y, errY := os.Stat(b)
 	return errX == nil && errY == nil && os.SameFile(x, y)
 }
-
-// An explainedError matches a sentinel without repeating its text.
-type explainedError struct {
-	text     string
-	sentinel error
-}
-
-func (e *explainedError) Error() string { return e.text }
-func (e *explainedError) Unwrap() error { return e.sentinel }

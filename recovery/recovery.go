@@ -27,11 +27,17 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/backup/crypt/agecipher"
 	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
 )
+
+// ErrKey means that a backup is encrypted, and that none of [Options.Keys] decrypts it.
+// The errors of a scheduler that lacks a key match it too.
+var ErrKey = crypt.ErrKey
 
 // Options configures the functions of this package. All fields are optional.
 type Options struct {
@@ -61,6 +67,10 @@ type Options struct {
 	// Force proceeds although the source's cluster is running or newer data exists.
 	// Runs may then be lost or execute twice.
 	Force bool
+
+	// Keys decrypt encrypted backups, in the format of encryption.WithBackupKeys. If none
+	// fits, the call fails with [ErrKey]. Listing, comparing and deleting need no key.
+	Keys []string
 
 	// Credentials and Transport are used for an s3:// location, with the same
 	// defaults as in offsite.Config.
@@ -124,7 +134,7 @@ func Recover(ctx context.Context, dir, source string, opts Options) (*Report, er
 // writing to the location. After a crash, that check takes twelve seconds.
 func Restore(ctx context.Context, dir, location string, opts Options) (*Report, error) {
 	if isDataDir(location) {
-		return nil, fmt.Errorf("restore: %s is a data directory; run `escapement recover` instead: %w", location, store.ErrInvalid)
+		return nil, opError("restore", location, &explainedError{"this is a data directory; run `escapement recover` instead", store.ErrInvalid})
 	}
 	return rebuild(ctx, "restore", dir, location, opts)
 }
@@ -214,10 +224,16 @@ func backupRemedy(location string) string {
 		"SOURCE", node.ShellQuote(location))
 }
 
-func (o *Options) openLocation(location string) (backup.RestoreSource, error) {
+func (o *Options) openLocation(location string) (_ backup.RestoreSource, err error) {
+	var keys crypt.Keys
+	if len(o.Keys) > 0 {
+		if keys, err = agecipher.Parse(o.Keys...); err != nil {
+			return nil, err
+		}
+	}
 	if isURL(location) {
 		bucket, err := s3.New(location, o.Credentials, o.Transport)
-		return objstore.RestoreSource{Bucket: bucket}, err
+		return objstore.RestoreSource{Bucket: bucket, Keys: keys}, err
 	}
 
 	switch info, err := os.Stat(location); {
@@ -228,11 +244,11 @@ func (o *Options) openLocation(location string) (backup.RestoreSource, error) {
 	case info.Name() == node.StateFile || isDataDir(location):
 		return nil, fmt.Errorf("the restore source is a node's data directory or state file, not a backup; run `escapement recover` on the data directory instead: %w", store.ErrInvalid)
 	case info.IsDir():
-		return backup.DirSource(location), nil
+		return backup.DirSource{Dir: location, Keys: keys}, nil
 	case info.Mode().IsRegular() && isCompressed(location): // reading a pipe would consume it
 		return nil, fmt.Errorf("the file is compressed; decompress it first: %w", store.ErrInvalid)
 	}
-	return backup.FileSource(location), nil
+	return backup.FileSource{Path: location, Keys: keys}, nil
 }
 
 // isCompressed reports whether a file has a gzip, Zstandard, xz, bzip2 or ZIP signature.
@@ -260,5 +276,21 @@ func opError(op, source string, err error) error {
 	if isURL(source) && s3.CheckURL(source) != nil {
 		source = "URL" // it may contain a secret by mistake
 	}
-	return fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))
+	err = fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))
+
+	// These messages end in advice, after which the sentinel's text reads like part of it.
+	text := err.Error()
+	for _, sentinel := range []error{store.ErrInvalid, store.ErrNotFound, store.ErrConflict} {
+		text = strings.TrimSuffix(text, ": "+sentinel.Error())
+	}
+	return &explainedError{text, err}
 }
+
+// An explainedError matches an error without repeating its text.
+type explainedError struct {
+	text  string
+	cause error
+}
+
+func (e *explainedError) Error() string { return e.text }
+func (e *explainedError) Unwrap() error { return e.cause }

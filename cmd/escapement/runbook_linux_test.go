@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/s3test"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
@@ -73,14 +75,25 @@ func TestRunbook_Drills(t *testing.T) {
 			runDrill(t, bin, drill)
 		})
 	}
+	key, err := age.GenerateX25519Identity()
+	if err != nil {
+		t.Fatal(err)
+	}
+	encrypted := "ESCAPEMENT_BACKUP_KEYS=" + key.String()
+	t.Run("corrupt_database_encrypted", func(t *testing.T) {
+		t.Parallel()
+		runDrill(t, bin, "corrupt_database", encrypted)
+	})
 	t.Run("s3", func(t *testing.T) {
 		t.Parallel()
 		url := s3test.Start(t)
+		run := func(t *testing.T, drill, prefix string, env ...string) {
+			t.Parallel()
+			runDrill(t, bin, drill, append(env, "S3_URL="+s3test.WithPrefix(url, prefix), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)...)
+		}
+		t.Run("lose_every_disk_encrypted", func(t *testing.T) { run(t, "lose_every_disk", "encrypted", encrypted) })
 		for _, drill := range []string{"lose_every_disk", "recover_outdated_directory", "recover_lagging_survivor", "restore_after_wrong_clock", "start_staging_copy"} {
-			t.Run(drill, func(t *testing.T) {
-				t.Parallel()
-				runDrill(t, bin, drill, "S3_URL="+s3test.WithPrefix(url, drill), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)
-			})
+			t.Run(drill, func(t *testing.T) { run(t, drill, drill) })
 		}
 	})
 }

@@ -17,6 +17,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -34,6 +35,7 @@ type logArchiver struct {
 	replica   ReplicaToBackUp
 	clock     clock.Clock
 	backupDir string
+	keys      crypt.Keys
 	dataDir   string
 	freeBytes func(dir string) int64 // available bytes
 	log       *slog.Logger
@@ -158,6 +160,15 @@ func (a *logArchiver) catchUp(ctx context.Context) error {
 			return err
 		}
 
+		if a.w.KeyChanged() { // from here on, a restore needs only the new key
+			if err := a.beginSegment(ctx, true); err != nil {
+				return err
+			}
+			a.rescan()
+			a.requestBackup()
+			continue
+		}
+
 		if err := a.w.Append(entries); err != nil {
 			return err
 		}
@@ -196,15 +207,17 @@ func (a *logArchiver) open() (ready bool, err error) {
 	}
 
 	if err := a.checkDetached(); err != nil {
-		a.diverged.Store(&err)
-		a.safeIndex.Store(math.MaxUint64)
+		a.refuse(err)
 		return false, err
 	}
 
-	w, err := archive.Resume(dir, a.replica.ID())
+	w, err := archive.Resume(dir, a.replica.ID(), a.keys)
+	if errors.Is(err, crypt.ErrKey) {
+		a.refuse(err)
+	}
 	if errors.Is(err, store.ErrCorrupt) {
 		a.log.Warn("newest archive segment is corrupt; starting a new one", keyError, err)
-		w, err = archive.New(dir, a.replica.ID()), nil
+		w, err = archive.New(dir, a.replica.ID(), a.keys), nil
 	}
 	if err != nil {
 		return false, err
@@ -222,6 +235,13 @@ func (a *logArchiver) open() (ready bool, err error) {
 	a.safeIndex.Store(w.Last())
 	a.rescan()
 	return true, nil
+}
+
+// refuse records why the node's configuration keeps it from writing to the archive. That
+// lasts until a restart, so the Raft log is not retained meanwhile.
+func (a *logArchiver) refuse(reason error) {
+	a.diverged.Store(&reason)
+	a.safeIndex.Store(math.MaxUint64)
 }
 
 // checkDetached fails if the cluster is a copy and the directory has its source's backups.
@@ -313,6 +333,9 @@ func (a *logArchiver) appendUpTo(index uint64) error {
 		if len(entries) == 0 { // they were applied, so the log must be closed
 			return cluster.ErrClosed
 		}
+		if a.w.KeyChanged() { // the old file may be unencrypted
+			entries = slices.DeleteFunc(entries, func(e store.Entry) bool { return e.Index > index })
+		}
 		if err := a.w.Append(entries); err != nil {
 			return err
 		}
@@ -327,7 +350,7 @@ func (a *logArchiver) mayRotate() bool {
 }
 
 func (a *logArchiver) rescan() {
-	if all, err := archive.Open(clusterDir(a.replica, a.backupDir)); err == nil {
+	if all, err := archive.Open(clusterDir(a.replica, a.backupDir), a.keys); err == nil {
 		all.ResolveEnds(a.replica.ID())
 		a.files.Store(all)
 	}
@@ -342,7 +365,7 @@ func (a *logArchiver) verify(ctx context.Context) {
 	if !a.verifiedAt.IsZero() && time.Since(a.verifiedAt) < verifyInterval {
 		return
 	}
-	all, err := archive.Open(clusterDir(a.replica, a.backupDir))
+	all, err := archive.Open(clusterDir(a.replica, a.backupDir), a.keys)
 	if err != nil {
 		return // the next backup reports this error
 	}

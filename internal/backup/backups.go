@@ -3,6 +3,7 @@ package backup
 import (
 	"context"
 	"errors"
+	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -227,9 +228,12 @@ func (s *Service) writeFile(ctx context.Context, path string) (at store.Meta, er
 	if err != nil {
 		return at, err
 	}
-	at, err = s.replica.WriteSnapshot(ctx, f)
+	err = s.keys.Write(f, func(w io.Writer) (err error) {
+		at, err = s.replica.WriteSnapshot(ctx, w)
+		return err
+	})
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return at, err
 	}
-	return at, s.replica.VerifySnapshot(path)
+	return at, checkBackup(path, s.keys, s.replica.VerifySnapshot)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
@@ -17,6 +18,8 @@ import (
 type OffsiteUploader interface {
 	RestoreSource
 
+	// UseKeys sets the keys that encrypt and decrypt the backups. Call it first.
+	UseKeys(keys crypt.Keys)
 	// Start begins uploading in the background, until Close.
 	Start(ctx context.Context, n NodeToBackUp)
 	// Close uploads the remaining changes, giving up when ctx is done. It may

@@ -14,6 +14,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/throttle"
@@ -45,6 +46,7 @@ type RaftLogReader interface {
 // Config configures a [Service].
 type Config struct {
 	Policy   Policy
+	Keys     crypt.Keys
 	DataDir  string // holds the Raft log and temporary files
 	Clock    clock.Clock
 	Logger   *slog.Logger
@@ -56,6 +58,7 @@ type Config struct {
 type Service struct {
 	replica  ReplicaToBackUp
 	policy   Policy
+	keys     crypt.Keys
 	clock    clock.Clock
 	log      *slog.Logger
 	throttle *throttle.CPUBudget
@@ -67,9 +70,9 @@ type Service struct {
 // New creates a service without starting it.
 func New(r ReplicaToBackUp, cfg Config) *Service {
 	return &Service{
-		replica: r, policy: cfg.Policy, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
+		replica: r, policy: cfg.Policy, keys: cfg.Keys, clock: cfg.Clock, log: cfg.Logger, throttle: cfg.Throttle,
 		archiver: &logArchiver{
-			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, dataDir: cfg.DataDir, freeBytes: boltstore.Free, log: cfg.Logger,
+			replica: r, clock: cfg.Clock, backupDir: cfg.Policy.Dir, keys: cfg.Keys, dataDir: cfg.DataDir, freeBytes: boltstore.Free, log: cfg.Logger,
 			started: make(chan struct{}), backupNeeded: make(chan struct{}, 1), stopped: make(chan struct{}), writeLock: make(chan struct{}, 1),
 		},
 	}
@@ -105,7 +108,7 @@ func (s *Service) OpenArchive(ctx context.Context, t time.Time) (*archive.Archiv
 	if err := s.archiver.catchUpTo(ctx, t); err != nil {
 		return nil, err
 	}
-	return archive.Open(clusterDir(s.replica, s.policy.Dir))
+	return archive.Open(clusterDir(s.replica, s.policy.Dir), s.keys)
 }
 
 // clusterDir returns the cluster's directory in root, or "" until the cluster has an ID.

@@ -89,6 +89,18 @@ type readerFunc func(b []byte) (int, error)
 
 func (r readerFunc) Read(b []byte) (int, error) { return r(b) }
 
+// OpenSnapshot sets p.Snapshot. If the snapshot is corrupt from its first bytes, reading
+// it returns the error, so that [RestorePlan.Apply] can fall back to an older one.
+func (p *RestorePlan) OpenSnapshot(open func() (io.ReadCloser, error)) error {
+	snapshot, err := open()
+	if errors.Is(err, store.ErrCorrupt) {
+		p.Snapshot = io.NopCloser(readerFunc(func([]byte) (int, error) { return 0, err }))
+		return nil
+	}
+	p.Snapshot = snapshot
+	return err
+}
+
 // Apply replaces the contents of db with p.Snapshot, then replays the log entries in
 // p.Entries. It closes the snapshot and returns the number of entries replayed.
 func (p *RestorePlan) Apply(ctx context.Context, db cluster.Storage, progress ProgressFunc) (replayed uint64, err error) {

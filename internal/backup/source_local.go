@@ -12,19 +12,23 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
 // A DirSource is a backup directory, or one cluster's subdirectory of it. Each
 // cluster's backups and archived log form one [RestoreTimeline].
-type DirSource string
+type DirSource struct {
+	Dir  string
+	Keys crypt.Keys
+}
 
-func (d DirSource) String() string { return string(d) }
+func (d DirSource) String() string { return d.Dir }
 
 // Histories implements [RestoreSource]. A missing directory is empty.
 func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error) {
-	all, err := archive.OpenAll(string(d))
+	all, err := archive.OpenAll(d.Dir, d.Keys)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
@@ -61,14 +65,14 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 	if latest || t.After(archive.Newest) {
 		t = archive.Newest
 	}
-	dir := string(d)
+	dir := d.Dir
 	if history != "" && history != filepath.Base(dir) {
 		dir = filepath.Join(dir, history)
 		if _, err := os.Stat(dir); errors.Is(err, os.ErrNotExist) {
 			return nil, fmt.Errorf("%s has no backup history named %q: %w", d, history, store.ErrNotFound)
 		}
 	}
-	last, all, err := archive.Find(dir)
+	last, all, err := archive.Find(dir, d.Keys)
 	if err != nil {
 		return nil, err
 	}
@@ -89,10 +93,9 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 		plan.Issued = IDHighWaterMarks{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
 	}
 	for _, older := range covering.BackupsBefore(cut.Index)[1:] {
-		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return os.Open(older.Path) })
+		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return covering.OpenBackup(older) })
 	}
-	plan.Snapshot, err = os.Open(from.Path)
-	return plan, err
+	return plan, plan.OpenSnapshot(func() (io.ReadCloser, error) { return covering.OpenBackup(from) })
 }
 
 // archivedEntries reads archived log entries up to and including last. Gaps and
@@ -114,14 +117,14 @@ func archivedEntries(a *archive.Archive, last uint64) RaftEntryIteratorFunc {
 
 // Verify implements [RestoreSource].
 func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt []error, err error) {
-	all, err := archive.OpenAll(string(d))
+	all, err := archive.OpenAll(d.Dir, d.Keys)
 	if err != nil {
 		return nil, err
 	}
 	var checks []func() error
 	for _, a := range all {
 		for _, f := range a.Backups {
-			checks = append(checks, FileSource(f.Path).check)
+			checks = append(checks, FileSource{f.Path, d.Keys}.check)
 		}
 		for _, s := range a.Segments {
 			checks = append(checks, func() error { return s.Check(ctx) })
@@ -136,7 +139,7 @@ func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt [
 
 // DeleteHistory implements [HistoryEditor]. It leaves unknown files in place.
 func (d DirSource) DeleteHistory(_ context.Context, id string) error {
-	all, err := archive.OpenAll(string(d))
+	all, err := archive.OpenAll(d.Dir, d.Keys)
 	if err != nil {
 		return err
 	}
@@ -182,19 +185,22 @@ func RunChecks(ctx context.Context, checks []func() error, concurrency int, prog
 	return corrupt, nil
 }
 
-// A FileSource is the path of a single backup.
-type FileSource string
+// A FileSource is a single backup.
+type FileSource struct {
+	Path string
+	Keys crypt.Keys
+}
 
-func (f FileSource) String() string { return string(f) }
+func (f FileSource) String() string { return f.Path }
 
 // Histories implements [RestoreSource]. It lists one snapshot, dated by the file's mtime.
 func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
-	info, err := os.Stat(string(f))
+	info, err := os.Stat(f.Path)
 	if err != nil {
 		return nil, err
 	}
 	at := info.ModTime().UTC()
-	only := Snapshot{Name: string(f), Time: at, Bytes: info.Size()}
+	only := Snapshot{Name: f.Path, Time: at, Bytes: info.Size()}
 	return []RestoreTimeline{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}, f.check()
 }
 
@@ -203,7 +209,7 @@ func (f FileSource) Open(_ context.Context, history string, t time.Time) (*Resto
 	if history != "" || !t.IsZero() {
 		return nil, fmt.Errorf("%s is a single backup file; --at and --history require a backup directory or bucket: %w", f, store.ErrInvalid)
 	}
-	r, err := os.Open(string(f))
+	r, err := f.Keys.Open(f.Path)
 	return &RestorePlan{Snapshot: r}, err
 }
 
@@ -213,8 +219,28 @@ func (f FileSource) Verify(ctx context.Context, progress ProgressFunc) ([]error,
 }
 
 func (f FileSource) check() error {
-	if err := boltstore.CheckCopy(string(f)); err != nil {
+	if err := checkBackup(f.Path, f.Keys, boltstore.CheckCopy); err != nil {
 		return fmt.Errorf("%s: %w", f, err)
 	}
 	return nil
+}
+
+// checkBackup verifies a backup file, with checkPlain unless it is encrypted. Decryption
+// authenticates every byte, which subsumes the plaintext's checksum.
+func checkBackup(path string, keys crypt.Keys, checkPlain func(path string) error) error {
+	f, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer f.Close() //nolint:errcheck // read-only
+
+	plain, encrypted, err := keys.Reader(f)
+	if err != nil {
+		return err
+	}
+	if !encrypted {
+		return checkPlain(path)
+	}
+	_, err = io.Copy(io.Discard, plain)
+	return err
 }

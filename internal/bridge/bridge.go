@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/store"
@@ -33,6 +34,7 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Worker        func([]Option) (node.Config, error) // rejects options that remote workers do not support
 	Override      func(TestOverrides) Option
 	Offsite       func(create func() backup.OffsiteUploader) Option
+	BackupKeys    func(crypt.Keys) Option
 	InvalidOption func(error) Option // makes New fail with the error
 
 	// Calls encodes calls as an enqueue command. In a handler they inherit the

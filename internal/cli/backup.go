@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 
 	"github.com/spf13/cobra"
@@ -17,9 +18,14 @@ import (
 )
 
 func (a *app) backupCommand() *cobra.Command {
+	var keyFiles []string
 	cmd := newCommand("backup FILE", "Download a backup of a running node", func(ctx context.Context, args []string) error {
 		if args[0] != "-" {
-			return a.saveBackup(ctx, args[0])
+			keys, err := a.backupKeys(keyFiles)
+			if err != nil {
+				return err
+			}
+			return a.saveBackup(ctx, args[0], keys)
 		}
 		if a.IsTerminal(a.Stdout) {
 			return exitErrorf(exitUsage, "a backup is binary; redirect the output or pass a file name")
@@ -28,11 +34,36 @@ func (a *app) backupCommand() *cobra.Command {
 		return err
 	})
 	cmd.Example = "  escapement backup jobs.backup\n  escapement backup - | gzip > jobs.backup.gz"
+	keyFileFlag(cmd, &keyFiles)
 	return cmd
 }
 
+const backupKeysVariable = "ESCAPEMENT_BACKUP_KEYS"
+
+func keyFileFlag(cmd *cobra.Command, files *[]string) {
+	cmd.Flags().StringArrayVar(files, "key-file", nil, "`file` with age keys that decrypt the backups; may be repeated (default $"+backupKeysVariable+")")
+}
+
+// backupKeys returns the contents of the key files or, without any, the keys in the environment.
+func (a *app) backupKeys(files []string) (keys []string, err error) {
+	for _, path := range files {
+		if strings.Contains(strings.ToUpper(path), "AGE-SECRET-KEY-") { // an error about the file would print it
+			return nil, exitErrorf(exitUsage, "--key-file takes a file name; pass a key itself in %s", backupKeysVariable)
+		}
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, fmt.Errorf("--key-file: %w", err)
+		}
+		keys = append(keys, string(text))
+	}
+	if text := a.Getenv(backupKeysVariable); len(keys) == 0 && strings.TrimSpace(text) != "" {
+		keys = []string{text}
+	}
+	return keys, nil
+}
+
 // saveBackup downloads to a temporary file, so that path is never incomplete.
-func (a *app) saveBackup(ctx context.Context, path string) error {
+func (a *app) saveBackup(ctx context.Context, path string, keys []string) error {
 	if info, err := os.Stat(path); err == nil {
 		if !info.Mode().IsRegular() {
 			return exitErrorf(exitUsage, "%s is not a regular file", path)
@@ -51,7 +82,7 @@ func (a *app) saveBackup(ctx context.Context, path string) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return err
 	}
-	if err := a.verifyDownload(ctx, f.Name()); err != nil {
+	if err := a.verifyDownload(ctx, f.Name(), keys); err != nil {
 		return err
 	}
 	if err := os.Rename(f.Name(), path); err != nil {
@@ -65,14 +96,17 @@ func (a *app) saveBackup(ctx context.Context, path string) error {
 
 // verifyDownload checks a downloaded backup's integrity, because a proxy can make a
 // truncated response look complete.
-func (a *app) verifyDownload(ctx context.Context, path string) error {
+func (a *app) verifyDownload(ctx context.Context, path string, keys []string) error {
 	stop := a.showProgress(func() string { return "Verifying the backup" })
-	_, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path)})
+	_, err := recovery.Verify(ctx, path, recovery.Options{TempDir: filepath.Dir(path), Keys: keys})
 	stop()
 
 	switch {
 	case errors.Is(err, scheduler.ErrNewer):
 		a.notef("The backup was not verified, because the node is newer than this tool.")
+		return nil
+	case errors.Is(err, recovery.ErrKey) && len(keys) == 0:
+		a.notef("The backup was not verified, because it is encrypted. Pass --key-file to verify it.")
 		return nil
 	case errors.Is(err, scheduler.ErrCorrupt):
 		return exitErrorf(exitCorrupt, "the download is incomplete or corrupt; if this recurs, stop the node and run: escapement verify DATA_DIR")

@@ -23,7 +23,8 @@ AWS_SECRET_ACCESS_KEY.`
 // recoveryCommands holds the flags of the commands that wrap package recovery.
 type recoveryCommands struct {
 	*app
-	options recovery.Options
+	options  recovery.Options
+	keyFiles []string
 }
 
 type recoveryCommandFunc func(ctx context.Context, source string, o recovery.Options) (*recovery.Report, error)
@@ -51,6 +52,7 @@ func (c *recoveryCommands) commands() []*cobra.Command {
 	}
 	for _, cmd := range []*cobra.Command{inspect, verify, restore, rebuild} {
 		cmd.Flags().StringVar(&c.options.History, "history", "", "`ID` of the backup history to use, if \"backups list\" shows several")
+		keyFileFlag(cmd, &c.keyFiles)
 	}
 
 	list := newCommand("list LOCATION", "List the restorable time ranges and their snapshots", c.listBackups)
@@ -84,6 +86,11 @@ func (c *recoveryCommands) recover(ctx context.Context, args []string) error {
 
 // report shows the progress of an operation and prints its report, even if it fails.
 func (c *recoveryCommands) report(operation func(recovery.Options) (*recovery.Report, error)) error {
+	var err error
+	if c.options.Keys, err = c.backupKeys(c.keyFiles); err != nil {
+		return err
+	}
+
 	var latest atomic.Pointer[recovery.Progress]
 	latest.Store(&recovery.Progress{Step: "starting"})
 	c.options.Progress = func(p recovery.Progress) { latest.Store(&p) }

@@ -4,10 +4,14 @@ import (
 	"net/http"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"filippo.io/age"
+
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/encryption"
 )
 
 func TestRecovery_BackupRestoreAndRecover(t *testing.T) {
@@ -59,5 +63,37 @@ func TestRecovery_CompressedBackupIsNotCorrupt(t *testing.T) {
 	sh := newShell(t)
 	sh.write("jobs.backup.gz", "\x1f\x8b\x08\x00")
 	sh.run("verify jobs.backup.gz", 2, `decompress`)
-	sh.run("restore jobs.backup.gz data", 2, `decompress`)
+	sh.run("restore jobs.backup.gz data", 2, `decompress it first\n`)
+}
+
+func TestRecovery_EncryptedBackups(t *testing.T) {
+	t.Chdir(t.TempDir())
+	var keys [2]string
+	for i := range keys {
+		key, err := age.GenerateX25519Identity()
+		if err != nil {
+			t.Fatal(err)
+		}
+		keys[i] = key.String()
+	}
+	withServer(t, func(sh *shell) {
+		sh.write("right.key", keys[0])
+		sh.write("wrong.key", keys[1])
+		sh.enqueuePending(3)
+		sh.run("backup unverified.backup", 0, `not verified`)
+		sh.run("backup jobs.backup --key-file wrong.key", 5, `another key`)
+		sh.run("backup jobs.backup --key-file right.key", 0)
+		time.Sleep(time.Minute)
+	}, scheduler.WithDataDir("data"), scheduler.WithBackups("backups", time.Hour, 2), encryption.WithBackupKeys(keys[0]))
+
+	sh := newShell(t)
+	sh.run("backups list backups", 0)
+	sh.run("restore backups restored", 5, `--key-file`)
+	sh.run("verify jobs.backup --key-file wrong.key", 5, `wrong backup key`)
+	sh.run("verify jobs.backup --key-file missing.key", 3)
+	sh.run("verify jobs.backup --key-file jobs.backup", 2, `not an age secret key`)
+	if out := sh.run("verify jobs.backup --key-file "+keys[0], 2); strings.Contains(out, keys[0]) {
+		t.Errorf("the error contains the key: %s", out)
+	}
+	sh.run("restore backups restored --key-file wrong.key --key-file right.key", 0, `unfinished_runs: +3`)
 }

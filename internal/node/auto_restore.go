@@ -23,7 +23,7 @@ const autoRestoreMarker = "automatic\n"
 
 func (c *Config) backupSources() (sources []backup.RestoreSource) {
 	if c.Backups.Dir != "" {
-		sources = append(sources, backup.DirSource(c.Backups.Dir))
+		sources = append(sources, backup.DirSource{Dir: c.Backups.Dir, Keys: c.BackupKeys})
 	}
 	if c.Offsite != nil {
 		sources = append(sources, c.Offsite)
@@ -156,7 +156,7 @@ func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
 		return
 	}
 
-	histories, _ := backup.DirSource(n.cfg.Backups.Dir).Histories(ctx) // the backup service reports I/O errors
+	histories, _ := backup.DirSource{Dir: n.cfg.Backups.Dir}.Histories(ctx) // the backup service reports I/O errors
 	for _, h := range histories {
 		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
 			problem := health.BackupsIgnored.New(h.ID, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))

@@ -49,8 +49,10 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 	if phase, _ := n.lifecycle.status(); phase == starting { // waiting for a quorum
 		write = n.Replica.WriteSnapshot
 	}
-	_, err := write(ctx, w)
-	return err
+	return n.cfg.BackupKeys.Write(w, func(w io.Writer) error {
+		_, err := write(ctx, w)
+		return err
+	})
 }
 
 // WriteSnapshot writes a snapshot to w and returns its log position. Shutdown cancels it.

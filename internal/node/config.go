@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
@@ -58,6 +59,7 @@ type Config struct {
 	Retention     dispatch.RetentionPolicy
 	Backups       backup.Policy
 	Offsite       backup.OffsiteUploader // nil if disabled
+	BackupKeys    crypt.Keys             // for every kind of backup
 	AutoRestore   bool                   // restore the latest backup instead of creating an empty cluster
 
 	// Declare stores the schedules and other settings declared in the application's

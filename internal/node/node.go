@@ -98,7 +98,7 @@ func New(cfg Config) (*Node, error) {
 	}
 
 	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
-	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
+	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, Keys: cfg.BackupKeys, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
 	n.events = &eventTelemetryReporter{tel: tel, alerts: n.alerts, log: n.log}
 	n.background = newBackgroundTaskGroup(cfg.Background, n.log)

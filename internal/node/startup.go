@@ -40,7 +40,10 @@ const trailingBytes = 64 << 20
 func (n *Node) openDataDir(ctx context.Context) error {
 	dir, err := openDataDir(ctx, &n.cfg)
 	if err != nil {
-		return err
+		return withOwnerHint(err, n.cfg.Dir)
+	}
+	if n.cfg.Offsite != nil {
+		n.cfg.Offsite.UseKeys(n.cfg.BackupKeys)
 	}
 	if err := n.cfg.recordBackupLocations(); err != nil {
 		n.log.Warn("failed to record the backup locations in the data directory", keyError, err)

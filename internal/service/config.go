@@ -46,6 +46,7 @@ type grpcConfig struct {
 
 type backupConfig struct {
 	url         string
+	keys        string
 	autoRestore bool
 	dir         string
 	interval    time.Duration
@@ -94,6 +95,7 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 		},
 		backup: backupConfig{
 			url:         env.get("BACKUP_URL"),
+			keys:        env.get("ESCAPEMENT_BACKUP_KEYS"), // also read by the command-line tool
 			autoRestore: env.flag("RESTORE_IF_EMPTY"),
 			dir:         env.get("BACKUP_DIR"),
 			interval:    env.duration("BACKUP_INTERVAL", time.Hour),

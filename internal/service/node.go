@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/encryption"
 	"github.com/escapement-go/scheduler/offsite"
 	"github.com/escapement-go/scheduler/worker/remote"
 )
@@ -69,6 +70,9 @@ func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	}
 	if cfg.backup.url != "" {
 		opts = append(opts, offsite.WithBackups(offsite.Config{URL: cfg.backup.url}))
+	}
+	if cfg.backup.keys != "" {
+		opts = append(opts, encryption.WithBackupKeys(cfg.backup.keys))
 	}
 	if cfg.backup.autoRestore {
 		opts = append(opts, scheduler.WithAutoRestore())

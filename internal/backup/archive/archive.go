@@ -14,6 +14,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
 )
@@ -52,6 +53,8 @@ type Segment struct {
 	To   time.Time // time of its last entry; zero for the node's newest segment
 	Last uint64    // index of its last entry; [math.MaxUint64] if unknown
 
+	sealed   bool // encrypted
+	keys     crypt.Keys
 	prev     uint64 // start index of the node's previous segment, or 0
 	lastWall int64  // timestamp of Last, if it is known
 }
@@ -64,6 +67,7 @@ type Archive struct {
 	Segments    []Segment           // by start time
 	BadSegments []UnreadableSegment // wholly or partly unreadable
 
+	keys      crypt.Keys
 	successor *Archive // set by Predecessor: the cluster restored from this one
 }
 
@@ -74,8 +78,9 @@ type UnreadableSegment struct {
 	next uint64 // start index of the node's next segment, or [math.MaxUint64]
 }
 
-// Open opens a cluster's archive directory.
-func Open(dir string) (*Archive, error) {
+// Open opens a cluster's archive directory. The keys are needed only to read the contents
+// of encrypted files.
+func Open(dir string, keys crypt.Keys) (*Archive, error) {
 	backups, err := List(dir, BackupSuffix)
 	if err != nil {
 		return nil, err
@@ -85,7 +90,7 @@ func Open(dir string) (*Archive, error) {
 		return nil, err
 	}
 
-	a := &Archive{Dir: dir, Backups: backups}
+	a := &Archive{Dir: dir, Backups: backups, keys: keys}
 	last := make(map[string]int) // position of each node's previous segment
 	for _, f := range files {
 		for i := range a.BadSegments {
@@ -98,6 +103,7 @@ func Open(dir string) (*Archive, error) {
 			a.markBad(f, math.MaxUint64, err)
 			continue
 		}
+		segment.keys = keys
 		if i, ok := last[f.Node]; ok {
 			if err := a.Segments[i].endBefore(&segment, h); err != nil {
 				a.markBad(a.Segments[i].File, f.Index, err)
@@ -109,6 +115,9 @@ func Open(dir string) (*Archive, error) {
 	slices.SortStableFunc(a.Segments, func(x, y Segment) int { return x.From.Compare(y.From) })
 	return a, nil
 }
+
+// OpenBackup opens one of a.Backups for reading its plaintext.
+func (a *Archive) OpenBackup(f File) (io.ReadCloser, error) { return a.keys.Open(f.Path) }
 
 func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
@@ -130,12 +139,15 @@ func (s *Segment) endBefore(next *Segment, h segmentHeader) error {
 // scanEnd finds the segment's last readable entry. Corruption is an error; a torn
 // tail is not.
 func (s *Segment) scanEnd() error {
-	s.lastWall = s.Meta.Wall
-	last, err := s.read(s.Index, func(e store.Entry) bool {
-		s.lastWall = cmp.Or(e.Wall(), s.lastWall)
-		return true
+	s.Last, s.lastWall = s.Index, s.Meta.Wall
+	err := s.readFrames(func(body []byte) (bool, error) {
+		last, wall, err := framePosition(body, s.sealed)
+		if err == nil {
+			s.Last, s.lastWall = last, cmp.Or(wall, s.lastWall)
+		}
+		return true, err
 	})
-	s.Last, s.To = last, time.Unix(0, s.lastWall).UTC()
+	s.To = time.Unix(0, s.lastWall).UTC()
 	if s.To.Before(s.From) && s.lastWall >= s.Meta.Wall { // a restored cluster's entries can precede its first segment
 		s.To = s.From
 	}
@@ -145,13 +157,23 @@ func (s *Segment) scanEnd() error {
 	return err
 }
 
+// framePosition returns the last index in an Entry frame, and its timestamp or 0.
+func framePosition(body []byte, sealed bool) (index uint64, wall int64, err error) {
+	if sealed {
+		batch, err := decodeSealedBatch(body)
+		return batch.last, batch.wall, err
+	}
+	e, err := decodeEntry(body)
+	return e.Index, e.Wall(), err
+}
+
 func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 	f, err := os.Open(file.Path)
 	if err != nil {
 		return segment, h, err
 	}
 	defer f.Close() //nolint:errcheck // read-only
-	r, err := newFrameReader(f, headerBufferSize)
+	r, sealed, err := newSegmentReader(f, headerBufferSize)
 	if err != nil {
 		return segment, h, err
 	}
@@ -169,7 +191,7 @@ func openSegment(file File) (segment Segment, h segmentHeader, err error) {
 	if o := meta.Origin; o != nil && meta.Index <= o.Index+1 {
 		from = h.Started
 	}
-	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, prev: h.Prev}, h, nil
+	return Segment{File: file, Meta: *meta, From: time.Unix(0, from).UTC(), Last: math.MaxUint64, sealed: sealed, prev: h.Prev}, h, nil
 }
 
 // open returns a reader at the state snapshot that begins the archive file.
@@ -178,9 +200,12 @@ func (s *Segment) open() (*frames.Reader, *os.File, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	f, err := newFrameReader(file, segmentBufferSize)
+	f, sealed, err := newSegmentReader(file, segmentBufferSize)
 	if err == nil {
 		_, err = readHeader(f)
+	}
+	if err == nil && sealed {
+		f, err = openSealedSnapshot(f, s.keys)
 	}
 	if err != nil {
 		_ = file.Close() // read-only
@@ -222,38 +247,57 @@ func (s *Segment) entries(after uint64) iter.Seq2[store.Entry, error] {
 // Reaching the end of the file is reported as [frames.ErrTorn].
 func (s *Segment) read(after uint64, yield func(store.Entry) bool) (last uint64, err error) {
 	last = s.Index
+	entry := func(body []byte) (bool, error) {
+		e, err := decodeEntry(body)
+		if err != nil {
+			return false, err
+		}
+		last = e.Index
+		return e.Index <= after || yield(e), nil
+	}
+	err = s.readFrames(func(body []byte) (bool, error) {
+		if !s.sealed {
+			return entry(body)
+		}
+		batch, err := decodeSealedBatch(body)
+		if err != nil || batch.last <= after {
+			last = max(last, batch.last)
+			return true, err
+		}
+		return batch.read(s.keys, entry)
+	})
+	return last, err
+}
+
+// readFrames calls yield with the body of each Entry frame, until it returns false or
+// an error. Reaching the end of the file is reported as [frames.ErrTorn].
+func (s *Segment) readFrames(yield func(body []byte) (more bool, err error)) error {
 	f, err := os.Open(s.Path)
 	if err != nil {
-		return last, err
+		return err
 	}
 	defer f.Close() //nolint:errcheck // read-only
-	r, err := newFrameReader(f, segmentBufferSize)
+	r, _, err := newSegmentReader(f, segmentBufferSize)
 	if err != nil {
-		return last, err
+		return err
 	}
 
 	for {
 		kind, body, err := r.Next()
 		if errors.Is(err, io.EOF) {
-			return last, frames.ErrTorn // the caller checks for missing entries
+			return frames.ErrTorn // the caller checks for missing entries
 		}
 		if errors.Is(err, frames.ErrTorn) && hasEntryAfter(f, r.End) { // otherwise it may be an append in progress
-			return last, errCorruptFrame
+			return errCorruptFrame
 		}
 		if err != nil {
-			return last, err
+			return err
 		}
 		if kind != frames.Entry {
 			continue
 		}
-
-		e, err := decodeEntry(body)
-		if err != nil {
-			return last, err
-		}
-		last = e.Index
-		if e.Index > after && !yield(e) {
-			return last, nil
+		if more, err := yield(body); !more || err != nil {
+			return err
 		}
 	}
 }
@@ -436,7 +480,7 @@ func (a *Archive) Predecessor() *Archive {
 	if name == "" {
 		return nil
 	}
-	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), name))
+	predecessor, err := Open(filepath.Join(filepath.Dir(a.Dir), name), a.keys)
 	if err != nil || len(predecessor.Segments) == 0 {
 		return nil
 	}

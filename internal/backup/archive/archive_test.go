@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
@@ -93,7 +94,7 @@ func (w *fixture) time(index int) time.Time { return time.Unix(0, w.log[index-1]
 
 func open(tb testing.TB, dir string) *archive.Archive {
 	tb.Helper()
-	a, err := archive.Open(dir)
+	a, err := archive.Open(dir, crypt.Keys{})
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -123,7 +124,7 @@ func TestArchive_RebuildsStateAtEachEntry(t *testing.T) {
 	for seed := range uint64(2) {
 		w := newFixture(t, seed)
 		dir := t.TempDir()
-		to := archive.New(dir, "a")
+		to := archive.New(dir, "a", crypt.Keys{})
 		w.run(50)
 		w.begin(to)
 		w.run(60)
@@ -138,7 +139,7 @@ func TestArchive_RebuildsStateAtEachEntry(t *testing.T) {
 func TestWriter_ResumesAfterTornWrite(t *testing.T) {
 	w := newFixture(t, 1)
 	dir := t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(20)
 	w.begin(to)
 	segment := onlySegment(t, dir)
@@ -157,7 +158,7 @@ func TestWriter_ResumesAfterTornWrite(t *testing.T) {
 	for cut := before; cut <= int64(len(whole)); cut += step {
 		dir := t.TempDir()
 		writeFile(t, filepath.Join(dir, filepath.Base(segment)), whole[:cut])
-		again, err := archive.Resume(dir, "a")
+		again, err := archive.Resume(dir, "a", crypt.Keys{})
 		if err != nil {
 			t.Fatalf("cut at %d: %v", cut, err)
 		}
@@ -201,7 +202,7 @@ func flipBit(t *testing.T, path string, offset int64) {
 func TestArchive_ReportsMissingRanges(t *testing.T) {
 	w := newFixture(t, 2)
 	dir := t.TempDir()
-	a := archive.New(dir, "a")
+	a := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(a)
 	w.run(10)
@@ -229,7 +230,7 @@ func TestArchive_ReportsMissingRanges(t *testing.T) {
 		}
 	})
 	t.Run("gap filled by another node", func(t *testing.T) {
-		b := archive.New(dir, "b")
+		b := archive.New(dir, "b", crypt.Keys{})
 		other := newFixture(t, 2)
 		other.run(15)
 		other.begin(b)
@@ -246,7 +247,7 @@ func TestArchive_ReportsMissingRanges(t *testing.T) {
 func TestArchive_ReportsCorruptSegment(t *testing.T) {
 	w := newFixture(t, 3)
 	dir := t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(to)
 	first := size(t, onlySegment(t, dir))
@@ -272,7 +273,7 @@ func TestArchive_ReportsCorruptLiveState(t *testing.T) {
 	w := newFixture(t, 3)
 	dir := t.TempDir()
 	w.run(10)
-	w.begin(archive.New(dir, "a"))
+	w.begin(archive.New(dir, "a", crypt.Keys{}))
 	path := onlySegment(t, dir)
 	flipBit(t, path, size(t, path)-1)
 	if _, _, err := open(t, dir).State(t.Context(), w.time(10), ^uint64(0), nil, noCheck); !errors.Is(err, store.ErrCorrupt) || !strings.Contains(err.Error(), path) {
@@ -293,7 +294,7 @@ func onlySegment(t *testing.T, dir string) string {
 func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 	w := newFixture(t, 5)
 	dir := t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(to)
 	w.run(10)
@@ -331,7 +332,7 @@ func TestBackupFor_PrefersBackupNewerThanLog(t *testing.T) {
 func TestBackupFor_ReportsCorruptionInNewestSegment(t *testing.T) {
 	w := newFixture(t, 6)
 	dir := t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(to)
 	w.addBackup(dir, 10)
@@ -381,7 +382,7 @@ func TestPruneRemovedNodes_DeletesExpiredFiles(t *testing.T) {
 func TestPrune_RetainsSegmentsNeededByBackup(t *testing.T) {
 	w := newFixture(t, 4)
 	dir := t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	for range 4 {
 		w.run(10)
 		if to.Last() > 0 {
@@ -404,7 +405,7 @@ func TestPrune_RetainsSegmentsNeededByBackup(t *testing.T) {
 func FuzzOpen(f *testing.F) {
 	w := newFixture(f, 5)
 	dir := f.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(5)
 	w.begin(to)
 	w.run(2)
@@ -420,7 +421,7 @@ func FuzzOpen(f *testing.F) {
 		dir := t.TempDir()
 		writeFile(t, filepath.Join(dir, filepath.Base(files[0])), data)
 		_, _, _ = open(t, dir).State(t.Context(), time.Now(), ^uint64(0), nil, noCheck) // it may fail, and must not panic
-		if w, err := archive.Resume(dir, "a"); err == nil {
+		if w, err := archive.Resume(dir, "a", crypt.Keys{}); err == nil {
 			_ = w.Close()
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -18,8 +19,8 @@ import (
 // archive. last is the archive of the final cluster in that chain of restores.
 //
 // Errors: [store.ErrNotFound]; [store.ErrInvalid] if last is ambiguous.
-func Find(dir string) (last *Archive, all []*Archive, err error) {
-	found, err := OpenAll(dir)
+func Find(dir string, keys crypt.Keys) (last *Archive, all []*Archive, err error) {
+	found, err := OpenAll(dir, keys)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -64,8 +65,8 @@ func noArchiveError(dir string, found []*Archive) error {
 
 // OpenAll opens the nonempty archives in dir, which is a cluster's directory or
 // its parent.
-func OpenAll(dir string) (all []*Archive, err error) {
-	root, err := openReadable(filepath.Clean(dir))
+func OpenAll(dir string, keys crypt.Keys) (all []*Archive, err error) {
+	root, err := openReadable(filepath.Clean(dir), keys)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +82,7 @@ func OpenAll(dir string) (all []*Archive, err error) {
 		if !f.IsDir() || f.Name() == disk.LostAndFound {
 			continue
 		}
-		a, err := openReadable(filepath.Join(dir, f.Name()))
+		a, err := openReadable(filepath.Join(dir, f.Name()), keys)
 		if err != nil {
 			return nil, err
 		}
@@ -141,8 +142,8 @@ func (a *Archive) Extent() (from, to time.Time) {
 
 // openReadable is [Open], but returns [store.ErrNewer] for an archive that would
 // look empty because a newer build wrote it.
-func openReadable(dir string) (*Archive, error) {
-	a, err := Open(dir)
+func openReadable(dir string, keys crypt.Keys) (*Archive, error) {
+	a, err := Open(dir, keys)
 	if err != nil || len(a.Segments) > 0 {
 		return a, err
 	}

@@ -94,7 +94,7 @@ func (rd *redactor) writePreamble(ctx context.Context, w io.Writer, segment *Seg
 		return nil, err
 	}
 
-	if _, err := h.write(w); err != nil {
+	if err := h.write(w); err != nil {
 		return nil, err
 	}
 

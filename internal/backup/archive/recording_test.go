@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -18,7 +19,7 @@ import (
 func record(t *testing.T, w *fixture, from, to int) []byte {
 	t.Helper()
 	dir := t.TempDir()
-	writer := archive.New(dir, "a")
+	writer := archive.New(dir, "a", crypt.Keys{})
 	w.begin(writer)
 	w.run(to - int(writer.Last()))
 	w.append(writer)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -24,7 +25,7 @@ func (w *fixture) addBackup(dir string, index int) {
 // segments writes n contiguous segments that start at 10, 20 and so on.
 func (w *fixture) segments(dir string, n int) (paths []string) {
 	w.tb.Helper()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	for range n {
 		w.run(10)
 		if to.Last() > 0 {
@@ -76,7 +77,7 @@ func TestArchive_ReportsLostMiddleSegment(t *testing.T) {
 
 func TestResolveEnds_DeadNodeDoesNotHideGap(t *testing.T) {
 	w, dir := newFixture(t, 11), t.TempDir()
-	own, lost := archive.New(dir, "a"), archive.New(dir, "b")
+	own, lost := archive.New(dir, "a", crypt.Keys{}), archive.New(dir, "b", crypt.Keys{})
 	w.run(10)
 	w.begin(own)
 	w.begin(lost)
@@ -109,7 +110,7 @@ func TestOpen_IgnoresConcurrentlyDeletedSegment(t *testing.T) {
 // backupFor selects a backup as a restore does.
 func backupFor(t *testing.T, dir string, at time.Time) (archive.File, archive.Cut, error) {
 	t.Helper()
-	last, _, err := archive.Find(dir)
+	last, _, err := archive.Find(dir, crypt.Keys{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +144,7 @@ func wantSuggestedTimes(t *testing.T, dir string, at time.Time, offers int) {
 
 func TestBackupFor_ListsRestorableRanges(t *testing.T) {
 	w, dir := newFixture(t, 8), t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(to)
 	w.run(20)
@@ -171,7 +172,7 @@ func TestBackupFor_ListsRangesBeforeRestore(t *testing.T) {
 	for n := range 7 {
 		cluster := fmt.Sprint("cluster", n)
 		clusterDir := filepath.Join(dir, cluster)
-		to := archive.New(clusterDir, "a")
+		to := archive.New(clusterDir, "a", crypt.Keys{})
 		w.run(10)
 		w.beginAs(to, origin)
 		w.run(10)
@@ -203,11 +204,13 @@ func TestVerify_DetectsAlteredEntries(t *testing.T) {
 
 	// Valid frames with altered entries.
 	w, dir = newFixture(t, 9), t.TempDir()
-	to := archive.New(dir, "a")
+	to := archive.New(dir, "a", crypt.Keys{})
 	w.run(10)
 	w.begin(to)
 	w.run(10)
-	w.log[14].Data = nil
+	for i := 10; i < 20; i++ { // any one of them may have no effect
+		w.log[i].Data = nil
+	}
 	w.append(to)
 	w.begin(to)
 	a = open(t, dir)

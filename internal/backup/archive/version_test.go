@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
 )
@@ -16,7 +17,7 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 	for name, olderSegment := range map[string]bool{"only newer segments": false, "after an upgrade": true} {
 		t.Run(name, func(t *testing.T) {
 			dir, w := t.TempDir(), newFixture(t, 1)
-			to := archive.New(dir, "a")
+			to := archive.New(dir, "a", crypt.Keys{})
 			w.run(10)
 			if olderSegment {
 				w.begin(to)
@@ -30,7 +31,7 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			a, _, err := archive.Find(dir)
+			a, _, err := archive.Find(dir, crypt.Keys{})
 			if err == nil {
 				_, _, err = a.BackupFor(archive.Newest)
 			}
@@ -44,9 +45,9 @@ func TestArchive_RejectsNewerLevel(t *testing.T) {
 func TestArchive_RejectsNewerFileVersion(t *testing.T) {
 	dir, w := t.TempDir(), newFixture(t, 1)
 	w.run(10)
-	w.begin(archive.New(dir, "a"))
-	writeFile(t, onlySegment(t, dir), []byte("escapement log\x02\nanother layout"))
-	if _, _, err := archive.Find(dir); !errors.Is(err, store.ErrNewer) {
+	w.begin(archive.New(dir, "a", crypt.Keys{}))
+	writeFile(t, onlySegment(t, dir), []byte("escapement log\x03\nanother layout"))
+	if _, _, err := archive.Find(dir, crypt.Keys{}); !errors.Is(err, store.ErrNewer) {
 		t.Errorf("got %v, want ErrNewer", err)
 	}
 }

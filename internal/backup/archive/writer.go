@@ -15,6 +15,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/frames"
@@ -30,20 +31,26 @@ type segmentHeader struct {
 	Until int64  `json:"until,omitempty"` // Unix ns of entry After
 	Prev  uint64 `json:"prev,omitempty"`  // start index of the previous segment
 
+	Key string `json:"key,omitempty"` // ID of the key that encrypts the snapshot
+
 	From int64 `json:"from,omitempty"` // Unix ns; only in a [RaftLogRecording]
 	To   int64 `json:"to,omitempty"`
 }
 
-// write writes the file signature and the header, and returns their size.
-func (h segmentHeader) write(w io.Writer) (int, error) {
+// write writes the file signature and the header.
+func (h segmentHeader) write(w io.Writer) error {
 	data, err := json.Marshal(h)
+	signature := magic
+	if h.Key != "" {
+		signature = sealedMagic
+	}
 	if err == nil {
-		data, err = frames.Append([]byte(magic), frames.Head, frames.Bytes(data))
+		data, err = frames.Append([]byte(signature), frames.Head, frames.Bytes(data))
 	}
-	if err != nil {
-		return 0, err
+	if err == nil {
+		_, err = w.Write(data)
 	}
-	return w.Write(data)
+	return err
 }
 
 // SegmentBytes is the minimum size of the log entries in a full archive file.
@@ -53,8 +60,10 @@ const SegmentBytes = 8 << 20
 // return and can be retried after an error. It is not safe for concurrent use.
 type Writer struct {
 	dir, node string
+	keys      crypt.Keys
 
 	file          *os.File // nil before the first segment
+	keyID         string   // of the file; empty if it is not encrypted
 	end           int64    // offset after the last synced frame
 	torn          bool     // a partial write may follow end
 	entriesOffset int64    // size of the header and snapshot
@@ -67,11 +76,12 @@ type Writer struct {
 }
 
 // New returns a writer that ignores the node's existing archive files.
-func New(dir, node string) *Writer { return &Writer{dir: dir, node: node} }
+func New(dir, node string, keys crypt.Keys) *Writer { return &Writer{dir: dir, node: node, keys: keys} }
 
 // Resume returns a writer that appends to the node's newest archive file, if any.
-func Resume(dir, node string) (*Writer, error) {
-	w := New(dir, node)
+// Errors: [store.ErrCorrupt]; [crypt.ErrKey] if that file is encrypted and keys is empty.
+func Resume(dir, node string, keys crypt.Keys) (*Writer, error) {
+	w := New(dir, node, keys)
 	segments, err := List(dir, segmentSuffix)
 	if err != nil {
 		return nil, err
@@ -98,10 +108,16 @@ func Resume(dir, node string) (*Writer, error) {
 
 // scan finds the end of an archive file, ignoring a partly written last entry.
 func (w *Writer) scan(f *os.File) error {
-	r, err := newFrameReader(f, segmentBufferSize)
+	r, sealed, err := newSegmentReader(f, segmentBufferSize)
 	if err != nil {
 		return err
 	}
+	h, err := readHeader(r)
+	if err := cmp.Or(err, w.keys.CheckContinues(h.Key)); err != nil {
+		return err
+	}
+	w.keyID = h.Key
+
 	for {
 		kind, body, err := r.Next()
 		switch {
@@ -125,12 +141,13 @@ func (w *Writer) scan(f *os.File) error {
 		case frames.LiveEnd:
 			w.entriesOffset = r.End
 		case frames.Entry:
-			e, err := decodeEntry(body)
+			last, wall, err := framePosition(body, sealed)
 			if err != nil {
 				return err
 			}
-			w.advance(e)
-			w.resumedChecksum = xxhash.Sum64(body)
+			if w.last, w.wall = last, cmp.Or(wall, w.wall); !sealed {
+				w.resumedChecksum = xxhash.Sum64(body)
+			}
 		}
 	}
 }
@@ -138,6 +155,9 @@ func (w *Writer) scan(f *os.File) error {
 // MatchesLast reports whether e is the entry archived at [Writer.Last]. It is valid
 // only right after [Resume].
 func (w *Writer) MatchesLast(e store.Entry) bool {
+	if w.keyID != "" { // the entry's own key may be gone
+		return e.Wall() == 0 || e.Wall() == w.wall
+	}
 	return w.resumedChecksum == 0 || w.resumedChecksum == xxhash.Sum64(appendEntry(nil, e))
 }
 
@@ -163,6 +183,9 @@ func (w *Writer) Last() uint64 { return w.last }
 // Until returns the timestamp of the newest archived log entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 
+// KeyChanged reports whether the current file was started with another key, or without one.
+func (w *Writer) KeyChanged() bool { return w.file != nil && w.keyID != w.keys.ID() }
+
 // Full reports whether it is time to start a new segment file: the current file's
 // entries take up at least SegmentBytes, and at least as much as its snapshot. This
 // keeps replays short without letting snapshots take more space than the log.
@@ -181,7 +204,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 	}
 
 	started := max(now.UnixNano(), at.Wall)
-	size, err := writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.snapshotIndex}, snapshot)
+	size, err := w.writePreamble(f, segmentHeader{Started: started, After: w.last, Until: w.wall, Prev: w.snapshotIndex, Key: w.keys.ID()}, at, snapshot)
 	err = errors.Join(err, f.Close()) // Windows cannot rename an open file
 	if err != nil {
 		return err
@@ -201,7 +224,7 @@ func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 	}
 
 	old := w.file
-	*w = Writer{dir: w.dir, node: w.node, file: f, end: size, entriesOffset: size, snapshotIndex: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
+	*w = Writer{dir: w.dir, node: w.node, keys: w.keys, file: f, keyID: w.keys.ID(), end: size, entriesOffset: size, snapshotIndex: at.Index, last: at.Index, wall: at.Wall, buf: w.buf}
 	if old != nil {
 		_ = old.Close() // already synced
 	}
@@ -209,13 +232,15 @@ func (w *Writer) Begin(now time.Time, at store.Meta, snapshot io.Reader) error {
 }
 
 // writePreamble writes an archive file's header and snapshot, returning the size.
-func writePreamble(f *os.File, h segmentHeader, snapshot io.Reader) (int64, error) {
-	headerSize, err := h.write(f)
-	if err != nil {
-		return 0, err
+func (w *Writer) writePreamble(f *os.File, h segmentHeader, at store.Meta, snapshot io.Reader) (int64, error) {
+	err := h.write(f)
+	if err == nil && h.Key != "" {
+		err = writeSealedSnapshot(f, w.keys, at, snapshot)
+	} else if err == nil {
+		_, err = io.Copy(f, snapshot)
 	}
-	n, err := io.Copy(f, snapshot)
-	return int64(headerSize) + n, errors.Join(err, f.Sync())
+	size, seekErr := f.Seek(0, io.SeekCurrent)
+	return size, errors.Join(err, seekErr, f.Sync())
 }
 
 // Append writes consecutive Raft log entries, skipping those already archived.
@@ -234,6 +259,16 @@ func (w *Writer) Append(entries []store.Entry) error {
 	}
 	if len(next.buf) == 0 {
 		return nil
+	}
+
+	if w.keyID != "" {
+		data, err := w.keys.Seal(next.buf)
+		if err == nil {
+			next.buf, err = frames.Append(next.buf[:0], frames.Entry, sealedBatch{next.last, next.wall, data}.append)
+		}
+		if err != nil {
+			return err
+		}
 	}
 
 	w.torn = true

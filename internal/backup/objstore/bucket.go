@@ -2,20 +2,23 @@ package objstore
 
 import (
 	"context"
-	"errors"
 	"io"
 	"iter"
+	"slices"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup"
 )
 
-// A Bucket is a key prefix in an object store. It is safe for concurrent use.
+// A Bucket is a key prefix in an object store. It is safe for concurrent use. Its
+// errors match fs.ErrPermission if the service rejects the credentials.
 type Bucket interface {
 	// String returns the location, without credentials.
 	String() string
 	// Put atomically stores an object.
 	Put(ctx context.Context, key string, r io.Reader, size int64) error
-	// Get opens an object, or returns fs.ErrNotExist.
-	Get(ctx context.Context, key string) (io.ReadCloser, error)
+	// Get opens an object at an offset, or returns fs.ErrNotExist.
+	Get(ctx context.Context, key string, offset int64) (io.ReadCloser, error)
 	// List yields the objects directly below dir whose keys sort after a key, in
 	// order, and its subdirectories. Directory keys are empty or end in a slash.
 	List(ctx context.Context, dir, after string, pageSize int) iter.Seq2[Object, error]
@@ -44,11 +47,15 @@ func put(ctx context.Context, b Bucket, key string, r io.Reader, size int64) err
 	return b.Put(ctx, key, r, size)
 }
 
-func download(ctx context.Context, b Bucket, key string) ([]byte, error) {
-	r, err := b.Get(ctx, key)
-	if err != nil {
-		return nil, err
+// deleteObjects deletes objects in parallel batches. Some services take one request per
+// object, which would otherwise make pruning slower than uploading.
+func deleteObjects(ctx context.Context, b Bucket, keys []string) error {
+	const batchSize = 250
+	remove := func(ctx context.Context, batch []string) (struct{}, error) { return struct{}{}, b.Delete(ctx, batch) }
+	for _, err := range backup.Prefetch(ctx, slices.Collect(slices.Chunk(keys, batchSize)), maxDownloads, remove) {
+		if err != nil {
+			return err
+		}
 	}
-	data, err := io.ReadAll(io.LimitReader(r, maxChunkBytes))
-	return data, errors.Join(err, r.Close())
+	return nil
 }

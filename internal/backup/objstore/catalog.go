@@ -41,8 +41,6 @@ type leaderTermBackup struct {
 var streamDirPattern = regexp.MustCompile(`^(([0-9a-f]{8})-(\d{1,19})-[0-9a-f]{8})/$`)
 
 func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
-	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-	defer cancel()
 	if err := s.loadManifest(ctx, b); err != nil {
 		return err
 	}
@@ -51,7 +49,7 @@ func (s *leaderTermBackup) load(ctx context.Context, b Bucket) error {
 		return err
 	}
 
-	for o, err := range b.List(ctx, s.id+snapshotsDir, "", maxPageSize) {
+	for o, err := range listObjects(ctx, b, s.id+snapshotsDir, "", maxPageSize) {
 		if err != nil {
 			return err
 		}
@@ -91,7 +89,7 @@ func (s *leaderTermBackup) loadManifest(ctx context.Context, b Bucket) error {
 // chunks yields the uploaded log chunks that end at or before index last, newest first.
 func (s *leaderTermBackup) chunks(ctx context.Context, b Bucket, last uint64, pageSize int) iter.Seq2[logChunk, error] {
 	return func(yield func(logChunk, error) bool) {
-		for o, err := range b.List(ctx, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
+		for o, err := range listObjects(ctx, b, s.id+chunksDir, chunkKeyPrefix(s.id, last), pageSize) {
 			c, ok := parseChunk(s.id, o)
 			if (err != nil || ok && c.last.Index <= last) && !yield(c, err) {
 				return

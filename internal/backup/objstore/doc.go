@@ -11,6 +11,8 @@
 //	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.s2
 //	LINEAGE-STARTED-RANDOM.hold
 //
+// With a key, snapshots and chunks are age files. Manifests and heartbeats never are.
+//
 // A lineage is a cluster and all clusters restored from it. Times are Unix ns, and
 // WALL is the timestamp of the last entry included. ORDER is the complement of
 // LAST, so that listings return the newest chunk of the log first.

@@ -12,11 +12,16 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"github.com/tinylib/msgp/msgp"
 
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// formatVersion is the version of the bucket's manifests, object keys and log chunks.
-const formatVersion = 1
+// Versions of the bucket's manifests, object keys and log chunks. A stream has the lowest
+// one that describes it, so that earlier releases can read it if possible.
+const (
+	plainVersion  = 1
+	formatVersion = 2 // snapshots and chunks are compressed and then encrypted
+)
 
 // Object names within the directory of one leader term's backups.
 const (
@@ -34,6 +39,7 @@ type leaderTermBackupManifest struct {
 	Start   logPosition `json:"start"`            // the first chunk follows it
 	Fence   uint64      `json:"fence"`            // last issued when the stream started
 	Session uint64      `json:"session"`          // likewise
+	Key     string      `json:"key,omitempty"`    // ID of the key that encrypts it
 }
 
 // A logPosition identifies a point in a log. The timestamp distinguishes logs that
@@ -68,14 +74,15 @@ func parseSnapshot(stream string, o Object) (snapshotObject, bool) {
 	return s, err == nil && s.key() == o.Key
 }
 
-func (s snapshotObject) open(ctx context.Context, b Bucket) (io.ReadCloser, error) {
-	body, err := b.Get(ctx, s.key())
-	if err != nil {
-		return nil, err
+func (s snapshotObject) open(ctx context.Context, src RestoreSource) (io.ReadCloser, error) {
+	object := newObjectReader(ctx, src.Bucket, s.key())
+	r := &snapshotReader{key: s.key(), object: object}
+	var err error
+	if r.body.Reader, _, err = src.Keys.Reader(object); err == nil {
+		r.decoder, err = zstd.NewReader(&r.body, zstd.WithDecoderConcurrency(1))
 	}
-	r := &snapshotReader{key: s.key(), body: errorTrackingReader{ReadCloser: body}}
-	if r.decoder, err = zstd.NewReader(&r.body, zstd.WithDecoderConcurrency(1)); err != nil {
-		return nil, errors.Join(err, body.Close())
+	if err != nil {
+		return nil, errors.Join(objectError(s.key(), err), object.Close())
 	}
 	return r, nil
 }
@@ -84,6 +91,7 @@ func (s snapshotObject) open(ctx context.Context, b Bucket) (io.ReadCloser, erro
 // failed download.
 type snapshotReader struct {
 	key     string
+	object  io.Closer
 	body    errorTrackingReader
 	decoder *zstd.Decoder
 	started bool
@@ -94,7 +102,7 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 	r.started = r.started || n > 0
 	switch {
 	case r.body.err != nil:
-		err = fmt.Errorf("download %s: %w", r.key, r.body.err)
+		err = objectError(r.key, r.body.err)
 	case err != nil && (!r.started || !errors.Is(err, io.EOF)):
 		err = corruptObject(r.key, err)
 	}
@@ -103,17 +111,17 @@ func (r *snapshotReader) Read(p []byte) (int, error) {
 
 func (r *snapshotReader) Close() error {
 	r.decoder.Close()
-	return r.body.Close()
+	return r.object.Close()
 }
 
 // An errorTrackingReader retains the last read error other than [io.EOF].
 type errorTrackingReader struct {
-	io.ReadCloser
+	io.Reader
 	err error
 }
 
 func (r *errorTrackingReader) Read(p []byte) (int, error) {
-	n, err := r.ReadCloser.Read(p)
+	n, err := r.Reader.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
 		r.err = err
 	}
@@ -184,10 +192,13 @@ func (c *chunkEncoder) encode(entries []store.Entry) ([]byte, error) {
 
 // read downloads and decodes the chunk's log entries. It reports corruption unless the
 // entries run without gaps from the chunk's first log index to its last.
-func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, err error) {
-	data, err := download(ctx, b, c.key())
+func (c logChunk) read(ctx context.Context, src RestoreSource) (entries []store.Entry, err error) {
+	data, err := download(ctx, src.Bucket, c.key())
 	if err != nil {
 		return nil, err
+	}
+	if data, err = src.Keys.Unseal(data); err != nil {
+		return nil, objectError(c.key(), err)
 	}
 	decoder := s2.NewReader(bytes.NewReader(data), s2.ReaderAllocBlock(64<<10))
 	if data, err = io.ReadAll(io.LimitReader(decoder, maxChunkBytes)); err != nil {
@@ -206,6 +217,14 @@ func (c logChunk) read(ctx context.Context, b Bucket) (entries []store.Entry, er
 		entries = append(entries, e)
 	}
 	return entries, nil
+}
+
+// objectError adds the key to an error from decryption. Those from a download have it.
+func objectError(key string, err error) error {
+	if errors.Is(err, store.ErrCorrupt) || errors.Is(err, crypt.ErrKey) {
+		return fmt.Errorf("object %s: %w", key, err)
+	}
+	return err
 }
 
 func corruptObject(key string, cause error) error {

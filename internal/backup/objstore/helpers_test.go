@@ -18,6 +18,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
@@ -29,7 +30,8 @@ func TestMain(m *testing.M) { testmain.Run(m) }
 // A memBucket is an in-memory bucket that fails the test if an object other than a
 // heartbeat changes.
 type memBucket struct {
-	t *testing.T
+	t        *testing.T
+	readKeys crypt.Keys
 
 	hang, loseReplies, rejectSnapshots atomic.Bool
 
@@ -79,13 +81,13 @@ func (b *memBucket) swap(key string, data []byte) (old []byte) {
 	return old
 }
 
-func (b *memBucket) Get(_ context.Context, key string) (io.ReadCloser, error) {
+func (b *memBucket) Get(_ context.Context, key string, offset int64) (io.ReadCloser, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.objects[key] == nil {
 		return nil, fs.ErrNotExist
 	}
-	return io.NopCloser(bytes.NewReader(b.objects[key])), nil
+	return io.NopCloser(bytes.NewReader(b.objects[key][offset:])), nil
 }
 
 // keys returns the sorted keys that contain a string.
@@ -135,7 +137,9 @@ func (b *memBucket) start(dir string, more ...scheduler.Option) *scheduler.Sched
 	return s
 }
 
-func (b *memBucket) source() objstore.RestoreSource { return objstore.RestoreSource{Bucket: b} }
+func (b *memBucket) source() objstore.RestoreSource {
+	return objstore.RestoreSource{Bucket: b, Keys: b.readKeys}
+}
 
 // restore returns the number of pending runs in a restored state.
 func (b *memBucket) restore(history string, at time.Time) (int64, error) {

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -77,7 +78,7 @@ func (w *leaderTermBackupWriter) finishFirstSnapshot(ctx context.Context) error 
 
 func (w *leaderTermBackupWriter) snapshotDue() bool {
 	age := w.node.Clock.Now().Sub(utc(w.base.created)).Abs() // negative if the clock was set back
-	return w.base.Index == 0 || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
+	return w.base.Index == 0 || w.keyChanged || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
 }
 
 // uploadSnapshot compresses a snapshot into a temporary file and uploads it. It
@@ -91,13 +92,17 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 	defer spool.Close()           //nolint:errcheck // temporary file
 
 	s := snapshotObject{stream: w.id, created: w.node.Clock.Now().UnixNano()}
-	logBytes, encoder := w.logBytes.Load(), newSnapshotEncoder(diskSpaceCheckingWriter{spool, w.node.DataDir})
-	at, err := w.node.WriteSnapshot(ctx, encoder)
-	if err := errors.Join(err, encoder.Close()); err != nil || !w.leadsIn(w.term) { // the next leader takes over
+	logBytes := w.logBytes.Load()
+	err = w.Keys.Write(diskSpaceCheckingWriter{spool, w.node.DataDir}, func(out io.Writer) error {
+		encoder := newSnapshotEncoder(out)
+		at, err := w.node.WriteSnapshot(ctx, encoder)
+		s.logPosition = logPosition{at.Index, at.Wall}
+		return errors.Join(err, encoder.Close())
+	})
+	if err != nil || !w.leadsIn(w.term) { // the next leader takes over
 		return err
 	}
 
-	s.logPosition = logPosition{at.Index, at.Wall}
 	if s.size, err = spool.Seek(0, io.SeekCurrent); err != nil {
 		return err
 	}
@@ -111,7 +116,7 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 }
 
 func (w *leaderTermBackupWriter) setBase(base snapshotObject) {
-	w.base = base
+	w.base, w.keyChanged = base, false
 	w.updateStatus(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }
 
@@ -131,7 +136,26 @@ func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	}
 
 	w.reportOtherWriters(c, own)
-	return c.ofLineage(own.lineage).prune(ctx, w.Bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano())
+	bucket := &deletionTrackingBucket{Bucket: w.Bucket}
+	err = c.ofLineage(own.lineage).prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano())
+	if ctx.Err() != nil && bucket.deleted.Load() { // slow but working; the next round continues
+		return nil
+	}
+	return err
+}
+
+// A deletionTrackingBucket records whether any deletion has succeeded.
+type deletionTrackingBucket struct {
+	Bucket
+	deleted atomic.Bool
+}
+
+func (b *deletionTrackingBucket) Delete(ctx context.Context, keys []string) error {
+	err := b.Bucket.Delete(ctx, keys)
+	if err == nil && len(keys) > 0 {
+		b.deleted.Store(true)
+	}
+	return err
 }
 
 // A diskSpaceCheckingWriter writes to a file in dir, but fails before the disk is full.

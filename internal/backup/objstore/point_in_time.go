@@ -35,7 +35,7 @@ func (src RestoreSource) cutAt(ctx context.Context, s *leaderTermBackup, base lo
 
 	for _, c := range chunks {
 		if c.last.Wall < previous.Wall || previous.Wall <= until && until < c.last.Wall {
-			entries, err := c.read(ctx, src.Bucket)
+			entries, err := c.read(ctx, src)
 			if errors.Is(err, store.ErrCorrupt) {
 				gap = err
 				break

@@ -135,5 +135,5 @@ func (s *leaderTermBackup) deleteBefore(ctx context.Context, b Bucket, base snap
 		}
 		keys = append(keys, c.key())
 	}
-	return b.Delete(ctx, keys)
+	return deleteObjects(ctx, b, keys)
 }

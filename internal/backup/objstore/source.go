@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -20,7 +21,10 @@ import (
 // A RestoreSource implements [backup.RestoreSource] for a bucket. Each leader term
 // uploads its own backup, which may continue the log of an earlier term's backup. One
 // backup and the earlier ones that it continues form a [backup.RestoreTimeline].
-type RestoreSource struct{ Bucket Bucket }
+type RestoreSource struct {
+	Bucket Bucket
+	Keys   crypt.Keys
+}
 
 func (src RestoreSource) String() string { return src.Bucket.String() }
 
@@ -134,10 +138,9 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 			return src.entries(ctx, s, logPosition{after.Index, after.Wall}, last)
 		}
 		for _, older := range bases[1:] {
-			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src.Bucket) })
+			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src) })
 		}
-		plan.Snapshot, err = bases[0].open(ctx, src.Bucket)
-		return plan, err
+		return plan, plan.OpenSnapshot(func() (io.ReadCloser, error) { return bases[0].open(ctx, src) })
 	}
 	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
 }
@@ -194,7 +197,7 @@ func (src RestoreSource) entries(ctx context.Context, s *leaderTermBackup, at lo
 	return func(yield func(store.Entry, error) bool) {
 		chunks, failure := src.chunksAfter(ctx, s, at.Index)
 		chunks = slices.DeleteFunc(chunks, func(c logChunk) bool { return c.first > last })
-		read := func(ctx context.Context, c logChunk) ([]store.Entry, error) { return c.read(ctx, src.Bucket) }
+		read := func(ctx context.Context, c logChunk) ([]store.Entry, error) { return c.read(ctx, src) }
 		for entries, err := range backup.Prefetch(ctx, chunks, maxDownloads, read) {
 			if err != nil {
 				failure = err
@@ -281,14 +284,14 @@ func (src RestoreSource) Verify(ctx context.Context, progress backup.ProgressFun
 			if err != nil {
 				return nil, err
 			}
-			checks = append(checks, func() error { _, err := chunk.read(ctx, src.Bucket); return err })
+			checks = append(checks, func() error { _, err := chunk.read(ctx, src); return err })
 		}
 	}
 	return backup.RunChecks(ctx, checks, maxDownloads, progress)
 }
 
 func (src RestoreSource) verifySnapshot(ctx context.Context, s snapshotObject) error {
-	r, err := s.open(ctx, src.Bucket)
+	r, err := s.open(ctx, src)
 	if err != nil {
 		return err
 	}

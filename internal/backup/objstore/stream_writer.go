@@ -29,6 +29,7 @@ type leaderTermBackupWriter struct {
 	pending *encodedChunk
 
 	base            snapshotObject // the newest; zero if none; owned by the maintenance goroutine
+	keyChanged      bool           // base has another key, or none; likewise
 	firstAttempt    chan struct{}  // closed once a snapshot exists or an attempt has failed
 	logBytes        atomic.Int64   // uploaded since base
 	objectsDeleted  atomic.Bool    // objects that the stream needs were deleted
@@ -65,10 +66,7 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 		return nil, nil
 	}
 
-	if archive.IsCopy(meta.Origin) && slices.ContainsFunc(c, func(s *leaderTermBackup) bool {
-		return s.Cluster == meta.Origin.Cluster || s.lineage == archive.DirName(meta.Origin.Cluster)
-	}) {
-		u.refusal = backup.CopyError(u.String(), meta.Origin)
+	if u.refusal = u.checkMayWrite(c, s, meta.Origin); u.refusal != nil {
 		return nil, u.refusal
 	}
 
@@ -87,6 +85,7 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	w := &leaderTermBackupWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
 	if bases := s.baseSnapshots(); len(bases) > 0 {
 		w.setBase(bases[0])
+		w.keyChanged = c.find(bases[0].stream).Key != s.Key
 	}
 	u.updateStatus(func(s *uploadStatus) { s.streaming = true })
 	u.reportOtherWriters(c, s)
@@ -94,11 +93,29 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	return w, nil
 }
 
+// checkMayWrite fails if the stream s would put a copy's backups next to its source's,
+// or unencrypted backups after encrypted ones.
+func (u *Uploader) checkMayWrite(c backupCatalog, s *leaderTermBackup, origin *store.Origin) error {
+	isSource := func(other *leaderTermBackup) bool {
+		return other.Cluster == origin.Cluster || other.lineage == archive.DirName(origin.Cluster)
+	}
+	if archive.IsCopy(origin) && slices.ContainsFunc(c, isSource) {
+		return backup.CopyError(u.String(), origin)
+	}
+	if lineage := c.ofLineage(s.lineage); len(lineage) > 0 {
+		return u.Keys.CheckContinues(lineage[len(lineage)-1].Key)
+	}
+	return nil
+}
+
 // newStream prepares this leader term's backup, continuing an earlier one if possible.
 func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBackup {
 	s := &leaderTermBackup{
 		lineage: archive.DirName(meta.Cluster), started: u.node.Clock.Now().UnixNano(),
-		leaderTermBackupManifest: leaderTermBackupManifest{Version: formatVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
+		leaderTermBackupManifest: leaderTermBackupManifest{Version: plainVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
+	}
+	if s.Key = u.Keys.ID(); s.Key != "" {
+		s.Version = formatVersion
 	}
 	for _, earlier := range c {
 		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {
@@ -178,6 +195,9 @@ func (w *leaderTermBackupWriter) encodeNext() error {
 		c.last.advance(e)
 	}
 	data, err := w.encoder.encode(entries)
+	if err == nil {
+		data, err = w.Keys.Seal(data)
+	}
 	if err == nil {
 		w.pending = &encodedChunk{c, data}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/health"
 )
 
@@ -58,8 +59,11 @@ const (
 
 // NewUploader creates an uploader without starting it.
 func NewUploader(b Bucket, p UploadPolicy) *Uploader {
-	return &Uploader{RestoreSource: RestoreSource{b}, policy: p}
+	return &Uploader{RestoreSource: RestoreSource{Bucket: b}, policy: p}
 }
+
+// UseKeys implements [backup.OffsiteUploader].
+func (u *Uploader) UseKeys(keys crypt.Keys) { u.Keys = keys }
 
 // Start implements [backup.OffsiteUploader].
 func (u *Uploader) Start(ctx context.Context, n backup.NodeToBackUp) {

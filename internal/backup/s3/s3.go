@@ -52,10 +52,11 @@ func New(rawURL string, creds *credentials.Credentials, transport http.RoundTrip
 		}
 		transport = b.ownTransport
 	}
-	b.client, err = minio.New(loc.host, &minio.Options{Creds: creds, Secure: loc.secure, Region: loc.region, Transport: transport, MaxRetries: 4})
+	b.client, err = minio.New(loc.host, &minio.Options{Creds: creds, Secure: loc.secure, Region: loc.region, Transport: transport, MaxRetries: 4, BucketLookup: loc.addressing})
 	if err != nil {
 		return nil, fmt.Errorf("endpoint: %v: %w", err, store.ErrInvalid)
 	}
+	b.client.SetS3EnableDualstack(strings.Contains(loc.host, ".dualstack.")) // the client would otherwise replace Amazon's hosts
 	return b, nil
 }
 
@@ -66,19 +67,27 @@ func (b *Bucket) Put(ctx context.Context, key string, r io.Reader, size int64) e
 	// Content-MD5 is the integrity check that all S3-compatible services support.
 	opts := minio.PutObjectOptions{SendContentMd5: true, DisableContentSha256: true}
 	if _, err := b.client.PutObject(ctx, b.bucket, b.prefix+key, r, size, opts); err != nil {
-		return fmt.Errorf("upload to bucket %s: %w", b.bucket, err)
+		return fmt.Errorf("upload to bucket %s: %w", b.bucket, classify(err))
 	}
 	return nil
 }
 
 // Get implements [objstore.Bucket].
-func (b *Bucket) Get(ctx context.Context, key string) (io.ReadCloser, error) {
-	r, _, _, err := minio.Core{Client: b.client}.GetObject(ctx, b.bucket, b.prefix+key, minio.GetObjectOptions{})
-	if minio.ToErrorResponse(err).Code == minio.NoSuchKey {
-		err = fs.ErrNotExist
+func (b *Bucket) Get(ctx context.Context, key string, offset int64) (io.ReadCloser, error) {
+	var opts minio.GetObjectOptions
+	if offset > 0 {
+		if err := opts.SetRange(offset, 0); err != nil {
+			return nil, err
+		}
 	}
+	r, _, header, err := minio.Core{Client: b.client}.GetObject(ctx, b.bucket, b.prefix+key, opts)
 	if err != nil {
-		return nil, fmt.Errorf("download %s: %w", key, err)
+		return nil, classify(err)
+	}
+	if header.Get("Content-Range") == "" { // a proxy may ignore the range
+		if _, err := io.CopyN(io.Discard, r, offset); err != nil {
+			return nil, errors.Join(err, r.Close())
+		}
 	}
 	return r, nil
 }
@@ -100,7 +109,7 @@ func (b *Bucket) List(ctx context.Context, dir, after string, pageSize int) iter
 			}
 		}
 		if err := cmp.Or(err, ctx.Err()); err != nil { // minio-go ends a canceled listing silently
-			yield(objstore.Object{}, fmt.Errorf("list bucket %s: %w", b.bucket, err))
+			yield(objstore.Object{}, fmt.Errorf("list bucket %s: %w", b.bucket, classify(err)))
 		}
 	}
 }
@@ -113,7 +122,7 @@ func (b *Bucket) Delete(ctx context.Context, keys []string) (err error) {
 	}
 	close(objects)
 	for failure := range b.client.RemoveObjects(ctx, b.bucket, objects, minio.RemoveObjectsOptions{}) {
-		err = fmt.Errorf("delete from bucket %s: %w", b.bucket, failure.Err)
+		err = fmt.Errorf("delete from bucket %s: %w", b.bucket, classify(failure.Err))
 	}
 	return cmp.Or(err, ctx.Err())
 }
@@ -125,11 +134,32 @@ func (b *Bucket) CloseIdleConnections() {
 	}
 }
 
+// classify makes a service's error match the sentinel for its cause, if there is one.
+func classify(err error) error {
+	switch response := minio.ToErrorResponse(err); {
+	case response.Code == minio.NoSuchKey:
+		return fs.ErrNotExist
+	case response.Code == minio.NoSuchBucket:
+		return serviceError{err, store.ErrNotFound}
+	case response.StatusCode == http.StatusUnauthorized, response.StatusCode == http.StatusForbidden:
+		return serviceError{err, fs.ErrPermission}
+	}
+	return err
+}
+
+type serviceError struct {
+	error
+	sentinel error
+}
+
+func (e serviceError) Unwrap() []error { return []error{e.error, e.sentinel} }
+
 type bucketLocation struct {
 	url            string
 	bucket, prefix string // prefix is empty or ends in a slash
 	host, region   string
 	secure         bool
+	addressing     minio.BucketLookupType
 }
 
 // CheckURL returns [store.ErrInvalid] if a URL is malformed or contains credentials.
@@ -155,7 +185,7 @@ func parseLocation(rawURL string) (loc bucketLocation, err error) {
 		return loc, errors.New("malformed query string")
 	}
 	for name, values := range query {
-		if name != "endpoint" && name != "region" || len(values) > 1 {
+		if name != "endpoint" && name != "region" && name != "addressing" || len(values) > 1 {
 			return loc, fmt.Errorf("parameter %q is unknown or repeated", name)
 		}
 	}
@@ -169,6 +199,15 @@ func parseLocation(rawURL string) (loc bucketLocation, err error) {
 	}
 
 	loc = bucketLocation{url: rawURL, bucket: u.Host, host: endpoint.Host, region: query.Get("region"), secure: endpoint.Scheme == "https"}
+	switch query.Get("addressing") {
+	case "":
+	case "path":
+		loc.addressing = minio.BucketLookupPath
+	case "virtual":
+		loc.addressing = minio.BucketLookupDNS
+	default:
+		return loc, errors.New("addressing must be path or virtual")
+	}
 	if prefix := strings.Trim(u.Path, "/"); prefix != "" {
 		if !fs.ValidPath(prefix) || prefix == "." {
 			return loc, errors.New(`prefix has an empty, "." or ".." element`)

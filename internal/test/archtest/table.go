@@ -38,7 +38,7 @@ var Escapement = ImportPolicy{
 	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/backup", "internal/node", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/backup/crypt", "internal/node", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid",
 		}},
 
@@ -46,11 +46,11 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node", May: []string{
 			"internal/workflow", "internal/workflow/retryplan", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
-			"internal/backup", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
+			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
 		// Gives other public packages access to the root's internals.
-		{Path: "internal/bridge", May: []string{"internal/backup", "internal/node", "cluster", "store", "worker"}},
+		{Path: "internal/bridge", May: []string{"internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
 		{Path: "internal/workflow", May: []string{"internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec"}},
@@ -81,8 +81,9 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
-		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/runspec", "internal/throttle"}},
-		{Path: "internal/backup/archive", May: []string{"store", "store/frames"}},
+		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/runspec", "internal/throttle"}},
+		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
+		{Path: "internal/backup/crypt"},
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/runlog", May: []string{"store"}},
@@ -137,10 +138,12 @@ var Escapement = ImportPolicy{
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
 			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node", "internal/runspec",
-			"internal/backup/archive", "internal/backup/objstore", "internal/backup/s3",
+			"internal/backup/archive", "internal/backup/crypt", "internal/backup/crypt/agecipher", "internal/backup/objstore", "internal/backup/s3",
 		}},
 		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},
-		{Path: "internal/backup/objstore", May: []string{"cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive"}},
+		{Path: "encryption", May: []string{".", "internal/bridge", "internal/backup/crypt/agecipher"}},
+		{Path: "internal/backup/crypt/agecipher", May: []string{"store", "internal/backup/crypt"}},
+		{Path: "internal/backup/objstore", May: []string{"internal/backup/crypt", "cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive"}},
 		{Path: "internal/backup/s3", May: []string{"store", "internal/backup/objstore"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
@@ -158,7 +161,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/commandfile", May: []string{".", "worker/exec", "internal/schedule/yamllimit"}},
 		// Applications start from a copy of internal/service, so it uses only the public API.
-		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "worker/remote"}},
+		{Path: "internal/service", May: []string{".", "cluster", "console", "offsite", "encryption", "worker/remote"}},
 
 		// Test support.
 		{Path: "internal/test/archtest"},
@@ -200,6 +203,7 @@ var Escapement = ImportPolicy{
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
 		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
 		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
+		{"filippo.io/age", []string{"internal/backup/crypt/agecipher"}, "confined to backup encryption"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
 		{"github.com/openai/openai-go", []string{"ai/openai"}, "confined to ai/openai"},
 		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "confined to ai/mcp"},
@@ -218,7 +222,7 @@ var Escapement = ImportPolicy{
 	RootNeverLinks: []string{
 		"google.golang.org/grpc", "google.golang.org/protobuf", "github.com/openai/openai-go",
 		"github.com/modelcontextprotocol/go-sdk", "go.opentelemetry.io/otel/sdk",
-		"github.com/hashicorp/raft-boltdb", "github.com/boltdb/bolt", "github.com/minio/minio-go", "github.com/klauspost/compress",
+		"github.com/hashicorp/raft-boltdb", "github.com/boltdb/bolt", "github.com/minio/minio-go", "github.com/klauspost/compress", "filippo.io/age",
 		"./cluster/boltlog", "./worker/remote", "./worker/exec", "./ai", "./console", "./records", "./outbox", "./schedulertest", "./internal/test/sim", "./internal/test/harness",
 	},
 }

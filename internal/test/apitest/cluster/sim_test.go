@@ -51,7 +51,7 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 		if err != nil {
 			return err
 		}
-		plan, err := backup.DirSource(backups).Open(t.Context(), "", at)
+		plan, err := backup.DirSource{Dir: backups}.Open(t.Context(), "", at)
 		if err != nil {
 			return err
 		}

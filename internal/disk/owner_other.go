@@ -1,0 +1,6 @@
+//go:build !unix
+
+package disk
+
+// Owner reports that the owner of a file is unknown on these systems.
+func Owner(string) (uid int, ok bool) { return 0, false }
