@@ -121,11 +121,13 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 
 	n := r.mutableCopy()
 	n.beginRetry(h.meta.Elapsed)
+	n.keepDeadline(r)
 	st := n.editSteps()
 	st.FailurePause, st.Follow, st.Failed = nil, RunID{}, ""
-	w, requested := st.editWaits(), c.Row.Waits()
-	w.Repeat, w.Causes, w.Next = slices.Concat(w.Repeat, requested.Causes), nil, nil
-	w.Forced, w.ForcedIn = requested.Forced, requested.ForcedIn
+	w, requested := *r.Waits(), c.Row.Waits()
+	w.Causes, w.Forced, w.ForcedIn = requested.Causes, requested.Forced, requested.ForcedIn
+	st.Waits = w.cloneForRetry()
+	st.Waits.Held, st.Waits.WakeHandler = w.Held, w.WakeHandler // their waits are still open
 	h.runs.publish(r, &n, EventRescheduled)
 
 	// The unfinished steps become part of the new generation, so that the handler

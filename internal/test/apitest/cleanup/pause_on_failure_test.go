@@ -271,6 +271,19 @@ func TestPauseOnFailure_Child(t *testing.T) {
 	}
 }
 
+func TestPauseOnFailure_StrictChildKeepsDeadline(t *testing.T) {
+	scenario{payment: lockedSaga, order: func(ctx context.Context, _ *fixture, _ string) error {
+		return wait(ctx, declare(ctx, payment, "child", pauseAnHour, scheduler.TotalTimeout(30*time.Minute)))
+	}}.runLocal(t, func(f *fixture) {
+		id := f.start("", scheduler.StrictRetry())
+		f.want(20*time.Minute, "lock", "pay")
+		f.do(f.RetryNow, id)
+		f.want(9 * time.Minute)
+		f.want(2*time.Minute, "refund", "unlock")
+		f.wantState(id, scheduler.Failed)
+	})
+}
+
 func TestPauseOnFailure_StaticGraph(t *testing.T) {
 	graph := scheduler.NewTask[string, string]("graph", pauseAnHour)
 	static := scheduler.WithWorkflow(graph, func(ctx context.Context, _ string) (scheduler.Future[string], error) {
