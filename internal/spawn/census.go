@@ -55,7 +55,7 @@ type Query struct {
 }
 
 // Count counts the group's members. The caller must be hidden. If the rate limit
-// permits no census yet, Count returns how long to wait instead.
+// permits no census yet, Count returns the remaining delay instead.
 func (g *Group) Count(q Query) (c Count, wait time.Duration) {
 	if g == nil {
 		return c, 0

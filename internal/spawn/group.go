@@ -57,7 +57,7 @@ func From(ctx context.Context) *Group {
 	return g
 }
 
-// Close removes the calling goroutine from the group for good.
+// Close removes the calling goroutine from the group permanently.
 func (g *Group) Close() {
 	g.Hide()
 	g.closed.Store(true)
@@ -95,7 +95,7 @@ func (g *Group) readCreatedLocked() uint64 {
 // the last [Group.Pause]. If it is not, only [Group.Count] can tell.
 func (g *Group) Alone() bool { return g != nil && !g.spawned.Load() }
 
-// Hide excludes the calling goroutine, and those that it goes on to start, from
+// Hide excludes the calling goroutine, and those that it starts later, from
 // [Group.Count] until it calls [Group.Show].
 func (g *Group) Hide() {
 	if g != nil {
@@ -104,6 +104,8 @@ func (g *Group) Hide() {
 }
 
 // Show makes the calling goroutine a member. It keeps the other labels in ctx.
+//
+//nolint:contextcheck // the contexts only hold labels
 func (g *Group) Show(ctx context.Context) {
 	if g == nil || g.closed.Load() {
 		return

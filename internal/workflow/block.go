@@ -13,12 +13,12 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// suspendAfter is how long a workflow handler may block on a step before it is
+// suspendAfter is the time for which a workflow handler may block on a step before it is
 // suspended. Suspending frees the handler's goroutine, but the handler must later
 // run again from the top. For a short wait, keeping the goroutine is cheaper.
 const suspendAfter = time.Minute
 
-// firstRecheck is how long a handler waits before it checks again whether its other
+// firstRecheck is the delay before a handler checks again whether its other
 // goroutines are still working. The interval doubles up to suspendAfter.
 const firstRecheck = 50 * time.Millisecond
 
@@ -64,7 +64,7 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(patience(runs)), cancel: cancel}
+	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(inMemoryTimeout(runs)), cancel: cancel}
 	t.goroutines.begin(w)
 	defer t.goroutines.end(ctx, w)
 
@@ -88,7 +88,7 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 	var timeout time.Duration
 	s := suspension{runs: runs, recheck: firstRecheck}
 	if err == nil && resumable {
-		timeout = patience(runs)
+		timeout = inMemoryTimeout(runs)
 		if deadline, ok := ctx.Deadline(); ok && !alone { // at the deadline it is too late to look for goroutines
 			timeout = min(timeout, time.Until(deadline)/2)
 		}
@@ -122,8 +122,8 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 	}
 }
 
-// patience returns how long to wait in memory for one of the steps in runs.
-func patience(runs []*store.Run) time.Duration {
+// inMemoryTimeout returns the time to wait in memory for one of the steps in runs.
+func inMemoryTimeout(runs []*store.Run) time.Duration {
 	if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, mayFinishSoon) {
 		return 0
 	}
@@ -148,7 +148,7 @@ func (s *suspension) postpone() time.Duration {
 }
 
 // trySuspend ends the attempt if each of the handler's goroutines waits for a step.
-// Otherwise it returns how long to wait before trying again.
+// Otherwise it returns the delay before the next try.
 func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool) (retryAfter time.Duration, err error) {
 	if t.goroutines.alone() {
 		t.attempt.LeaveForAny(runIDs(s.runs)...)
@@ -160,11 +160,10 @@ func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool
 	awaits = slices.Compact(awaits)
 
 	var nested, working bool
-	inspect := func(context.Context) error {
+	inspect := func() {
 		nested, working = t.scopes.current(ctx) != nil, t.scopes.othersActive(ctx) || t.order.hasQueued()
-		return nil
 	}
-	switch err := t.locked(ctx, inspect); {
+	switch err := t.locked(ctx, func(context.Context) error { inspect(); return nil }); {
 	case err != nil:
 		return 0, err
 	// Below the format level that orders a replay's goroutines, they stay in memory.
@@ -176,7 +175,7 @@ func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool
 	}
 
 	group := t.goroutines.group()
-	count, wait := group.Count(spawn.Query{After: max(others.changed, s.counted), Nested: nested, Urgent: urgent})
+	count, wait := group.Count(spawn.Query{After: max(others.changed, s.counted), Nested: nested, Urgent: urgent}) //nolint:contextcheck // the group's context only holds labels
 	if wait > 0 {
 		return wait, nil
 	}
@@ -189,7 +188,7 @@ func (t *StepTracker) trySuspend(ctx context.Context, s *suspension, urgent bool
 
 	var stopped bool
 	err = t.locked(ctx, func(logCtx context.Context) error {
-		_ = inspect(logCtx)
+		inspect()
 		err := t.flushLocked(logCtx)
 		stopped = err == nil && !working && t.goroutines.stop(&others)
 		return err

@@ -130,7 +130,7 @@ func (s *goroutineSet) show(ctx context.Context) {
 func (s *goroutineSet) running(ctx context.Context) int {
 	s.group().Hide()
 	defer s.show(ctx)
-	count, _ := s.group().Count(spawn.Query{After: spawn.Now(), Urgent: true})
+	count, _ := s.group().Count(spawn.Query{After: spawn.Now(), Urgent: true}) //nolint:contextcheck // the group's context only holds labels
 	return count.Running
 }
 

@@ -113,8 +113,10 @@ func TestHealth_ProgrammingErrorLastsUntilFixed(t *testing.T) {
 
 func TestHealth_ReportsProgrammingErrorOnEveryNode(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option {
-		return []scheduler.Option{scheduler.WithHandler(effect, apitest.Echoes),
-			scheduler.WithHandler(parent, func(ctx context.Context, _ string) (string, error) { return "", duplicateName(ctx) })}
+		return []scheduler.Option{
+			scheduler.WithHandler(effect, apitest.Echoes),
+			scheduler.WithHandler(parent, func(ctx context.Context, _ string) (string, error) { return "", duplicateName(ctx) }),
+		}
 	}, func(c *apitest.SimCluster) {
 		for range 2 {
 			apitest.Enqueue(c.T, c.Nodes[c.Leader()], parent, "", apitest.ExactBackoff(time.Hour, 5))

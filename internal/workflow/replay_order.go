@@ -12,7 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// firstCensusAfter is how long a replayed wait gives the other goroutines to reach
+// firstCensusAfter is the time that a replayed wait gives the other goroutines to reach
 // their next wait, before it checks whether they have returned or are blocked.
 const firstCensusAfter = time.Millisecond
 
@@ -20,7 +20,7 @@ const firstCensusAfter = time.Millisecond
 // wait of firstCensusAfter has to suffice.
 const maxCensuses = 32
 
-// maxTurn is how long a replayed wait gives a goroutine that keeps running. The replay
+// maxTurn limits the time that a replayed wait gives a running goroutine. The replay
 // then continues unordered.
 const maxTurn = 10 * time.Second
 
@@ -107,7 +107,7 @@ func (o *replayOrder) hasQueued() bool {
 }
 
 // await blocks until the caller may act on the finished step r, or ctx is done. A nil
-// r stands for an outcome that has just occurred, such as that of an inline step.
+// r means an outcome that has just occurred, such as an inline step's.
 // running counts the other goroutines that are not blocked.
 func (o *replayOrder) await(ctx context.Context, r *store.Run, running func() int) {
 	turn, name := o.newTurn(r), goroutineName()
