@@ -194,7 +194,7 @@ func (h *enqueueCommandHandler) retryFinished(c *RunCommand) {
 		h.stepIndex.ensure(n.ID)
 	}
 	n.More.setStartDeadline(n.Spec, n.Due)
-	n.keepDeadline(c.Row)
+	h.finalizer.keepChildDeadline(&n, c.Row)
 	n.More.EndedWithParent = false
 	if n.More.Unique != "" {
 		h.uniques.acquire(&n)

@@ -121,7 +121,7 @@ func (f *runFinalizer) makeDue(r *Run) {
 	r.setDeadline(due)
 	if m := r.Step.More; m != nil && m.EndBy != 0 {
 		r.More = r.cloneMore()
-		r.More.EndBy = m.EndBy
+		f.keepEndBy(r, m.EndBy)
 	}
 }
 

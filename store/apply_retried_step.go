@@ -2,6 +2,7 @@ package store
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/escapement-go/scheduler/internal/format"
 )
@@ -50,11 +51,23 @@ func (r *Run) isStrictChild() bool {
 	return r.Spec.StrictRetry && r.Step != nil && r.Step.When == StepNow && r.Steps() != nil && !r.More.TimedOut
 }
 
-// keepDeadline gives the retried run r the completion deadline of its finished record
-// old, if that still applies.
-func (r *Run) keepDeadline(old *Run) {
+// keepChildDeadline gives the retried run n the completion deadline of its finished
+// record old, if that still applies.
+func (f *runFinalizer) keepChildDeadline(n, old *Run) {
 	if old.isStrictChild() {
-		r.More.EndBy = cmp.Or(old.Steps().EndBy, old.More.EndBy, r.More.EndBy)
+		f.keepEndBy(n, cmp.Or(old.Steps().EndBy, old.More.EndBy, n.More.EndBy))
+	}
+}
+
+// overdueDelay, in ns, postpones a step whose deadline passed before the retry, so that it
+// times out instead of starting.
+const overdueDelay = int64(time.Minute)
+
+// keepEndBy gives the pending run r the completion deadline of an earlier execution. It
+// modifies r and r.More in place.
+func (f *runFinalizer) keepEndBy(r *Run, endBy int64) {
+	if r.More.EndBy = endBy; endBy != 0 && f.passed(endBy) && r.Due != Never {
+		r.Clock, r.Due = Elapsed, f.after(overdueDelay)
 	}
 }
 

@@ -46,13 +46,25 @@ func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []stor
 }
 
 func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan RetryPlan, err error) {
-	if plan.Run, err = r.Latest(ctx, id); err != nil {
+	if plan.Run, err = r.Get(ctx, id); errors.Is(err, store.ErrNotFound) {
+		plan.Run, err = r.Latest(ctx, id)
+	}
+	if err != nil {
 		return plan, err
 	}
 	run := plan.Run
 	if cleanup, err := r.cleanupToRetry(run); len(cleanup) > 0 || err != nil {
 		plan.Steps = retryplan.RetryCleanup(cleanup)
 		return plan, cmp.Or(err, cleanupRefusal(plan.Steps))
+	}
+	if !run.Waits().ContinuedAs.IsZero() {
+		latest, err := r.Latest(ctx, id)
+		if err == nil {
+			return r.planRetryNow(ctx, latest.ID)
+		}
+		if !errors.Is(err, store.ErrNotFound) {
+			return plan, err
+		}
 	}
 
 	switch paused := r.pausedIn(run.ID); {

@@ -182,6 +182,26 @@ func TestPlanRetry_PredictsErrors(t *testing.T) {
 	})
 }
 
+// RetryNow retries the failed cleanup of the addressed run before it follows the chain.
+func TestPlanRetry_FollowsChainAfterFailedCleanup(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t}
+		f.failSteps("unlock", "ship")
+		f.run(func(ctx context.Context, in string) (string, error) {
+			if in != "" {
+				return step(ctx, "ship")
+			}
+			effect.Step(ctx, "unlock", "unlock", scheduler.Finally())
+			return "", parent.ContinueAsNew(ctx, "next")
+		})
+		f.wantPlan("unlock resume cleanup")
+		f.retry(scheduler.Succeeded)
+		time.Sleep(time.Second)
+		f.wantEffects("unlock")
+		f.wantPlan("ship resume failed")
+	})
+}
+
 func TestRetry_KeepsAtMostOnceStepUnlessNamed(t *testing.T) {
 	for _, level := range []uint16{2, 3} {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {

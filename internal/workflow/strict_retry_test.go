@@ -290,6 +290,22 @@ func TestStrictRetry_RenewsDeadlineThatEndedStep(t *testing.T) {
 	})
 }
 
+// The deadline passes while the workflow is failed. It ends the step once, and then starts over.
+func TestStrictRetry_DoesNotStartStepAfterItsDeadline(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.runStrictly(func(ctx context.Context, _ string) (string, error) {
+			return effect.Step(ctx, "ship", "ship", scheduler.TotalTimeout(time.Minute)).Wait(ctx)
+		})
+		time.Sleep(2 * time.Minute)
+		f.retry(scheduler.Failed)
+		f.wantState(scheduler.Failed)
+		f.wantEffects()
+		f.retry(scheduler.Failed)
+		f.wantResult("ship")
+	})
+}
+
 func TestStrictRetry_KeepsSignalAddress(t *testing.T) {
 	for _, when := range []string{"before the failure", "after the retry"} {
 		for _, where := range []string{"parent", "child"} {

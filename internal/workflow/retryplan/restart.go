@@ -99,8 +99,28 @@ func (x *Restart) Outcome(name string) (Outcome, error) {
 		if owner, err = Upgrade(x.src, owner); err != nil || endedWithParent(r) || !owner.Waits().Handled.Has(r.Step.Number) {
 			return Outcome{}, err
 		}
+	default:
+		r, err = x.withAtMostOnce(r)
 	}
-	return Outcome{Record: r}, nil
+	return Outcome{Record: r}, err
+}
+
+// withAtMostOnce returns the inherited failure r, marked if the execution that it stands
+// for did at-most-once work. [Inherits] sees only the one record.
+func (x *Restart) withAtMostOnce(r *store.Run) (*store.Run, error) {
+	for _, owner := range x.executions {
+		records, err := AppendRecords(nil, x.src.Run, owner, r.Step.Name)
+		if err != nil {
+			return nil, err
+		}
+		if slices.ContainsFunc(records, func(e *store.Run) bool { return e.OutcomeUnknown() || containsAtMostOnce(e) }) {
+			r = new(*r)
+			r.More = new(*r.More)
+			r.More.Steps = &store.Steps{AtMostOnce: true}
+			break
+		}
+	}
+	return r, nil
 }
 
 // Inherits reports whether a step that is declared with the given policy takes the

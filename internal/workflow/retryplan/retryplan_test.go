@@ -64,6 +64,9 @@ func TestMake_ObjectsBeforeAtMostOnceStepRepeats(t *testing.T) {
 			if refused || !s.atMostOnce || v.kept != nil || v.inherit != nil {
 				return
 			}
+			if w.legacy && s.depth > 1 { // below level 3, the node cannot overrule RepeatWithNeeds on a nested child
+				return
+			}
 			var last *store.Run
 			for _, r := range w.runs {
 				if r.Spec.Task == s.name && r.Attempt > 0 && (last == nil || w.labels[r.ID] > w.labels[last.ID]) {
@@ -71,7 +74,7 @@ func TestMake_ObjectsBeforeAtMostOnceStepRepeats(t *testing.T) {
 				}
 			}
 			if last != nil && len(named) == 0 && (last.State == store.Succeeded || last.OutcomeUnknown()) {
-				t.Errorf("seed %d: %s runs again after %v", seed, s.name, w.log)
+				t.Fatalf("seed %d: %s runs again after %v", seed, s.name, w.log)
 			}
 		}
 		w.play()

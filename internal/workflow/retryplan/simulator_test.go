@@ -18,6 +18,7 @@ import (
 // A statement declares one step.
 type statement struct {
 	name       string
+	depth      int // enclosing child workflows
 	kind       store.StepKind
 	when       store.StepWhen
 	marker     bool
@@ -91,7 +92,7 @@ func (w *world) source() retryplan.Source {
 func (w *world) generate(depth int) (body []*statement) {
 	var needable []int
 	for range 2 + w.rng.IntN(6-2*depth) {
-		s := &statement{name: fmt.Sprint("s", len(w.all))}
+		s := &statement{name: fmt.Sprint("s", len(w.all)), depth: depth}
 		w.all = append(w.all, s)
 		switch n := w.rng.IntN(20); {
 		case n < 4:
