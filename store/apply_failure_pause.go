@@ -121,7 +121,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 
 	n := r.mutableCopy()
 	n.beginRetry(h.meta.Elapsed)
-	n.keepDeadline(r)
+	h.finalizer.keepChildDeadline(&n, r)
 	st := n.editSteps()
 	st.FailurePause, st.Follow, st.Failed = nil, RunID{}, ""
 	w, requested := *r.Waits(), c.Row.Waits()
