@@ -101,6 +101,9 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 		return err
 	}
 
+	if err := s.from.copyHistory(ctx, s.dir); err != nil {
+		return err
+	}
 	err := s.from.read(ctx, node.StateFile, s.db.Import)
 	imported := err == nil
 	if imported {

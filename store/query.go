@@ -32,6 +32,8 @@ type Query struct {
 	Schedule string
 	Workers  []string // of the last lease or of a retained attempt
 	Parent   RunID
+	Key      string // concurrency key
+	Unique   string // unique key, without its task or tenant
 	Meta     []Pair // all pairs must be present
 	Cause    Cause
 	Took     int64 // minimum duration in ns; see [Run.Took]
@@ -99,7 +101,7 @@ func (q *Query) Chosen() (by Field) {
 // Records reports whether the query needs every run fully decoded, as a metadata
 // filter does. A q.Cause filter does not count, since it needs only the failed runs.
 func (q *Query) Records() bool {
-	return q.Schedule != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
+	return q.Schedule != "" || q.Key != "" || q.Unique != "" || !q.Parent.IsZero() || len(q.Meta) > 0 || len(q.Workers) > 0 || q.Text != "" || q.FinishedSince != 0
 }
 
 // Matches reports whether a run satisfies the query.
@@ -114,6 +116,8 @@ func (q *Query) matchesRecord(r *Run) bool {
 		more = new(RunMore)
 	}
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
+		q.Key != "" && r.Key != q.Key ||
+		q.Unique != "" && more.Unique != q.Unique ||
 		!q.Parent.IsZero() && !r.isStepOf(q.Parent) ||
 		len(q.Workers) > 0 && !q.matchesWorker(r.Worker, more.Attempts) ||
 		q.Took > 0 && r.Took() < q.Took ||

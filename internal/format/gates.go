@@ -76,3 +76,8 @@ const StepKeepsCheckpoint Gate = 3
 // StrictRetry allows the run option of that name, with which a retry of a workflow
 // repeats no step that succeeded, and continues the others with their deadlines.
 const StrictRetry Gate = 3
+
+// SealedHistory lets a node move finished runs from state.db to files of their own, which
+// its snapshots then include. Before, all history stayed in state.db, and earlier releases
+// can install only such snapshots.
+const SealedHistory Gate = 3

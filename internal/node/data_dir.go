@@ -22,6 +22,7 @@ import (
 // Files in the data directory.
 const (
 	StateFile     = "state.db"
+	HistoryDir    = "history" // finished runs that StateFile lists
 	SegmentLogDir = "log"
 	BoltLogFile   = "raft.db"          // replaces SegmentLogDir
 	ScratchDir    = "recovery-scratch" // exists during a recovery

@@ -27,9 +27,10 @@ type peerRequest struct {
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 
-	Broadcast    *store.RunID `json:"broadcast,omitempty"`     // workers that match this broadcast
-	Run          *store.RunID `json:"run,omitempty"`           // the record of this run; any node
-	HandlerWaits bool         `json:"handler_waits,omitempty"` // for deadlock detection; any node
+	Broadcast    *store.RunID    `json:"broadcast,omitempty"`     // workers that match this broadcast
+	Run          *store.RunID    `json:"run,omitempty"`           // the record of this run; any node
+	History      *historyRequest `json:"history,omitempty"`       // finished runs, to repair a file; any node
+	HandlerWaits bool            `json:"handler_waits,omitempty"` // for deadlock detection; any node
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -54,6 +55,7 @@ type peerResponse struct {
 
 	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
+	History      *historyPage              `json:"history,omitempty"`
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
 }
 
@@ -112,6 +114,12 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.Health {
 		res.Health = p.health()
+	}
+	if req.History != nil {
+		var err error
+		if res.History, err = p.historyPage(req.History); err != nil {
+			return nil, err
+		}
 	}
 	if req.Log != nil {
 		var err error

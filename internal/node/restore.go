@@ -92,7 +92,7 @@ const (
 
 // leftoverPatterns matches the files that an interrupted restore may leave.
 var leftoverPatterns = []string{
-	restoringFile, StateFile, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
+	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
 	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile,
 }
 

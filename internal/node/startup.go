@@ -196,7 +196,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(n.Runs.deadlocks.run)
 	n.Go(n.logs.sender.Run)
 	n.Go(n.logs.pruneHourly)
-	n.Go(n.maintainStorage)
+	n.startStorageMaintenance()
 	n.Go(n.diagnostics.logUnschedulable)
 
 	n.observeStatus()

@@ -3,12 +3,28 @@ package node
 import (
 	"context"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// maintainStorage does the data directory's background work until ctx is done.
-func (n *Node) maintainStorage(ctx context.Context) {
-	if db, onDisk := n.Replica.storage.(*boltstore.Store); onDisk {
-		db.Maintain(ctx, func(err error) { n.log.Warn("storage maintenance failed; retrying later", keyError, err) })
+// startStorageMaintenance starts the data directory's background work.
+func (n *Node) startStorageMaintenance() {
+	db, onDisk := n.Replica.storage.(*boltstore.Store)
+	if !onDisk {
+		return
 	}
+	n.Go(func(ctx context.Context) {
+		db.Maintain(ctx, func(err error) { n.log.Warn("storage maintenance failed; retrying later", keyError, err) })
+	})
+	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, log: n.log}).run)
+}
+
+// damagedHistory reports the history files that are missing or corrupt.
+func (n *Node) damagedHistory() (problems []health.Problem) {
+	if db, onDisk := n.Replica.storage.(*boltstore.Store); onDisk {
+		for _, f := range db.Damaged() {
+			problems = append(problems, health.HistoryDamaged.New(f.Name, f.Name, f.Reason))
+		}
+	}
+	return health.Summarize(problems, health.MoreDamagedHistory)
 }

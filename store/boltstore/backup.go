@@ -1,28 +1,18 @@
 package boltstore
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
 	"runtime"
 
-	"github.com/cespare/xxhash/v2"
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
-)
-
-// A backup is the database file followed by a trailer with its hash, which detects
-// truncation and corruption. bbolt ignores trailing bytes, so a backup renamed to
-// state.db can be opened directly.
-const (
-	trailerMagic = "escapement copy\x01"
-	trailerSize  = len(trailerMagic) + 8
 )
 
 // Backup writes a consistent snapshot to w and returns its Meta and cluster
@@ -33,7 +23,7 @@ const (
 // Backup fails with ENOSPC if the copy would take over three quarters of the free
 // space, because the Raft log usually shares the disk. It fails with [ErrCorrupt] if a
 // node could not start from the snapshot, so that an unusable backup never displaces a
-// good one. Corrupt history rows are copied unchanged.
+// good one. Corrupt history rows and files are copied unchanged, and missing files are omitted.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
 	h, err := s.backup(w)
 	if err != nil {
@@ -56,8 +46,18 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 	c.file.db.NoSync, c.file.db.NoGrowSync = true, true // the file is discarded after a crash
 
 	var size int64
-	err = s.longView(func(tx *bbolt.Tx, h *databaseHeader) error {
+	var files []*sealedFile
+	err = s.longView(func(tx *bbolt.Tx, h *databaseHeader) (err error) {
 		header = h
+		if files, err = allSealed(tx, h); err != nil {
+			return err
+		}
+		paths := make(map[string]bool)
+		for _, f := range files {
+			paths[s.files.path(f.id)] = true
+		}
+		s.backups.limit(running, paths)
+
 		if err := c.copyAll(tx, h); err != nil {
 			return err
 		}
@@ -69,17 +69,27 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 	if err != nil {
 		return nil, err
 	}
-	return header, writeBackup(w, io.NewSectionReader(c.file.f, 0, size))
+	if err := s.checkRoomIn(w, size, files); err != nil {
+		return nil, err
+	}
+	database := io.NewSectionReader(c.file.f, 0, size)
+	if len(files) == 0 {
+		return header, writeDatabaseOnly(w, database)
+	}
+	return header, s.writeWithFiles(w, database, files)
 }
 
-func writeBackup(w io.Writer, r io.Reader) error {
-	hash := xxhash.New()
-	if _, err := io.Copy(io.MultiWriter(w, hash), r); err != nil {
-		return err
+// checkRoomIn returns ENOSPC if w is a file in the data directory, as for a Raft snapshot,
+// and the backup would leave too little space there.
+func (s *Store) checkRoomIn(w io.Writer, databaseSize int64, files []*sealedFile) error {
+	if f, ok := w.(interface{ Name() string }); !ok || filepath.Dir(f.Name()) != filepath.Clean(s.dir) {
+		return nil
 	}
-	trailer := binary.LittleEndian.AppendUint64([]byte(trailerMagic), hash.Sum64())
-	_, err := w.Write(trailer)
-	return err
+	size := databaseSize
+	for _, f := range files {
+		size += int64(f.size)
+	}
+	return s.checkRoom(size)
 }
 
 // Restore replaces the database with a snapshot from [Store.Backup], reading r to
@@ -88,6 +98,7 @@ func writeBackup(w io.Writer, r io.Reader) error {
 func (s *Store) Restore(r io.Reader) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
+	defer chansync.Notify(s.wakeup) // files of the old or the rejected database are now unlisted
 	if err := s.replace(r); err != nil {
 		return fmt.Errorf("restore: %w", err)
 	}
@@ -104,7 +115,7 @@ func (s *Store) replace(r io.Reader) error {
 		return err
 	}
 	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
-	if err := errors.Join(receiveBackup(temp, r), temp.Close()); err != nil {
+	if err := errors.Join(readBackup(r, temp, s.files.receive), temp.Sync(), temp.Close()); err != nil {
 		return err
 	}
 
@@ -134,7 +145,9 @@ func (s *Store) replace(r io.Reader) error {
 	}
 	s.file, s.header, s.err, s.needsReopen = f, head, nil, false
 	s.tallies = runCountsCache{} // transaction IDs have changed
-	return disk.SyncDir(s.dir)
+	err = disk.SyncDir(s.dir)
+	s.needsReopen = err != nil // which syncs it again
+	return err
 }
 
 // canRenameOpenFiles reports whether the OS can rename open files. Tests change it.
@@ -164,54 +177,5 @@ func CheckCopy(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(readBackup(io.Discard, f), f.Close())
-}
-
-func receiveBackup(f *os.File, r io.Reader) error {
-	if err := readBackup(f, r); err != nil {
-		return err
-	}
-	return f.Sync()
-}
-
-// readBackup extracts the database file from a backup into w and verifies its checksum.
-func readBackup(w io.Writer, backup io.Reader) error {
-	const memstoreMagic = "escapement memory"
-	r := bufio.NewReader(backup)
-	if start, err := r.Peek(len(memstoreMagic)); string(start) == memstoreMagic {
-		return fmt.Errorf("the backup of an in-memory scheduler cannot be restored to a data directory: %w", store.ErrInvalid)
-	} else if err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-
-	hash := xxhash.New()
-	stripper := &trailerStrippingWriter{w: io.MultiWriter(w, hash)}
-	if _, err := io.Copy(stripper, r); err != nil {
-		return err
-	}
-	want := binary.LittleEndian.AppendUint64([]byte(trailerMagic), hash.Sum64())
-	if at := len(trailerMagic) - 1; len(stripper.tail) == trailerSize && bytes.Equal(stripper.tail[:at], want[:at]) && stripper.tail[at] > want[at] {
-		return fmt.Errorf("%w: backup has version %d, this build reads up to %d", ErrNewer, stripper.tail[at], want[at])
-	}
-	if !bytes.Equal(stripper.tail, want) {
-		return corruptf("snapshot is truncated or fails its checksum")
-	}
-	return nil
-}
-
-// A trailerStrippingWriter forwards all but the last trailerSize bytes to w.
-type trailerStrippingWriter struct {
-	w    io.Writer
-	tail []byte
-}
-
-func (t *trailerStrippingWriter) Write(p []byte) (int, error) {
-	t.tail = append(t.tail, p...)
-	if n := len(t.tail) - trailerSize; n > 0 {
-		if _, err := t.w.Write(t.tail[:n]); err != nil {
-			return 0, err
-		}
-		t.tail = append(t.tail[:0], t.tail[n:]...)
-	}
-	return len(p), nil
+	return errors.Join(readBackup(f, io.Discard, nil), f.Close())
 }

@@ -13,7 +13,8 @@ type runningBackups struct {
 }
 
 type runningBackup struct {
-	done chan struct{}
+	done  chan struct{}
+	files map[string]bool // paths of the sealed files that it copies; nil until they are known
 }
 
 func (r *runningBackups) begin() *runningBackup {
@@ -22,6 +23,20 @@ func (r *runningBackups) begin() *runningBackup {
 	b := &runningBackup{done: make(chan struct{})}
 	r.list = append(r.list, b)
 	return b
+}
+
+// limit declares that b reads only the given sealed files.
+func (r *runningBackups) limit(b *runningBackup, files map[string]bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	b.files = files
+}
+
+// mayRead reports whether a running backup may need the sealed file at path.
+func (r *runningBackups) mayRead(path string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(r.list, func(b *runningBackup) bool { return b.files == nil || b.files[path] })
 }
 
 func (r *runningBackups) end(b *runningBackup) {

@@ -1,6 +1,7 @@
 package boltstore
 
 import (
+	"bytes"
 	"encoding/binary"
 	"hash/crc32"
 
@@ -46,6 +47,8 @@ const (
 	scheduleName
 	parentName
 	causeName
+	keyName    // only in the index of a sealed file
+	uniqueName // likewise
 )
 
 // nameHash hashes a name for a Bloom filter. kind separates tasks, queues and so on.
@@ -170,6 +173,10 @@ type compiledRunQuery struct {
 	anyNames [][]uint64 // one of each list must match
 	schedule []uint64   // one at most
 	meta     []uint64   // all must match
+
+	// Block filters do not cover concurrency keys and unique keys.
+	keys     []uint64 // all must match
+	keyBytes [][]byte
 }
 
 func newCompiledRunQuery(q *store.Query) *compiledRunQuery {
@@ -200,6 +207,11 @@ func newCompiledRunQuery(q *store.Query) *compiledRunQuery {
 		}
 	}
 
+	for kind, key := range map[uint64]string{keyName: q.Key, uniqueName: q.Unique} {
+		if key != "" {
+			s.keys, s.keyBytes = append(s.keys, nameHash(kind, key)), append(s.keyBytes, []byte(key))
+		}
+	}
 	for _, p := range q.Meta {
 		s.meta = append(s.meta, pairHash(p))
 	}
@@ -240,9 +252,14 @@ func (q *compiledRunQuery) mayMatchFilter(m []byte) bool {
 	return true
 }
 
-// selective reports whether Bloom filters can rule out any runs for this query.
-func (q *compiledRunQuery) selective() bool {
-	return q.states != 0 || q.longest != 0 || len(q.names)+len(q.anyNames)+len(q.schedule)+len(q.meta) > 0
+// mayHaveKeys reports whether an encoded run contains the keys that the query asks for.
+func (q *compiledRunQuery) mayHaveKeys(body []byte) bool {
+	for _, key := range q.keyBytes {
+		if !bytes.Contains(body, key) {
+			return false
+		}
+	}
+	return true
 }
 
 func bloomHasAll(filter []byte, hashes []uint64) bool {

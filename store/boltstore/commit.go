@@ -2,7 +2,6 @@ package boltstore
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"maps"
 	"slices"
@@ -27,7 +26,7 @@ func (s *Store) Commit(f *store.Flush, configuration []byte) error {
 	if err := s.commit(f, configuration); err != nil {
 		return &CommitError{Index: f.Meta.Index, Err: err}
 	}
-	chansync.Notify(s.committed)
+	chansync.Notify(s.wakeup)
 	return nil
 }
 
@@ -35,13 +34,8 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 	if f.Evicted() {
 		return store.ErrEvicted
 	}
-	if s.needsReopen {
-		if err := s.reopen(false); err != nil {
-			return err
-		}
-	}
-	if s.file == nil { // safe to read while holding s.writeMu
-		return s.err
+	if err := s.prepareWrite(); err != nil {
+		return err
 	}
 
 	next := databaseHeader{meta: f.Meta, config: s.header.config, totals: s.header.totals}
@@ -62,7 +56,38 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		next.meta = s.header.meta
 	}
 
-	return s.update(next, func(w *stateWriteTransaction) error { return cmp.Or(w.flush(f), s.persistTallies(w, len(f.Runs))) })
+	return s.update(next, func(w *stateWriteTransaction) error { return w.flush(f) })
+}
+
+// prepareWrite recovers from an earlier failure, if needed. The caller holds s.writeMu.
+func (s *Store) prepareWrite() error {
+	if s.needsReopen {
+		return s.reopen(false)
+	}
+	if s.file == nil { // safe to read while holding s.writeMu
+		return s.err
+	}
+	return nil
+}
+
+// edit commits a change to how the state is stored, at the current log index.
+func (s *Store) edit(change func(*stateWriteTransaction) error) error {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	return s.editLocked(change)
+}
+
+func (s *Store) editLocked(change func(*stateWriteTransaction) error) error {
+	if err := s.prepareWrite(); err != nil {
+		return err
+	}
+	next := databaseHeader{meta: s.header.meta, config: s.header.config, totals: s.header.totals}
+	return s.update(next, func(w *stateWriteTransaction) error {
+		if err := change(w); err != nil {
+			return err
+		}
+		return w.flush(new(store.Flush))
+	})
 }
 
 // update calls change in a write transaction and commits it. On success, next
@@ -86,6 +111,9 @@ func (s *Store) update(next databaseHeader, change func(*stateWriteTransaction) 
 			next.sums[path] = bucket.sum
 		}
 	}
+	if w.buckets[sealedBucket] != nil {
+		s.listChanges++
+	}
 	s.header = next
 	return nil
 }
@@ -98,7 +126,7 @@ const releasePagesEvery = 16
 // memory-mapped file prevented the rollback, so that bbolt's locks are still held.
 func (s *Store) write(next *databaseHeader, change func(*stateWriteTransaction) error) (w *stateWriteTransaction, stuck bool, err error) {
 	w = &stateWriteTransaction{
-		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next, changes: s.changes,
+		rows: &rowArena{pool: &s.chunks}, oldSums: s.header.sums, next: next, changes: s.changes, files: s.files,
 		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange), journalBytes: s.opts.JournalBytes,
 	}
 
@@ -139,6 +167,7 @@ type stateWriteTransaction struct {
 	rows    *rowArena
 	oldSums map[string]bucketChecksum // before this transaction
 	next    *databaseHeader
+	files   *sealedDir
 	changes *changeLog // nil unless a compaction is in progress
 	// buckets holds the buckets used so far, by path; nil if dropped.
 	buckets      map[string]*checksummedBucket
@@ -147,6 +176,7 @@ type stateWriteTransaction struct {
 	changedHours []uint32               // hours with changed live runs
 	added        map[string][]runChange // by path, for buckets that only gained runs
 	moved        []store.ChangedRun     // see retainSteps
+	stepReader   runReader              // decodes moved
 }
 
 func (w *stateWriteTransaction) flush(f *store.Flush) error {
@@ -208,12 +238,7 @@ func (w *stateWriteTransaction) dropBucket(path string) error {
 	}
 	w.buckets[path] = nil
 	w.changes.drop(path)
-	parent, child := splitPath(path)
-	if parent != historyBucket {
-		return nil
-	}
-	tallies := w.tx.Bucket([]byte(talliesBucket))
-	return cmp.Or(tallies.Delete([]byte(child)), tallies.Delete(filterIndexKey([]byte(child))))
+	return w.dropSealed(path)
 }
 
 func (w *stateWriteTransaction) writeChecksums() error {

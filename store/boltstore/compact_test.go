@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
@@ -74,6 +75,15 @@ func (m *mirror) check(s *boltstore.Store) {
 	}
 	if got, want := s.Stats().FinalRuns, m.ref.Stats().FinalRuns; got != want {
 		m.t.Fatalf("at index %d: %d finished runs, want %d", m.index, got, want)
+	}
+	for _, by := range []store.Field{store.ByState | store.ByTask, store.ByMinute} {
+		q := &store.Query{States: store.Final}
+		want, refErr := m.ref.Count(m.t.Context(), q, by, nil)
+		got, err := s.Count(m.t.Context(), q, by, nil)
+		noError(m.t, errors.Join(refErr, err))
+		if diff := cmp.Diff(want, got, cmpopts.EquateEmpty()); diff != "" {
+			m.t.Fatalf("counts at index %d (-want +got):\n%s", m.index, diff)
+		}
 	}
 	noError(m.t, s.Verify(m.t.Context()))
 }
@@ -227,7 +237,7 @@ func fillDisk(t *testing.T, dir string) (release func()) {
 
 // withFullDiskAtEachStep repeats work, filling the disk one step later each time, until it
 // no longer has that many steps.
-func (m *mirror) withFullDiskAtEachStep(work func(context.Context) error) {
+func (m *mirror) withFullDiskAtEachStep(work func(context.Context) error, between func()) {
 	m.t.Helper()
 	failures := 0
 	for fullAt := 0; ; fullAt++ {
@@ -251,7 +261,7 @@ func (m *mirror) withFullDiskAtEachStep(work func(context.Context) error) {
 		m.check(m.s)
 		release()
 		wantNoTempFiles(m.t, m.dir)
-		m.advance(1)
+		between()
 		m.checkKilled()
 	}
 	if failures == 0 {
@@ -263,7 +273,7 @@ func TestPurge_SurvivesFullDisk(t *testing.T) {
 	shrinkThresholds(t)
 	m := newMirror(t, smallDisk(t), 4)
 	m.advance(100)
-	m.withFullDiskAtEachStep(m.s.Purge)
+	m.withFullDiskAtEachStep(m.s.Purge, func() { m.advance(1) })
 }
 
 func TestPurge_StartsOverAfterRestore(t *testing.T) {

@@ -108,7 +108,7 @@ func (c *databaseCopy) copyBucket(from *bbolt.Tx, path string, want bucketChecks
 
 // neededToStart reports whether a node reads the bucket at path when it starts.
 func neededToStart(path string) bool {
-	return path != versionsBucket && slices.Contains(liveBuckets, path)
+	return path == sealedBucket || path != versionsBucket && slices.Contains(liveBuckets, path)
 }
 
 // copyChanges brings the rows named in changes up to date with from.

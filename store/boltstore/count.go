@@ -13,7 +13,7 @@ import (
 // only if the query requires it, and caches the counts of whole hours.
 // Errors: [ErrCorrupt], [ErrClosed], ctx.Err().
 func (s *Store) Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error) {
-	scanner := newRunScanner(q)
+	scanner := newRunScanner(q, s.files)
 	scanner.tallies = &s.tallies
 	scanner.counter = &runCounter{q: q, by: by, exclude: exclude, tally: make(store.Tally), groups: make(map[runCountGroupKey]*store.Counted)}
 

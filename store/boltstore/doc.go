@@ -1,4 +1,5 @@
-// Package boltstore persists a [store.State] in one bbolt file, one flush per transaction.
+// Package boltstore persists a [store.State] in a bbolt file, one flush per transaction, and
+// its older history in sealed files.
 //
 // # Buckets
 //
@@ -9,7 +10,8 @@
 //	history   a bucket per hour and part: finished runs by ID, in blocks
 //	ticks     a bucket per day and part: tick outcomes by schedule and time
 //	journal   a bucket per range of log indexes: packed events by index
-//	tallies   cached counts and block filters of idle history buckets
+//	sealed    the list of sealed files, with the IDs deleted from each
+//	counts    the run counts of each sealed file
 //
 // Schedules, queues, sessions, uniques, tasks, segments, calendars, records,
 // versions, arrivals and paces each have a bucket with one row per record.
@@ -20,6 +22,13 @@
 // into disjoint blocks of up to 4 KB, keyed by their first ID. A lookup reads one
 // block. A random update rewrites one block, which costs about as much as rewriting
 // one row.
+//
+// # Sealed files
+//
+// [Store.Maintain] moves the blocks of a history bucket that is large or idle to an immutable,
+// compressed file in the directory "history". Each file has its own index. Open reads none of
+// them; they are verified on read and in the background. A missing or corrupt one makes only
+// its own runs unreadable; see [Store.Damaged].
 //
 // # Integrity
 //

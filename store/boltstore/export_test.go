@@ -2,9 +2,13 @@ package boltstore
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"maps"
+	"slices"
 	"testing"
 
+	"github.com/klauspost/compress/zstd"
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/internal/disk"
@@ -39,19 +43,44 @@ func UnpackBlock(body []byte) (n int, err error) {
 	return len(runs), nil
 }
 
-// UseSmallLimits makes scans switch transactions often, shrinks the tally cache and
-// persists tallies immediately.
+// UseSmallLimits makes scans switch transactions often and shrinks the tally cache.
 func UseSmallLimits(tb testing.TB) {
 	tb.Helper()
-	blocks, groups, quiet := maxScanBlocks, maxCachedGroups, bucketIdleTime
-	maxScanBlocks, maxCachedGroups, bucketIdleTime = 8, 100, 0 // must exceed the number of cursors
-	tb.Cleanup(func() { maxScanBlocks, maxCachedGroups, bucketIdleTime = blocks, groups, quiet })
+	blocks, groups := maxScanBlocks, maxCachedGroups
+	maxScanBlocks, maxCachedGroups = 8, 100 // must exceed the number of cursors
+	tb.Cleanup(func() { maxScanBlocks, maxCachedGroups = blocks, groups })
+}
+
+// MaintainNow does the maintenance that is due, except for compaction.
+func (s *Store) MaintainNow(ctx context.Context) error {
+	for m := newMaintainer(s); ; {
+		if err := s.maintain(ctx, m.run); err != nil || !m.sealing {
+			return err
+		}
+	}
+}
+
+// SealAll seals every finished run.
+func (s *Store) SealAll(ctx context.Context) error {
+	return s.maintain(ctx, func(ctx context.Context) error {
+		s.mu.RLock()
+		paths := slices.Sorted(maps.Keys(s.header.sums))
+		s.mu.RUnlock()
+		for _, path := range paths {
+			for parent, _ := splitPath(path); parent == historyBucket && s.checksumOf(path).rows > 0; {
+				if err := s.seal(ctx, path); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
 }
 
 // ChangeTallies rewrites the stored tallies and returns their number.
 func (s *Store) ChangeTallies(change func(key, row []byte) []byte) (n int, err error) {
 	err = s.file.db.Update(func(tx *bbolt.Tx) error {
-		n, err = changeRows(tx.Bucket([]byte(talliesBucket)), change)
+		n, err = changeRows(tx.Bucket([]byte(countsBucket)), change)
 		return err
 	})
 	return n, err
@@ -109,4 +138,17 @@ func (s *Store) OnStep(f func(canCommit bool)) {
 		}
 		f(free)
 	}
+}
+
+// Decompress returns the content of every zstd frame in a file, without using its index.
+func Decompress(file []byte) (all []byte) {
+	decoder, _ := zstd.NewReader(nil)
+	defer decoder.Close()
+	for rest, found := file, true; found; {
+		const magic = "\x28\xb5\x2f\xfd"
+		if _, rest, found = bytes.Cut(rest, []byte(magic)); found {
+			all, _ = decoder.DecodeAll(append([]byte(magic), rest...), all) // fails after the frame
+		}
+	}
+	return all
 }

@@ -1,8 +1,10 @@
 package boltstore_test
 
 import (
+	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"flag"
 	"io"
 	"os"
@@ -118,5 +120,32 @@ func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 	})
 	if err != nil || n != 2 {
 		t.Errorf("%d runs, %v", n, err)
+	}
+}
+
+func TestFormat3_SealedBackupMatchesGolden(t *testing.T) {
+	golden := filepath.Join("testdata", "format3", "sealed.backup.gz")
+	b := newOrderBook(t, t.TempDir())
+	b.sealFile(1, 200, 2)
+	b.sealFile(2, 200, 2)
+	b.retry(7)
+	b.finish(200, 210, 1)
+	if *update {
+		var zipped bytes.Buffer
+		w := gzip.NewWriter(&zipped)
+		_, err := w.Write(mustBackup(t, b.s))
+		noError(t, errors.Join(err, w.Close(), os.WriteFile(golden, zipped.Bytes(), 0o644)))
+	}
+
+	r, err := gzip.NewReader(bytes.NewReader(mustRead(t, golden)))
+	noError(t, err)
+	s := mustOpen(t, t.TempDir())
+	noError(t, s.Restore(r))
+	b.check(s)
+
+	// The hashes of the index are part of the format too.
+	q := store.Query{Tasks: []string{benchSpec.Task}, Key: "customer-42", Unique: "invoice-42", Meta: []store.Pair{{Key: "order", Value: "42"}}}
+	if n := (&dayFixture{T: t}).count(s, q); n != 1 {
+		t.Errorf("found %d runs by the index, want 1", n)
 	}
 }

@@ -91,7 +91,11 @@ func readHeader(f *databaseFile) (databaseHeader, error) {
 					return corruptf("bucket %q is missing: not a scheduler database", name)
 				}
 			}
-			return h.readChecksums(tx)
+			if err := h.readChecksums(tx); err != nil {
+				return err
+			}
+			_, err = allSealed(tx, &h)
+			return err
 		})
 	})
 	if err != nil {

@@ -35,7 +35,11 @@ const (
 	ticksBucket   = "ticks"
 	journalBucket = "journal"
 
-	talliesBucket = "tallies"
+	// The buckets that describe sealed files exist only once there is such a file.
+	sealedBucket = "sealed"
+	countsBucket = "counts"
+
+	talliesBucket = "tallies" // a cache of earlier releases, which require the bucket
 )
 
 // liveBuckets lists the buckets that hold the current state, as opposed to history.

@@ -212,7 +212,7 @@ func TestOpen_ChecksVersionBeforeLayout(t *testing.T) {
 }
 
 func TestRestore_RejectsNewerBackupVersion(t *testing.T) {
-	backup := bytes.Replace(legacyFile(t, legacyHistory, "empty.db"), []byte("escapement copy\x01"), []byte("escapement copy\x02"), 1)
+	backup := bytes.Replace(legacyFile(t, legacyHistory, "empty.db"), []byte("escapement copy\x01"), []byte("escapement copy\x03"), 1)
 	if err := mustOpen(t, t.TempDir()).Restore(bytes.NewReader(backup)); !errors.Is(err, boltstore.ErrNewer) {
 		t.Errorf("got %v, want ErrNewer", err)
 	}

@@ -2,6 +2,7 @@ package boltstore
 
 import (
 	"bytes"
+	"errors"
 	"slices"
 
 	"github.com/escapement-go/scheduler/store"
@@ -34,10 +35,10 @@ func (w *stateWriteTransaction) retainSteps(key store.SegmentKey, keep *store.Ke
 		prefixes = append(prefixes, bytes.Clone(id[:timeBytes]))
 	}
 	slices.SortFunc(prefixes, bytes.Compare)
+	prefixes = slices.CompactFunc(prefixes, bytes.Equal)
 
-	var reader runReader
 	var runs []encodedRun
-	for _, prefix := range slices.CompactFunc(prefixes, bytes.Equal) {
+	for _, prefix := range prefixes {
 		c := b.Cursor()
 		k, row := seekBefore(c, prefix) // the previous block may contain the prefix
 		if k == nil {
@@ -49,18 +50,69 @@ func (w *stateWriteTransaction) retainSteps(key store.SegmentKey, keep *store.Ke
 			if runs, err = decodeBlock(runs[:0], path, k, row); err != nil {
 				return err
 			}
-			for i := range runs {
-				if !bytes.Equal(runs[i].id[:timeBytes], prefix) {
-					continue
-				}
-				r, err := reader.read(path, &runs[i])
-				if err != nil {
-					return err
-				}
-				if keep.Has(r) {
-					w.moved = append(w.moved, store.ChangedRun{ID: r.ID, Run: r, Final: true, Segment: keep.To})
-				}
+			if err := w.moveSteps(path, runs, prefix, keep); err != nil {
+				return err
 			}
+		}
+	}
+	return w.retainSealedSteps(path, prefixes, keep)
+}
+
+// retainSealedSteps is retainSteps for the sealed files of the segment at path.
+//
+// A damaged file must neither fail the commit nor lose the steps, so it moves to the new
+// segment as a whole, where it can still be repaired.
+func (w *stateWriteTransaction) retainSealedSteps(path string, prefixes [][]byte, keep *store.Keep) error {
+	files, err := collectSealed(sealedFilesAt(w.tx, path))
+	if err != nil {
+		return err
+	}
+	for _, f := range files {
+		before := len(w.moved)
+		err := w.moveSealedSteps(f, prefixes, keep)
+		if errors.Is(err, ErrCorrupt) {
+			moved := *f
+			w.moved, moved.part = w.moved[:before], keep.To.Part
+			err = w.replaceSealed(f, &moved)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *stateWriteTransaction) moveSealedSteps(f *sealedFile, prefixes [][]byte, keep *store.Keep) error {
+	if f.steps == 0 {
+		return nil
+	}
+	for _, prefix := range prefixes {
+		low, high := store.RunID{}, lastRunKey
+		copy(low[:], prefix)
+		copy(high[:], prefix)
+		runs, err := w.files.runsIn(f, low[:], high[:])
+		if err != nil {
+			return err
+		}
+		if err := w.moveSteps(sealedBucket, runs, prefix, keep); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// moveSteps adds to w.moved the runs with the given ID prefix that keep selects.
+func (w *stateWriteTransaction) moveSteps(path string, runs []encodedRun, prefix []byte, keep *store.Keep) error {
+	for i := range runs {
+		if !bytes.HasPrefix(runs[i].id, prefix) {
+			continue
+		}
+		r, err := w.stepReader.read(path, &runs[i])
+		if err != nil {
+			return err
+		}
+		if keep.Has(r) {
+			w.moved = append(w.moved, store.ChangedRun{ID: r.ID, Run: r, Final: true, Segment: keep.To})
 		}
 	}
 	return nil

@@ -17,11 +17,11 @@ import (
 // ID. Corrupt data yields an error, and the listing continues. If ctx is done, it
 // ends with ctx.Err().
 //
-// It checks the Bloom filter of every block of runs that it passes, and reads only
-// possible matches.
+// It checks the index of every sealed file and the Bloom filter of every other block of
+// runs that it passes, and reads only possible matches.
 func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error] {
 	return func(yield func(*store.Run, error) bool) {
-		w := newRunScanner(q)
+		w := newRunScanner(q, s.files)
 		for !w.done {
 			if err := cmp.Or(ctx.Err(), s.view(w.scanChunk)); err != nil {
 				yield(nil, err)
@@ -43,6 +43,8 @@ func (s *Store) Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, 
 type runScanner struct {
 	q      *store.Query
 	filter *compiledRunQuery
+	terms  [][]uint64 // of filter
+	files  *sealedDir
 	reader runReader
 
 	spec        *store.Spec // last spec checked
@@ -55,15 +57,15 @@ type runScanner struct {
 	before  []byte          // exclusive upper bound of the remaining IDs
 	from    []byte          // before, at the start of this transaction
 	started bool
-	dense   bool // the last transaction reached its limit
 	done    bool
 
 	cursors    []*blockCursor
+	waiting    []*blockCursor // sealed files below the scan's position, by ascending bound
 	found      []runScanResult
-	limit      int // results per transaction
-	bytes      int // read in this transaction
-	blocks     int // visited in this transaction
-	indexReads int // filter index entries not yet added to blocks
+	limit      int      // results per transaction
+	bytes      int      // read in this transaction
+	blocks     int      // visited in this transaction
+	unreadable []string // sources whose errors have been reported
 }
 
 type runScanResult struct {
@@ -80,7 +82,7 @@ const (
 // maxScanBlocks limits the blocks visited in one transaction.
 var maxScanBlocks = 1 << 13 // lowered by tests
 
-func newRunScanner(q *store.Query) *runScanner {
+func newRunScanner(q *store.Query, files *sealedDir) *runScanner {
 	low, high := runKeyAt(q.From), lastRunKey
 	if q.To != 0 {
 		high = runKeyAt(q.To)
@@ -88,20 +90,21 @@ func newRunScanner(q *store.Query) *runScanner {
 	if !q.Before.IsZero() && bytes.Compare(q.Before[:], high[:]) < 0 {
 		high = q.Before
 	}
+	filter := newCompiledRunQuery(q)
 	return &runScanner{
-		q: q, filter: newCompiledRunQuery(q), low: low[:], before: high[:], limit: initialChunkRuns,
+		q: q, filter: filter, terms: filter.terms(), files: files, low: low[:], before: high[:], limit: initialChunkRuns,
 		done: bytes.Compare(low[:], high[:]) >= 0,
 	}
 }
 
-// A blockCursor iterates over the runs of a bucket by descending ID.
+// A blockCursor iterates over the runs of a bucket or sealed file by descending ID.
 type blockCursor struct {
 	path       string
 	c          *bbolt.Cursor
-	key, row   []byte       // the next block, or nil
-	runs       []encodedRun // candidates from the open block, consumed from the end
-	bound      []byte       // exclusive upper bound of unopened blocks
-	index      []byte       // remaining filter index, or nil
+	key, row   []byte        // the next block, or nil
+	runs       []encodedRun  // candidates from the open block, consumed from the end
+	bound      []byte        // exclusive upper bound of unopened blocks
+	sealed     *sealedCursor // replaces c and row; key is then only nil at the end
 	prefetcher filePrefetcher
 }
 
@@ -126,7 +129,7 @@ func (c *blockCursor) isAbove(o *blockCursor) bool {
 
 // scanChunk continues the scan for one read transaction, collecting runs in s.found.
 func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
-	s.found, s.cursors, s.bytes, s.blocks, s.indexReads, s.live, s.from = s.found[:0], s.cursors[:0], 0, 0, 0, nil, s.before
+	s.found, s.cursors, s.waiting, s.bytes, s.blocks, s.live, s.from = s.found[:0], s.cursors[:0], s.waiting[:0], 0, 0, nil, s.before
 	if s.q.Wants(^store.Final) {
 		s.live = s.addCursor(tx.Bucket([]byte(runsBucket)), runsBucket, s.before)
 	}
@@ -139,8 +142,6 @@ func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
 		case hasHour && hour < hourOf(s.q.From):
 			hasHour = false // the remaining hours are out of range
 		case hasHour && (p == nil || p.endsBefore(hour)):
-			s.blocks += s.indexReads / 16 // index entries are much cheaper than blocks
-			s.indexReads = 0
 			if next := (&blockCursor{bound: s.hourBound(hour)}); s.chunkFull(next) {
 				s.pause(next)
 				return nil
@@ -151,7 +152,8 @@ func (s *runScanner) scanChunk(tx *bbolt.Tx) error {
 			}
 			if !s.countHour(tx, hour, parts) {
 				for _, part := range parts {
-					s.addHistoryCursor(tx, part, s.hourBound(hour))
+					s.addCursor(part.b, part.path, s.hourBound(hour))
+					s.addSealedCursors(tx, part.path, s.hourBound(hour))
 				}
 			}
 			if hasHour = hour > hourOf(s.q.From); hasHour {
@@ -234,7 +236,6 @@ func (c *blockCursor) endsBefore(hour uint32) bool {
 
 // pause saves p's position, where the scan resumes in the next read transaction.
 func (s *runScanner) pause(p *blockCursor) {
-	s.dense = len(s.found) >= s.limit
 	s.before, s.started, s.limit = p.position(), true, min(2*s.limit, maxChunkRuns)
 }
 
@@ -266,22 +267,6 @@ func (s *runScanner) addCursor(b *bbolt.Bucket, path string, bound []byte) *bloc
 	return p
 }
 
-// addHistoryCursor adds a bucket of finished runs to the scan. When few runs match the
-// query, the cursor uses Bloom filters to skip blocks of runs. When many match, it reads
-// every block instead. Such a scan is split into many short transactions, and each would
-// have to load the filters again for little gain.
-func (s *runScanner) addHistoryCursor(tx *bbolt.Tx, part *historyBucketCursor, bound []byte) {
-	if s.filter.selective() && !s.dense {
-		if index := readFilterIndex(tx, part); index != nil {
-			p := &blockCursor{path: part.path, c: part.b.Cursor(), bound: bound, index: index}
-			s.seekIndexed(p)
-			s.cursors = append(s.cursors, p)
-			return
-		}
-	}
-	s.addCursor(part.b, part.path, bound)
-}
-
 // skip makes the cursor ignore all runs with an ID >= from. The cursor moves from high
 // IDs to low ones, so it continues with the highest remaining ID below that limit.
 func (c *blockCursor) skip(from []byte) {
@@ -302,6 +287,10 @@ func (s *runScanner) newestCursor() (best *blockCursor) {
 		if best == nil || p.isAbove(best) {
 			best = p
 		}
+	}
+	if n := len(s.waiting) - 1; n >= 0 && (best == nil || s.waiting[n].isAbove(best)) {
+		best, s.waiting = s.waiting[n], s.waiting[:n]
+		s.cursors = append(s.cursors, best)
 	}
 	return best
 }
@@ -328,41 +317,50 @@ func (s *runScanner) step(p *blockCursor) {
 	}
 }
 
-// loadBlock reads p's next block of runs, unless its Bloom filter rules out a match.
+// loadBlock moves p past its next block of runs, and buffers those that may match.
 func (s *runScanner) loadBlock(p *blockCursor) {
-	s.blocks++
-	key, row := p.key, p.row
-	p.prefetcher.visit(row)
-	if p.bound = key; s.filter.mayMatchBlock(key, row) {
-		runs, err := decodeBlock(p.runs, p.path, key, row)
-		if err != nil {
-			s.found = append(s.found, runScanResult{err: err})
-			runs = runs[:0]
-		}
-
-		s.reader.decodeSpecs(runs)
-		p.runs = runs[:0]
-		for i := range runs {
-			if s.mayMatch(&runs[i]) {
-				p.runs = append(p.runs, runs[i])
-			}
-		}
-		s.bytes += len(row) / 8 // it costs less than decoding the runs
+	if p.sealed != nil {
+		s.loadSealedBlock(p)
+		return
 	}
 
-	switch {
-	case bytes.Compare(key, s.low) <= 0:
+	p.prefetcher.visit(p.row)
+	s.readBlock(p, p.key, p.row)
+	if bytes.Compare(p.key, s.low) <= 0 {
 		p.key = nil
-	case p.index != nil:
-		s.seekIndexed(p)
-	default:
+	} else {
 		p.key, p.row = p.c.Prev()
 	}
+}
+
+// readBlock reads a block of p, unless its Bloom filter rules out a match.
+func (s *runScanner) readBlock(p *blockCursor, key, row []byte) {
+	s.blocks++
+	if p.bound = key; !s.filter.mayMatchBlock(key, row) {
+		return
+	}
+	runs, err := decodeBlock(p.runs, p.path, key, row)
+	if err != nil {
+		s.found = append(s.found, runScanResult{err: err})
+		runs = runs[:0]
+	}
+
+	s.reader.decodeSpecs(runs)
+	p.runs = runs[:0]
+	for i := range runs {
+		if s.mayMatch(&runs[i]) {
+			p.runs = append(p.runs, runs[i])
+		}
+	}
+	s.bytes += len(row) / 8 // it costs less than decoding the runs
 }
 
 // mayMatch reports whether a run may match the query, without decoding the whole record.
 func (s *runScanner) mayMatch(r *encodedRun) bool {
 	if bytes.Compare(r.id, s.before) >= 0 || bytes.Compare(r.id, s.low) < 0 || !s.q.OfBrief(r.brief) {
+		return false
+	}
+	if !s.filter.mayHaveKeys(r.body) {
 		return false
 	}
 	if r.decodedSpec == nil {

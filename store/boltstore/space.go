@@ -8,7 +8,7 @@ type Space struct {
 	Reusable     int64 // bytes of free pages in the database file
 	LiveRuns     int64 // number of unfinished runs
 	LiveBytes    int64 // encoded size of unfinished runs
-	HistoryBytes int64 // encoded size of finished runs
+	HistoryBytes int64 // encoded size of the finished runs that are not yet sealed
 }
 
 // Space returns the store's disk usage as of the last commit. It may block on

@@ -16,12 +16,13 @@ import (
 
 // A Store persists the scheduler's state in a directory. It is safe for concurrent use.
 type Store struct {
-	dir  string
-	opts Options
+	dir   string
+	opts  Options
+	files *sealedDir
 
 	// Lock order: maintenance, writeMu, mu.
 	maintenance chansync.Mutex // serializes background work
-	committed   chan struct{}  // wakes Maintain
+	wakeup      chan struct{}  // wakes Maintain
 	onStep      func()         // called between the steps of maintenance; for tests
 
 	writeMu     sync.Mutex // serializes modifying and replacing the file
@@ -29,7 +30,6 @@ type Store struct {
 	commits     uint       // commits attempted
 	needsReopen bool       // reopen the file before the next write
 	changes     *changeLog // nil unless a compaction is in progress
-	tallyCursor []byte     // last history bucket visited by persistTallies
 
 	closed    chan struct{} // closed first by Close, to abort backups and maintenance
 	closeOnce sync.Once
@@ -40,17 +40,20 @@ type Store struct {
 	file   *databaseFile // nil once closed, and after a failed reopen
 	err    error         // why file is nil
 	header databaseHeader
+
+	listChanges uint64 // commits that changed the list of sealed files
 }
 
 // Open opens and locks the database in dir, creating both if necessary. It reads
-// the whole file once, including the history.
+// all of state.db once, but no sealed file.
 //
 // A database from the first release (commit a39920b) is rewritten in the current layout,
 // which needs free space for a second copy. If that fails, the file is unchanged.
 //
 // Errors: [ErrInUse], [ErrCorrupt] as a *[CorruptError], [ErrNewer], I/O errors.
 func Open(dir string, opts Options) (*Store, error) {
-	s := &Store{dir: dir, opts: opts.withDefaults(), maintenance: chansync.NewMutex(), committed: make(chan struct{}, 1), closed: make(chan struct{})}
+	s := &Store{dir: dir, opts: opts.withDefaults(), maintenance: chansync.NewMutex(), wakeup: make(chan struct{}, 1), closed: make(chan struct{})}
+	s.files = newSealedDir(dir, func() { chansync.Notify(s.wakeup) })
 	if err := s.open(); err != nil {
 		return nil, fmt.Errorf("open %s: %w", dir, err)
 	}
@@ -152,7 +155,7 @@ func (s *Store) Stats() store.Stats {
 		switch parent, _ := splitPath(path); parent {
 		case runsBucket:
 			st.LiveRuns += int64(sum.runs)
-		case historyBucket:
+		case historyBucket, sealedBucket:
 			st.FinalRuns += int64(sum.runs)
 		case ticksBucket:
 			st.Ticks += int64(sum.rows)
@@ -171,6 +174,11 @@ func (s *Store) Stats() store.Stats {
 	st.Free = int64(s.file.db.Stats().FreeAlloc)
 	_ = s.viewLocked(func(tx *bbolt.Tx) error {
 		st.JournalFirst, st.JournalLast = journalBounds(tx)
+		for f, err := range sealedFiles(tx, nil) {
+			if err == nil {
+				st.Bytes += int64(f.size)
+			}
+		}
 		return nil
 	})
 	return st

@@ -14,7 +14,7 @@ func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 	runs := make([]*store.Run, 0, len(ids))
 	for chunk := range slices.Chunk(ids, chunkRows) {
 		err := s.view(func(tx *bbolt.Tx) error {
-			f := runFinder{tx: tx, live: tx.Bucket([]byte(runsBucket)).Cursor()}
+			f := runFinder{tx: tx, files: s.files, live: tx.Bucket([]byte(runsBucket)).Cursor()}
 			for i := range chunk {
 				r, err := f.find(&chunk[i])
 				if err != nil {
@@ -36,6 +36,7 @@ func (s *Store) StoredRuns(ids []store.RunID) ([]*store.Run, error) {
 // transaction, so it cannot miss a run that is moving between them.
 type runFinder struct {
 	tx         *bbolt.Tx
+	files      *sealedDir
 	live       *bbolt.Cursor
 	block      []encodedRun // the last block of live runs read
 	reader     runReader
@@ -57,6 +58,6 @@ func (f *runFinder) find(id *store.RunID) (r *store.Run, err error) {
 	if found {
 		return f.reader.read(runsBucket, &f.block[at])
 	}
-	r, _, err = findFinishedRun(f.tx, *id)
+	r, _, err = f.files.findFinishedRun(f.tx, *id)
 	return r, err
 }

@@ -16,8 +16,8 @@ import (
 //
 // Finished runs are stored in bbolt buckets, one or more per hour. A bucket's counts are
 // valid while its checksum is unchanged. A commit that only adds runs updates the
-// counts, and any other change evicts them. [Store.persistTallies] saves the counts to
-// disk once writes to the bucket stop.
+// counts, and any other change evicts them. The counts of a sealed file are stored with
+// it in the database, and only their rollups are cached.
 //
 // Unfinished runs are counted per hour too, but all hours share one bucket and checksum.
 // An hour's counts are therefore valid until a later transaction changes that hour.
@@ -224,7 +224,7 @@ func (s *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucket
 }
 
 // hourTallies counts the stored runs created in the given hour, grouped by the fields
-// in by. It returns one tally for each bbolt bucket that it counted. ok is false if a
+// in by. It returns one tally for each bucket and file that it counted. ok is false if a
 // read fails or a bucket has too many groups to cache.
 //
 // The runs in unflushed have changed in memory, so their stored records are outdated.
@@ -236,6 +236,16 @@ func (s *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*historyBuck
 			return nil, nil, false
 		}
 		all = append(all, t)
+
+		for f, err := range sealedFilesAt(tx, p.path) {
+			if err != nil {
+				return nil, nil, false
+			}
+			if t = s.sealedTally(tx, f, by); t == nil {
+				return nil, nil, false
+			}
+			all = append(all, t)
+		}
 	}
 	if s.live != nil {
 		t, err := s.liveTally(tx, hour)
@@ -261,7 +271,7 @@ func (s *runScanner) hourTallies(tx *bbolt.Tx, hour uint32, parts []*historyBuck
 }
 
 func (s *runScanner) storedRun(p *historyBucketCursor, id *store.RunID) (*store.Run, error) {
-	packed, err := findRun(p.b, p.path, id[:])
+	packed, err := s.files.findInSegment(p.b, p.path, id[:], nil)
 	if err != nil || packed == nil {
 		return nil, err
 	}
@@ -276,12 +286,6 @@ func (s *runScanner) bucketTally(tx *bbolt.Tx, p *historyBucketCursor, by store.
 	}
 	checksum := parseChecksum(body)
 	if t, known := s.tallies.get(p.path, checksum, by); known {
-		return t, nil
-	}
-
-	if t, known := readStoredTally(tx, p.path, checksum, by); known {
-		s.blocks++
-		s.tallies.putStored(p.path, checksum, by, t)
 		return t, nil
 	}
 

@@ -1,101 +1,19 @@
 package boltstore
 
 import (
-	"bytes"
-	"cmp"
 	"encoding/binary"
-	"runtime"
-	"time"
+	"slices"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bucketIdleTime is the time without writes after which a history bucket's run
-// counts and Bloom filters are persisted.
-var bucketIdleTime = 10 * time.Minute // lowered by tests
-
-// maxTallyChecks limits the work that [Store.persistTallies] adds to a commit. It is
-// the most bbolt buckets that one commit checks for run counts that need saving.
-const maxTallyChecks = 16
-
-// persistTallies saves the run counts and Bloom filters of history buckets with no
-// recent writes, so that queries after a restart need not scan them. Each call
-// continues where the last stopped. written is the number of runs in this commit.
-//
-// The saved values are only a cache, and each records its bucket's checksum. If a
-// value is stale, missing or corrupt, readers scan the bucket instead.
-func (s *Store) persistTallies(w *stateWriteTransaction, written int) error {
-	history, rows := w.tx.Bucket([]byte(historyBucket)), w.tx.Bucket([]byte(talliesBucket))
-	// Keep the extra work proportional to the commit's size, to limit the slowdown.
-	for checks, counted := 0, uint64(0); checks < maxTallyChecks && counted <= uint64(written); checks++ {
-		c := history.Cursor()
-		name, _ := c.Seek(s.tallyCursor)
-		if name != nil && bytes.Equal(name, s.tallyCursor) {
-			name, _ = c.Next()
-		}
-		if s.tallyCursor = bytes.Clone(name); name == nil {
-			return nil
-		}
-
-		path := historyBucket + "/" + string(s.tallyCursor)
-		checksum := w.oldSums[path]
-		index := filterIndexKey(s.tallyCursor)
-		if _, used := w.buckets[path]; used || !w.isIdle(s.tallyCursor) || cachedChecksum(rows.Get(s.tallyCursor)) == checksum && cachedChecksum(rows.Get(index)) == checksum {
-			continue
-		}
-		counted += checksum.runs
-
-		// An unreadable block must not fail an unrelated flush.
-		p := s.tallies.getComplete(path, checksum)
-		var filters []byte
-		err := recoverFaults(func() error {
-			b := history.Bucket(s.tallyCursor)
-			if p == nil {
-				runs, _, err := countBucket(b, path, new(runReader))
-				if err != nil {
-					return err
-				}
-				p = runs.build(checksum)
-			}
-			filters = buildFilterIndex(b, checksum)
-			return nil
-		})
-		if err != nil || filters == nil {
-			continue
-		}
-		if err := cmp.Or(rows.Put(s.tallyCursor, w.rows.newRow(s.tallyCursor, p.append(nil))), rows.Put(index, w.rows.newRow(index, filters))); err != nil {
-			return err
-		}
-		runtime.Gosched()
-	}
-	return nil
-}
-
-func (w *stateWriteTransaction) isIdle(name []byte) bool {
-	hour, part := parseSegmentName(name)
-	seg := readRunSegment(w.tx, hour, part)
-	return seg != nil && w.next.meta.Elapsed-seg.Last >= int64(bucketIdleTime)
-}
-
-// getComplete returns a bbolt bucket's run counts if they are current and fully in
-// memory, or else nil.
-func (rc *runCountsCache) getComplete(path string, checksum bucketChecksum) *finishedRunCounts {
-	rc.mu.Lock()
-	defer rc.mu.Unlock()
-	if p := rc.buckets[path]; p != nil && p.sum == checksum && !p.stored {
-		return p
-	}
-	return nil
-}
-
-// append encodes the run counts of one bbolt bucket and appends them to b. The bucket's
-// 32-byte checksum comes first. One section follows for each entry of [storedGroupings],
-// prefixed by its length in bytes as a uvarint. [appendTally] defines the contents of a
-// section. A length of 0 means that there were too many groups to save.
+// append encodes the run counts of a sealed file, which state.db stores so that counting reads
+// no file. There is one section for each entry of [storedGroupings], prefixed by its length in
+// bytes as a uvarint. [appendTally] defines the contents of a section. A length of 0 means that
+// there were too many groups to save.
 func (c *finishedRunCounts) append(b []byte) []byte {
-	b = c.sum.append(b)
 	for _, by := range storedGroupings {
 		base := c.base[baseGroupingIndex(by)]
 		if base == nil {
@@ -175,43 +93,52 @@ func appendTally(b []byte, t store.Tally) []byte {
 	return append(b, failures...)
 }
 
-// cachedChecksum takes row, the saved run counts of a bbolt bucket, and returns the
-// bucket's checksum at the time of counting. The counts are stale once it has changed.
-func cachedChecksum(row []byte) (s bucketChecksum) {
-	if len(row) < rowHeader+checksumSize {
-		return s
-	}
-	return parseChecksum(row[rowHeader:])
-}
-
-// readStoredTally reads the run counts saved on disk for the bbolt bucket at path,
-// grouped by the fields in by. checksum is the bucket's current checksum. It returns:
-//   - (counts, true) if the saved counts are up to date;
-//   - (nil, true) if the bucket is known to have too many groups to save;
-//   - (nil, false) if the saved counts are missing, corrupt or stale.
-func readStoredTally(tx *bbolt.Tx, path string, checksum bucketChecksum, by store.Field) (t store.Tally, known bool) {
-	_, name := splitPath(path)
-	row := tx.Bucket([]byte(talliesBucket)).Get([]byte(name))
-	if row == nil || cachedChecksum(row) != checksum {
-		return nil, false
-	}
-	body, err := verifyRow(talliesBucket, []byte(name), row)
-	if err != nil {
-		return nil, false
+// sealedTally returns the counts of f's current runs, grouped by the fields in by. It returns
+// nil if they must be counted by a scan.
+func (s *runScanner) sealedTally(tx *bbolt.Tx, f *sealedFile, by store.Field) store.Tally {
+	// A file's tombstones only grow.
+	path, version := sealedBucket+"/"+string(f.key()), bucketChecksum{rows: uint64(f.numTombstones())}
+	if t, known := s.tallies.get(path, version, by); known {
+		return t
 	}
 
-	r := fieldReader{rest: body[checksumSize:]}
-	for _, fields := range storedGroupings {
-		encoded := r.bytes()
-		if by&^fields != 0 {
+	s.blocks++
+	t := readStoredTally(tx, f, by)
+	if t == nil {
+		return nil
+	}
+	for id := range slices.Chunk(f.tombstones, idSize) {
+		packed, err := s.files.findStored(f, id)
+		if err != nil {
+			return nil
+		}
+		if s.blocks++; packed == nil {
 			continue
 		}
-		if len(encoded) == 0 {
-			return nil, !r.malformed
+		r, err := s.reader.read(sealedBucket, packed)
+		if err != nil {
+			return nil
 		}
-		return decodeTally(encoded, by)
+		t.Of(by.GroupOf(r, 0, 0)).AddRun(-1, r)
 	}
-	return nil, false
+	s.tallies.putStored(path, version, by, t)
+	return t
+}
+
+// readStoredTally returns the counts of all runs stored in f, grouped by the fields in by. It
+// returns nil if they are missing or corrupt, or had too many groups to save.
+func readStoredTally(tx *bbolt.Tx, f *sealedFile, by store.Field) store.Tally {
+	body, _ := lookup(tx.Bucket([]byte(countsBucket)), countsBucket, numberKey(f.id.serial))
+	r := fieldReader{rest: body}
+	for _, fields := range storedGroupings {
+		if encoded := r.bytes(); by&^fields == 0 {
+			if t, ok := decodeTally(encoded, by); ok {
+				return t
+			}
+			break
+		}
+	}
+	return nil
 }
 
 func decodeTally(b []byte, by store.Field) (t store.Tally, ok bool) {

@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// settledDay creates a database with three settled hours.
+// settledDay creates a database with three sealed hours.
 func settledDay(t *testing.T, dir string) (d *dayFixture) {
 	d = &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, dir)
@@ -22,11 +22,7 @@ func settledDay(t *testing.T, dir string) (d *dayFixture) {
 		f.Segments[key] = &store.Segment{Kind: key.Kind, Time: key.Time}
 	}
 	mustCommit(t, s, f)
-	for index := range uint64(3) { // each counts an hour
-		f = emptyFlush(2 + index)
-		f.Meta.Elapsed = int64(time.Hour)
-		mustCommit(t, s, f)
-	}
+	noError(t, s.SealAll(t.Context()))
 	return d
 }
 
@@ -37,7 +33,9 @@ func TestTallies_SurviveRestart(t *testing.T) {
 	defer s.Close()
 
 	// Any scan of the runs now fails.
-	noError(t, s.BreakHistory())
+	for _, path := range sealedPaths(dir) {
+		flipBit(t, path, 30) // in the first frame
+	}
 	if n := d.count(s, store.Query{}); n != 9 {
 		t.Errorf("counted %d runs, want 9", n)
 	}
@@ -61,23 +59,22 @@ func (d *dayFixture) listed(s *boltstore.Store) (n int) {
 	return n
 }
 
-func TestTallies_IgnoresCorruptOrStaleRows(t *testing.T) {
+func TestTallies_IgnoresCorruptRows(t *testing.T) {
 	for _, one := range []struct {
 		name   string
 		change func(key, row []byte) []byte
 	}{
 		{"flipped bit", func(_, row []byte) []byte { row[len(row)-1] ^= 1; return row }},
 		{"truncated", func(_, row []byte) []byte { return row[:len(row)/2] }},
-		{"truncated with valid checksum", func(key, row []byte) []byte { return boltstore.Reseal(key, row[:len(row)-3]) }},
-		{"stale", func(key, row []byte) []byte { row[6]++; return boltstore.Reseal(key, row) }},
+		{"truncated with valid checksum", func(key, row []byte) []byte { return boltstore.Reseal(key, row[:8]) }},
 	} {
 		t.Run(one.name, func(t *testing.T) {
 			dir := t.TempDir()
 			d := settledDay(t, dir)
 			s := mustOpen(t, dir)
 			defer s.Close()
-			if n, err := s.ChangeTallies(one.change); n != 6 || err != nil {
-				t.Fatalf("%d rows, want 6 (%v)", n, err)
+			if n, err := s.ChangeTallies(one.change); n != 3 || err != nil {
+				t.Fatalf("%d rows, want 3 (%v)", n, err)
 			}
 			if n := d.count(s, store.Query{}); n != 9 {
 				t.Errorf("counted %d runs, want 9", n)
@@ -89,7 +86,7 @@ func TestTallies_IgnoresCorruptOrStaleRows(t *testing.T) {
 	}
 }
 
-func TestRuns_ProgressesPastLargeFilterIndex(t *testing.T) {
+func TestRuns_ProgressesPastLargeFile(t *testing.T) {
 	boltstore.UseSmallLimits(t)
 	d := &dayFixture{T: t, spec: sharedSpec(t)}
 	s := mustOpen(t, t.TempDir())
@@ -108,9 +105,7 @@ func TestRuns_ProgressesPastLargeFilterIndex(t *testing.T) {
 	newest := d.run(10*time.Minute, store.Failed)
 	add(1, newest)
 	mustCommit(t, s, f)
-	for index := range uint64(2) { // each counts a part
-		mustCommit(t, s, emptyFlush(2+index))
-	}
+	noError(t, s.SealAll(t.Context()))
 
 	var found []store.RunID
 	for r, err := range s.Runs(t.Context(), &store.Query{States: 1 << store.Failed}) {

@@ -2,6 +2,7 @@ package boltstore
 
 import (
 	"context"
+	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -11,8 +12,8 @@ import (
 )
 
 // Verify compares every stored value, including the history, with its bucket's
-// checksum. It blocks commits while it runs. Errors: [ErrCorrupt], [ErrClosed], the
-// context's error.
+// checksum, and every sealed file with its hash. It blocks commits while it runs.
+// Errors: [ErrCorrupt], which names every damaged file; [ErrClosed]; the context's error.
 func (s *Store) Verify(ctx context.Context) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()
@@ -23,7 +24,15 @@ func (s *Store) Verify(ctx context.Context) error {
 				return err
 			}
 		}
-		return nil
+
+		files, failures := allSealed(tx, &s.header)
+		for _, f := range files {
+			if err := ctx.Err(); err != nil {
+				return err
+			}
+			failures = errors.Join(failures, s.files.verify(f))
+		}
+		return failures
 	})
 }
 
@@ -56,11 +65,12 @@ func verifyBucket(tx *bbolt.Tx, path string, want bucketChecksum, interrupted fu
 }
 
 // Import is like [Store.Restore], but r holds the state.db file of a closed
-// store instead of a backup.
+// store instead of a backup. Copy that store's history directory into this one's data
+// directory first.
 func (s *Store) Import(r io.Reader) error {
 	backup, w := io.Pipe()
 	var writer sync.WaitGroup
-	writer.Go(func() { w.CloseWithError(writeBackup(w, r)) })
+	writer.Go(func() { w.CloseWithError(writeDatabaseOnly(w, r)) })
 	defer writer.Wait()
 	defer backup.Close() //nolint:errcheck // never fails
 	return s.Restore(backup)

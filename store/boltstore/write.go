@@ -28,7 +28,7 @@ func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 			live.add(runChange{&c.ID, nil})
 		}
 		if before, had := obsoleteRow(c); had {
-			if to := changes.forSegment(before); w.currentChecksum(to.path).rows > 0 || len(to.list) > 0 { // unless it was dropped
+			if to := changes.forSegment(before); len(to.list) > 0 || bucketAt(w.tx, to.path) != nil { // unless it was dropped
 				to.add(runChange{&c.ID, nil})
 			}
 		}
@@ -48,6 +48,9 @@ func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 		list := changes.byPath[path].list
 		if len(list) == 0 {
 			continue
+		}
+		if err := w.supersedeSealed(path, list, deletesOrReplaces); err != nil {
+			return err
 		}
 		t, err := w.openBucket(path, appendFill)
 		if err != nil {

@@ -58,6 +58,9 @@ func (ref *runReferenceModel) more() *store.RunMore {
 	if ref.rng.IntN(9) == 0 {
 		m.Meta = []store.Pair{{Key: "order", Value: fmt.Sprint(ref.rng.IntN(30))}, {Key: "shop", Value: "1"}}
 	}
+	if ref.rng.IntN(6) == 0 {
+		m.Unique = fmt.Sprint("invoice ", ref.rng.IntN(12))
+	}
 	if ref.rng.IntN(4) == 0 {
 		m.Error = fmt.Sprintf(pickOf(ref.rng, "order %d: card declined", "dial tcp 10.0.0.%d: refused"), ref.rng.IntN(99))
 	}
@@ -86,6 +89,7 @@ func (ref *runReferenceModel) query() *store.Query {
 	oneIn(6, func() { q.Tenants = []string{pickOf(ref.rng, "acme", "")} })
 	oneIn(6, func() { q.Schedule = pickOf(ref.rng, "rare", "hourly", "none") })
 	oneIn(6, func() { q.Meta = []store.Pair{{Key: "order", Value: fmt.Sprint(ref.rng.IntN(40))}} })
+	oneIn(10, func() { q.Unique = fmt.Sprint("invoice ", ref.rng.IntN(2)) })
 	oneIn(8, func() { q.Cause = store.CauseOf("mail.send", "order 5: card declined") })
 	oneIn(8, func() { q.Took = ref.rng.Int64N(3e9) })
 	oneIn(10, func() { q.Workers = []string{"a"} })

@@ -336,6 +336,8 @@ export const messagesZh: Record<MessageID, string> = {
   DiskUnwritable: '本节点无法写磁盘：{a}',
   BackupFailed: '上次备份失败：{a}',
   ArchivingFailed: '日志归档失败，时间点恢复不包含最近的更改：{a}',
+  HistoryDamaged: '{a} 中的已结束运行无法读取，需要从其他节点或备份修复该文件：{b}',
+  MoreDamagedHistory: '另有 {a} 个历史文件已损坏',
   ArchiveCorrupt: '归档文件已损坏：{a}',
   ArchiveUnverified: '归档的每日校验失败，{a} 到 {b} 的恢复点可能有误：{c}',
   PeerLostData: '节点 {a} 的数据已丢失',

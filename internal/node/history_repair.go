@@ -1,0 +1,219 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+const (
+	// The interval between repair attempts doubles while a file stays damaged.
+	historyRepairInterval    = 30 * time.Second
+	maxHistoryRepairInterval = 15 * time.Minute
+
+	// historyPageTimeout includes the time for either node to flush up to the other's index.
+	historyPageTimeout = 30 * time.Second
+
+	keyFile = "file"
+)
+
+// historyPageBytes is about how much a peer reads for one [historyPage].
+var historyPageBytes = threshold.New(1<<20, 512)
+
+// A historyRepairer replaces damaged history files with the runs of a peer, or else with their
+// copies in the node's backups.
+type historyRepairer struct {
+	db        *boltstore.Store
+	replica   *Replica
+	peers     *PeerClient
+	backupDir string // empty without backups
+	keys      crypt.Keys
+	log       *slog.Logger
+
+	searched map[[2]string]bool // backups that lack an intact copy, by path and file name
+}
+
+func (r *historyRepairer) run(ctx context.Context) {
+	for interval := historyRepairInterval; clock.Sleep(ctx, interval); {
+		damaged := r.db.Damaged()
+		if len(damaged) == 0 {
+			interval, r.searched = historyRepairInterval, nil
+			continue
+		}
+
+		var failures error
+		for _, f := range damaged {
+			failures = errors.Join(failures, r.repairFromPeers(ctx, f.Name))
+		}
+		failures = errors.Join(failures, r.repairFromBackups(ctx))
+		if ctx.Err() != nil {
+			return
+		}
+
+		remaining := r.db.Damaged()
+		for _, f := range damaged {
+			if !slices.ContainsFunc(remaining, func(o boltstore.DamagedFile) bool { return o.Name == f.Name }) {
+				r.log.Error("repaired a damaged history file; check the disk", keyFile, f.Name, keyError, f.Reason)
+			}
+		}
+		if len(remaining) > 0 {
+			r.log.Error("found no intact copy of a damaged history file", keyFile, remaining[0].Name, keyError, errors.Join(errors.New(remaining[0].Reason), failures))
+			interval = min(2*interval, maxHistoryRepairInterval)
+		}
+	}
+}
+
+func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (failures error) {
+	for _, m := range r.replica.meta().Nodes {
+		if m.ID == r.replica.id {
+			continue
+		}
+		err := r.db.RepairFile(ctx, name, func(f boltstore.DamagedFile, minIndex uint64) iter.Seq2[[]*store.Run, error] {
+			return r.fetch(ctx, m.ID, historyRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex})
+		})
+		if err == nil || errors.Is(err, store.ErrNotFound) {
+			return nil
+		}
+		failures = errors.Join(failures, fmt.Errorf("node %q: %w", m.ID, err))
+	}
+	return failures
+}
+
+// fetch yields the runs that a peer has for req, as [boltstore.Store.RepairFile] requires.
+func (r *historyRepairer) fetch(ctx context.Context, node string, req historyRequest) iter.Seq2[[]*store.Run, error] {
+	return func(yield func([]*store.Run, error) bool) {
+		for {
+			runs, next, err := r.fetchPage(ctx, node, &req)
+			if !yield(runs, err) || err != nil || next.IsZero() {
+				return
+			}
+			req.Before = next
+		}
+	}
+}
+
+func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *historyRequest) (runs []*store.Run, next store.RunID, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, historyPageTimeout)
+	defer cancel()
+	response, err := r.peers.request(ctx, node, peerRequest{History: req})
+	if err != nil {
+		return nil, next, err
+	}
+	page := response.History
+	if page == nil {
+		return nil, next, errors.New("its release cannot serve history")
+	}
+
+	for _, row := range page.Runs {
+		run := new(store.Run)
+		if _, err := run.UnmarshalMsg(row); err != nil || run.Spec == nil || !run.State.Final() {
+			return nil, next, errors.Join(errors.New("received an invalid run"), err)
+		}
+		runs = append(runs, run)
+	}
+	return runs, page.Next, r.replica.awaitStored(ctx, page.Index)
+}
+
+// repairFromBackups searches the backups of this cluster, newest first. Only those that this
+// node wrote are likely to have its files.
+func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error) {
+	if r.backupDir == "" || len(r.db.Damaged()) == 0 {
+		return nil
+	}
+	a, err := archive.Open(filepath.Join(r.backupDir, archive.DirName(r.replica.meta().Cluster)), r.keys)
+	if err != nil {
+		return err
+	}
+	if r.searched == nil {
+		r.searched = make(map[[2]string]bool)
+	}
+
+	for _, backup := range slices.Backward(a.Backups) {
+		wanted := slices.DeleteFunc(r.db.Damaged(), func(f boltstore.DamagedFile) bool { return r.searched[[2]string{backup.Path, f.Name}] })
+		if len(wanted) == 0 {
+			continue
+		}
+		file, err := r.keys.Open(backup.Path)
+		if err == nil {
+			err = errors.Join(r.db.RepairFromBackup(ctx, file), file.Close())
+		}
+		if failures = errors.Join(failures, err); err == nil || errors.Is(err, store.ErrCorrupt) {
+			for _, f := range r.db.Damaged() {
+				r.searched[[2]string{backup.Path, f.Name}] = slices.Contains(wanted, f)
+			}
+		}
+	}
+	return failures
+}
+
+// awaitStored waits until Storage has reached a log index.
+func (r *Replica) awaitStored(ctx context.Context, index uint64) error {
+	for {
+		if err := r.raft.Flush(ctx); err != nil || r.raft.Status().Flushed >= index {
+			return err
+		}
+		if !clock.Sleep(ctx, 50*time.Millisecond) {
+			return ctx.Err()
+		}
+	}
+}
+
+// A historyRequest asks for the finished runs of a segment from First to Last, newest first.
+type historyRequest struct {
+	Segment  store.SegmentKey `json:"segment"`
+	First    store.RunID      `json:"first"`
+	Last     store.RunID      `json:"last"`
+	Before   store.RunID      `json:"before,omitzero"` // Next of the previous page
+	MinIndex uint64           `json:"min_index"`       // that the peer's Storage must have reached
+}
+
+// A historyPage answers a [historyRequest]. It may include runs just outside the range.
+type historyPage struct {
+	Runs  [][]byte    `json:"runs,omitempty"` // each an encoded store.Run
+	Next  store.RunID `json:"next,omitzero"`  // zero on the last page
+	Index uint64      `json:"index"`          // no run was read at a later log index
+}
+
+// historyPage fails if any run of the range is unreadable, because the caller would take it
+// for deleted.
+func (p *peerServer) historyPage(req *historyRequest) (*historyPage, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), historyPageTimeout/6) //nolint:forbidigo // peer queries have no context
+	defer cancel()
+	if err := p.replica.awaitStored(ctx, req.MinIndex); err != nil {
+		return nil, err
+	}
+
+	page, size := new(historyPage), 0
+	q := &store.Query{States: store.Final, From: req.First.Time().UnixMilli(), To: req.Last.Time().UnixMilli() + 1, Before: req.Before}
+	for listed, err := range p.replica.storage.Runs(ctx, q) {
+		if err != nil {
+			return nil, err
+		}
+		run, segment, err := p.replica.storage.FinalRun(listed.ID)
+		if err != nil {
+			return nil, err
+		}
+		if run != nil && segment == req.Segment {
+			row, _ := run.MarshalMsg(nil) // encoding cannot fail
+			page.Runs = append(page.Runs, row)
+		}
+		if size += listed.Msgsize(); size >= historyPageBytes.Get() {
+			page.Next = listed.ID
+			break
+		}
+	}
+	page.Index = p.replica.meta().Index // Storage is never ahead of the state
+	return page, nil
+}

@@ -1,0 +1,345 @@
+package boltstore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"go.etcd.io/bbolt"
+
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/store"
+)
+
+var (
+	// sealBytes is the size at which a history bucket is sealed while it still grows, and
+	// about the most that one file receives.
+	sealBytes = threshold.New(16<<20, 2<<10)
+
+	// minSealBytes is the size below which a bucket is not worth a file.
+	minSealBytes = threshold.New(32<<10, 64)
+
+	// sealIdleSeconds is the time without new runs after which a smaller bucket is sealed.
+	sealIdleSeconds = threshold.New(600, 1)
+
+	// maxTombstones limits the row that each retry of a sealed run rewrites.
+	maxTombstones = threshold.New(4096, 2)
+)
+
+// maxOpenFiles limits the buckets that are neither full nor idle to the size of this many
+// files in total. Long delays spread the finishing runs over many hours.
+const maxOpenFiles = 4
+
+// dueForSealing returns the history buckets to seal now, largest first.
+func (s *Store) dueForSealing() (due []string, _ error) {
+	err := s.view(func(tx *bbolt.Tx) error {
+		h := &s.header
+		if h.meta.Level < format.SealedHistory.Level() {
+			return nil
+		}
+		var paths []string
+		var open uint64
+		for path, sum := range h.sums {
+			if parent, _ := splitPath(path); parent == historyBucket && sum.rows > 0 && sum.bytes >= uint64(minSealBytes.Get()) {
+				paths, open = append(paths, path), open+sum.bytes
+			}
+		}
+		slices.SortFunc(paths, func(a, b string) int { return cmp.Or(cmp.Compare(h.sums[b].bytes, h.sums[a].bytes), cmp.Compare(a, b)) })
+
+		full := uint64(sealBytes.Get())
+		for _, path := range paths {
+			key, size := runSegmentAt(path), h.sums[path].bytes
+			if size < full && open <= maxOpenFiles*full {
+				seg := readRunSegment(tx, key.Time, key.Part)
+				if seg == nil || h.meta.Elapsed-seg.Last < int64(sealIdleSeconds.Get())*int64(time.Second) {
+					continue
+				}
+			}
+			due, open = append(due, path), open-size
+		}
+		return nil
+	})
+	return due, err
+}
+
+func runSegmentAt(path string) store.SegmentKey {
+	_, name := splitPath(path)
+	hour, part := parseSegmentName([]byte(name))
+	return store.SegmentKey{Kind: store.RunSegment, Time: hour, Part: part}
+}
+
+// A blockVersion identifies the content that a block had when it was written to a file.
+type blockVersion struct {
+	key        store.RunID
+	hash, runs uint64
+}
+
+// seal moves the first blocks of the history bucket at path to a new file. The file is durable
+// before one transaction lists it and deletes the blocks, so a crash leaves at most an unlisted
+// file. Commits wait only for that transaction. The caller holds s.maintenance.
+func (s *Store) seal(ctx context.Context, path string) error {
+	var versions []blockVersion
+	f, counts, err := s.writeSealed(ctx, runSegmentAt(path), func(w *sealedWriter) error {
+		return s.longView(func(tx *bbolt.Tx, h *databaseHeader) error {
+			b := bucketAt(tx, path)
+			if b == nil {
+				return nil
+			}
+			if err := s.checkRoom(int64(min(h.sums[path].bytes, uint64(sealBytes.Get())))); err != nil {
+				return err
+			}
+
+			var prefetcher filePrefetcher
+			c := b.Cursor()
+			for key, row := c.First(); key != nil && w.blocks.bytes < uint64(sealBytes.Get()); key, row = c.Next() {
+				prefetcher.visit(row)
+				if err := w.add(path, key, row); err != nil {
+					return err
+				}
+				versions = append(versions, blockVersion{store.RunID(key), xxhash.Sum64(row), uint64(len(w.runs))})
+			}
+			return nil
+		})
+	})
+	if f == nil {
+		return err
+	}
+
+	err = s.edit(func(w *stateWriteTransaction) error {
+		if bucketAt(w.tx, path) == nil {
+			return nil // dropped meanwhile
+		}
+		if err := w.deleteSealedBlocks(path, f, versions); err != nil {
+			return err
+		}
+		releasePages(w.tx)
+		return w.addSealed(f, counts)
+	})
+	return cmp.Or(err, s.checkpoint(ctx))
+}
+
+// deleteSealedBlocks deletes from the bucket at path the runs that f holds in the same version.
+// It gives tombstones to the others, which commits have changed since f was written.
+func (w *stateWriteTransaction) deleteSealedBlocks(path string, f *sealedFile, versions []blockVersion) error {
+	b, err := w.openBucket(path, appendFill)
+	if err != nil {
+		return err
+	}
+
+	var unchanged []blockVersion
+	var moved []runChange
+	var outdated [][]byte
+	for _, v := range versions {
+		if row := b.b.Get(v.key[:]); row != nil && xxhash.Sum64(row) == v.hash {
+			unchanged = append(unchanged, v)
+			continue
+		}
+		runs, err := w.files.runsIn(f, v.key[:], v.key[:])
+		if err != nil {
+			return err
+		}
+		for _, r := range runs {
+			switch now, err := findRun(b.b, path, r.id); {
+			case err != nil:
+				return err
+			case now != nil && bytes.Equal(now.body, r.body) && bytes.Equal(now.spec, r.spec):
+				moved = append(moved, runChange{id: (*store.RunID)(r.id)})
+			default:
+				outdated = append(outdated, r.id)
+			}
+		}
+	}
+	f.addTombstones(outdated)
+	f.runs -= uint64(len(outdated))
+
+	if err := (&runBlockUpdater{rows: w.rows}).apply(b, path, moved); err != nil {
+		return err
+	}
+	for _, v := range unchanged {
+		if err := b.delete(v.key[:]); err != nil {
+			return err
+		}
+		b.sum.runs -= v.runs
+	}
+	return nil
+}
+
+// runsIn decodes the blocks that [sealedDir.blocksIn] returns, without the runs that have tombstones.
+func (d *sealedDir) runsIn(f *sealedFile, low, high []byte) (runs []encodedRun, _ error) {
+	blocks, err := d.blocksIn(f, low, high)
+	for i := 0; err == nil && i < len(blocks); i++ {
+		runs, err = decodeBlock(runs, sealedBucket, blocks[i].key, blocks[i].row)
+	}
+	return f.withoutTombstones(runs), err
+}
+
+// writeSealed durably writes an unlisted file with the blocks that fill adds, and returns it with
+// its encoded run counts. It returns nil if there are no blocks.
+func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill func(*sealedWriter) error) (_ *sealedFile, counts []byte, _ error) {
+	w, err := s.files.newWriter(segment)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer w.discard()
+	if err := cmp.Or(fill(w), s.checkpoint(ctx)); err != nil || w.file.stored == 0 {
+		return nil, nil, err
+	}
+	if err := cmp.Or(w.finish(), s.checkpoint(ctx)); err != nil {
+		return nil, nil, err
+	}
+	if err := s.files.install(w.temp.Name(), w.file.id); err != nil {
+		return nil, nil, err
+	}
+
+	// The file is about to be the only copy of its runs, so read them back.
+	var got bucketChecksum
+	for b, err := range s.files.allBlocks(&w.file) {
+		if err != nil {
+			return nil, nil, fmt.Errorf("read back a new file: %v", err) //nolint:errorlint // no stored data is corrupt
+		}
+		got.add(b.key, b.row)
+	}
+	if got != w.blocks {
+		return nil, nil, errors.New("a new file differs from what was written")
+	}
+	if err := s.checkpoint(ctx); err != nil {
+		return nil, nil, err
+	}
+	f := w.file
+	return &f, w.counts.build(bucketChecksum{}).append(nil), nil
+}
+
+// install durably renames a synced temporary file to the sealed file id.
+func (d *sealedDir) install(temp string, id sealedID) error {
+	if err := os.MkdirAll(d.dir(), 0o700); err != nil {
+		return err
+	}
+	if err := os.Rename(temp, d.path(id)); err != nil {
+		return err
+	}
+	return errors.Join(disk.SyncDir(d.dir()), disk.SyncDir(d.dataDir))
+}
+
+// needsRewrite reports whether f has so many tombstones that it should be rewritten, or some
+// that its run count does not reflect.
+func (f *sealedFile) needsRewrite() bool {
+	n := uint64(f.numTombstones())
+	return n > min(f.stored/4, uint64(maxTombstones.Get())) || f.runs+n != f.stored
+}
+
+// rewrite replaces f with a file that omits the runs with tombstones. The caller holds s.maintenance.
+func (s *Store) rewrite(ctx context.Context, f *sealedFile) error {
+	if err := s.checkRoom(int64(f.size)); err != nil {
+		return err
+	}
+	next, counts, err := s.writeSealed(ctx, f.segment(), func(w *sealedWriter) error { return s.files.copyCurrent(w, f) })
+	if err != nil {
+		return err
+	}
+
+	err = s.edit(func(w *stateWriteTransaction) error {
+		now, err := currentSealed(w.tx, f)
+		if now == nil {
+			return err
+		}
+		if !isSubset(f.tombstones, now) {
+			return nil // a restore brought back runs that next lacks
+		}
+		if err := w.removeSealed(now); err != nil || next == nil {
+			return err
+		}
+
+		var since []runChange
+		for id := range slices.Chunk(now.tombstones, idSize) {
+			if !f.hasTombstone(id) {
+				since = append(since, runChange{id: (*store.RunID)(id)})
+			}
+		}
+		return w.addSealed(s.files.superseded(next, since, anyChange), counts)
+	})
+	return cmp.Or(err, s.checkpoint(ctx))
+}
+
+// isSubset reports whether f has all the given tombstones.
+func isSubset(tombstones []byte, f *sealedFile) bool {
+	for id := range slices.Chunk(tombstones, idSize) {
+		if !f.hasTombstone(id) {
+			return false
+		}
+	}
+	return true
+}
+
+// copyCurrent adds the runs of f that have no tombstones to w.
+func (d *sealedDir) copyCurrent(w *sealedWriter, f *sealedFile) error {
+	var runs []encodedRun
+	var packer blockWriter
+	for b, err := range d.allBlocks(f) {
+		if err == nil {
+			runs, err = decodeBlock(runs[:0], sealedBucket, b.key, b.row)
+		}
+		if err != nil {
+			return err
+		}
+
+		stored := len(runs)
+		if runs = f.withoutTombstones(runs); len(runs) == 0 {
+			continue
+		}
+		if len(runs) < stored {
+			filter, _, _ := cutFilter(b.row[rowHeader:]) // validated by decodeBlock
+			b = sealedBlock{runs[0].id, append(make([]byte, rowHeader), packer.pack(runs, &filter)...)}
+			writeRowHeader(b.key, b.row)
+		}
+		if err := w.add(sealedBucket, b.key, b.row); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sweep deletes the sealed files that are no longer listed. pinned reports that it spared one that
+// a running backup may need. The caller holds s.maintenance.
+func (s *Store) sweep() (pinned bool, _ error) {
+	s.writeMu.Lock()
+	defer s.writeMu.Unlock()
+	if err := s.prepareWrite(); err != nil {
+		return false, err
+	}
+	list, err := s.listSealed()
+	if err != nil {
+		return false, err
+	}
+	paths, serials := make(map[string]bool), make(map[uint64]bool)
+	for _, f := range list {
+		paths[s.files.path(f.id)], serials[f.id.serial] = true, true
+	}
+	s.files.indexes.retain(serials)
+	s.files.frames.retain(serials)
+	s.files.retainDamage(serials)
+
+	unlisted := slices.DeleteFunc(disk.Glob(s.files.dir(), "*"+sealedSuffix), func(path string) bool { return paths[path] })
+	all := len(unlisted)
+	if unlisted = slices.DeleteFunc(unlisted, s.backups.mayRead); len(unlisted) == 0 {
+		return all > 0, nil
+	}
+
+	// If its newest meta page is corrupt, bbolt falls back to the previous transaction,
+	// which must therefore not list the files either.
+	if err := s.editLocked(func(*stateWriteTransaction) error { return nil }); err != nil {
+		return false, err
+	}
+	for _, path := range unlisted {
+		err = errors.Join(err, os.Remove(path))
+		s.reportStep()
+	}
+	return len(unlisted) < all, errors.Join(err, disk.SyncDir(s.files.dir()))
+}
