@@ -9,6 +9,7 @@ import (
 func (f *RunFilter) auditParams() map[string][]string {
 	params := map[string][]string{
 		"task": f.Tasks, "queue": f.Queues, "tenant": f.Tenants, "worker": f.Workers, "schedule": {f.Schedule}, "text": {f.Text}, "cause": {f.Cause},
+		"key": {f.Key}, "unique_key": {f.UniqueKey},
 	}
 	add := func(name string, set bool, value any) {
 		if set {

@@ -346,6 +346,10 @@ type RunFilter struct {
 	// in the list. Attempts before format level 2 never match.
 	Workers []string `json:",omitempty"`
 
+	// Key and UniqueKey select runs by the value that was passed to [Key] or [Unique].
+	Key       string `json:",omitempty"`
+	UniqueKey string `json:",omitempty"`
+
 	// FinishedSince selects runs that finished at or after this time. It does not
 	// exclude runs selected by Retrying.
 	FinishedSince time.Time
@@ -364,13 +368,14 @@ func (f *RunFilter) check() error {
 
 func (f *RunFilter) hasCondition() bool {
 	return len(f.Tasks)+len(f.Queues)+len(f.Tenants)+len(f.States)+len(f.Meta)+len(f.Workers) > 0 ||
-		f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
+		f.Key != "" || f.UniqueKey != "" || f.Schedule != "" || !f.Parent.IsZero() || f.Text != "" || f.Cause != "" || f.Took > 0 || f.Retrying || !f.FinishedSince.IsZero() || !f.From.IsZero() || !f.To.IsZero() || !f.Before.IsZero()
 }
 
 func (f *RunFilter) query(wall, elapsed int64) *store.Query {
 	q := &store.Query{
 		Wall: wall, Elapsed: elapsed,
 		Tasks: f.Tasks, Queues: f.Queues, Tenants: f.Tenants, Schedule: f.Schedule, Parent: store.RunID(f.Parent), Took: int64(f.Took), Retrying: f.Retrying,
+		Key: f.Key, Unique: f.UniqueKey,
 		Workers: f.Workers, Text: f.Text, From: ceilUnixMilli(f.From), To: ceilUnixMilli(f.To), Before: store.RunID(f.Before), FinishedSince: unixNanos(f.FinishedSince),
 	}
 	q.Cause, _ = store.ParseCause(f.Cause) // validated by check
@@ -397,7 +402,7 @@ func ceilUnixMilli(t time.Time) int64 {
 // Runs yields matching runs in descending ID order. A run that matches throughout
 // the iteration is yielded exactly once; one that starts or stops matching may be missed.
 //
-// State, task, queue, tenant, schedule, cause and metadata filters are indexed.
+// State, task, queue, tenant, schedule, cause, key and metadata filters are indexed.
 // Text and Workers scan every run that matches the other fields.
 // Results are read lazily.
 func (s *Scheduler) Runs(ctx context.Context, f RunFilter) iter.Seq2[Run, error] {

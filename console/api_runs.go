@@ -33,6 +33,9 @@ type runsFilter struct {
 	From     time.Time         `query:"from"`  // earliest enqueue time, taken from the run ID
 	To       time.Time         `query:"to"`    // latest enqueue time, exclusive
 	Took     string            `query:"took"`  // minimum duration, such as 10s
+
+	Key       string `json:",omitempty" query:"key"`        // concurrency key
+	UniqueKey string `json:",omitempty" query:"unique_key"` // unique key given at enqueue
 }
 
 type runsQuery struct {

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"github.com/escapement-go/scheduler"
-
 )
 
 type clusterHTTPHandler struct {

@@ -38,6 +38,7 @@ func (q *apiRequest) scopeMatcher() runMatcher {
 func (f runsFilter) matcher(q *apiRequest) (runMatcher, error) {
 	m := runMatcher{RunFilter: scheduler.RunFilter{
 		Tasks: f.Task, Workers: f.Worker, Schedule: f.Schedule, Parent: f.Parent, Meta: f.Meta, Cause: f.Cause, From: f.From, To: f.To,
+		Key: f.Key, UniqueKey: f.UniqueKey,
 	}, text: []byte(f.Text)}
 	var queuesOverlap, tenantsOverlap bool
 	m.Queues, queuesOverlap = intersectScope(f.Queue, q.scope.Queues)
@@ -132,7 +133,7 @@ func (m *runMatcher) isNative() bool {
 // canAggregate reports whether the scheduler's aggregate counts support this filter.
 // If not, matching runs must be read and counted one by one.
 func (m *runMatcher) canAggregate() bool {
-	return m.isNative() && m.Schedule == "" && m.Parent.IsZero() && len(m.Meta) == 0 && len(m.Workers) == 0
+	return m.isNative() && m.Schedule == "" && m.Parent.IsZero() && len(m.Meta) == 0 && len(m.Workers) == 0 && m.Key == "" && m.UniqueKey == ""
 }
 
 func (f *runsFilter) isEmpty() bool { return reflect.ValueOf(*f).IsZero() }

@@ -46,6 +46,22 @@ func TestRuns_PaginationMatchesFullScan(t *testing.T) {
 	})
 }
 
+func TestRuns_FiltersByKeys(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		first := apitest.Enqueue(w.T, w.s, pay, charge{Order: 1}, scheduler.Key("shop"), scheduler.Unique("invoice")).ID()
+		time.Sleep(time.Second)
+		second := apitest.Enqueue(w.T, w.s, pay, charge{Order: 2}, scheduler.Key("shop")).ID()
+		apitest.Enqueue(w.T, w.s, pay, charge{Order: 3})
+		time.Sleep(5 * time.Second)
+
+		for filter, want := range map[string][]scheduler.RunID{"key=shop": {second, first}, "unique_key=invoice": {first}, "key=invoice": nil} {
+			if got := w.listAllPages(filter); !slices.Equal(got, want) {
+				t.Errorf("%q: got %v, want %v", filter, got, want)
+			}
+		}
+	})
+}
+
 func TestSearch_MatchesDisplayedErrors(t *testing.T) {
 	fail := scheduler.NewJob[int]("fail", scheduler.TotalTimeout(time.Second))
 	withConsole(t, console.Config{}, func(w *fixture) {

@@ -54,6 +54,8 @@ func goFilterFields(f *runMatcher) string {
 		{"Schedule", f.Schedule != "", strconv.Quote(f.Schedule)},
 		{"Parent", !f.Parent.IsZero(), "parent"},
 		{"Meta", len(f.Meta) > 0, fmt.Sprintf("%#v", f.Meta)},
+		{"Key", f.Key != "", strconv.Quote(f.Key)},
+		{"UniqueKey", f.UniqueKey != "", strconv.Quote(f.UniqueKey)},
 		{"Text", len(f.text) > 0, strconv.Quote(string(f.text))},
 		{"Cause", f.Cause != "", strconv.Quote(f.Cause)},
 		{"Took", f.minDuration > 0, goDuration(f.minDuration)},

@@ -148,6 +148,10 @@ func (c *Client) Runs(ctx context.Context, f scheduler.RunFilter) iter.Seq2[sche
 
 			for _, data := range page.Runs {
 				run, err := runOf(data)
+				if err == nil && (f.Key != "" && run.Key != f.Key || f.UniqueKey != "" && run.UniqueKey != f.UniqueKey) {
+					// Earlier releases ignore these fields.
+					run, err = scheduler.Run{}, fmt.Errorf("scheduler: runs: the node's release cannot filter by Key or UniqueKey: %w", scheduler.ErrInvalid)
+				}
 				if !yield(run, err) || err != nil {
 					return
 				}

@@ -37,8 +37,8 @@ func TestRunFilter(t *testing.T) {
 		}{
 			{"a", []scheduler.RunOption{scheduler.ForTenant("x"), scheduler.Meta("k", "1"), scheduler.Meta("l", "2")}},
 			{`b "<ü>"`, []scheduler.RunOption{scheduler.ForTenant("y"), scheduler.Meta("k", "1")}},
-			{"c", nil},
-			{"later", []scheduler.RunOption{scheduler.In(time.Hour)}},
+			{"c", []scheduler.RunOption{scheduler.Key("shop"), scheduler.Unique("invoice")}},
+			{"later", []scheduler.RunOption{scheduler.In(time.Hour), scheduler.Key("shop")}},
 		} {
 			ids = append(ids, apitest.Enqueue(t, s, apitest.Echo, r.in, r.opts...).ID())
 			time.Sleep(time.Second)
@@ -52,6 +52,10 @@ func TestRunFilter(t *testing.T) {
 			"meta":                {scheduler.RunFilter{Meta: map[string]string{"k": "1"}}, []string{b, a}},
 			"multiple meta keys":  {scheduler.RunFilter{Meta: map[string]string{"k": "1", "l": "2"}}, []string{a}},
 			"meta value mismatch": {scheduler.RunFilter{Meta: map[string]string{"k": "2"}}, nil},
+			"key":                 {scheduler.RunFilter{Key: "shop"}, []string{later, c}},
+			"unique key":          {scheduler.RunFilter{UniqueKey: "invoice"}, []string{c}},
+			"part of a key":       {scheduler.RunFilter{Key: "sho"}, nil},
+			"key as a unique key": {scheduler.RunFilter{UniqueKey: "shop"}, nil},
 			"finished since":      {scheduler.RunFilter{FinishedSince: apitest.Epoch.Add(time.Second)}, []string{c, b}},
 			"text of an input":    {scheduler.RunFilter{Text: "late"}, []string{later}},
 			"unescaped text":      {scheduler.RunFilter{Text: `"<ü`}, []string{b}},
