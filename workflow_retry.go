@@ -67,7 +67,7 @@ func stepIDs(steps []RunID) ([]store.RunID, error) {
 // [KeepDependents] and [RepeatWithNeeds] have no effect.
 //
 // Child workflows inherit the option. A retry of a parent that lacks it keeps or resumes
-// a child that has it, and is refused if the child would have to start over.
+// a child that has it, and is rejected if the child would have to start over.
 //
 // StrictRetry requires format level 3 (see [ErrFormatLevel]), and workers of a release
 // that supports it.

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A RetryPlan describes what a retry of a run would do; see [Scheduler.PlanRetry].
+// A RetryPlan describes the effect of a retry of a run; see [Scheduler.PlanRetry].
 type RetryPlan struct {
 	Strict  bool   `json:"strict,omitzero"`  // the run has [StrictRetry]
 	Refusal string `json:"refusal,omitzero"` // why the retry would return [ErrConflict]; empty if it would be accepted
@@ -27,12 +27,12 @@ func (p RetryPlan) NeedsConfirmation() bool {
 	})
 }
 
-// A RetryAction is what a retry does with a workflow step.
+// A RetryAction is a retry's treatment of a workflow step.
 type RetryAction string
 
 // The actions of a [PlannedStep].
 const (
-	RetryKeep   RetryAction = "keep"   // its outcome stands
+	RetryKeep   RetryAction = "keep"   // its outcome is kept
 	RetryResume RetryAction = "resume" // it continues with its idempotency key, and its checkpoint or steps
 	RetryRepeat RetryAction = "repeat" // it runs from the start
 )
@@ -72,9 +72,9 @@ type PlannedStep struct {
 	Blocking       bool  `json:"blocking,omitzero"`        // it is a reason for the plan's Refusal
 }
 
-// PlanRetry returns what [Scheduler.RetryNow] would do with each step of a workflow or, if
-// any steps are given, what [Scheduler.RetrySteps] would. It changes nothing. A retry that
-// would be refused is not an error; see [RetryPlan].Refusal. The plan of a run that is
+// PlanRetry returns how [Scheduler.RetryNow] would treat each step of a workflow or, if
+// any steps are given, how [Scheduler.RetrySteps] would. It changes nothing. A retry that
+// would be rejected is not an error; see [RetryPlan].Refusal. The plan of a run that is
 // still in progress has only the steps of workflows that are paused by [PauseOnFailure].
 //
 // The plan is based on the recorded steps and their options. It cannot foresee a changed

@@ -13,17 +13,17 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// maxNamedSteps limits the steps that the error of a refused retry names.
+// maxNamedSteps limits the steps that the error of a rejected retry names.
 const maxNamedSteps = 5
 
-// A RetryPlan is what a retry of a run would do.
+// A RetryPlan is the predicted effect of a retry.
 type RetryPlan struct {
 	Run     *store.Run
 	Steps   []retryplan.Step
 	Refusal error // that the retry would return; wraps [store.ErrConflict]
 }
 
-// PlanRetry returns what [RunService.Retry] would do or, if there are steps,
+// PlanRetry returns the plan of [RunService.Retry] or, if there are steps,
 // [RunService.RetrySteps]. It changes nothing.
 func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
 	if ctx, err = r.replica.CatchUp(Linearizable(ctx)); err != nil {

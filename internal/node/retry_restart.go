@@ -10,8 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// The handler of a restarted child workflow can read only its own steps. The node asks
-// the planner on its behalf what those keep from the child's earlier executions.
+// The handler of a restarted child workflow can read only its own steps. The node queries
+// the planner on its behalf for the keys and outcomes from the child's earlier executions.
 
 // restartOf returns the record of run id and its [retryplan.Restart].
 func (r *RunService) restartOf(ctx context.Context, id store.RunID) (*store.Run, *retryplan.Restart, error) {

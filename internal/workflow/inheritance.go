@@ -119,7 +119,7 @@ func (h *stepInheritance) hadSameInput(ctx context.Context, execution store.RunI
 }
 
 // inheritOutcome makes a new task, timer or signal step end without starting, if its
-// outcome from before the workflow restarted still stands.
+// outcome from before the workflow restarted is still valid.
 func (h *stepInheritance) inheritOutcome(ctx context.Context, step *store.Step, spec *store.Spec, found stepLookupResult) error {
 	if step.When != store.StepNow {
 		return nil

@@ -14,7 +14,7 @@ import (
 
 const keyStep = "step" // log attribute
 
-// prepareRerunLocked gives the new step n what it keeps from earlier executions, if any.
+// prepareRerunLocked gives the new step n the data that it keeps from earlier executions, if any.
 func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, spec *store.Spec, found stepLookupResult) (err error) {
 	n.Step.First = found.rerun.Key
 	switch r := found.previous; {
@@ -74,7 +74,7 @@ func keepDeadlines(n *store.NewStep, r *store.Run) {
 	}
 }
 
-// dropRetryFacts removes from steps what [format.StepRetryFacts] adds.
+// dropRetryFacts removes the fields of [format.StepRetryFacts] from steps.
 func dropRetryFacts(steps []store.NewStep) {
 	for i := range steps {
 		step := &steps[i].Step

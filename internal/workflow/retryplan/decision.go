@@ -2,12 +2,12 @@ package retryplan
 
 import "github.com/escapement-go/scheduler/store"
 
-// An Action is what a retry does with a step.
+// An Action is a retry's treatment of a step.
 type Action string
 
 // The actions. Their values are part of the public API.
 const (
-	Keep   Action = "keep"   // the step's outcome stands
+	Keep   Action = "keep"   // the step's outcome is kept
 	Resume Action = "resume" // it continues with its key, and its checkpoint or steps
 	Repeat Action = "repeat" // it runs from the start
 )
@@ -37,7 +37,7 @@ const (
 	ParentRestarted     Reason = "parent_restarted"
 )
 
-// A Decision is what a retry does with one step.
+// A Decision is the planner's result for one step.
 type Decision struct {
 	Action Action
 	Reason Reason

@@ -15,7 +15,7 @@ type Step struct {
 	Objection    Objection
 }
 
-// An Objection is a reason to refuse a retry.
+// An Objection is a reason to reject a retry.
 type Objection uint8
 
 // The objections, in the order in which to report them. The zero value is none.
@@ -38,8 +38,8 @@ func MayObject(run *store.Run) bool {
 // Make returns the plan for a retry of the workflow run. named holds the steps that the
 // operator wants to repeat, along with the child workflows that contain them.
 //
-// The steps are in order of declaration, and those of a child that runs again follow the
-// child. Markers are omitted.
+// The steps are in order of declaration, and a child that runs again is followed by
+// its steps. Markers are omitted.
 func Make(src Source, run *store.Run, named []store.RunID) ([]Step, error) {
 	if !IsWorkflow(run) {
 		return nil, nil

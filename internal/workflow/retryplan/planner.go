@@ -7,7 +7,7 @@ import (
 )
 
 // A Planner decides the steps of one workflow that continues after a retry. A decision
-// depends on those of the step's dependencies, so steps must be decided in an order in
+// depends on the dependencies' decisions, so steps must be decided in an order in
 // which the handler could declare them. A Planner is not safe for concurrent use.
 type Planner struct {
 	run        *store.Run
@@ -34,7 +34,7 @@ func NewPlanner(run *store.Run) Planner {
 	return p
 }
 
-// Decide returns what to do with a step, given all its records, oldest first, and the
+// Decide returns the decision for a step, given all its records, oldest first, and the
 // policy with which it is declared. There must be at least one record.
 func (p *Planner) Decide(records []*store.Run, declared Policy) Decision {
 	if p.generation == 0 {
@@ -81,7 +81,7 @@ func (p *Planner) noteReverted(r *store.Run, policy Policy, cleanable bool) {
 	}
 }
 
-// isPermanent reports whether r's work stands, whatever was cleaned up.
+// isPermanent reports whether r's work is kept, even after cleanup.
 func (p *Planner) isPermanent(r *store.Run) bool {
 	return IsStrict(p.run, r) || SucceededAtMostOnce(r) && !p.causes[r.ID]
 }
@@ -125,8 +125,8 @@ func (p *Planner) decideSucceeded(r *store.Run, policy Policy) Decision {
 		return keep(Succeeded)
 	}
 
-	// Keeping a Finally step would leak what its dependency acquires again. The retry is
-	// refused instead, until the operator names the step.
+	// Keeping a Finally step would leak the resource that its dependency acquires again. The retry is
+	// rejected instead, until the operator names the step.
 	leaks := r.Step.When == store.StepFinally && p.stale.hasNeedOf(r)
 	if p.isPermanent(r) && !leaks {
 		return keep(AtMostOnce)

@@ -105,8 +105,8 @@ func (x *Restart) Outcome(name string) (Outcome, error) {
 	return Outcome{Record: r}, err
 }
 
-// withAtMostOnce returns the inherited failure r, marked if the execution that it stands
-// for did at-most-once work. [Inherits] sees only the one record.
+// withAtMostOnce returns the inherited failure r, marked if the execution that it
+// represents did at-most-once work. [Inherits] sees only the one record.
 func (x *Restart) withAtMostOnce(r *store.Run) (*store.Run, error) {
 	for _, owner := range x.executions {
 		records, err := AppendRecords(nil, x.src.Run, owner, r.Step.Name)

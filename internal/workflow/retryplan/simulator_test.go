@@ -29,7 +29,7 @@ type statement struct {
 	replaced   bool         // the next statement takes over this signal wait
 }
 
-// A verdict is what happens when a handler declares a step.
+// A verdict is the result of declaring a step.
 type verdict struct {
 	kept    *store.Run // the record that the handler gets
 	resumed *store.Run // the child workflow that continues in place
@@ -40,7 +40,7 @@ type verdict struct {
 // A decider returns the function that decides each step of one execution of a workflow.
 type decider func(w *world, run *store.Run) func(*statement) verdict
 
-// features selects what a world may contain.
+// features selects the optional contents of a world.
 type features struct {
 	atMostOnce bool
 	edits      bool // policies change between retries
@@ -51,7 +51,7 @@ type world struct {
 	features
 	rng     *rand.Rand
 	decider decider
-	legacy  bool // the records are those of format level 2
+	legacy  bool // the records have format level 2
 	all     []*statement
 	body    []*statement
 	root    *store.Run
