@@ -166,8 +166,7 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
 	return restore(dir, "BACKUP_FILE", nodeID, func(context.Context) (*backup.RestorePlan, error) {
-		plain, _, err := crypt.Keys{}.Reader(r) // rejects an encrypted backup
-		return &backup.RestorePlan{Snapshot: io.NopCloser(plain)}, err
+		return backup.StreamPlan(r), nil
 	})
 }
 

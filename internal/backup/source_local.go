@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup/archive"
@@ -243,4 +244,20 @@ func checkBackup(path string, keys crypt.Keys, checkPlain func(path string) erro
 	}
 	_, err = io.Copy(io.Discard, plain)
 	return err
+}
+
+// StreamPlan returns a plan that restores the backup in r, and fails with [crypt.ErrKey] if
+// it is encrypted. It reads nothing until it is applied, when the target has been claimed.
+func StreamPlan(r io.Reader) *RestorePlan {
+	open := sync.OnceValues(func() (io.Reader, error) {
+		plain, _, err := crypt.Keys{}.Reader(r)
+		return plain, err
+	})
+	return &RestorePlan{Snapshot: io.NopCloser(readerFunc(func(b []byte) (int, error) {
+		plain, err := open()
+		if err != nil {
+			return 0, err
+		}
+		return plain.Read(b)
+	}))}
 }
