@@ -32,7 +32,7 @@ const (
 	// Raft queues up to 128 batches. Each holds up to maxAppendEntries entries that
 	// were committed together.
 	applyWindowBatches = 96
-	maxAppendEntries   = 16
+	maxAppendEntries   = 16 // of any size; see extendAppend
 )
 
 // limit returns the commit index to report to Raft. It lowers the leader's value,
@@ -53,7 +53,7 @@ func (b *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) u
 	for added := 0; b.last < commit && b.bytes < applyWindowBytes && len(b.batches) < applyWindowBatches; {
 		var l raft.Log
 		if log.GetLog(b.last+1, &l) != nil {
-			return commit // the rest is in the current request, or Raft gets the same error
+			return commit // Raft gets the same error
 		}
 		size := int64(len(l.Data))
 		b.last, b.bytes, b.sizes = b.last+1, b.bytes+size, append(b.sizes, size)
@@ -66,4 +66,18 @@ func (b *applyBacklogLimiter) limit(log raft.LogStore, applied, commit uint64) u
 		}
 	}
 	return min(commit, b.last)
+}
+
+// A logWithRequest is a follower's log as it will be once Raft has stored a request's entries.
+type logWithRequest struct {
+	raft.LogStore
+	entries []*raft.Log
+}
+
+func (l logWithRequest) GetLog(index uint64, log *raft.Log) error {
+	if len(l.entries) == 0 || index < l.entries[0].Index || index-l.entries[0].Index >= uint64(len(l.entries)) {
+		return l.LogStore.GetLog(index, log)
+	}
+	*log = *l.entries[index-l.entries[0].Index]
+	return nil
 }

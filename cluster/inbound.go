@@ -41,7 +41,7 @@ func (t *raftTransport) relay(in <-chan raft.RPC, out chan<- raft.RPC) {
 				if t.paused() {
 					req.LeaderCommitIndex = 0 // store the entries without applying them
 				}
-				req.LeaderCommitIndex = t.backlog.limit(t.guard.inner, t.applied(), req.LeaderCommitIndex)
+				req.LeaderCommitIndex = t.backlog.limit(logWithRequest{t.guard.inner, req.Entries}, t.applied(), req.LeaderCommitIndex)
 			case *raft.RequestPreVoteRequest:
 				acceptPromotedCandidate(&req.RPCHeader, t.members())
 			case *raft.RequestVoteRequest:

@@ -20,6 +20,7 @@ import (
 //     elect a new leader.
 //   - It holds entries for an unreachable peer until a heartbeat succeeds, avoiding
 //     Raft's backoff of up to 10 s.
+//   - It sizes the requests to a lagging follower by bytes (catch_up.go).
 //   - It drops stale snapshots (inbound.go) and implausible terms (terms.go).
 //
 // It must implement RequestPreVote, or Raft disables pre-votes.
@@ -72,6 +73,7 @@ func (t *raftTransport) AppendEntries(id raft.ServerID, to raft.ServerAddress, a
 	if t.logUnavailable() {
 		return errRPCNotSent
 	}
+	extendAppend(t.guard.inner, args)
 
 	sent := time.Now()
 	err := t.Transport.AppendEntries(id, to, args, resp)
