@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/escapement-go/scheduler/internal/chansync"
 )
 
 // failStopLogStore shields Raft from disk faults in its log. Without it, Raft
@@ -38,8 +40,9 @@ type failStopLogStore struct {
 	raftStarted atomic.Bool   // Raft is running; until then errors are returned as is
 	term        atomic.Uint64 // Raft's current term
 	writes      writeWatchdog
-	truncateTo  uint64 // truncation target; used only by the flusher
-	startupErr  error  // read error during startup, which Raft does not wrap
+	truncating  chansync.Mutex // held by truncate and purge
+	truncateTo  uint64         // truncation target; used only by the flusher
+	startupErr  error          // read error during startup, which Raft does not wrap
 
 	idleReadsBlocked atomic.Pointer[chan struct{}]           // see suppressIdleWakeups; nil when inactive
 	awaitsApplyFunc  atomic.Pointer[func(index uint64) bool] // see awaitsApply; set once Raft runs
@@ -58,6 +61,7 @@ func newFaultHandlingLogStore(inner LogStore, retainBytes int64) (*failStopLogSt
 	}
 
 	g := &failStopLogStore{inner: inner, size: newLogSizeEstimator(retainBytes, first, last, inner.Bytes()), faulted: make(chan struct{})}
+	g.truncating = chansync.NewMutex()
 	g.writes.limit = logWriteTimeout
 	g.writes.onTimeout = func() { g.disable(fmt.Errorf("write log: %w", errHung)) }
 	return g, nil
@@ -283,6 +287,13 @@ func checkConfiguration(data []byte) (err error) {
 // and reports whether more remain to delete. It deletes only entries before flushed,
 // the last index written to Storage. Only the flusher calls it.
 func (s *failStopLogStore) truncate(flushed uint64) (more bool) {
+	select {
+	case s.truncating <- struct{}{}:
+		defer s.truncating.Unlock()
+	default: // waiting for a purge to compact the log would look like a hung write
+		return false
+	}
+
 	s.truncateTo = max(s.truncateTo, s.size.trimToLimit())
 	upTo := min(s.truncateTo, flushed-min(flushed, minTrailing))
 

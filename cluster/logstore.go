@@ -15,7 +15,8 @@ import (
 )
 
 // LogStore persists the Raft log, term and vote. A write must be durable when it
-// returns nil.
+// returns nil. A store that leaves deleted entries in its files should also implement
+// Compact() error, which [Node.PurgeLog] calls to remove them.
 type LogStore interface {
 	raft.LogStore
 	raft.StableStore

@@ -27,11 +27,6 @@ const (
 	segmentsDir = "log"
 )
 
-type logStore struct {
-	*raftboltdb.BoltStore
-	path string
-}
-
 // Open opens or creates the log in a data directory. It returns
 // [cluster.ErrFolderInUse] if the log is locked, and [cluster.ErrDamaged] if it is
 // corrupt or the directory uses another log store.
@@ -40,19 +35,8 @@ func Open(dir string) (cluster.LogStore, error) {
 		return nil, fmt.Errorf("%w: data directory uses a different log store: %s", cluster.ErrDamaged, other)
 	}
 
-	// The defaults are unsafe or slow.
-	options := &bbolt.Options{
-		Timeout:        time.Millisecond, // the node retries
-		NoFreelistSync: true,
-		FreelistType:   bbolt.FreelistMapType,
-		OpenFile:       openChecked,
-	}
-	if strconv.IntSize == 64 {
-		options.InitialMmapSize = 1 << 30 // only reserves address space; remapping stalls the writer
-	}
-
 	path := filepath.Join(dir, fileName)
-	s, err := raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, MsgpackUseNewTimeFormat: true})
+	s, err := openStore(path, openChecked)
 	corruption, isCorrupt := errors.AsType[*disk.CorruptError](err)
 	switch {
 	case isCorrupt:
@@ -64,7 +48,22 @@ func Open(dir string) (cluster.LogStore, error) {
 	case err != nil:
 		return nil, fmt.Errorf("open %s: %w", path, err)
 	}
-	return &logStore{s, path}, nil
+	_ = os.Remove(path + copySuffix) // left by an interrupted compaction; the next one replaces it too
+	return &logStore{store: s, path: path}, nil
+}
+
+func openStore(path string, openFile func(string, int, os.FileMode) (*os.File, error)) (*raftboltdb.BoltStore, error) {
+	// The defaults are unsafe or slow.
+	options := &bbolt.Options{
+		Timeout:        time.Millisecond, // the node retries
+		NoFreelistSync: true,
+		FreelistType:   bbolt.FreelistMapType,
+		OpenFile:       openFile,
+	}
+	if strconv.IntSize == 64 {
+		options.InitialMmapSize = 1 << 30 // only reserves address space; remapping stalls the writer
+	}
+	return raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, MsgpackUseNewTimeFormat: true})
 }
 
 func exists(path string) bool {
@@ -99,13 +98,4 @@ func lockAndCheck(f *os.File) error {
 		err = &disk.CorruptError{Reason: "a bbolt metadata page is unreadable, so the latest Raft log entries may be lost"}
 	}
 	return err
-}
-
-// Bytes returns the size of the log's database file.
-func (l *logStore) Bytes() int64 {
-	info, err := os.Stat(l.path)
-	if err != nil {
-		return 0 // affects only truncation timing
-	}
-	return info.Size()
 }

@@ -54,7 +54,7 @@ func newWorkload(seed uint64) *workload {
 func (w *workload) step(l *seglog.Log) error {
 	next, n := w.acked.clone(), len(w.acked.logs)
 	var do func() error
-	switch k := w.r.IntN(12); {
+	switch k := w.r.IntN(14); {
 	case k < 6 || n == 0 && k < 10:
 		index := uint64(1 + w.r.IntN(50))
 		if n > 0 {
@@ -73,6 +73,8 @@ func (w *workload) step(l *seglog.Log) error {
 		next.logs = next.logs[:from]
 		w.term++
 		do = func() error { return l.DeleteRange(w.acked.logs[from].Index, w.acked.logs[n-1].Index) }
+	case k >= 12:
+		do = l.Compact
 	default:
 		key, value := stableKeys[w.r.IntN(len(stableKeys))], w.r.Uint64()
 		next.values[key] = value

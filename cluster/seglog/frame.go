@@ -53,6 +53,15 @@ func (f *logBatchHeader) putHeader(b []byte, salt uint64, off int64) {
 	binary.LittleEndian.PutUint32(b, headerChecksum(b, salt, off))
 }
 
+// seal completes the header of the batch in b, which is about to be appended to s.
+func (f *logBatchHeader) seal(b []byte, s *segment) {
+	// Write the header first so that its sector is not counted as zero, then again
+	// with the count.
+	f.putHeader(b, s.salt, s.end)
+	f.zeroSectors = countZeroSectors(b, s.end)
+	f.putHeader(b, s.salt, s.end)
+}
+
 // parseFrame parses and validates the header of a batch of log entries. b holds the
 // segment file from the header's offset, off, to its end.
 func parseFrame(b []byte, salt uint64, off int64) (f logBatchHeader, ok bool) {

@@ -23,17 +23,19 @@ type Log struct {
 	dir      logDirectory
 	lock     io.Closer
 	meta     manifestStore
+	lastID   atomic.Uint64 // of the newest segment
 	acked    atomic.Uint64 // last durable index, or 0
 	writeErr atomic.Pointer[stickyWriteError]
 	closed   atomic.Bool
 
-	deleteMu sync.Mutex // held by DeleteRange; acquired before writeMu
+	deleteMu sync.Mutex // held by DeleteRange and Compact; acquired before writeMu
 
 	writeMu      sync.Mutex      // held during appends; acquired before mu
 	buf          []byte          // frame being written
 	locations    []entryLocation // entries in buf
 	active       *segment        // append target, or nil
 	avgFrameSize int64           // moving average of frame sizes, in bytes
+	written      int64           // bytes appended since Open or Compact
 	prealloc     segmentPreallocator
 
 	mu          sync.RWMutex // never held during I/O
@@ -179,13 +181,8 @@ func (l *Log) StoreLogs(logs []*raft.Log) error {
 		return err
 	}
 
-	// Write the header first so that its sector is not counted as zero, then again
-	// with the count.
-	b := l.buf[:frameHeader+int(f.n)]
-	f.putHeader(b, s.salt, s.end)
-	f.zeroSectors = countZeroSectors(b, s.end)
-	f.putHeader(b, s.salt, s.end)
-
+	f.seal(l.buf[:frameHeader+int(f.n)], s)
+	l.written += f.size()
 	l.avgFrameSize += (f.size() - l.avgFrameSize) / 16
 	l.buf = append(l.buf, make([]byte, s.zeroAhead(f.size(), l.avgFrameSize))...)
 	if _, err := s.f.WriteAt(l.buf, s.end); err != nil {

@@ -47,12 +47,12 @@ func openIn(in logDirectory, opts ...Option) (*Log, error) {
 	return l, nil
 }
 
-func (l *Log) nextID() uint64 { return l.meta.current.Load().nextID }
+func (l *Log) nextID() uint64 { return l.lastID.Add(1) }
 
 func (l *Log) registerSegment(id uint64) error {
 	return l.updateManifest(func(m *manifest) {
 		m.segments = append(m.segments, manifestSegment{id: id})
-		m.nextID = id + 1
+		m.nextID = max(m.nextID, id+1)
 		m.minLast = l.acked.Load()
 	})
 }
@@ -65,6 +65,7 @@ func (l *Log) load() error {
 	if err := l.loadManifest(names); err != nil {
 		return err
 	}
+	l.lastID.Store(l.meta.current.Load().nextID - 1)
 	if err := l.loadSegments(); err != nil {
 		return err
 	}

@@ -1,8 +1,6 @@
 package seglog
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"sync"
@@ -99,6 +97,24 @@ func (p *segmentPreallocator) requestNext() {
 	}
 }
 
+// resize makes the next segment about as large as expected, the number of bytes that will
+// soon be appended. If the ready segments are much larger, it gives them up and returns them.
+func (p *segmentPreallocator) resize(expected int64) (oversized []*segment) {
+	select {
+	case r := <-p.results:
+		if p.pending = false; r.err == nil {
+			p.queue = append(p.queue, r.segment)
+		}
+	default:
+	}
+
+	p.lastSize = min(expected/4, p.sizes.max)
+	if len(p.queue) > 0 && p.queue[0].size > p.sizes.nextSize(p.sizes.nextSize(p.lastSize)) {
+		oversized, p.queue = p.queue, nil
+	}
+	return oversized
+}
+
 func (p *segmentPreallocator) request(size, minSize int64) {
 	p.pending = true
 	p.requests <- preallocRequest{size, min(size, minSize)}
@@ -156,9 +172,7 @@ func (p *segmentPreallocator) create(size int64) (*segment, error) {
 		return nil, fmt.Errorf("create segment: %w", err)
 	}
 
-	var salt [8]byte
-	_, _ = rand.Read(salt[:]) // never fails
-	s := newSegment(id, binary.LittleEndian.Uint64(salt[:])|1<<63, size, f)
+	s := newSegment(id, newSalt(), size, f)
 
 	if err = p.fill(s); err == nil {
 		err = p.dir.Sync()

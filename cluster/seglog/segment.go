@@ -144,16 +144,22 @@ func (s *segment) bytesFrom(index uint64) int64 {
 }
 
 func (s *segment) read(loc entryLocation, index uint64, l *raft.Log) error {
+	b, err := s.readEncoded(loc, index)
+	if err == nil {
+		_, err = decodeEntry(b, index, l)
+	}
+	return err
+}
+
+func (s *segment) readEncoded(loc entryLocation, index uint64) ([]byte, error) {
 	b := make([]byte, loc.n)
 	if _, err := s.f.ReadAt(b, int64(loc.off)); err != nil {
-		return fmt.Errorf("read %s: %w", s.name, err)
+		return nil, fmt.Errorf("read %s: %w", s.name, err)
 	}
-
 	if crc32.Checksum(b, castagnoli) != loc.sum {
-		return &CorruptError{s.name, int64(loc.off), fmt.Sprintf("entry %d is corrupt", index)}
+		return nil, &CorruptError{s.name, int64(loc.off), fmt.Sprintf("entry %d is corrupt", index)}
 	}
-	_, err := decodeEntry(b, index, l)
-	return err
+	return b, nil
 }
 
 // acquire keeps the file open until release.
