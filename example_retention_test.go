@@ -32,3 +32,28 @@ func ExampleRetain() {
 	fmt.Println(run.Options["retain"])
 	// Output: 9600h0m0s
 }
+
+// A customer's finished runs are deleted, and their data is removed from the nodes' files.
+func ExampleScheduler_DeleteMany() {
+	invoice := scheduler.NewJob[string]("invoice")
+	ctx := context.Background()
+	s := begin(scheduler.WithFunc(invoice, func(context.Context, string) error { return nil }))
+	defer s.Shutdown(ctx)
+	future, err := invoice.Enqueue(ctx, s, "March", scheduler.ForTenant("acme"))
+	if err == nil {
+		_, err = future.Wait(ctx)
+	}
+	if err != nil {
+		log.Fatal(err)
+	}
+
+	n, err := s.DeleteMany(ctx, scheduler.RunFilter{Tenants: []string{"acme"}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	if err := s.Purge(ctx); err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println("deleted", n)
+	// Output: deleted 1
+}

@@ -38,7 +38,7 @@ func TestRoutes_AuthorizeTheirAction(t *testing.T) {
 		asked = append(asked, a)
 		return errors.New("on-call only")
 	}
-	withConsole(t, console.Config{Authorize: refuse, AllowBackup: true}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: refuse, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
 		run := w.greet("Mei")
 		for _, r := range console.Routes() {
 			time.Sleep(time.Second) // stay below the write rate limit
@@ -67,6 +67,7 @@ var exampleBodies = map[string]string{
 	"GET runs/tally":                 "by=state",
 	"GET runs/preview":               "action=retry",
 	"POST runs/retry":                "task=greet",
+	"POST runs/delete":               "task=other",
 	"POST runs/cancel":               "task=greet",
 	"GET schedules/{id}/explain":     "at=2000-01-01T09:00:00Z",
 	"POST schedules/{id}/bring-back": "",
@@ -83,7 +84,7 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusServiceUnavailable, // no backups; single node
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
-	withConsole(t, console.Config{Authorize: all, AllowBackup: true}, func(w *fixture) {
+	withConsole(t, console.Config{Authorize: all, AllowBackup: true, AllowDelete: true}, func(w *fixture) {
 		routes := console.Routes()
 		slices.SortStableFunc(routes, func(a, b console.Route) int { // run deletes last
 			return strings.Compare(strings.TrimPrefix(a.Method, "DELETE"), strings.TrimPrefix(b.Method, "DELETE"))
@@ -133,7 +134,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 	acme := func(*http.Request) console.Scope {
 		return console.Scope{Tenants: []string{"acme"}, Queues: []string{"mail"}}
 	}
-	withConsole(t, console.Config{Scope: acme}, func(w *fixture) {
+	withConsole(t, console.Config{Scope: acme, AllowDelete: true}, func(w *fixture) {
 		run := w.greet("Mei") // no tenant, default queue
 		for _, r := range console.Routes() {
 			if !strings.Contains(r.Path, "{") || strings.HasPrefix(r.Path, "calendars") || strings.HasPrefix(r.Path, "nodes") {

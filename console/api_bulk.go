@@ -8,7 +8,7 @@ import (
 
 type bulkActionQuery struct {
 	runsFilter
-	Action string `query:"action"` // retry or cancel
+	Action string `query:"action"` // retry, cancel or delete
 
 	allowed func(*scheduler.Run) bool // reuses earlier authorization decisions; may be nil
 }
@@ -16,7 +16,7 @@ type bulkActionQuery struct {
 // A Preview is the result of a dry run of a bulk action.
 type Preview struct {
 	Matching int         `json:"matching"`
-	Will     int         `json:"will"`              // runs that would be retried or canceled
+	Will     int         `json:"will"`              // runs that would be retried, canceled or deleted
 	Left     []LeftAlone `json:"left,omitempty"`    // runs that would be skipped, by reason
 	Refused  string      `json:"refused,omitempty"` // why permission would be denied; empty if allowed
 	Go       string      `json:"go"`                // equivalent Go code, ignoring first and rate
@@ -28,7 +28,7 @@ type Preview struct {
 // LeftAlone counts the runs that a bulk action skips for one reason.
 type LeftAlone struct {
 	N      int    `json:"n"`
-	Reason string `json:"reason"` // "step" (retried or canceled through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state
+	Reason string `json:"reason"` // "step" (retried, canceled or deleted through its workflow), "undone" (already compensated), "outcome unknown" (an at-most-once run that may have taken effect), "superseded" (a newer run has its debounce key), "not allowed", or the run's state
 }
 
 type bulkActionInput struct {
@@ -39,7 +39,7 @@ type bulkActionInput struct {
 type bulkOptions struct {
 	First int    `json:"first,omitempty"` // retry this many first, and the rest only if they succeed; 0 retries all
 	Rate  int    `json:"rate,omitempty"`  // maximum runs per second; 0 is unlimited
-	Count int    `json:"count,omitempty"` // expected number of runs, from the preview; required to cancel more than 100
+	Count int    `json:"count,omitempty"` // expected number of runs, from the preview; required to cancel or delete more than 100
 	Note  string `json:"note,omitempty"`
 }
 
@@ -50,7 +50,7 @@ type bulkOperationPathParams struct {
 // An Operation reports the progress of a bulk action.
 type Operation struct {
 	ID       scheduler.RunID `json:"id"`
-	Action   string          `json:"action"` // retry or cancel
+	Action   string          `json:"action"` // retry, cancel or delete
 	Filter   string          `json:"filter"` // the query string that selects the runs
 	State    string          `json:"state"`  // first (waiting for the initial batch), running, stopping, done, stopped or failed
 	User     string          `json:"user,omitempty"`

@@ -45,7 +45,7 @@ type Changed struct {
 
 	Filter       string           `json:"filter,omitempty"`        // of a bulk operation
 	Value        *json.RawMessage `json:"value,omitempty"`         // of a signal, masked; requires read_input
-	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB and was not stored
+	ValueOmitted bool             `json:"value_omitted,omitempty"` // the value exceeded 2 KiB, or its run was deleted
 }
 
 func (h *auditHTTPHandler) list(q *apiRequest, in auditQuery) (Audit, error) {

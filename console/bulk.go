@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"github.com/escapement-go/scheduler"
@@ -12,7 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// bulkActionHTTPHandler previews, authorizes and starts bulk retries and cancellations of runs.
+// bulkActionHTTPHandler previews, authorizes and starts bulk retries, cancellations and deletions.
 type bulkActionHTTPHandler struct {
 	sched  *scheduler.Scheduler
 	config *Config
@@ -46,8 +47,8 @@ func (f *runsFilter) asTarget() Target {
 var bulkActions = map[string]struct {
 	action     Action
 	order      node.BulkOrder
-	apply      func(*scheduler.Scheduler, context.Context, scheduler.RunID) error
-	skipReason func(r *scheduler.Run, filterStates []string) string // "" if the action applies to the run
+	apply      func(*scheduler.Scheduler, context.Context, scheduler.RunID) error // nil if whole batches are applied
+	skipReason func(r *scheduler.Run, filterStates []string) string               // "" if the action applies to the run
 }{
 	"retry": {
 		Retry,
@@ -80,10 +81,21 @@ var bulkActions = map[string]struct {
 			return ""
 		},
 	},
+	"delete": {
+		Delete,
+		(*node.RunService).DeleteBatches,
+		nil,
+		func(r *scheduler.Run, _ []string) string {
+			if !r.State.Final() {
+				return r.State.String()
+			}
+			return ""
+		},
+	},
 }
 
 // skipFollowsParent is the reason reported when a bulk action skips a workflow step
-// because the step is retried or canceled through its parent run.
+// because the step is retried, canceled or deleted through its parent run.
 const skipFollowsParent = "step"
 
 // skipReason returns why a bulk action must skip run r, or "" if it applies to r.
@@ -99,6 +111,9 @@ func skipReason(action string, sched *scheduler.Scheduler, r *scheduler.Run, f *
 	if reason == "" && action == "cancel" && internals.Node(sched).Runs.EndsWithAncestor(store.RunID(r.Parent), selected) {
 		reason = skipFollowsParent
 	}
+	if reason == "" && action == "delete" && !r.Parent.IsZero() && internals.Node(sched).Runs.DeletedWithWorkflow(store.RunID(r.ID)) {
+		reason = skipFollowsParent
+	}
 	if reason == "" && !f.allowed(r) { // a broad filter may match runs the caller cannot change
 		reason = errForbidden.Error()
 	}
@@ -109,7 +124,7 @@ func (h *bulkActionHTTPHandler) preview(q *apiRequest, in bulkActionQuery) (Prev
 	out := Preview{Examples: []Run{}}
 	spec, ok := bulkActions[in.Action]
 	if !ok {
-		return out, invalid("parameter action must be retry or cancel")
+		return out, invalid("parameter action must be retry, cancel or delete")
 	}
 
 	f, err := in.matcher(q)
@@ -179,16 +194,16 @@ func (h *bulkActionHTTPHandler) cancel(q *apiRequest, in bulkActionInput) (Opera
 	return h.start(q, "cancel", in)
 }
 
-// confirmThreshold is the most runs that a bulk request may cancel without stating
-// how many it expects to cancel.
+// confirmThreshold is the most runs that a bulk request may cancel or delete without
+// stating how many it expects.
 const confirmThreshold = 100
 
 func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActionInput) (Operation, error) {
 	if in.isEmpty() {
 		return Operation{}, invalid("a bulk action requires at least one filter")
 	}
-	if action == "cancel" && in.Body.First > 0 {
-		return Operation{}, invalid("field \"first\" (the number of runs to retry before the rest) is not allowed in a bulk cancel")
+	if action != "retry" && in.Body.First > 0 {
+		return Operation{}, invalid("field \"first\" (the number of runs to retry before the rest) is not allowed in a bulk %s", action)
 	}
 	id, err := h.keys.resolve(q)
 	if err != nil {
@@ -212,6 +227,8 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 	switch expected := in.Body.Count; {
 	case expected == 0 && action == "cancel" && preview.Will > confirmThreshold:
 		return Operation{}, invalid("set field \"count\" to confirm canceling %d runs", preview.Will)
+	case expected == 0 && action == "delete" && preview.Will > confirmThreshold:
+		return Operation{}, invalid("set field \"count\" to confirm deleting %d runs", preview.Will)
 	case expected > 0 && preview.Will > expected+expected/10+10:
 		return Operation{}, fmt.Errorf("%w: %d runs now match, expected %d", scheduler.ErrConflict, preview.Will, expected)
 	}
@@ -221,7 +238,8 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 		return Operation{}, err
 	}
 	op := newOperation(q, id, action, &in)
-	op.ctx = internals.Node(h.sched).Replica.BulkOperation(op.ctx, q.http.URL.Query())
+	filter, _ := url.ParseQuery(op.state.Filter) // like URL.Query, skips malformed pairs
+	op.ctx = internals.Node(h.sched).Replica.BulkOperation(op.ctx, filter)
 	op.state.Expected = preview.Will
 	h.runner.prune(q.ctx())
 	if registered, err := h.runner.register(q.ctx(), op); err != nil {
@@ -239,7 +257,7 @@ func (h *bulkActionHTTPHandler) start(q *apiRequest, action string, in bulkActio
 // idempotency key.
 func (h *bulkActionHTTPHandler) findExisting(q *apiRequest, id scheduler.RunID, action string) (Operation, error) {
 	op, err := h.runner.status(q, bulkOperationPathParams{ID: id})
-	if err == nil && (op.Action != action || op.Filter != q.http.URL.RawQuery) {
+	if err == nil && (op.Action != action || op.Filter != recordedFilter(q, action)) {
 		return Operation{}, errKeyReused
 	}
 	return op, err

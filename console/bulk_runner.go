@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A bulkOperation is a bulk retry or cancellation in progress. It can simply be started
+// A bulkOperation is a bulk action in progress. It can simply be started
 // again after a crash, because the runs it has processed no longer match its filter.
 type bulkOperation struct {
 	ctx            context.Context //nolint:containedctx // the operation outlives its request
@@ -39,7 +39,7 @@ var errStopped = errors.New(message.BulkStopped)
 
 func newOperation(q *apiRequest, id scheduler.RunID, action string, in *bulkActionInput) *bulkOperation {
 	op := &bulkOperation{states: in.State, firstBatchSize: in.Body.First, rate: in.Body.Rate, state: Operation{
-		ID: id, Action: action, Filter: q.http.URL.RawQuery, State: "running", User: q.user, Note: in.Body.Note, Began: time.Now().UTC(),
+		ID: id, Action: action, Filter: recordedFilter(q, action), State: "running", User: q.user, Note: in.Body.Note, Began: time.Now().UTC(),
 	}}
 	ctx := q.withAuthor(context.WithoutCancel(q.ctx()), in.Body.Note)
 	op.ctx, op.cancel = context.WithCancelCause(ctx)
@@ -149,11 +149,12 @@ func (op *bulkOperation) batchSize() int {
 	}
 }
 
-// applyBatch retries or cancels the given runs and waits until the next batch may
-// start. Runs whose state changed in the meantime are not counted.
-func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []store.RunID) error {
-	sampling := op.sampling()
-	done, err := node.ChangeBatch(op.ctx, ids, func(ctx context.Context, run store.RunID) error {
+// change applies the operation's action to a batch of runs, and returns how many changed.
+func (b *bulkOperationRunner) change(op *bulkOperation, ids []store.RunID) (int, error) {
+	if op.state.Action == "delete" {
+		return internals.Node(b.sched).Runs.DeleteBatch(op.ctx, ids)
+	}
+	return node.ChangeBatch(op.ctx, ids, func(ctx context.Context, run store.RunID) error {
 		id := scheduler.RunID(run)
 		err := bulkActions[op.state.Action].apply(b.sched, ctx, id)
 		if err == nil && op.state.Action == "retry" {
@@ -163,6 +164,13 @@ func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []store.RunID) e
 		}
 		return err
 	})
+}
+
+// applyBatch changes the given runs and waits until the next batch may
+// start. Runs whose state changed in the meantime are not counted.
+func (b *bulkOperationRunner) applyBatch(op *bulkOperation, ids []store.RunID) error {
+	sampling := op.sampling()
+	done, err := b.change(op, ids)
 
 	op.mu.Lock()
 	op.state.Done += done

@@ -61,6 +61,10 @@ type Config struct {
 	// [ReadInput] and [ReadAudit]. It is off by default, because an Authorize
 	// function may allow actions that it does not recognize.
 	AllowBackup bool
+
+	// AllowDelete enables the action [Delete], which permanently deletes finished runs.
+	// It is off by default, for the same reason as AllowBackup.
+	AllowDelete bool
 }
 
 // An Action is a permission checked by [Config.Authorize].
@@ -74,17 +78,18 @@ const (
 	Enqueue        Action = "enqueue"         // enqueue runs, or run a schedule manually
 	Retry          Action = "retry"           // retry or reschedule a run
 	Cancel         Action = "cancel"          // cancel, pause or resume a run
-	Bulk           Action = "bulk"            // retry or cancel by filter; skips runs for which Retry or Cancel is denied
+	Bulk           Action = "bulk"            // retry, cancel or delete by filter; skips runs for which that action is denied
 	Approve        Action = "approve"         // send an approval or other signal to a run
 	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
 	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
 	ChangeCluster  Action = "change_cluster"  // remove nodes
 	Backup         Action = "backup"          // download a backup; requires [Config.AllowBackup]
+	Delete         Action = "delete"          // delete finished runs and purge their data; requires [Config.AllowDelete]
 )
 
 // actions lists every action, in the order of [Meta.Allowed].
 var actions = []Action{
-	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster, Backup,
+	Read, ReadInput, ReadAudit, Enqueue, Retry, Cancel, Bulk, Approve, ChangeSchedule, ChangeQueue, ChangeCluster, Backup, Delete,
 }
 
 // isWrite reports whether [Config.ReadOnly] rejects the action.

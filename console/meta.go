@@ -19,7 +19,7 @@ type metadataHTTPHandler struct {
 }
 
 // globalFeatures are hidden from users restricted to certain tenants or queues.
-var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "settings", "status"}
+var globalFeatures = []string{"advisor", "audit", "backup", "export", "health", "journal", "nodes", "purge", "settings", "status"}
 
 func (h *metadataHTTPHandler) get(q *apiRequest, _ noContent) (Meta, error) {
 	health := h.sched.Health(q.ctx())
@@ -105,6 +105,7 @@ func (h *metadataHTTPHandler) settings(q *apiRequest, _ noContent) (Settings, er
 		{"Mask", h.config.Mask != nil},
 		{"ReadOnly", h.config.ReadOnly},
 		{"AllowBackup", h.config.AllowBackup},
+		{"AllowDelete", h.config.AllowDelete},
 		{"Path", h.config.Path != ""},
 	} {
 		s := bridge.Setting{Name: "console.Config." + option.name, Usual: !option.set}

@@ -50,14 +50,17 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),
 		newRoute("POST runs/{id}/reschedule", Retry, "Change a pending run's due time, priority or queue.", h.runs.reschedule),
 		newRoute("POST runs/{id}/cancel", Cancel, "Cancel a run.", h.runs.cancel),
+		newRoute("DELETE runs/{id}", Delete, "Delete a finished run with its steps and logs. Requires Config.AllowDelete.", h.runs.delete),
 		newRoute("POST runs/{id}/pause", Cancel, "Pause a run, so that no new attempt or step starts.", h.runs.pause),
 		newRoute("POST runs/{id}/resume", Cancel, "Resume a paused run.", h.runs.resume),
 		newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain),
 		newRoute("POST runs/{id}/signals/{name}", Approve, "Send a signal, such as an approval, to a run.", h.runs.signal),
 
-		newRoute("GET runs/preview", Read, "Preview a bulk retry or cancel.", h.bulk.preview),
+		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel or delete.", h.bulk.preview),
 		newRoute("POST runs/retry", Bulk, "Retry all matching runs.", h.bulk.retry),
 		newRoute("POST runs/cancel", Bulk, "Cancel all matching runs.", h.bulk.cancel),
+		newRoute("POST runs/delete", Bulk, "Delete all matching finished runs. Requires Config.AllowDelete.", h.bulk.delete),
+		newRoute("POST purge", Delete, "Remove the data of deleted and expired runs from every node's files now.", h.runs.purge),
 		newRoute("GET operations/{id}", Read, "Get the progress of a bulk operation.", h.runner.status),
 		newRoute("DELETE operations/{id}", Bulk, "Stop a bulk operation without reverting its changes.", h.runner.stop),
 

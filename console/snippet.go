@@ -23,7 +23,7 @@ func goSnippet(action string, states []string, f *runMatcher) string {
 	if !f.Parent.IsZero() {
 		fmt.Fprintf(&b, "parent, err := scheduler.ParseRunID(%q)\n", f.Parent)
 	}
-	method := map[string]string{"retry": "RetryMany", "cancel": "CancelMany"}[action]
+	method := map[string]string{"retry": "RetryMany", "cancel": "CancelMany", "delete": "DeleteMany"}[action]
 	fmt.Fprintf(&b, "n, err := s.%s(ctx, scheduler.RunFilter{\n", method)
 	if len(constants) > 0 {
 		fmt.Fprintf(&b, "\tStates: []scheduler.RunState{%s},", strings.Join(constants, ", "))

@@ -1,6 +1,7 @@
 package docs_test
 
 import (
+	"context"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -12,4 +13,12 @@ var _ = func() {
 	payroll := scheduler.NewJob[string]("payroll", scheduler.Retain(400*24*time.Hour))
 	ping := scheduler.NewJob[string]("ping", scheduler.Retain(time.Hour), scheduler.RetainFailed(72*time.Hour))
 	_, _ = payroll, ping
+}
+
+var _ = func(ctx context.Context, s *scheduler.Scheduler) (int, error) {
+	n, err := s.DeleteMany(ctx, scheduler.RunFilter{Tenants: []string{"acme"}})
+	if err == nil {
+		err = s.Purge(ctx)
+	}
+	return n, err
 }

@@ -64,6 +64,8 @@ func (a *app) runsCommand() *cobra.Command {
 		a.bulkCommand("Retry"),
 		a.retryStepsCommand(),
 		a.bulkCommand("Cancel", "first"),
+		a.bulkCommand("Delete", "first"),
+		a.purgeCommand(),
 		a.buildCommand(apiCommand{use: "pause RUN", route: "POST runs/{id}/pause", renderer: table("", "id", "task", "state", "paused")}),
 		a.buildCommand(apiCommand{use: "resume RUN", route: "POST runs/{id}/resume", renderer: table("", "id", "task", "state", "paused")}),
 		a.buildCommand(apiCommand{

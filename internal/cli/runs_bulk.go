@@ -16,14 +16,18 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
-// bulkCommand returns the command for the verb "Retry" or "Cancel", which takes
-// either run IDs or filter flags.
+// bulkCommand returns the command for the verb "Retry", "Cancel" or "Delete", which
+// takes either run IDs or filter flags.
 func (a *app) bulkCommand(verb string, hidden ...string) *cobra.Command {
 	action := strings.ToLower(verb)
+	state := "retrying"
+	if action == "delete" {
+		state = "succeeded"
+	}
 	var dryRun bool
 	cmd := a.buildCommand(apiCommand{
 		use: action + " [RUN...]", route: "POST runs/" + action, short: verb + " runs by ID or by filter", hidden: append(hidden, "count"), runIDFlag: "parent",
-		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state retrying", action),
+		example: fmt.Sprintf("  escapement runs %s 178f35\n  escapement runs %[1]s --task email.send --state %s", action, state),
 		run: func(ctx context.Context, r *apiRequest, ids []string) error {
 			switch {
 			case len(ids) == 0 && len(r.query) == 0:
@@ -54,6 +58,8 @@ func (a *app) changeRuns(ctx context.Context, action string, ids []string, dryRu
 	switch {
 	case dryRun:
 		return a.printRetryPlans(ctx, ids, nil)
+	case action == "delete":
+		return a.deleteRuns(ctx, ids)
 	case action == "cancel":
 		err = a.confirm(ctx, "Cancel "+strings.Join(ids, ", ")+"?")
 	default:
@@ -115,7 +121,7 @@ func (a *app) changeMatchingRuns(ctx context.Context, verb string, r *apiRequest
 	return fmt.Errorf("operation %s: %s", op.State, op.Reason)
 }
 
-// waitForOperation polls a bulk retry or cancellation until it ends, updating op.
+// waitForOperation polls a bulk operation until it ends, updating op.
 // If ctx is done, it stops the operation.
 func (a *app) waitForOperation(ctx context.Context, op *console.Operation) error {
 	var done atomic.Int64

@@ -3,6 +3,7 @@ package dispatch
 import (
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -49,6 +50,10 @@ func (h *historyPruner) due(elapsed int64) bool {
 // oldest first. doubt means that the clock has jumped and may be wrong, so MaxAge
 // is ignored.
 func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
+	if purgeIsDue(e) {
+		e.add(store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: purgeDelay}})
+	}
+
 	drop := &store.Prune{Segments: h.segmentsOver(e, doubt)}
 	if !doubt {
 		drop.Schedules = h.expiredDeletions(e)
@@ -56,6 +61,23 @@ func (h *historyPruner) prune(e *logEntryBuilder, doubt bool) {
 	if len(drop.Segments)+len(drop.Schedules) > 0 || e.st.UniquesOver() {
 		e.add(store.Command{Kind: store.KindPrune, Prune: drop})
 	}
+}
+
+// Deleted data must leave the nodes' files within a day. The leader requests a purge
+// purgeAfter (ns) after a deletion, or up to pruneIdle later. The nodes then wait for
+// purgeDelay, so that followers and backups rarely need the log entries that they delete.
+const (
+	purgeAfter = int64(11 * time.Hour)
+	purgeDelay = int64(time.Hour)
+)
+
+func purgeIsDue(e *logEntryBuilder) bool {
+	m := e.st.Meta()
+	if m.Unpurged != 0 {
+		return e.elapsed-m.Unpurged >= purgeAfter
+	}
+	deletedBeforeUpgrade := m.Dropped != 0 && m.Purge == 0
+	return deletedBeforeUpgrade && format.Erasure.Open(e.st)
 }
 
 // segmentsOver returns the segments (chunks of run or tick history) to delete to

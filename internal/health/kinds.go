@@ -84,6 +84,7 @@ var (
 var (
 	WorkerStalled     = define("worker_stalled", Warning, Self, message.WorkerStalled)
 	DispatcherRebuilt = define("dispatcher_rebuilt", Warning, Self, message.DispatcherRebuilt)
+	PurgeFailed       = define("purge_failed", Warning, Self, message.PurgeFailed)
 	BackgroundFailed  = define("background_failed", Warning, Self, message.BackgroundFailed)
 	WebhookFailing    = define("webhook_failing", Warning, Self, message.WebhookFailing)
 	ConsoleOpen       = define("console_unauthenticated", Warning, Self, message.ConsoleOpen)

@@ -83,6 +83,7 @@ const (
 	OutboxNotPruned         = "cannot delete expired outbox.Once results: %s"
 	WebhookFailing          = "the alert %q cannot be delivered to a webhook: %s"
 	ConsoleOpen             = "the console has no authentication, and a proxy on this machine would open it to anyone: set Password, Token or Authorize in console.Config"
+	PurgeFailed             = "deleted data is still on disk because the purge failed: %s"
 	BackgroundFailed        = "a WithBackground function failed: %s"
 	ScheduleFilesRejected   = "schedule files were not applied: %s"
 	SchedulesUnchanged      = "a WithScheduleSource function failed, so the schedules that it last returned stay active: %s"

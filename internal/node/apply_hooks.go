@@ -23,6 +23,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.dispatch.Applied(st, b, results, events)
 	n.waiters.notify(events)
 	n.permits.notify(events)
+	n.purger.noteEvents(events)
 
 	// Only the leader records events, so that each is counted and alerted once per cluster.
 	if !n.Replica.raft.Leading() {

@@ -29,7 +29,7 @@ type BulkSize struct {
 	Batch func() int
 }
 
-// A BulkOrder is [RunService.RetryBatches] or [RunService.CancelBatches].
+// A BulkOrder is [RunService.RetryBatches], [RunService.CancelBatches] or [RunService.DeleteBatches].
 type BulkOrder func(r *RunService, ctx context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error]
 
 // batcher groups run IDs into batches and yields them.

@@ -84,7 +84,7 @@ func (n *Node) Health() Health {
 	}
 	h.Backup, backupProblems = n.backups.Status()
 	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.damagedHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
-	h.Problems = append(h.Problems, n.runHealthChecks()...)
+	h.Problems = slices.Concat(h.Problems, n.purger.problems(), n.runHealthChecks())
 	return h
 }
 

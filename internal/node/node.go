@@ -45,6 +45,7 @@ type Node struct {
 	permits      *concurrencyPermitTracker
 	backpressure *backpressureController
 	logs         *runLogService
+	purger       *purger
 	snapshots    *backupSource
 	backups      *backup.Service
 	alerts       *alertQueue // nil if no callbacks are configured
@@ -86,6 +87,7 @@ func New(cfg Config) (*Node, error) {
 	n.Peers = &PeerClient{replica: replica, worker: n.worker}
 	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(replica, n.Peers), tel: tel}
 	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
+	n.purger = &purger{replica: replica, peers: n.Peers, logs: n.logs, log: n.log, backedUp: n.backedUp, wakeup: make(chan struct{}, 1)}
 	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
 	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
 		n.dispatch.Deliver(q, res, err)

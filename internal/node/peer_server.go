@@ -31,6 +31,7 @@ type peerRequest struct {
 	Run          *store.RunID    `json:"run,omitempty"`           // the record of this run; any node
 	History      *historyRequest `json:"history,omitempty"`       // finished runs, to repair a file; any node
 	HandlerWaits bool            `json:"handler_waits,omitempty"` // for deadlock detection; any node
+	Purge        bool            `json:"purge,omitempty"`         // progress of purges; any node
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -57,6 +58,7 @@ type peerResponse struct {
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
 	History      *historyPage              `json:"history,omitempty"`
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
+	Purge        *purgeStatus              `json:"purge,omitempty"`
 }
 
 type peerServer struct {
@@ -67,6 +69,7 @@ type peerServer struct {
 	sessions  *session.Server
 	logs      *runLogService
 	deadlocks *deadlockDetector
+	purger    *purger
 	health    func() MemberHealth
 }
 
@@ -111,6 +114,9 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 	if req.HandlerWaits {
 		res.HandlerWaits = p.deadlocks.localWaits()
+	}
+	if req.Purge {
+		res.Purge = p.purger.status()
 	}
 	if req.Health {
 		res.Health = p.health()

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"iter"
@@ -82,6 +83,25 @@ func (l *runLogService) prune() error {
 		_, err := l.runs.Find(id)
 		return errors.Is(err, store.ErrNotFound)
 	})
+}
+
+// purge deletes the logs of all runs that no longer exist, and removes them from the disk.
+func (l *runLogService) purge(ctx context.Context) error {
+	_ = l.sender.Flush(ctx) // lines that cannot be written are not on the disk
+
+	// Prune has listed the runs by its first call, so none of them is then missing
+	// merely because this node lags.
+	catchUp := sync.OnceValue(func() error { return l.replica.AwaitAllWrites(ctx) })
+	var stopped error
+	anyTime := store.RunID{0xff, 0xff, 0xff, 0xff, 0xff, 0xff}.Time()
+	err := l.store.Prune(anyTime, func(id store.RunID) bool {
+		stopped = cmp.Or(catchUp(), ctx.Err())
+		return stopped == nil && !l.runs.mayExist(id)
+	})
+	if err := cmp.Or(err, stopped); err != nil {
+		return err
+	}
+	return l.store.Compact()
 }
 
 // A LogFilter selects lines of a run's log.

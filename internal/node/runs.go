@@ -42,9 +42,16 @@ func (r *RunService) Get(ctx context.Context, id store.RunID) (*store.Run, error
 // Find returns a run without waiting for this node to catch up. Errors:
 // [store.ErrNotFound].
 func (r *RunService) Find(id store.RunID) (*store.Run, error) {
-	if run := r.inMemory(id); run != nil {
+	var run *store.Run
+	deleted := false
+	r.replica.View(func(st *store.State) { run, deleted = st.Run(id), st.RunDeleted(id) })
+	switch {
+	case run != nil:
 		return r.load(run)
+	case deleted:
+		return nil, store.ErrNotFound
 	}
+
 	run, _, err := r.replica.storage.FinalRun(id)
 	if err == nil && run == nil {
 		err = store.ErrNotFound

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
@@ -95,7 +96,7 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, deadlocks: n.Runs.deadlocks,
+		health: n.LocalHealth, deadlocks: n.Runs.deadlocks, purger: n.purger,
 	}
 	setup := cluster.Setup{
 		ID:  n.Replica.id,
@@ -114,7 +115,7 @@ func (n *Node) setup() cluster.Setup {
 		OnLead:    n.onLeadership,
 		OnDrop:    n.dispatch.Dropped,
 		OnAsk:     server.serve,
-		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll() },
+		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll(); chansync.Notify(n.purger.wakeup) },
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
 			Flush: func(rows int, duration time.Duration, err error) {
@@ -196,6 +197,7 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(n.Runs.deadlocks.run)
 	n.Go(n.logs.sender.Run)
 	n.Go(n.logs.pruneHourly)
+	n.Go(n.purger.run)
 	n.startStorageMaintenance()
 	n.Go(n.diagnostics.logUnschedulable)
 

@@ -148,7 +148,7 @@ func (s *Store) quarantine(err error) error {
 	if !errors.Is(err, errCorrupt) {
 		return err
 	}
-	renamed := s.path + ".damaged"
+	renamed := s.path + damagedSuffix
 	if renameErr := os.Rename(s.path, renamed); renameErr != nil {
 		return errors.Join(err, renameErr)
 	}

@@ -8,7 +8,7 @@ import { t } from './words';
 
 // What a person does to runs, schedules and queues. Each says in a note what has happened, and with it the way back where there is one.
 
-async function act<T>(what: () => Promise<T>, done: (answer: T) => void): Promise<boolean> {
+export async function act<T>(what: () => Promise<T>, done: (answer: T) => void): Promise<boolean> {
   try {
     done(await what());
     return true;
@@ -116,7 +116,7 @@ async function follow(id: string) {
   }
 }
 
-export const begin = (action: 'retry' | 'cancel', filter: URLSearchParams, body: Record<string, unknown>) =>
+export const begin = (action: 'retry' | 'cancel' | 'delete', filter: URLSearchParams, body: Record<string, unknown>) =>
   act(
     () => call<Operation>('POST', `runs/${action}?${filter}`, body, once()),
     o => {

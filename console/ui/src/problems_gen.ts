@@ -53,6 +53,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'permits_held': 'SuspendedKeysHoldPermits',
   'worker_stalled': 'WorkerStalled',
   'dispatcher_rebuilt': 'DispatcherRebuilt',
+  'purge_failed': 'PurgeFailed',
   'background_failed': 'BackgroundFailed',
   'webhook_failing': 'WebhookFailing',
   'console_unauthenticated': 'ConsoleOpen',

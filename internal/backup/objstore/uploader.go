@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
@@ -34,6 +35,8 @@ type Uploader struct {
 	running sync.WaitGroup
 	writer  *leaderTermBackupWriter // nil unless leading; owned by run
 	refusal error                   // why this node must never write to the bucket, or nil; owned by run
+
+	uploaded atomic.Uint64 // see Uploaded
 
 	mu     sync.Mutex
 	status uploadStatus
@@ -85,11 +88,18 @@ func (u *Uploader) Close(ctx context.Context) {
 	u.running.Wait()
 }
 
+// Uploaded returns the index up to which the Uploader no longer needs the Raft log.
+func (u *Uploader) Uploaded() uint64 { return u.uploaded.Load() }
+
 func (u *Uploader) run(ctx context.Context) {
 	ticker := time.NewTicker(u.policy.SyncInterval)
 	defer ticker.Stop()
 	for {
-		u.recordResult(ctx, uploadingLog, u.sync(ctx))
+		applied := u.node.Raft.Status().Applied
+		result := u.sync(ctx)
+		if u.recordResult(ctx, uploadingLog, result); result == nil {
+			u.uploaded.Store(applied)
+		}
 		select {
 		case <-ticker.C:
 			continue

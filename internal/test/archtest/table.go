@@ -191,7 +191,7 @@ var Escapement = ImportPolicy{
 	Everyone: []string{"internal/health", "internal/invariant", "internal/format", "internal/threshold", "internal/textparse", "internal/chansync", "internal/clock", "internal/disk", "internal/message"},
 
 	Homes: []ModuleImportRule{
-		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
+		{"github.com/hashicorp/raft", []string{"cluster", "cluster/seglog", "cluster/boltlog", "internal/test/sim"}, "Raft is confined to cluster and the simulator"},
 		{"github.com/hashicorp/raft-boltdb", []string{"cluster/boltlog"}, "confined to cluster/boltlog"},
 		{"go.etcd.io/bbolt", []string{"store/boltstore", "cluster/boltlog", "internal/runlog"}, "confined to the storage packages"},
 		{"go.yaml.in/yaml/v3", []string{"internal/schedule/schedfile", "internal/schedule/importer", "internal/schedule/yamllimit", "internal/commandfile"}, "confined to the file parsers"},

@@ -50,7 +50,7 @@ export function changeDetails(change: Changed): Kids {
     detail && h('p.muted.break', action === 'signal' ? detail : said(detail)),
     approval(value),
     value !== undefined && h('details', h('summary.small', t('Value')), json(value)),
-    change.value_omitted && h('p.faint.small', t('The value was too large to record.')),
+    change.value_omitted && h('p.faint.small', t('The value was too large to record, or its run was deleted.')),
   ];
 }
 

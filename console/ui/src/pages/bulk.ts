@@ -12,12 +12,20 @@ import { mount } from '../router';
 import { displayError } from '../stored';
 import type { Cause, Operation, Preview } from '../types';
 import { type Key, num, t, tn, word } from '../words';
+import { deletionNotice, purgeButton } from './deletion';
 
-type Action = 'retry' | 'cancel';
+type Action = 'retry' | 'cancel' | 'delete';
+
+// The texts of each action. A pair is a singular and a plural.
+const texts: Record<Action, { title: Key; count: Key; confirm: [Key, Key]; progress: Key; done: [Key, Key] }> = {
+  retry: { title: 'Retry all matching runs?', count: 'To retry', confirm: ['Retry {n} run', 'Retry {n} runs'], progress: 'Retrying runs: {n} of {m}', done: ['{n} run retried', '{n} runs retried'] },
+  cancel: { title: 'Cancel all matching runs?', count: 'To cancel', confirm: ['Cancel {n} run', 'Cancel {n} runs'], progress: 'Canceling runs: {n} of {m}', done: ['{n} run canceled', '{n} runs canceled'] },
+  delete: { title: 'Permanently delete all matching runs?', count: 'To delete', confirm: ['Delete {n} run', 'Delete {n} runs'], progress: 'Deleting runs: {n} of {m}', done: ['{n} run deleted', '{n} runs deleted'] },
+};
 
 // openBulk shows what an action on all runs that match would do, before it does anything.
 export const openBulk = (action: Action, query: URLSearchParams, causes: Cause[] = []) =>
-  dialog(t(action === 'retry' ? 'Retry all matching runs?' : 'Cancel all matching runs?'), close => h(Bulk, { action, query: filterOf(query), causes, close }));
+  dialog(t(texts[action].title), close => h(Bulk, { action, query: filterOf(query), causes, close }));
 
 const ways: [name: Key, body: Record<string, number>][] = [
   ['Retry 10 first, then the rest if they succeed', { first: 10 }],
@@ -49,10 +57,11 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
     dialogBody(
       facts(
         ['Filter', h('span.row.wrap', chips(query, causes).map(c => h('span.chip', { key: c.name }, h('span.faint', c.name), h('b.clip', c.text))), ![...query].length && t('all runs'))],
-        [retry ? 'To retry' : 'To cancel', h('b.num', tn('{n} run', '{n} runs', p.will))],
+        [texts[action].count, h('b.num', tn('{n} run', '{n} runs', p.will))],
         !!p.left?.length && ['Excluded', p.left.map(x => h('div', { key: x.reason }, `${num(x.n)} · ${leftWord(x.reason)}`))],
       ),
       retry && !!p.workflows && note('amber', 'warn', t('Workflows among these runs: {n}. Their retry may repeat steps that succeeded. Open one to view its retry plan.', { n: p.workflows })),
+      action === 'delete' && h('p', deletionNotice()),
       p.refused && note('ruby', 'failed', p.refused),
       retry
         ? h(
@@ -90,7 +99,7 @@ function Bulk({ action, query, causes, close }: { action: Action; query: URLSear
     ),
     dialogFoot(
       button(t('Go back'), close, { kind: 'quiet' }),
-      button(retry ? tn('Retry {n} run', 'Retry {n} runs', p.will) : tn('Cancel {n} run', 'Cancel {n} runs', p.will), yes, {
+      button(tn(...texts[action].confirm, p.will), yes, {
         kind: retry ? 'primary' : 'danger primary',
         disabled: !p.will || !!p.refused || !sure,
       }),
@@ -129,21 +138,22 @@ export function Operations() {
     'div.operations',
     operations.value.map(o => {
       const over = isOver(o);
-      const retry = o.action === 'retry';
+      const text = texts[o.action as Action];
       const say =
         o.state === 'first'
           ? t('Retrying 10 runs first. The rest follow if they succeed.')
           : o.state === 'done'
-            ? tn(retry ? '{n} run retried' : '{n} run canceled', retry ? '{n} runs retried' : '{n} runs canceled', o.done)
+            ? tn(...text.done, o.done)
             : o.state === 'stopped' || o.state === 'failed'
               ? t('Stopped after {n} of {m}', { n: o.done, m: o.expected })
-              : t(retry ? 'Retrying runs: {n} of {m}' : 'Canceling runs: {n} of {m}', { n: o.done, m: o.expected });
+              : t(text.progress, { n: o.done, m: o.expected });
       return h(
         'section.operation',
         { key: o.id, role: 'status' },
         over && mark(o.state !== 'done' || o.outcomes?.failed ? 'warn' : o.outcomes?.pending ? 'running' : 'succeeded'),
         h('div.stack.tight.grow', h('span', say, outcomes(o), o.reason && h('span.muted', ` · ${stopReason(o.reason)}`)), !over && h('progress', { max: o.expected || 1, value: o.done })),
-        over && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
+        over && o.action === 'delete' && purgeButton(),
+        over && o.action !== 'delete' && link(`${mount}runs?${resultFilter(o)}`, t('View runs')),
         over
           ? h('button.btn.quiet.icon.tiny', { type: 'button', 'aria-label': t('Close'), onclick: () => dismiss(o.id) }, icon('x', 13))
           : button(t('Stop'), () => stop(o.id), { kind: 'tiny' }),

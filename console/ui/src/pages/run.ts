@@ -15,6 +15,7 @@ import { type Key, num, t, tn, tx, word } from '../words';
 import { approvalButtons } from './approval';
 import { Advice } from './ask';
 import { FailedCleanups, isFailedCleanup } from './cleanup';
+import { deleteButton } from './deletion';
 import { failurePauseNote, startCleanupButton } from './failurepause';
 import { Log } from './log';
 import { rescheduleButton } from './reschedule';
@@ -159,6 +160,7 @@ function acts(r: Answer, data: Data<Answer>): Kids[] {
       !r.parent &&
       can('enqueue') &&
       button(t('Run again …'), () => ask(t('Run again?'), t('This enqueues a new run with the same input and options.'), t('Enqueue'), () => runAgain(r.id), false, runCall(r.id, 'again, err := s.RunAgain(ctx, id)', 'again')), { icon: 'play' }),
+    deleteButton(r),
   ];
 }
 

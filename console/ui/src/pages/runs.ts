@@ -22,6 +22,7 @@ import { Track } from '../track';
 import type { Cause, Causes, Count, Run, RunPage, Tally } from '../types';
 import { type Key, num, t, tn, tx } from '../words';
 import { openBulk } from './bulk';
+import { deleteRun, deletionNotice } from './deletion';
 import { retryWithPlan } from './retryplan';
 import { openEnqueue } from './enqueue';
 import { FilterLine } from './filterline';
@@ -166,6 +167,7 @@ function head(query: URLSearchParams, list: List, causes: Cause[]) {
     ),
     bad && !noMatches && can('bulk') && can('retry') && button(t('Retry all …'), () => openBulk('retry', query, causes), { kind: 'primary', icon: 'retry', 'data-key': 'r' }),
     live && !noMatches && can('bulk') && can('cancel') && button(t('Cancel all …'), () => openBulk('cancel', query, causes), { icon: 'x' }),
+    [...query.keys()].some(isKey) && !noMatches && can('bulk') && can('delete') && button(t('Delete all …'), () => openBulk('delete', query, causes), { icon: 'x' }),
     can('enqueue') && button(t('New run'), () => openEnqueue(task ?? ''), { icon: 'plus', kind: bad ? '' : 'primary' }),
   );
 }
@@ -381,6 +383,8 @@ function Selection({ query, list, chosen, causes }: { query: URLSearchParams; li
       button(t('Cancel …'), () => ask(tn('Cancel {n} run?', 'Cancel {n} runs?', n), t('This cannot be undone.'), tn('Cancel {n} run', 'Cancel {n} runs', n), () => each(cancelRun), true, runCall([...chosen.peek()][0]!, 'err = s.Cancel(ctx, id) // repeat for each run', 'cancel')), {
         icon: 'x',
       }),
+    can('delete') &&
+      button(t('Delete …'), () => ask(tn('Permanently delete {n} run?', 'Permanently delete {n} runs?', n), deletionNotice(), tn('Delete {n} run', 'Delete {n} runs', n), () => each(deleteRun), true), { icon: 'x' }),
     rest && can('retry') && h('button.link', { type: 'button', onclick: () => openBulk('retry', query, causes) }, t('Retry all {n} matching …', { n: list.total! })),
   );
 }

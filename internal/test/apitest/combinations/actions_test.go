@@ -326,7 +326,7 @@ func (w *world) active(s schedule) bool {
 	return false
 }
 
-// drawChurn enqueues and cancels unrelated runs, which leaves garbage to compact.
+// drawChurn enqueues, cancels and deletes unrelated runs, which leaves garbage to compact.
 func drawChurn(p *plan) func(*world) {
 	c := &call{n: len(p.calls), task: workTask.Name(), opts: options{"In": "24h", "queue": "churn"}}
 	p.calls = append(p.calls, c)
@@ -337,6 +337,12 @@ func drawChurn(p *plan) func(*world) {
 			_, err = w.client().CancelMany(scheduler.Linearizable(w.context()), scheduler.RunFilter{Queues: []string{"churn"}})
 		}
 		w.must("CancelMany", err)
+		for err = scheduler.ErrOutcomeUnknown; errors.Is(err, scheduler.ErrOutcomeUnknown); {
+			_, err = w.client().DeleteMany(w.context(), scheduler.RunFilter{Queues: []string{"churn"}, Limit: 3})
+		}
+		if !errors.Is(err, scheduler.ErrFormatLevel) {
+			w.must("DeleteMany", err)
+		}
 	}
 }
 

@@ -24,6 +24,9 @@ var (
 	job   = scheduler.NewTask[string, string]("job")   // fails if its input starts with "fail"
 	outer = scheduler.NewTask[string, string]("outer") // runs job, then inner
 	inner = scheduler.NewTask[string, string]("inner") // runs job twice; only the second may fail
+	waits = scheduler.NewTask[string, string]("waits") // returns the value of answer
+
+	answer = scheduler.NewSignal[string]("answer")
 )
 
 // app holds the handlers of the tasks above.
@@ -34,13 +37,15 @@ type app struct {
 
 func (a *app) options(more ...scheduler.Option) []scheduler.Option {
 	return append(more,
-		scheduler.WithHandler(job, func(_ context.Context, in string) (string, error) {
+		scheduler.WithHandler(job, func(ctx context.Context, in string) (string, error) {
 			a.calls.Add(1)
+			scheduler.Current(ctx).Logger().Info("processing", "input", in)
 			if strings.HasPrefix(in, "fail") && !a.fixed.Load() {
 				return "", scheduler.Permanent(errors.New("cannot process " + in))
 			}
 			return "result of " + in, nil
 		}),
+		scheduler.WithHandler(waits, func(ctx context.Context, _ string) (string, error) { return answer.Receive(ctx, "answer").Wait(ctx) }),
 		scheduler.WithHandler(outer, func(ctx context.Context, in string) (string, error) {
 			return inner.Step(ctx, "inner", in, scheduler.Needs(job.Step(ctx, "first", "first "+in))).Wait(ctx)
 		}),

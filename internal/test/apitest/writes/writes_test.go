@@ -78,6 +78,9 @@ var writes = map[string]write{
 	"Scheduler.Reschedule":      {(*fx).revivedRun, func(c ctx, f *fx) error { return f.follower.Reschedule(c, f.run, scheduler.In(time.Hour)) }},
 	"Scheduler.RetryMany":       {(*fx).canceledRun, func(c ctx, f *fx) error { return wantOne(f.follower.RetryMany(c, f.filter())) }},
 	"Scheduler.CancelMany":      {(*fx).pendingRun, func(c ctx, f *fx) error { return wantOne(f.follower.CancelMany(c, f.filter())) }},
+	"Scheduler.DeleteRun":       {(*fx).canceledRun, byRun((*scheduler.Scheduler).DeleteRun)},
+	"Scheduler.DeleteMany":      {(*fx).canceledRun, func(c ctx, f *fx) error { return wantOne(f.follower.DeleteMany(c, f.filter())) }},
+	"Scheduler.Purge":           {(*fx).canceledRun, func(c ctx, f *fx) error { return f.follower.Purge(c) }},
 	"Scheduler.Signal":          {(*fx).pendingRun, func(c ctx, f *fx) error { return proceed.Send(c, f.follower, f.run, 1) }},
 	"Scheduler.SendSignal":      {(*fx).revivedRun, func(c ctx, f *fx) error { return apitest.ErrOf(f.follower.SendSignal(c, f.signal())) }},
 	"Scheduler.SendSignal, or start": {(*fx).pendingRun, func(c ctx, f *fx) error {
@@ -135,6 +138,7 @@ var writes = map[string]write{
 	"Client.Reschedule":  {(*fx).revivedRun, func(c ctx, f *fx) error { return f.client.Reschedule(c, f.run, scheduler.In(time.Hour)) }},
 
 	"POST runs/retry":  {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
+	"POST runs/delete": {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
 	"POST runs/cancel": {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
 	"GET runs, resolving an ID for a write": {(*fx).pendingRun, func(c ctx, f *fx) error {
 		var page console.Runs
@@ -172,6 +176,8 @@ func allWrites() map[string]write {
 		"POST runs/{id}/resume":         {(*fx).pendingRun, ""},
 		"POST runs/{id}/again":          {(*fx).pendingRun, ""},
 		"POST runs/{id}/signals/{name}": {(*fx).pendingRun, "1"},
+		"DELETE runs/{id}":              {(*fx).canceledRun, ""},
+		"POST purge":                    {(*fx).canceledRun, ""},
 		"DELETE operations/{id}":        {(*fx).operation, ""},
 		"POST schedules":                {(*fx).schedule, `{"id": "NAME", "timeout": "1m"}`},
 		"PUT schedules/{id}":            {(*fx).schedule, `{"timeout": "1m"}`},

@@ -1,0 +1,86 @@
+package scheduler
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// DeleteRun permanently deletes a finished run with its steps, its logs and the values of
+// the signals that it received. Its ID can then be used again. The audit log records the
+// deletion. The data leaves every node's files within a day, or with [Scheduler.Purge].
+//
+// Errors: [ErrNotFound]; [ErrConflict] if the run or one of its steps is unfinished, or
+// if it is a step of a workflow that still exists; [ErrFormatLevel].
+func (s *Scheduler) DeleteRun(ctx context.Context, id RunID) (err error) {
+	defer annotate(&err, "delete run %v", id)
+	if err := s.checkAndSyncRun(ctx, id); err != nil {
+		return err
+	}
+	return componentsOf(s).node.Runs.Delete(ctx, store.RunID(id))
+}
+
+// DeleteMany calls [Scheduler.DeleteRun] for the newest f.Limit matching finished runs,
+// and returns the number deleted. It is safe to repeat after an error.
+//
+// A step is deleted only with its workflow, and is not counted. If the filter matches a
+// step but not its workflow, both remain. The audit log records the filter without f.Text.
+//
+// Errors: [ErrInvalid] if f has no condition besides Limit; [ErrFormatLevel]; those of
+// [Scheduler.Runs].
+func (s *Scheduler) DeleteMany(ctx context.Context, f RunFilter) (deleted int, err error) {
+	defer annotate(&err, "delete runs")
+	if !f.hasCondition() {
+		return 0, fmt.Errorf("filter must have at least one condition: %w", ErrInvalid)
+	}
+	if err := cmp.Or(s.check(), f.check()); err != nil {
+		return 0, err
+	}
+	if ctx, err = s.catchUp(ctx); err != nil {
+		return 0, err
+	}
+	n := componentsOf(s).node
+	ctx = n.Replica.BulkOperation(ctx, node.WithoutSearchText(f.auditParams()))
+
+	selected := func(yield func(node.BulkRun, error) bool) {
+		for run, err := range n.Runs.List(ctx, f.query(n.Replica.Now())) {
+			if err != nil {
+				yield(node.BulkRun{}, err)
+				return
+			}
+			if run.State.Final() && (run.Step == nil || !n.Runs.DeletedWithWorkflow(run.ID)) && !yield(node.BulkRun{ID: run.ID}, nil) {
+				return
+			}
+		}
+	}
+	for batch, err := range n.Runs.DeleteBatches(ctx, selected, node.BulkSize{Total: f.Limit}) {
+		if err != nil {
+			return deleted, err
+		}
+		done, err := n.Runs.DeleteBatch(ctx, batch)
+		if deleted += done; err != nil {
+			return deleted, err
+		}
+	}
+	return deleted, nil
+}
+
+// Purge removes the data of deleted and expired runs from the files of every node, and
+// waits for the nodes to finish. Without it, they do so within a day. Existing backups
+// and the log archive are not changed.
+//
+// Each node rewrites its database and discards its Raft log, so call Purge once after a
+// series of deletions. A node that is down meanwhile later needs a full copy of the data.
+//
+// Errors: [ErrOutcomeUnknown], naming the nodes, if some failed, did not respond or had
+// not finished when ctx was done; they purge as soon as they can. [ErrFormatLevel].
+func (s *Scheduler) Purge(ctx context.Context) (err error) {
+	defer annotate(&err, "purge deleted data")
+	if err := s.check(); err != nil {
+		return err
+	}
+	return componentsOf(s).node.Purge(ctx)
+}

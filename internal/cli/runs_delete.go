@@ -1,0 +1,34 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// deleteRuns deletes each run, continuing after failures.
+func (a *app) deleteRuns(ctx context.Context, ids []string) error {
+	if err := a.confirm(ctx, "Permanently delete "+strings.Join(ids, ", ")+"?"); err != nil {
+		return err
+	}
+	var errs []error
+	for _, id := range ids {
+		errs = append(errs, a.callAndPrint(ctx, &apiRequest{method: http.MethodDelete, path: "runs/" + id}, details()))
+	}
+	return errors.Join(errs...)
+}
+
+func (a *app) purgeCommand() *cobra.Command {
+	return a.buildCommand(apiCommand{
+		use: "purge", route: "POST purge",
+		run: func(ctx context.Context, r *apiRequest, _ []string) error {
+			if err := a.confirm(ctx, "Rewrite every node's files to remove deleted data now?"); err != nil {
+				return err
+			}
+			return a.callAndPrint(ctx, r, details())
+		},
+	})
+}

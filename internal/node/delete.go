@@ -1,0 +1,192 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/threshold"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// deleteCommandRows is the number of runs and steps after which a deletion continues in
+// another command. A workflow is never split.
+var deleteCommandRows = threshold.New(16_384, 2)
+
+// maxDeleteAttempts limits how often runs that change while they are read are read again.
+const maxDeleteAttempts = 20
+
+// Delete deletes a finished run with its steps. Errors: [store.ErrNotFound];
+// [store.ErrConflict] if it or one of its steps is unfinished, or if it is a step of a
+// workflow that still exists; [store.ErrFormatLevel].
+func (r *RunService) Delete(ctx context.Context, id store.RunID) error {
+	var skipped error
+	_, err := r.deleteAll(ctx, []store.RunID{id}, func(reason error) { skipped = reason })
+	if err != nil {
+		return err
+	}
+	return skipped
+}
+
+// DeleteBatch is like [RunService.Delete] for distinct runs, and returns how many it
+// deleted. It skips runs that conflict or no longer exist.
+func (r *RunService) DeleteBatch(ctx context.Context, ids []store.RunID) (int, error) {
+	return r.deleteAll(ctx, ids, func(error) {})
+}
+
+func (r *RunService) deleteAll(ctx context.Context, ids []store.RunID, skip func(reason error)) (done int, err error) {
+	if err := r.replica.RequireLevel(ctx, format.Erasure.Level(), "deleting runs"); err != nil {
+		return 0, err
+	}
+	if ctx, err = r.replica.CatchUp(ctx); err != nil {
+		return 0, err
+	}
+
+	for attempts := 0; len(ids) > 0; {
+		p, err := r.planDeletion(ctx, ids)
+		if err == nil && len(p.Runs) > 0 {
+			err = r.replica.Call(ctx, store.Command{Kind: store.KindDeleteRuns, DeleteRuns: &p.DeleteRuns})
+		}
+		switch {
+		case err == nil:
+			for _, reason := range p.skipped {
+				skip(reason)
+			}
+			done, ids, attempts = done+p.deleted, ids[p.deleted+len(p.skipped):], 0
+			continue
+		case !errors.Is(err, errOutdated):
+			return done, err
+		case attempts == maxDeleteAttempts:
+			return done, fmt.Errorf("the runs kept changing while they were being deleted: %w", store.ErrConflict)
+		}
+
+		attempts++
+		if err := r.replica.AwaitAllWrites(ctx); err != nil {
+			return done, err
+		}
+		if err := r.replica.raft.Flush(ctx); err != nil {
+			return done, callError(err)
+		}
+	}
+	return done, nil
+}
+
+// A deletionPlan is a command for some leading elements of a list of runs.
+type deletionPlan struct {
+	store.DeleteRuns
+	deleted int     // runs of the list that it deletes
+	skipped []error // why it leaves the others
+}
+
+// planDeletion reads runs from storage. It returns errOutdated if one is not stored yet.
+func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*deletionPlan, error) {
+	p := &deletionPlan{DeleteRuns: store.DeleteRuns{AsOf: r.replica.raft.Status().Flushed}}
+	for _, id := range ids {
+		rows, err := r.rowsToDelete(ctx, id)
+		switch {
+		case errors.Is(err, errOutdated):
+			return nil, err
+		case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrConflict):
+			p.skipped = append(p.skipped, err)
+			continue
+		case err != nil:
+			return nil, err
+		case p.deleted > 0 && len(p.Runs)+len(rows) > deleteCommandRows.Get():
+			return p, nil
+		}
+		p.Runs = append(p.Runs, rows...)
+		p.deleted++
+	}
+	return p, nil
+}
+
+// rowsToDelete returns a finished run followed by its steps, at any depth.
+func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []store.DeletedRun, _ error) {
+	run, err := r.Find(id)
+	switch {
+	case err != nil:
+		return nil, err
+	case !run.State.Final():
+		return nil, fmt.Errorf("run has not finished; cancel it first: %w", store.ErrConflict)
+	case r.belongsToWorkflow(run):
+		return nil, fmt.Errorf("run is a step; delete its workflow %v instead: %w", run.Step.Parent, store.ErrConflict)
+	}
+
+	for pending := []store.RunID{id}; len(pending) > 0; pending = pending[1:] {
+		stored, at, err := r.replica.storage.FinalRun(pending[0])
+		if err != nil {
+			return nil, StorageError(err)
+		}
+		if stored == nil {
+			return nil, errOutdated
+		}
+		if rows = append(rows, stored.AsDeleted(at)); stored.Steps() == nil {
+			continue
+		}
+
+		for step, err := range r.allSteps(ctx, stored.ID) {
+			if err != nil {
+				return nil, err
+			}
+			if !step.State.Final() {
+				return nil, fmt.Errorf("its step %q has not finished: %w", step.Step.Name, store.ErrConflict)
+			}
+			pending = append(pending, step.ID)
+		}
+	}
+	return rows, nil
+}
+
+// DeletedWithWorkflow reports whether a bulk deletion must skip a step, because it belongs
+// to a workflow or has just been deleted with one.
+func (r *RunService) DeletedWithWorkflow(step store.RunID) bool {
+	run, err := r.Find(step)
+	return errors.Is(err, store.ErrNotFound) || err == nil && r.belongsToWorkflow(run)
+}
+
+// belongsToWorkflow reports whether run is a step that can only be deleted with its
+// workflow. Retention may leave steps without one.
+func (r *RunService) belongsToWorkflow(run *store.Run) bool {
+	return run.Step != nil && slices.ContainsFunc([]store.RunID{run.Step.Parent, run.Step.Root}, r.mayExist)
+}
+
+// mayExist reports whether a run exists or cannot be looked up.
+func (r *RunService) mayExist(id store.RunID) bool {
+	if id.IsZero() {
+		return false
+	}
+	_, err := r.Find(id)
+	return !errors.Is(err, store.ErrNotFound)
+}
+
+// DeleteBatches yields the selected runs in batches.
+func (r *RunService) DeleteBatches(_ context.Context, selected iter.Seq2[BulkRun, error], size BulkSize) iter.Seq2[[]store.RunID, error] {
+	return func(yield func([]store.RunID, error) bool) {
+		out, count := batcher{yield: yield, size: size}, 0
+		for c, err := range selected {
+			if err != nil {
+				yield(nil, err)
+				return
+			}
+			if count++; !out.add(c.ID) || count == size.Total {
+				break
+			}
+		}
+		out.flush()
+	}
+}
+
+// WithoutSearchText returns the filter of a bulk deletion as it may be recorded. Search
+// text is omitted, because it is part of the data that is deleted.
+func WithoutSearchText(filter map[string][]string) map[string][]string {
+	if !slices.ContainsFunc(filter["text"], func(text string) bool { return text != "" }) {
+		return filter
+	}
+	filter = maps.Clone(filter)
+	filter["text"] = []string{"…"}
+	return filter
+}

@@ -1,0 +1,207 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A purger removes deleted data from this node's files when the state requests it; see
+// [store.Purge]. The request is replicated and the node records its completion, so a
+// node that is down or crashes meanwhile purges when it returns.
+type purger struct {
+	replica *Replica
+	peers   *PeerClient
+	logs    *runLogService
+	log     *slog.Logger
+
+	// backedUp reports whether the backups no longer need the log up to an index.
+	backedUp func(index uint64) bool
+
+	wakeup  chan struct{}
+	failure atomic.Pointer[purgeFailure] // nil unless the last attempt failed
+}
+
+type purgeFailure struct {
+	Index uint64 `json:"index"`
+	Error string `json:"error"`
+}
+
+// purgeStatus is a node's progress with the purges that the log requests.
+type purgeStatus struct {
+	Applied uint64        `json:"applied"`
+	Purged  uint64        `json:"purged"`
+	Failure *purgeFailure `json:"failure,omitempty"`
+}
+
+const (
+	purgeRetryDelay   = 10 * time.Minute
+	purgePollInterval = 100 * time.Millisecond
+
+	// purgePatience is how long a purge waits for followers and backups that need the log
+	// entries that it deletes, and how long its caller waits for an unreachable node.
+	purgePatience = 20 * time.Second
+)
+
+// noteEvents wakes the purger if an entry may have requested a purge.
+func (p *purger) noteEvents(events []store.Event) {
+	for i := range events {
+		if events[i].Kind == store.EventPruned {
+			chansync.Notify(p.wakeup)
+		}
+	}
+}
+
+func (p *purger) run(ctx context.Context) {
+	timer := time.NewTimer(0)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-p.wakeup:
+			if failed := p.failure.Load(); failed != nil && failed.Index == p.replica.meta().Purge {
+				continue // the timer is set for a retry
+			}
+		case <-timer.C:
+		}
+
+		m := p.replica.meta()
+		if m.Purge == 0 || m.Purge == p.replica.raft.Purged() {
+			p.failure.Store(nil)
+			continue
+		}
+		if _, elapsed := p.replica.Now(); elapsed < m.PurgeDue {
+			timer.Reset(time.Duration(m.PurgeDue - elapsed))
+			continue
+		}
+
+		switch err := p.purge(ctx, m.Purge); {
+		case err == nil:
+			p.failure.Store(nil)
+			p.log.Info("purged deleted data")
+		case ctx.Err() == nil:
+			p.failure.Store(&purgeFailure{m.Purge, err.Error()})
+			p.log.Warn("cannot purge deleted data; retrying later", keyError, err)
+			timer.Reset(purgeRetryDelay)
+		}
+	}
+}
+
+// purge removes the data that was deleted before a log index. The Raft log comes last,
+// because purging it records the completion.
+func (p *purger) purge(ctx context.Context, index uint64) error {
+	if err := p.replica.raft.Flush(ctx); err != nil {
+		return err
+	}
+	if storage, ok := p.replica.storage.(interface{ Purge(context.Context) error }); ok {
+		if err := storage.Purge(ctx); err != nil {
+			return fmt.Errorf("%s: %w", StateFile, err)
+		}
+	}
+	if err := p.logs.purge(ctx); err != nil {
+		return fmt.Errorf("%s: %w", RunLogsFile, err)
+	}
+
+	for started := time.Now(); time.Since(started) < purgePatience && (!p.backedUp(index) || !p.replicated(ctx, index)); {
+		if !clock.Sleep(ctx, purgePollInterval) {
+			return ctx.Err()
+		}
+	}
+	return p.replica.raft.PurgeLog(ctx, index)
+}
+
+// replicated reports whether no reachable follower needs this node's log up to index.
+func (p *purger) replicated(ctx context.Context, index uint64) bool {
+	return !p.replica.raft.Leading() || !slices.ContainsFunc(p.replica.otherNodes(), func(node string) bool {
+		status := p.statusOf(ctx, node)
+		return status != nil && status.Applied < index
+	})
+}
+
+func (p *purger) problems() []health.Problem {
+	if failed := p.failure.Load(); failed != nil {
+		return []health.Problem{health.PurgeFailed.New("", FirstLine(failed.Error))}
+	}
+	return nil
+}
+
+func (p *purger) status() *purgeStatus {
+	return &purgeStatus{Applied: p.replica.raft.Applied(), Purged: p.replica.raft.Purged(), Failure: p.failure.Load()}
+}
+
+// statusOf returns a member's status, or nil if it does not respond.
+func (p *purger) statusOf(ctx context.Context, node string) *purgeStatus {
+	if node == p.replica.id {
+		return p.status()
+	}
+	return p.peers.tryRequest(ctx, node, peerRequest{Purge: true}).Purge
+}
+
+// Purge makes every node remove deleted data from its files, and waits for them. Errors:
+// [cluster.ErrOutcomeUnknown] if a node failed or did not respond, or if ctx is done
+// first, in which case the nodes still purge; [store.ErrFormatLevel].
+func (n *Node) Purge(ctx context.Context) error {
+	if err := n.Replica.RequireLevel(ctx, format.Erasure.Level(), "purging deleted data"); err != nil {
+		return err
+	}
+	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: new(store.Purge)})
+	if err == nil {
+		err = ResultError(res)
+	}
+	if err != nil {
+		return err
+	}
+	if problems := n.purger.await(ctx, res.N); len(problems) > 0 {
+		return errors.Join(context.Cause(ctx), fmt.Errorf("%w: %s; the nodes keep trying", cluster.ErrOutcomeUnknown, strings.Join(problems, "; ")))
+	}
+	return nil
+}
+
+// await waits for the members to perform the purge at index, and describes those that did not.
+func (p *purger) await(ctx context.Context, index uint64) (problems []string) {
+	pending := append(p.replica.otherNodes(), p.replica.id)
+	silentSince := make(map[string]time.Time)
+	for {
+		pending = slices.DeleteFunc(pending, func(node string) bool {
+			status := p.statusOf(ctx, node)
+			if status != nil || silentSince[node].IsZero() {
+				silentSince[node] = time.Now()
+			}
+			switch {
+			case status != nil && status.Purged >= index:
+			case status != nil && status.Failure != nil && status.Failure.Index >= index:
+				problems = append(problems, fmt.Sprintf("node %q failed: %s", node, status.Failure.Error))
+			case time.Since(silentSince[node]) >= purgePatience:
+				problems = append(problems, fmt.Sprintf("node %q does not respond", node))
+			default:
+				return false
+			}
+			return true
+		})
+		if len(pending) == 0 {
+			return problems
+		}
+		if !clock.Sleep(ctx, purgePollInterval) || p.replica.lifecycle.Check() != nil {
+			return append(problems, fmt.Sprintf("nodes %q have not finished", pending))
+		}
+	}
+}
+
+// backedUp reports whether the log archive and the off-site backup have the log up to index.
+func (n *Node) backedUp(index uint64) bool {
+	offsite, ok := n.cfg.Offsite.(interface{ Uploaded() uint64 })
+	return (n.cfg.Backups.Dir == "" || n.backups.Archived() >= index) && (!ok || offsite.Uploaded() >= index)
+}
