@@ -27,8 +27,8 @@ import (
 type schedulerConfig struct {
 	node.Config
 
-	taskDefaults map[string]*runSettings             // run defaults of locally handled tasks
-	decodes      map[string]func(input []byte) error // input validators of those tasks
+	taskDefaults map[string]*runSettings // run defaults of locally handled tasks
+	inputs       map[string]inputChecker // of those tasks
 
 	codec        Codec // Config.Codec is its internal adapter
 	calendars    map[string][]store.Exclusion
@@ -67,7 +67,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 			LogHandler:    telemetry.Standard(slog.LevelWarn),
 		},
 		taskDefaults: make(map[string]*runSettings),
-		decodes:      make(map[string]func([]byte) error),
+		inputs:       make(map[string]inputChecker),
 		drainTimeout: defaultDrainTimeout,
 	}
 
@@ -181,7 +181,7 @@ func newWorkerConfig(opts []Option) (node.Config, error) {
 
 func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
-	d.Handlers, d.taskDefaults, d.decodes = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.decodes)
+	d.Handlers, d.taskDefaults, d.inputs = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.inputs)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
 	d.Tenants = maps.Clone(c.Tenants)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)

@@ -100,7 +100,7 @@ func ExampleScheduler_PauseRun() {
 	}
 	fmt.Println(run.Wait(ctx))
 	// Output:
-	// run is paused until ResumeRun is called
+	// run is paused until it is resumed
 	// hello world <nil>
 }
 

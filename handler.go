@@ -19,9 +19,14 @@ import (
 	"github.com/escapement-go/scheduler/worker"
 )
 
-func checkDecodes[In any](input []byte) error {
-	var in In
-	return json.Unmarshal(input, &in)
+// An inputChecker compares inputs with the type that a handler takes.
+type inputChecker struct {
+	decodes       func(input []byte) error
+	unknownFields func(input []byte) []string
+}
+
+func newInputChecker[In any]() inputChecker {
+	return inputChecker{func(input []byte) error { return json.Unmarshal(input, new(In)) }, fastjson.Unknown[In]}
 }
 
 func handler[In, Out any](f func(context.Context, In) (Out, error)) worker.Handler {

@@ -62,6 +62,7 @@ func (f Finding) String() string {
 //   - minutes in the next week in which many schedules fire
 //   - runs that outlast the tick interval, based on jitter and the last 10,000 runs
 //   - catch-up policies that would start a burst of runs after a one-day outage
+//   - inputs that this node's handler cannot decode, or that have fields it ignores
 //   - queue and tenant settings that are no longer declared, and limits of a queue that
 //     defeat each other
 //

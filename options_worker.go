@@ -16,7 +16,7 @@ func WithHandler[In, Out any](task Task[In, Out], f func(ctx context.Context, in
 	if f == nil {
 		return errorOption(fmt.Errorf("handler of task %q is nil: %w", task.name, ErrInvalid))
 	}
-	return handlerOption(task.name, task.base, handler(f), checkDecodes[In])
+	return handlerOption(task.name, task.base, handler(f), newInputChecker[In]())
 }
 
 // WithFunc registers the handler for a task without a result; see [NewJob].
@@ -30,11 +30,11 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 // handlerOption returns an option that registers a handler. It is separate from its
 // generic callers because referring to *schedulerConfig in generic code would slow
 // the build of every importing package; see [schedulerComponents].
-func handlerOption(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) Option {
-	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, decodes) })
+func handlerOption(name string, base *runSettings, h worker.Handler, inputs inputChecker) Option {
+	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, inputs) })
 }
 
-func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Handler, decodes func(input []byte) error) {
+func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Handler, inputs inputChecker) {
 	switch {
 	case base == nil:
 		c.addError(fmt.Errorf("handler for an uninitialized Task; use NewTask: %w", ErrInvalid))
@@ -47,7 +47,7 @@ func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Ha
 	default:
 		c.Handlers[name] = withBroadcast(h)
 		c.taskDefaults[name] = base
-		c.decodes[name] = decodes
+		c.inputs[name] = inputs
 	}
 }
 

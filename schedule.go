@@ -232,7 +232,7 @@ func (c *schedulerConfig) declarations() *reconcile.Config {
 			if base == nil {
 				return nil
 			}
-			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.decodes[name]}
+			return &reconcile.TaskDefaults{Spec: base.spec, Meta: base.meta, CheckInput: c.inputs[name].decodes, UnknownFields: c.inputs[name].unknownFields}
 		},
 		HasTask: func(task string) bool { return c.Handlers[task] != nil || slices.Contains(c.Tasks, task) },
 		NoTasks: len(c.Handlers)+len(c.Tasks) == 0,

@@ -289,6 +289,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		}
 		return NewTask[json.RawMessage, json.RawMessage](name), nil
 	},
+	DescribeInput: func(s *Scheduler, task string, input []byte) (string, bool) {
+		return componentsOf(s).reconciler.DescribeInput(task, input)
+	},
 	Codec:         func(o Option) worker.Codec { cfg, _ := newSchedulerConfig([]Option{o}); return cfg.Codec }, // New reports the error
 	Worker:        newWorkerConfig,
 	Override:      withOverrides,

@@ -425,6 +425,9 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	})
 
 	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
+		if !node.QueueExists(&q) {
+			continue
+		}
 		stats.Queues = append(stats.Queues, QueueStats{
 			Name: q.Name, Limit: int(q.Limit), Paused: q.Paused, Waiting: q.Waiting, Leased: q.Leased,
 			KeyLimit: int(q.KeyLimit), Rate: publicRate(q.Rate), KeyRate: publicRate(q.KeyRate), MaxWaiting: int(q.MaxWaiting),

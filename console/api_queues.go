@@ -28,6 +28,8 @@ type Queue struct {
 	Longest string `json:"longest,omitempty"` // wait time of the oldest ready run
 	Oldest  *Run   `json:"oldest,omitempty"`  // the oldest ready run
 	Ended   []int  `json:"ended,omitempty"`   // finished runs of the last hour, by minute enqueued
+
+	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
 }
 
 type workerDemandQuery struct {

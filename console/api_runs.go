@@ -15,6 +15,8 @@ type Run struct {
 	Retrying bool   `json:"retrying,omitempty"` // waiting for a retry after a failure
 	Gist     string `json:"gist,omitempty"`     // the input's first scalar fields: "order=4711 amount=5"
 	Cause    string `json:"cause,omitempty"`    // error fingerprint, shared by runs with similar errors
+
+	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
 }
 
 // runsFilter holds the query parameters that select runs for lists, counts and bulk
@@ -57,7 +59,8 @@ type RunPage struct {
 type Runs struct {
 	Runs []Run `json:"runs"`
 
-	Results []scheduler.EnqueueResult `json:"results,omitempty"` // with skip_duplicates: one per requested run; "runs" then omits the duplicates
+	Results  []scheduler.EnqueueResult `json:"results,omitempty"`  // with skip_duplicates: one per requested run; "runs" then omits the duplicates
+	Warnings []Warning                 `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
 }
 
 type runPathParams struct {

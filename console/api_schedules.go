@@ -30,6 +30,8 @@ type Schedule struct {
 	Since    string      `json:"since,omitempty"`    // with as_of: whether it has since been "deleted" or "changed"
 
 	Definition Fields `json:"definition,omitempty"` // full definition; omitted in lists
+
+	Warnings []Warning `json:"warnings,omitempty"` // likely mistakes in the request; only in the response to a write
 }
 
 // Words holds the same text in English and Chinese.

@@ -53,11 +53,15 @@ func (h *enqueueHTTPHandler) enqueue(q *apiRequest, in enqueueInput) (Run, error
 	if err := in.Body.checkNewNames(q.ctx(), h.sched, ""); err != nil {
 		return Run{}, err
 	}
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.checkEnqueue(&in.Body)
+
 	id, err := h.sched.Enqueue(q.ctx(), call)
 	run, resultErr := h.buildResponse(q, in.Body.ID, id, in.Body.matches, err)
 	if isIDConflict(err) && in.Body.wasMerged(resultErr) {
 		return Run{}, fmt.Errorf("this enqueue request was already merged by Debounce into a run that has finished: %w", scheduler.ErrConflict)
 	}
+	run.Warnings = warnings.list
 	return run, resultErr
 }
 

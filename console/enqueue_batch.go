@@ -11,7 +11,10 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Runs, error) {
+func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (out Runs, err error) {
+	warnings := warningCollector{q: q, sched: h.sched}
+	defer func() { out.Warnings = warnings.list }()
+
 	hasKey := q.idempotencyKey() != ""
 	key, err := h.batchKey(q)
 	if err != nil {
@@ -37,6 +40,7 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Ru
 			return Runs{}, err
 		}
 		calls[i] = call
+		warnings.checkEnqueue(req)
 	}
 
 	if in.Body.SkipDuplicates {
@@ -54,7 +58,7 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (Ru
 	}
 
 	q.status = http.StatusCreated
-	out := Runs{Runs: make([]Run, 0, len(ids))}
+	out = Runs{Runs: make([]Run, 0, len(ids))}
 	for _, id := range ids {
 		r, err := reloadRun(q, h.sched, id, nil)
 		if err != nil {

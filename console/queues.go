@@ -263,10 +263,19 @@ func (h *queueHTTPHandler) update(q *apiRequest, in updateQueueLimitsInput) (Que
 	setIfPresent(&next.KeyMaxActive, patch.KeyMaxActive)
 	setIfPresent(&next.KeyBreaker, patch.KeyBreaker)
 	setIfPresent(&next.StrictRate, patch.StrictRate)
+
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.checkQueue(in.Name)
 	if err := h.sched.SetQueue(q.ctx(), in.Name, next); err != nil {
 		return Queue{}, err
 	}
-	return h.get(q, in.queuePathParams)
+	out, err := h.get(q, in.queuePathParams)
+	out.Warnings = warnings.list
+	return out, err
+}
+
+func (h *queueHTTPHandler) delete(q *apiRequest, in queuePathParams) (noContent, error) {
+	return noContent{}, internals.Error(internals.Node(h.sched).DeleteQueue(q.ctx(), in.Name), "delete queue %q", in.Name)
 }
 
 func setIfPresent[T any](field, patch *T) {

@@ -49,5 +49,10 @@ func (h *runHTTPHandler) reschedule(q *apiRequest, in rescheduleInput) (Run, err
 			return Run{}, err
 		}
 	}
-	return reloadRun(q, h.sched, in.ID, h.sched.Reschedule(q.ctx(), in.ID, opts...))
+
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.checkQueue(change.Queue)
+	run, err := reloadRun(q, h.sched, in.ID, h.sched.Reschedule(q.ctx(), in.ID, opts...))
+	run.Warnings = warnings.list
+	return run, err
 }

@@ -118,7 +118,11 @@ func (h *runHTTPHandler) signal(q *apiRequest, in signalInput) (Run, error) {
 		// Clients that always send a key must keep working during a rolling upgrade.
 		err = h.sched.Signal(q.ctx(), req.Run, req.Name, req.Value)
 	}
-	return reloadRun(q, h.sched, in.ID, err)
+	run, err := reloadRun(q, h.sched, in.ID, err)
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.checkSignal(&run, in.Name)
+	run.Warnings = warnings.list
+	return run, err
 }
 
 // withApprover sets the "by" field of an approval signal to user, so that a client

@@ -7,9 +7,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/suggest"
 )
 
 type scheduleWriteHTTPHandler struct {
@@ -41,7 +44,30 @@ func (h *scheduleWriteHTTPHandler) upsert(q *apiRequest, in upsertScheduleInput)
 		}
 	}
 
-	return h.setFields(q, &prev, in.Body)
+	out, err := h.setFields(q, &prev, in.Body)
+	if prev.Version == 0 && errors.Is(err, scheduler.ErrInvalid) && in.Body.text("id") != "" && !in.Body.hasTrigger() {
+		err = h.missingScheduleError(q, in.id)
+	}
+	return out, err
+}
+
+func (f Fields) hasTrigger() bool {
+	return slices.ContainsFunc([]string{"cron", "every", "after", "after_all", "times", "custom"}, func(name string) bool { return f[name] != nil })
+}
+
+// missingScheduleError rejects what was probably meant as an update of another schedule.
+func (h *scheduleWriteHTTPHandler) missingScheduleError(q *apiRequest, id string) error {
+	near := suggest.Nearest(id, func(yield func(string) bool) {
+		for s, err := range h.sched.Schedules(q.ctx()) {
+			if err != nil || q.scope.contains(s.Tenant, s.Queue) && !yield(s.ID) {
+				return
+			}
+		}
+	})
+	if near != "" {
+		return invalid(message.NoSuchScheduleNear, id, near)
+	}
+	return invalid(message.NoSuchSchedule, id)
 }
 
 func (h *scheduleWriteHTTPHandler) update(q *apiRequest, in updateScheduleInput) (Schedule, error) {
@@ -93,13 +119,27 @@ func (h *scheduleWriteHTTPHandler) setFields(q *apiRequest, prev *scheduler.Sche
 	if q.http.Header.Get("If-Match") != "" {
 		version = prev.Version
 	}
+	warnings := warningCollector{q: q, sched: h.sched}
+	warnings.checkQueue(target.Queue)
+	if fields["input"] != nil {
+		warnings.checkInput(target.Task, fields["input"])
+	}
+	for _, s := range steps {
+		step := s.stepTarget(target)
+		if warnings.checkQueue(step.Queue); s["input"] != nil {
+			warnings.checkInput(step.Task, s["input"])
+		}
+	}
+
 	err = h.sched.DefineSchedule(q.ctx(), prev.ID, version, body)
 	if errors.Is(err, scheduler.ErrConflict) && version != 0 {
 		if current, findErr := findSchedule(q.ctx(), h.sched, prev.ID); findErr == nil {
 			err = cmp.Or(h.checkVersion(q, &current), err) // lost a race with another update
 		}
 	}
-	return h.reload(q, prev.ID, locateFieldError(err, body))
+	out, err := h.reload(q, prev.ID, locateFieldError(err, body))
+	out.Warnings = warnings.list
+	return out, err
 }
 
 func (h *scheduleWriteHTTPHandler) pause(q *apiRequest, in schedulePathParams) (Schedule, error) {

@@ -26,6 +26,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// defaults, which are nil unless this node has the handler.
 	Task func(s Scheduler, name string) (task any, defaults *store.Spec)
 
+	// DescribeInput says whether this node's handler of a task rejects input or
+	// ignores some of its fields. The text is empty if it does neither.
+	DescribeInput func(s Scheduler, task string, input []byte) (text string, rejected bool)
+
 	// Replay turns an exported recording into a read-only scheduler, and returns
 	// the decisions that opts changed.
 	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.ReplayMismatch, error)

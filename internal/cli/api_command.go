@@ -27,6 +27,7 @@ type apiCommand struct {
 	required   []string      // flags that must be given
 	runIDFlag  string        // field whose values are run IDs, which may be abbreviated
 	idempotent bool          // adds --idempotency-key
+	blocks     bool          // the command waits or streams, so it has no --watch
 	confirm    string        // confirmation prompt; a format string for the first argument
 	renderer   tableRenderer // default: all fields
 
@@ -38,12 +39,13 @@ type apiCommand struct {
 func (a *app) buildCommand(c apiCommand) *cobra.Command {
 	method, path, _ := strings.Cut(c.route, " ")
 	summary, flags := a.spec.operation(method, path)
-	r := &apiRequest{method: method, path: path, query: url.Values{}, header: http.Header{}}
+	header := http.Header{}
 	if c.renderer == nil {
 		c.renderer = details()
 	}
 
 	cmd := newCommand(c.use, cmp.Or(c.short, summary), func(ctx context.Context, args []string) error {
+		r := &apiRequest{method: method, path: path, query: url.Values{}, header: header.Clone()}
 		rest, err := a.fillPath(ctx, r, args)
 		if err != nil {
 			return err
@@ -79,9 +81,12 @@ func (a *app) buildCommand(c apiCommand) *cobra.Command {
 			if key == "" {
 				return errors.New("must not be empty")
 			}
-			r.header.Set("Idempotency-Key", key)
+			header.Set("Idempotency-Key", key)
 			return nil
 		})
+	}
+	if method == http.MethodGet && !c.blocks {
+		a.addWatchFlag(cmd)
 	}
 	cmd.ValidArgsFunction = a.completeName
 	return cmd

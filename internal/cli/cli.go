@@ -8,6 +8,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -39,6 +40,7 @@ type app struct {
 // Run executes a command line, without the program name, and returns the exit code.
 func Run(ctx context.Context, args []string, env Env) int {
 	a := &app{Env: env, client: &apiClient{env: env}, spec: loadSpec()}
+	a.client.warn = func(text string) { a.notef("Warning: %s", text) }
 	root := a.rootCommand()                   //nolint:contextcheck // cobra passes ctx to the commands
 	root.SetArgs(append([]string{}, args...)) // for nil, cobra would read os.Args
 
@@ -71,14 +73,13 @@ func (a *app) rootCommand() *cobra.Command {
 		Use: "escapement",
 		Long: `Operate an Escapement job scheduler.
 
-Online commands connect to the console at --url or ESCAPEMENT_URL. They
-authenticate with ESCAPEMENT_TOKEN, or with ESCAPEMENT_USER and
-ESCAPEMENT_PASSWORD. Offline commands work on files and buckets.`,
+Online commands connect to the console at --url or ESCAPEMENT_URL, or to that
+of a named context. They authenticate with ESCAPEMENT_TOKEN, or with
+ESCAPEMENT_USER and ESCAPEMENT_PASSWORD. Offline commands work on files and
+buckets.`,
+		Version:       buildVersion(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
-	}
-	if info, ok := debug.ReadBuildInfo(); ok {
-		root.Version = info.Main.Version
 	}
 	root.SetOut(a.Stdout)
 	root.SetErr(a.Stderr)
@@ -87,15 +88,38 @@ ESCAPEMENT_PASSWORD. Offline commands work on files and buckets.`,
 	flags.BoolVar(&a.json, "json", false, "print JSON instead of tables")
 	flags.BoolVarP(&a.yes, "yes", "y", false, "skip confirmation prompts")
 
-	online := []*cobra.Command{a.runsCommand(), a.schedulesCommand(), a.queuesCommand(), a.nodesCommand(), a.healthCommand(), a.backupCommand()}
+	online := append(a.reportCommands(),
+		a.statusCommand(), a.healthCommand(), a.eventsCommand(), a.versionCommand(), a.backupCommand(),
+		a.runsCommand(), a.schedulesCommand(), a.queuesCommand(), a.tenantsCommand(), a.calendarsCommand(), a.nodesCommand(),
+	)
 	for _, cmd := range online {
 		a.client.addFlags(cmd.PersistentFlags())
+		cmd.PersistentFlags().FuncP("output", "o", "output `format`: table or json", a.setOutput)
+		if cmd.HasSubCommands() { // for those who put the verb first, as in "get runs"
+			cmd.SuggestFor = []string{"get", "describe", "list", "show"}
+		}
 	}
 	addSection(root, "Online commands:", online...)
-	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand())
+	offline := append((&recoveryCommands{app: a}).commands(), a.lintCommand(), a.importCommand(), a.contextCommand())
 	addSection(root, "Offline commands:", offline...)
 	addSection(root, "Server:", a.serveCommand())
 	return root
+}
+
+func (a *app) setOutput(format string) error {
+	if format != "table" && format != "json" {
+		return errors.New("must be table or json")
+	}
+	a.json = format == "json"
+	return nil
+}
+
+// buildVersion returns the tool's module version, which is "(devel)" in a checkout.
+func buildVersion() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" {
+		return info.Main.Version
+	}
+	return "(devel)"
 }
 
 func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -109,9 +133,28 @@ func addSection(root *cobra.Command, title string, commands ...*cobra.Command) {
 // parentCommand returns a command that only groups subcommands. Unlike cobra's
 // default, it fails if a subcommand is misspelled.
 func parentCommand(name, short string, children ...*cobra.Command) *cobra.Command {
-	cmd := &cobra.Command{Use: name, Short: short, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
+	cmd := &cobra.Command{
+		Use: name, Short: short, Args: rejectSubcommand, SuggestionsMinimumDistance: 2,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	for _, child := range children {
+		child.Aliases = append(child.Aliases, verbAliases[child.Name()]...)
+	}
 	cmd.AddCommand(children...)
 	return cmd
+}
+
+// verbAliases holds the names that other tools have for our subcommands.
+var verbAliases = map[string][]string{"show": {"get", "describe"}, "list": {"ls"}}
+
+func rejectSubcommand(cmd *cobra.Command, args []string) error {
+	err := cobra.NoArgs(cmd, args)
+	if err != nil {
+		if near := cmd.SuggestionsFor(args[0]); len(near) > 0 {
+			err = fmt.Errorf("%w; did you mean %s?", err, strings.Join(near, " or "))
+		}
+	}
+	return err
 }
 
 // newCommand returns a command that accepts the arguments named in use, where

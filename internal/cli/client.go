@@ -30,16 +30,18 @@ import (
 
 // An apiClient calls the console's HTTP API. It is not safe for concurrent use.
 type apiClient struct {
-	env Env
+	env  Env
+	warn func(text string) // receives the warnings in the response to a write
 
 	// Flag values.
-	url, caFile string
-	headers     []string
-	timeout     time.Duration
+	url, caFile, context string
+	headers              []string
+	timeout              time.Duration
 
-	base      *url.URL // set by configure
-	transport http.RoundTripper
-	index     uint64 // highest log index seen, for monotonic reads behind a load balancer
+	base        *url.URL // set by configure
+	transport   http.RoundTripper
+	credentials credentials
+	index       uint64 // highest log index seen, for monotonic reads behind a load balancer
 }
 
 type apiRequest struct {
@@ -56,6 +58,7 @@ func newGetRequest(path string, query url.Values) *apiRequest {
 
 func (c *apiClient) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.url, "url", "", "URL of the console (default $ESCAPEMENT_URL)")
+	flags.StringVar(&c.context, "context", "", "`name` of the context to connect with (default $ESCAPEMENT_CONTEXT)")
 	flags.StringVar(&c.caFile, "ca-file", "", "PEM file of trusted certificate authorities (default $ESCAPEMENT_CA_FILE)")
 	flags.StringArrayVarP(&c.headers, "header", "H", nil, "additional request header, as `'Name: value'`")
 	flags.DurationVar(&c.timeout, "request-timeout", 40*time.Second, "time limit per request, except for logs and backups")
@@ -66,16 +69,23 @@ func (c *apiClient) configure() error {
 	if c.base != nil {
 		return nil
 	}
-	base, err := url.Parse(strings.TrimSpace(cmp.Or(c.url, c.env.Getenv("ESCAPEMENT_URL"))))
-	if err != nil || base.Host == "" || base.Scheme != "http" && base.Scheme != "https" {
-		return exitErrorf(exitUsage, "set --url or ESCAPEMENT_URL to the console's URL, such as https://example.com/admin/jobs")
+	target, err := c.selectContext()
+	if err != nil {
+		return err
+	}
+	base := parseConsoleURL(target.URL)
+	if base == nil {
+		return exitErrorf(exitUsage, "set --url or ESCAPEMENT_URL to the console's URL, such as https://example.com/admin/jobs, or select a context")
+	}
+	if c.credentials, err = target.credentials(c.env.Getenv); err != nil {
+		return err
 	}
 	if c.timeout <= 0 {
 		return exitErrorf(exitUsage, "--request-timeout must be positive, got %v", c.timeout)
 	}
 
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	if file := cmp.Or(c.caFile, c.env.Getenv("ESCAPEMENT_CA_FILE")); file != "" {
+	if file := cmp.Or(c.caFile, target.CAFile, c.env.Getenv("ESCAPEMENT_CA_FILE")); file != "" {
 		pem, err := os.ReadFile(file)
 		if err != nil {
 			return exitErrorf(exitUsage, "--ca-file: %w", err)
@@ -91,6 +101,15 @@ func (c *apiClient) configure() error {
 	return nil
 }
 
+// parseConsoleURL returns nil unless text is an absolute http or https URL.
+func parseConsoleURL(text string) *url.URL {
+	u, err := url.Parse(strings.TrimSpace(text))
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+		return nil
+	}
+	return u
+}
+
 func (c *apiClient) call(ctx context.Context, r *apiRequest, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -100,8 +119,17 @@ func (c *apiClient) call(ctx context.Context, r *apiRequest, out any) error {
 	}
 	defer body.Close() //nolint:errcheck // read-only
 
-	if err := json.NewDecoder(body).Decode(out); err != nil {
+	var doc json.RawMessage
+	if err = json.NewDecoder(body).Decode(&doc); err == nil {
+		err = json.Unmarshal(doc, out)
+	}
+	if err != nil {
 		return r.lostResponseError(fmt.Errorf("read response: %w", err))
+	}
+	if r.method != http.MethodGet {
+		for _, warning := range jsonElements(jsonField(doc, "warnings")) {
+			c.warn(formatCell(jsonField(warning, "text")))
+		}
 	}
 	return nil
 }
@@ -177,13 +205,12 @@ func (c *apiClient) newHTTPRequest(ctx context.Context, r *apiRequest) (*http.Re
 	maps.Copy(req.Header, r.header)
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Escapement-Index", strconv.FormatUint(c.index, 10))
-	getenv := c.env.Getenv
 	if password, ok := c.base.User.Password(); ok {
 		req.SetBasicAuth(c.base.User.Username(), password)
-	} else if token := strings.TrimSpace(getenv("ESCAPEMENT_TOKEN")); token != "" {
-		req.Header.Set("Authorization", "Bearer "+token)
-	} else if password := getenv("ESCAPEMENT_PASSWORD"); password != "" {
-		req.SetBasicAuth(cmp.Or(getenv("ESCAPEMENT_USER"), getenv("USER"), getenv("USERNAME")), password)
+	} else if c.credentials.token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.credentials.token)
+	} else if c.credentials.password != "" {
+		req.SetBasicAuth(c.credentials.user, c.credentials.password)
 	}
 	for _, header := range c.headers {
 		name, value, ok := strings.Cut(header, ":")

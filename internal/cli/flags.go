@@ -46,8 +46,13 @@ func (f *apiFlag) register(cmd *cobra.Command) {
 	if f.schema.kind() == "boolean" {
 		flag.NoOptDefVal = "true"
 	}
+	if f.inQuery && f.field == "state" { // its schema has no enum, since it also accepts lists
+		choices = runStates
+	}
 	_ = cmd.RegisterFlagCompletionFunc(f.name(), cobra.FixedCompletions(choices, cobra.ShellCompDirectiveNoFileComp)) // the flag exists
 }
+
+var runStates = []string{"scheduled", "retrying", "blocked", "ready", "assigned", "running", "succeeded", "failed", "canceled", "expired", "skipped"}
 
 func (f *apiFlag) Set(text string) error {
 	f.rawValues = append(f.rawValues, text)

@@ -123,7 +123,7 @@ func TestUsage_RejectsBadInput(t *testing.T) {
 func TestHealth_ExitCodes(t *testing.T) {
 	withServer(t, func(sh *shell) {
 		sh.run("health", 0, `role: +leader`)
-		sh.run("nodes list --url http://localhost/jobs/api/v1", 0, `a +- +true +true`)
+		sh.run("nodes list --url http://localhost/jobs/api/v1", 0, `a +ok +- +true +true`)
 		sh.run("nodes workers", 0, `await, echo`)
 		sh.run("health --url http://localhost/jobs/runs", 1, `check that --url`)
 		sh.run("health --url http://localhost/other", 1, `check that --url`)

@@ -33,10 +33,7 @@ func (a *app) print(result any, renderers ...tableRenderer) error {
 		return a.printJSON(doc.String())
 	}
 
-	var rows [][]string
-	for _, render := range renderers {
-		rows = appendSection(rows, render(doc.Bytes()))
-	}
+	rows := sections(renderers...)(doc.Bytes())
 	var out bytes.Buffer
 	w := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
@@ -63,6 +60,16 @@ func (a *app) printJSON(doc string) error {
 	}
 	_, err := io.WriteString(a.Stdout, b.String())
 	return err
+}
+
+// sections returns a renderer that separates the output of several by empty lines.
+func sections(renderers ...tableRenderer) tableRenderer {
+	return func(doc json.RawMessage) (rows [][]string) {
+		for _, render := range renderers {
+			rows = appendSection(rows, render(doc))
+		}
+		return rows
+	}
 }
 
 func appendSection(rows, section [][]string) [][]string {
@@ -96,15 +103,34 @@ func table(path string, columns ...string) tableRenderer {
 // maxErrorWidth limits errors in tables, since they may contain stack traces.
 const maxErrorWidth = 80
 
+// shortenError returns the first line of an error. Of a long line it keeps mainly the
+// end, where a wrapped error has its cause.
+func shortenError(text string) string {
+	const head = 20
+	text, _, more := strings.Cut(text, "\n")
+	if runes := []rune(text); len(runes) > maxErrorWidth {
+		text = string(runes[:head]) + "..." + string(runes[len(runes)-(maxErrorWidth-head):])
+	}
+	if more {
+		text += " ..."
+	}
+	return text
+}
+
 func tableCell(item json.RawMessage, field string) string {
 	text := fieldText(field, jsonPath(item, field))
 	switch {
+	case field == "state" && string(jsonPath(item, "paused")) == "true" && text != "running": // a running attempt continues
+		return "paused"
+	case field == "clock_offset" && text != "-":
+		offset, _ := time.ParseDuration(text) // the server formatted it
+		return offset.Round(time.Millisecond).String()
 	case field == "state" && string(jsonPath(item, "retrying")) == "true":
 		return "retrying" // the name that --state uses
 	case (field == "from" || field == "to") && text != "-": // a rounded bound could lie outside its range
 		return strings.Trim(string(jsonPath(item, field)), `"`)
-	case field == "error" && len([]rune(text)) > maxErrorWidth:
-		return string([]rune(text)[:maxErrorWidth]) + "..."
+	case field == "error":
+		return shortenError(text)
 	}
 	return text
 }

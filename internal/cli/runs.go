@@ -40,10 +40,8 @@ func (p runPage) columns() []string {
 }
 
 func (a *app) runsCommand() *cobra.Command {
-	return parentCommand("runs", "List, inspect and control runs",
+	return parentCommand("runs", "List, inspect and control runs", append(a.inspectCommands(),
 		a.listRunsCommand(),
-		a.buildCommand(apiCommand{use: "show RUN", route: "GET runs/{id}", short: "Show a run with its input, result and attempts", renderer: runDetails}),
-		a.buildCommand(apiCommand{use: "explain RUN", route: "GET runs/{id}/explain", renderer: details("run")}),
 		a.logsCommand(),
 		a.buildEnqueue(apiCommand{
 			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
@@ -58,7 +56,7 @@ func (a *app) runsCommand() *cobra.Command {
 			example: "  escapement runs reschedule 178f35 --in 2h --priority high",
 		}),
 		a.buildCommand(apiCommand{
-			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"},
+			use: "wait RUN", route: "GET runs/{id}", short: "Wait for a run to finish, and fail unless it succeeds", hidden: []string{"as_of"}, blocks: true,
 			run: func(ctx context.Context, r *apiRequest, _ []string) error { return a.waitForRun(ctx, r) },
 		}),
 		a.bulkCommand("Retry"),
@@ -72,7 +70,8 @@ func (a *app) runsCommand() *cobra.Command {
 			use: "signal RUN NAME [VALUE]", route: "POST runs/{id}/signals/{name}", idempotent: true, run: a.sendSignal,
 			example: `  escapement runs signal 178f35 go-live '{"approved": true}'`,
 		}),
-	)
+		a.buildEnqueue(apiCommand{use: "again RUN", route: "POST runs/{id}/again"}),
+	)...)
 }
 
 // resolveRunID returns the full run ID for text. The console shows only the last
@@ -114,6 +113,9 @@ func (a *app) listRunsCommand() *cobra.Command {
 			}
 			if page.Next != "" && !a.json {
 				defer a.notef("More runs may match. Raise --limit to list them.")
+			}
+			if r.query.Has("parent") && !a.json {
+				page.sortSteps()
 			}
 			return a.print(page, table("runs", page.columns()...))
 		},

@@ -18,7 +18,7 @@ import (
 func (a *app) logsCommand() *cobra.Command {
 	logs := &logPrinter{app: a, next: make(map[int]int64)}
 	cmd := a.buildCommand(apiCommand{
-		use: "logs RUN", route: "GET runs/{id}/log", short: "Print or follow a run's log", hidden: []string{"as"},
+		use: "logs RUN", route: "GET runs/{id}/log", short: "Print or follow a run's log", hidden: []string{"as"}, blocks: true,
 		run: func(ctx context.Context, r *apiRequest, _ []string) error { return logs.run(ctx, r) },
 	})
 	cmd.Flags().BoolVarP(&logs.follow, "follow", "f", false, "print new lines until the run finishes")

@@ -16,7 +16,7 @@ func TestRuns_Lifecycle(t *testing.T) {
 		id := sh.run(`runs enqueue echo "hello" --at +1h --queue mail --priority high --attempts 2 --meta order=0042 --meta to=a,b=c`, 0)
 		short := id[len(id)-6:]
 		sh.run("runs show "+short, 0, `queue: +mail`, `priority: +high`, `due: +2000-01-01T01:00`, `{"order":"0042","to":"a,b=c"}`)
-		sh.run("runs explain "+short, 0, `reason: +\w`, `due +false`)
+		sh.run("runs explain "+short, 0, `reason: +\w`, `due +blocks`)
 		sh.run("runs list --state scheduled,ready --meta order=0042 --from -1h", 0, id+` +echo +scheduled +mail`)
 		sh.run("runs list --meta order=42 --json", 0, `"runs": \[\]`)
 		sh.run(`runs list --task ["echo"]`, 2, `repeat the flag`)

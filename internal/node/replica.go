@@ -224,20 +224,10 @@ func (r *Replica) PutQueue(ctx context.Context, q store.Queue, part store.QueueP
 		return fmt.Errorf("%w: the tenant is not configured and has no runs; create it with SetTenant", err)
 	}
 	hint := "the queue is not configured and has no runs; create it with SetQueue"
-	if suggestion := suggest.Nearest(q.Name, r.queueNames()); suggestion != "" {
+	if suggestion := suggest.Nearest(q.Name, r.QueueNames()); suggestion != "" {
 		hint = fmt.Sprintf("did you mean %q?", suggestion)
 	}
 	return fmt.Errorf("%w: %s", err, hint)
-}
-
-func (r *Replica) queueNames() iter.Seq[string] {
-	return func(yield func(string) bool) {
-		for q := range cluster.Walk(r.raft, (*store.State).AllQueues) {
-			if !yield(q.Name) {
-				return
-			}
-		}
-	}
 }
 
 // Members returns the cluster's nodes, sorted by ID.

@@ -1,6 +1,7 @@
 import { signal } from '@preact/signals';
 import { api, asOf } from './router';
 import { exactNow } from './time';
+import type { Warning } from './types';
 
 // The console uses the HTTP API and nothing else: what a page shows, a program can ask for too.
 
@@ -27,6 +28,9 @@ export const seen = () => index;
 
 // heard is when the server has last answered, and lost since when it does not.
 export const lost = signal(0);
+
+// warnings holds the likely mistakes in the last write that had any, until the user dismisses them.
+export const warnings = signal<Warning[]>([]);
 
 // Numbers over 2^53 stay as they were written: a 19-digit ID must not change its last digits on the way to the screen.
 const raw = (JSON as any).rawJSON as ((text: string) => unknown) | undefined;
@@ -68,7 +72,11 @@ export async function call<T>(method: string, path: string, body?: unknown, opti
   if (shown > index) index = shown;
 
   const text = await answer.text();
-  if (answer.ok) return (text ? parse(text) : undefined) as T;
+  if (answer.ok) {
+    const value = text ? parse(text) : undefined;
+    if (method !== 'GET' && value?.warnings) warnings.value = value.warnings;
+    return value as T;
+  }
   let problem: Record<string, any> = { title: answer.statusText };
   if (answer.headers.get('Content-Type')?.includes('json')) problem = parse(text);
   throw new Problem(answer.status, problem);

@@ -1,5 +1,6 @@
 import { useEffect, useErrorBoundary } from 'preact/hooks';
 import { lost } from './api';
+import { Warnings } from './warnings';
 import { Floats, openMenu } from './floats';
 import { type Kids, h } from './h';
 import { icon } from './icons';
@@ -73,6 +74,7 @@ const Header = () =>
     'header.header',
     meta.value?.unauthenticated && h('div.unauthenticated', { role: 'note' }, t('This console has no authentication. A proxy or tunnel on this machine would open it to anyone.')),
     h(Connection),
+    h(Warnings),
     h(
       'div.bar',
       h('a.brand', { href: mount }, h(Wheel), h('b', 'Escapement'), meta.value?.title && h('span.clip', meta.value.title)),

@@ -600,6 +600,7 @@ export type Queue = {
   strict_rate?: boolean;
   tripped_keys?: number;
   waiting: number;
+  warnings?: Array<Warning>;
 };
 
 export type QueueBounds = {
@@ -738,6 +739,7 @@ export type Run = {
   undone?: boolean;
   unique_key?: string;
   unread_signals?: Array<UnreadSignal>;
+  warnings?: Array<Warning>;
   worker?: string;
 };
 
@@ -751,6 +753,7 @@ export type RunPage = {
 export type Runs = {
   results?: Array<EnqueueResult>;
   runs: Array<Run>;
+  warnings?: Array<Warning>;
 };
 
 export type Schedule = {
@@ -775,6 +778,7 @@ export type Schedule = {
   trigger?: Record<string, unknown>;
   version?: number;
   waiting?: number;
+  warnings?: Array<Warning>;
   zone?: string;
 };
 
@@ -869,6 +873,7 @@ export type Step = {
   undone?: boolean;
   unique_key?: string;
   unread_signals?: Array<UnreadSignal>;
+  warnings?: Array<Warning>;
   worker?: string;
 };
 
@@ -1078,6 +1083,11 @@ export type Version = {
 
 export type Versions = {
   versions: Array<Version>;
+};
+
+export type Warning = {
+  kind: string;
+  text: string;
 };
 
 export type Words = {

@@ -137,6 +137,8 @@ type TaskDefaults struct {
 	Spec       store.Spec
 	Meta       []store.Pair
 	CheckInput func(input []byte) error // fails if the handler cannot decode input
+
+	UnknownFields func(input []byte) []string // those that the handler ignores; may be nil
 }
 
 // Author returns the default author of schedule changes: c.App and c.Generation, as in

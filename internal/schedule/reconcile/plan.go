@@ -90,6 +90,7 @@ func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, n
 	slices.SortFunc(p.Schedules, byID)
 
 	p.Rejected = append(p.Rejected, r.lintQueues(proposed, started)...)
+	p.Rejected = append(p.Rejected, proposed.lintInputs(p.Schedules)...)
 	if undeclared := r.undeclared.Load(); undeclared != nil {
 		p.History.Undeclared = *undeclared
 	}

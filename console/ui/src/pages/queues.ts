@@ -188,6 +188,10 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
       failed(err);
     }
   };
+  const remove = () => {
+    close();
+    dialog(t('Delete the settings of {q}?', { q: q.name }), done => h(DeleteSettings, { name: q.name, close: done, reload }));
+  };
   return [
     dialogBody(
       h('label.block', t('Concurrency limit (cluster-wide)'), h('span.field', input(value, { inputmode: 'numeric', placeholder: t('no limit'), autofocus: true, 'aria-invalid': String(!right) }))),
@@ -206,9 +210,27 @@ function Limit({ queue: q, close, reload }: { queue: Queue; close: () => void; r
       snippet(`// SetQueue replaces all limits; omitted ones are removed\nerr := s.SetQueue(ctx, ${JSON.stringify(q.name)}, scheduler.Queue{${go}})`, `PATCH ${mount}api/v1/queues/${encodeURIComponent(q.name)}\n\n${JSON.stringify(body)}`),
     ),
     dialogFoot(
+      button(t('Delete settings'), remove, { kind: 'quiet danger' }),
       button(t('Go back'), close, { kind: 'quiet' }),
       button(t('Save limits'), save, { kind: 'primary', disabled: !right }),
     ),
+  ];
+}
+
+function DeleteSettings({ name, close, reload }: { name: string; close: () => void; reload: () => unknown }) {
+  const remove = async () => {
+    close();
+    try {
+      await call('DELETE', `queues/${encodeURIComponent(name)}`);
+      toast(t('Settings of {q} deleted', { q: name }));
+      await reload();
+    } catch (err) {
+      failed(err);
+    }
+  };
+  return [
+    dialogBody(h('p', t('All limits are removed. Runs are kept, and a paused queue stays paused.'))),
+    dialogFoot(button(t('Go back'), close, { kind: 'quiet' }), button(t('Delete settings'), remove, { kind: 'danger primary' })),
   ];
 }
 

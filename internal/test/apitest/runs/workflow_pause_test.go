@@ -35,7 +35,7 @@ func TestPauseRun_HoldsTheRunAndItsSteps(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(3 * time.Hour)
-		wantExplanation(t, s, run.ID(), "run is paused until ResumeRun is called")
+		wantExplanation(t, s, run.ID(), "run is paused until it is resumed")
 		apitest.Shutdown(t, s)
 
 		s = apitest.Start(t, options...)

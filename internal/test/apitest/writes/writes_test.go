@@ -190,6 +190,7 @@ func allWrites() map[string]write {
 		"POST schedules/{id}/promote":   {(*fx).scheduleCanary, ""},
 		"POST schedules/{id}/revert":    {(*fx).scheduleCanary, ""},
 		"PATCH queues/{name}":           {(*fx).pendingRun, `{"limit": 1}`},
+		"DELETE queues/{name}":          {(*fx).pendingRun, ""},
 		"POST queues/{name}/pause":      {(*fx).pendingRun, ""},
 		"POST queues/{name}/resume":     {(*fx).pendingRun, ""},
 		"PUT tenants/{name}":            {(*fx).tenant, `{"limit": 2}`},

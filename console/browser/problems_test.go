@@ -1,0 +1,58 @@
+package browser
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+)
+
+func TestOverview_ShowsBannerAndTranslatesProblemByKind(t *testing.T) {
+	// A semicolon in an argument defeats the patterns that parse English.
+	_, address := serve(t, console.Config{}, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return errors.New("first; second") }))
+	p := open(t, address)
+	p.visit("")
+	p.waitForText("This console has no authentication")
+	p.waitForText("A WithBackground function failed: first; second.")
+
+	eval[any](p, "document.querySelector('button[aria-label=Settings]').click()")
+	p.press("中文")
+	p.waitForText("此控制台未启用身份验证")
+	p.waitForText("：first; second。")
+	p.visit("cluster")
+	p.waitForText("：first; second。")
+}
+
+func TestQueues_DeletesSettings(t *testing.T) {
+	s, address := serve(t, console.Config{})
+	if err := s.SetQueue(t.Context(), "medai", scheduler.Queue{Limit: 3}); err != nil {
+		t.Fatal(err)
+	}
+	p := open(t, address)
+	p.visit("queues")
+	p.waitForText("medai")
+	eval[any](p, "document.querySelector('.queues .edit').click()")
+	p.press("Delete settings")
+	p.waitForText("All limits are removed")
+	p.press("Delete settings")
+	p.waitForText("Settings of medai deleted")
+	if stats, err := s.Stats(t.Context()); err != nil || len(stats.Queues) > 0 {
+		t.Errorf("got queues %+v, %v, want none", stats.Queues, err)
+	}
+}
+
+func TestEnqueue_ShowsWarningUntilDismissed(t *testing.T) {
+	type mail struct{ To string }
+	_, address := serve(t, console.Config{}, scheduler.WithFunc(scheduler.NewJob[mail]("send"), func(context.Context, mail) error { return nil }))
+	p := open(t, address)
+	p.visit("runs")
+	p.press("New run")
+	p.fill("Task", "send")
+	p.fill("Input", `{"<b>ot</b>": "a"}`)
+	p.press("Enqueue")
+	p.waitForText(`The handler of task "send" ignores these input fields: <b>ot</b>.`)
+	p.press("Dismiss")
+	p.waitFor("!document.querySelector('.warnings')", "the warning to disappear")
+}

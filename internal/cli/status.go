@@ -1,0 +1,208 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/console"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
+)
+
+func (a *app) statusCommand() *cobra.Command {
+	var strict bool
+	cmd := a.buildCommand(apiCommand{
+		use: "status", route: "GET status", short: "Show the nodes, backups, clocks and alerts of the whole cluster", hidden: []string{"as_of"},
+		run: func(ctx context.Context, r *apiRequest, _ []string) error {
+			var doc json.RawMessage
+			var status console.Status
+			if err := a.client.call(ctx, r, &doc); err != nil {
+				return err
+			}
+			if err := json.Unmarshal(doc, &status); err != nil {
+				return err
+			}
+			nodes := table("nodes", "node=id", "status", "role=health.role", "voter", "contact", "behind", "clock=clock_offset", "level=health.level")
+			if err := a.print(doc, nodes, backupTable(status.Nodes), alertTable("alerts")); err != nil {
+				return err
+			}
+
+			if status.Partial {
+				a.notef("Alerts about runs and schedules may be missing: this node is not ready, or is loading its history.")
+			}
+			if strict && needsAttention(&status) {
+				return exitErrorf(exitUnavailable, "the cluster needs attention")
+			}
+			return nil
+		},
+	})
+	cmd.Flags().BoolVar(&strict, "strict", false, "fail if a node is not ok, or on any alert other than a pending approval")
+	return cmd
+}
+
+func needsAttention(s *console.Status) bool {
+	return s.Partial || slices.ContainsFunc(s.Nodes, func(n console.Node) bool { return n.Status != "ok" }) ||
+		slices.ContainsFunc(s.Alerts, func(n console.Need) bool { return n.Level != "person" })
+}
+
+// backupTable lists the local and off-site backups that the nodes report.
+func backupTable(nodes []console.Node) tableRenderer {
+	rows := [][]string{{"BACKUP", "NODE", "CURRENT TO", "ERROR"}}
+	add := func(kind, node string, at time.Time, failure string) {
+		row := []string{kind, node, "-", "-"}
+		if !at.IsZero() {
+			row[2] = at.Format(time.RFC3339)
+		}
+		if failure != "" {
+			row[3] = shortenError(failure)
+		}
+		rows = append(rows, row)
+	}
+	for _, n := range nodes {
+		if h := n.Health; h != nil && h.Backup != (scheduler.BackupHealth{}) {
+			add("local", n.ID, h.Backup.Time, h.Backup.Error)
+		}
+		if h := n.Health; h != nil && h.Offsite != (scheduler.OffsiteHealth{}) {
+			add("offsite", n.ID, h.Offsite.Synced, h.Offsite.Error)
+		}
+	}
+	if len(rows) == 1 {
+		rows = [][]string{{"No node reports a backup."}}
+	}
+	return func(json.RawMessage) [][]string { return rows }
+}
+
+// alertTable returns a renderer for the alerts at path. Each has its details below it.
+func alertTable(path string) tableRenderer {
+	return func(doc json.RawMessage) [][]string {
+		var alerts []console.Need
+		if json.Unmarshal(jsonPath(doc, path), &alerts) != nil || len(alerts) == 0 {
+			return [][]string{{"No alerts."}}
+		}
+		rows := [][]string{{"LEVEL", "SINCE", "ALERT"}}
+		for _, n := range alerts {
+			since := "-"
+			if !n.Since.IsZero() {
+				since = n.Since.Format(time.RFC3339)
+			}
+			rows = append(rows, []string{n.Level, since, n.Title})
+			for _, line := range []string{n.Text, message.Display(n.Proof), nextCommand(&n)} {
+				if line != "" {
+					rows = append(rows, []string{"", "", "  " + line})
+				}
+			}
+		}
+		return rows
+	}
+}
+
+// nextCommand returns the command that shows more about an alert, if there is one.
+func nextCommand(n *console.Need) string {
+	switch {
+	case n.Values.Cause != "":
+		return "See: escapement runs list --cause " + n.Values.Cause
+	case !n.Values.Run.IsZero():
+		return "See: escapement runs explain " + n.Values.Run.String()
+	}
+	return ""
+}
+
+func (a *app) healthCommand() *cobra.Command {
+	var wait time.Duration
+	var strict bool
+	cmd := newCommand("health", "Show a node's health, and fail if it is unhealthy", func(ctx context.Context, _ []string) error {
+		doc, err := a.awaitHealthy(ctx, wait, strict)
+		if doc != nil {
+			if err := a.print(doc, renderHealth); err != nil {
+				return err
+			}
+		}
+		return err
+	})
+	cmd.Flags().DurationVar(&wait, "wait", 0, "wait this long for the node to start and become healthy")
+	cmd.Flags().BoolVar(&strict, "strict", false, "also fail on warnings, such as a failed backup")
+	a.addWatchFlag(cmd)
+	return cmd
+}
+
+// awaitHealthy checks the node's health until it is OK or wait has elapsed. It
+// returns the last check's response, or nil if there was none.
+func (a *app) awaitHealthy(ctx context.Context, wait time.Duration, strict bool) (json.RawMessage, error) {
+	stop := a.showProgress(func() string { return "Waiting for the node" })
+	defer stop()
+
+	for deadline := time.Now().Add(wait); ; {
+		var doc json.RawMessage
+		err := a.client.call(ctx, newGetRequest("health", nil), &doc)
+		if reasons, _ := splitProblems(doc); err == nil && string(jsonField(doc, "ok")) != "true" {
+			err = exitErrorf(exitUnavailable, "the node is unhealthy")
+		} else if err == nil && strict && len(reasons) > 0 {
+			err = exitErrorf(exitUnavailable, "the node reports warnings")
+		}
+		if exitCode(err) != exitUnavailable || !time.Now().Before(deadline) || !clock.Sleep(ctx, 100*time.Millisecond) {
+			return doc, err
+		}
+	}
+}
+
+// splitProblems returns the reasons of the errors and warnings in a health report, and
+// the kinds of its notices.
+func splitProblems(doc json.RawMessage) (reasons, notices []string) {
+	var h scheduler.Health
+	_ = json.Unmarshal(doc, &h) // a missing report has no problems
+	if len(h.Problems) == 0 {   // an earlier release
+		return slices.DeleteFunc(h.Reasons, func(r string) bool { return health.FromReason(r).Severity == health.Info }), nil
+	}
+	for _, p := range h.Problems {
+		if p.Severity == string(health.Info) {
+			notices = append(notices, p.Kind)
+		} else {
+			reasons = append(reasons, p.Reason)
+		}
+	}
+	return reasons, notices
+}
+
+// renderHealth keeps notices out of the reasons, where they would hide real problems.
+func renderHealth(doc json.RawMessage) [][]string {
+	rows := details("reasons", "problems")(doc)
+	reasons, notices := splitProblems(doc)
+	label := "reasons:"
+	for _, reason := range reasons {
+		rows, label = append(rows, []string{label, reason}), ""
+	}
+	if len(notices) > 0 {
+		rows = append(rows, []string{"notices:", strings.Join(notices, ", ")})
+	}
+	return rows
+}
+
+func (a *app) versionCommand() *cobra.Command {
+	return newCommand("version", "Show the version of this tool, and of the server if one is configured", func(ctx context.Context, _ []string) error {
+		versions := struct {
+			Client string `json:"client"`
+			Server string `json:"server,omitempty"`
+		}{Client: buildVersion()}
+
+		target, err := a.client.selectContext()
+		if err == nil && target.URL != "" {
+			var meta json.RawMessage
+			if err = a.client.call(ctx, newGetRequest("meta", nil), &meta); err == nil {
+				if json.Unmarshal(jsonField(meta, "version"), &versions.Server) != nil || versions.Server == "" {
+					versions.Server = "unknown"
+				}
+			}
+		}
+		if err := a.print(versions, details()); err != nil {
+			return err
+		}
+		return err
+	})
+}

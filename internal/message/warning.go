@@ -1,0 +1,17 @@
+package message
+
+// Warnings about a request that succeeded, but probably has a mistake.
+const (
+	QueueIsNew         = "queue %q did not exist and was created"
+	QueueIsNewNear     = "queue %q did not exist and was created, but there is a queue %q"
+	SignalNotAwaited   = "the run is not waiting for signal %q, which stays unread until it does"
+	SignalNotAwaitedBy = "the run is waiting for %s, so signal %q stays unread"
+	InputRejected      = "the handler of task %q cannot decode the input: %s"
+	InputFieldsIgnored = "the handler of task %q ignores these input fields: %s"
+)
+
+// Errors for a request that would create a schedule without a trigger.
+const (
+	NoSuchSchedule     = "schedule %q does not exist: to create it, set cron, every, after, after_all, times or custom"
+	NoSuchScheduleNear = "schedule %q does not exist, but there is a schedule %q"
+)

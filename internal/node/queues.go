@@ -1,0 +1,66 @@
+package node
+
+import (
+	"context"
+	"iter"
+	"slices"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// QueueExists reports whether a queue is configured, paused, or used by a handler, a
+// schedule or a recent run. The state also keeps rows for others, such as deleted ones.
+func QueueExists(q *store.QueueStats) bool {
+	return q.Queue != store.NewQueue(q.Name) || q.Waiting+q.Leased > 0 || q.Left > 0 || q.Name == store.Locks
+}
+
+// HasQueue reports whether the named queue exists; see [QueueExists].
+func (r *Replica) HasQueue(name string) bool {
+	var q store.QueueStats
+	r.View(func(st *store.State) { q = st.Queue(name) })
+	return QueueExists(&q)
+}
+
+// QueueNames yields the queues that exist, in no order.
+func (r *Replica) QueueNames() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for q := range cluster.Walk(r.raft, (*store.State).AllQueues) {
+			if QueueExists(&q) && !yield(q.Name) {
+				return
+			}
+		}
+	}
+}
+
+// DeleteQueue removes a queue's settings, and keeps its runs and its pause. A queue
+// that nothing else refers to then ceases to exist.
+//
+// Errors: [store.ErrNotFound] if it does not exist.
+func (n *Node) DeleteQueue(ctx context.Context, name string) error {
+	ctx, err := n.Replica.CatchUp(ctx)
+	if err != nil {
+		return err
+	}
+	var q store.QueueStats
+	n.Replica.View(func(st *store.State) { q = st.Queue(name) })
+	if !QueueExists(&q) {
+		return store.ErrNotFound
+	}
+
+	// A declaration is remembered, so that a restart does not apply it again.
+	part := store.QueueAll
+	if q.Paused || q.Declared != 0 || q.Waiting+q.Leased > 0 || slices.Contains(n.cfg.HandlerQueues, name) || n.scheduleUses(name) {
+		part = store.QueueConfig
+	}
+	return n.Replica.PutQueue(ctx, store.NewQueue(name), part)
+}
+
+func (n *Node) scheduleUses(queue string) bool {
+	for ref := range cluster.Walk(n.Replica.raft, (*store.State).Schedules) {
+		if ref.Schedule().Spec.Queue == queue {
+			return true
+		}
+	}
+	return false
+}

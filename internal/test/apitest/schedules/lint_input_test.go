@@ -1,0 +1,44 @@
+package schedules_test
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func TestLint_ChecksInputsAgainstHandlerType(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := scheduler.WithDir(t.TempDir())
+		s := apitest.Start(t, dir, scheduler.WithTasks("send"))
+		for id, fields := range map[string]string{
+			"good":     `"task": "send", "input": {"to": "a"}`,
+			"no input": `"task": "send"`,
+			"renamed":  `"task": "send", "input": {"recipient": "secret"}`,
+			"retyped":  `"task": "send", "input": {"to": 5}`,
+			"steps":    `"steps": [{"name": "a", "task": "send", "input": {"cc": "b"}}, {"name": "b", "task": "send", "from": "a"}]`,
+		} {
+			apitest.NoError(t, s.DefineSchedule(t.Context(), id, 0, json.RawMessage(`{"every": "24h", `+fields+`}`)))
+		}
+		apitest.Shutdown(t, s)
+
+		type mail struct{ To string }
+		s = apitest.Start(t, dir, scheduler.WithFunc(scheduler.NewJob[mail]("send"), func(context.Context, mail) error { return nil }))
+		findings, err := s.Lint(t.Context())
+		apitest.NoError(t, err)
+		var got []string
+		for _, f := range findings {
+			if f.Rule == "input" {
+				got = append(got, fmt.Sprint(f))
+			}
+		}
+		apitest.WantLines(t, "findings", got,
+			`retyped: fault: input: the handler of task "send" cannot decode the input: field To is a JSON number, expected string`,
+			`renamed: warning: input: the handler of task "send" ignores these input fields: recipient`,
+			`steps: warning: input: the handler of task "send" ignores these input fields: cc`)
+	})
+}
