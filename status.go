@@ -467,12 +467,17 @@ func (d Demand) MarshalJSON() ([]byte, error) {
 }
 
 // Slots returns the total concurrency, including current runs, needed to start all
-// ready runs within the given time.
+// ready runs within the given time. Until a run has finished, there is no estimate of
+// the work, so it asks for twice the current concurrency unless a limit is reached.
 func (d Demand) Slots(within time.Duration) int {
 	if within <= 0 || d.Ready == 0 {
 		return d.Running
 	}
-	return d.Running + min(max(int((d.Work+within-1)/within), 1), d.Ready)
+	more := int((d.Work + within - 1) / within)
+	if d.Work == 0 && d.Held == 0 { // autoscalers ignore a difference of a few percent
+		more = d.Running
+	}
+	return d.Running + min(max(more, 1), d.Ready)
 }
 
 // Demand queries the leader for each queue's need for workers, for autoscaling. The

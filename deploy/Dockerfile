@@ -8,7 +8,8 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 RUN CGO_ENABLED=0 go build -trimpath -ldflags='-s -w' -o /out/ ./examples/service ./cmd/escapement \
-    && mkdir -p /writable/data /writable/backups /writable/tmp
+    && mkdir -p /writable/data /writable/backups /writable/tmp \
+    && chmod 1777 /writable/tmp
 
 FROM scratch
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

@@ -6,7 +6,7 @@ x-service: &service
   pull_policy: never
   restart: unless-stopped
   read_only: true
-  tmpfs: [/tmp]
+  tmpfs: ["/tmp:mode=1777"] # Docker mounts it as root
   cap_drop: [ALL]
   stop_grace_period: 20s # DRAIN_TIMEOUT plus 15 s
 

@@ -38,7 +38,8 @@ spec:
   replicas: 3 # must match CLUSTER_PEERS
   serviceName: peers
   # Readiness requires a quorum, so sequential startup would deadlock. Updates
-  # still replace one pod at a time.
+  # replace one pod at a time, but may do so while another is down: check that
+  # all are ready first, as docs/deployment.md describes.
   podManagementPolicy: Parallel
   minReadySeconds: 10
   selector:

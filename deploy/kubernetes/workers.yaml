@@ -46,8 +46,10 @@ spec:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
           volumeMounts:
+            - {name: tmp, mountPath: /tmp}
             - {name: tls, mountPath: /tls, readOnly: true}
       volumes:
+        - {name: tmp, emptyDir: {}}
         - name: tls
           secret:
             secretName: escapement-tls

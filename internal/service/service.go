@@ -45,7 +45,7 @@ func Run(ctx context.Context, cfg *Config, app App) error {
 	opts := []scheduler.Option{
 		scheduler.WithApp(app.Name, cfg.generation),
 		scheduler.WithLogger(app.Logger),
-		scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(exporter))),
+		scheduler.WithMeterProvider(metric.NewMeterProvider(metric.WithReader(exporter), metric.WithCardinalityLimit(0))),
 		scheduler.WithConcurrency(cfg.concurrency),
 		scheduler.WithDrainTimeout(cfg.drainTimeout),
 	}

@@ -49,6 +49,23 @@ func TestDemand(t *testing.T) {
 	})
 }
 
+func TestDemand_DoublesUntilFirstRunFinishes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		long := scheduler.NewTask[int, int]("long")
+		handle, release := apitest.Blocker()
+		defer close(release)
+		s := apitest.Start(t, scheduler.WithConcurrency(32), scheduler.WithHandler(long, handle))
+		apitest.NoError(t, apitest.ErrOf(long.EnqueueMany(t.Context(), s, make([]int, 200))))
+		time.Sleep(10 * time.Second)
+
+		all, err := s.Demand(t.Context())
+		apitest.NoError(t, err)
+		if d := all[0]; d.Running != 32 || d.Slots(time.Minute) != 64 {
+			t.Errorf("got %+v and %d slots, want 32 running and 64 slots", d, d.Slots(time.Minute))
+		}
+	})
+}
+
 // A lock is stored as a run but occupies no slot.
 func TestDemand_IgnoresLocks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
