@@ -147,7 +147,8 @@ func (s *Scheduler) publicWorker(w *node.WorkerInfo) Worker {
 // RemoveNode permanently removes a node, running or not, from the cluster and
 // reassigns its runs. It can rejoin with an empty data directory.
 //
-// Errors: [ErrNotFound], [ErrNoLeader], or the context's error.
+// Errors: [ErrNotFound], [ErrConflict] for the only node, [ErrNoLeader], or the
+// context's error.
 func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 	defer annotate(&err, "remove node %q", id)
 	if err := s.check(); err != nil {

@@ -73,6 +73,8 @@ func (m *membershipManager) admit(ctx context.Context, rec store.NodeRecord) err
 	return nil
 }
 
+var errLastMember = fmt.Errorf("%w: the only node of a cluster cannot be removed", store.ErrConflict)
+
 func (m *membershipManager) remove(ctx context.Context, id string) error {
 	if err := m.busy.Lock(ctx); err != nil {
 		return err
@@ -92,6 +94,9 @@ func (m *membershipManager) removeLocked(ctx context.Context, id string) error {
 	_, known := n.replica.meta().Node(id)
 	if !known && !isMember(members, id) {
 		return fmt.Errorf("%w: %q", ErrNotMember, id)
+	}
+	if len(members.Servers) == 1 && isMember(members, id) {
+		return errLastMember
 	}
 	if reachable, voters := m.countReachableVoters(members, id); 2*reachable <= voters {
 		return fmt.Errorf("remove node %q: quorum would be lost: %d voters would remain, %d of them reachable", id, voters, reachable)
@@ -147,8 +152,9 @@ func (inst *raftInstance) remove(ctx context.Context, id string) error {
 // can rejoin only with an empty data directory. Remove blocks until a majority of
 // the remaining voters is reachable.
 //
-// It returns [ErrNotMember] for an unknown node. When ctx is done it returns the
-// last obstacle, such as [ErrNotLeader]; the removal may still have taken effect.
+// It returns [ErrNotMember] for an unknown node, and [store.ErrConflict] for the only
+// one. When ctx is done it returns the last obstacle, such as [ErrNotLeader]; the
+// removal may still have taken effect.
 func (n *Node) Remove(ctx context.Context, id string) error {
 	if err := AuthorOf(ctx).Check(); err != nil {
 		return err
@@ -161,7 +167,7 @@ func (n *Node) Remove(ctx context.Context, id string) error {
 		switch {
 		case retried && known && errors.Is(err, ErrNotMember):
 			return nil // an earlier attempt succeeded but its reply was lost
-		case err == nil || errors.Is(err, ErrNotMember) || n.stopErr() != nil:
+		case err == nil || errors.Is(err, ErrNotMember) || errors.Is(err, errLastMember) || n.stopErr() != nil:
 			return err
 		}
 

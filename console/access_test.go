@@ -80,8 +80,8 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
-		"GET backup": http.StatusConflict,                                                     // no data directory
-		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusServiceUnavailable, // no backups; single node
+		"GET backup": http.StatusConflict,                                           // no data directory
+		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
 	withConsole(t, console.Config{Authorize: all, AllowBackup: true, AllowDelete: true}, func(w *fixture) {

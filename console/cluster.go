@@ -19,7 +19,7 @@ func (h *clusterHTTPHandler) health(q *apiRequest, _ noContent) (scheduler.Healt
 		return scheduler.Health{}, errClusterScope
 	}
 	health := h.sched.Health(q.ctx())
-	if !health.OK {
+	if !health.OK && q.authorizeLive == nil { // a historical view is never OK, which says nothing about this node
 		q.status = http.StatusServiceUnavailable
 	}
 	return health, nil

@@ -207,6 +207,8 @@ func (d *document) operation(r *apiRoute) object {
 		switch r.path {
 		case "backup":
 			response["content"] = object{"application/octet-stream": object{}}
+		case "export": // the event stream is never sent, but generated clients of released documents name it
+			response["content"].(object)["application/octet-stream"] = object{}
 		case "journal":
 			response["content"] = object{"application/jsonl": object{}}
 		case "runs/{id}/log":

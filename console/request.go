@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"reflect"
 	"strings"
 	"time"
 
@@ -132,6 +133,21 @@ func (q *apiRequest) takeParam(name string) (string, error) {
 		q.http.URL = &u
 	}
 	return value, nil
+}
+
+// fillRequiredLists replaces the nil slices among a response's required fields with
+// empty ones. They would be encoded as null, and the OpenAPI document promises arrays.
+func fillRequiredLists(response any) {
+	v := reflect.ValueOf(response).Elem()
+	if v.Kind() != reflect.Struct {
+		return
+	}
+	for f, list := range v.Fields() {
+		isList := f.Type.Kind() == reflect.Slice && f.Type != reflect.TypeFor[json.RawMessage]()
+		if isList && list.IsNil() && f.IsExported() && !strings.Contains(f.Tag.Get("json"), ",omit") {
+			list.Set(reflect.MakeSlice(f.Type, 0, 0))
+		}
+	}
 }
 
 // encodeJSON marshals v without HTML escaping; responses are never parsed as HTML.

@@ -21,7 +21,11 @@ func newRoute[In, Out any](pattern string, action Action, summary string, handle
 	method, path, _ := strings.Cut(pattern, " ")
 	return apiRoute{
 		method: method, path: path, action: action, summary: summary, in: reflect.TypeFor[In](), out: reflect.TypeFor[Out](),
-		handle: func(q *apiRequest, in any) (any, error) { return handler(q, *in.(*In)) },
+		handle: func(q *apiRequest, in any) (any, error) {
+			out, err := handler(q, *in.(*In))
+			fillRequiredLists(&out)
+			return out, err
+		},
 	}
 }
 

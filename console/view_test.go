@@ -33,7 +33,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 		if got := text(w, "GET runs?as_of="+then); got != before {
 			w.Errorf("historical runs:\n%s\nwant\n%s", got, before)
 		}
-		for _, call := range []string{"meta", "overview", "pulse", "schedules", "queues", "nodes", "lint", "forecast", "tasks", "workflows"} {
+		for _, call := range []string{"meta", "overview", "pulse", "schedules", "queues", "nodes", "health", "lint", "forecast", "tasks", "workflows"} {
 			w.wantStatus(http.StatusOK, "GET "+call+"?as_of="+then, "")
 		}
 
