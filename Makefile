@@ -94,6 +94,10 @@ modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if ins
 	$(GO) -C outbox/outboxtest test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest run ./shop -once
 
+.PHONY: schemathesis
+schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and EXAMPLES per route (needs Python)
+	@scripts/schemathesis/run.sh --seed $(or $(SEED),1) --max-examples $(or $(EXAMPLES),20)
+
 .PHONY: examples
 examples: ## build and run every example program
 	@scripts/examples.sh

@@ -176,6 +176,7 @@ var Escapement = ImportPolicy{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
 			"internal/test/harness", "internal/test/prereq", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote", "console", "records",
 		}},
+		{Path: "internal/test/apitarget", May: []string{".", "console"}}, // must not link offsite or worker/exec, which reach other hosts
 		{Path: "internal/test/crashtest", May: []string{"."}},
 		{Path: "internal/test/sim", May: []string{
 			".", "cluster", "cluster/seglog", "worker", "internal/dispatch", "engine", "engine/cron", "dag", "store",
