@@ -5,6 +5,7 @@ package main
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/chromedp/chromedp"
@@ -44,7 +46,8 @@ func main() {
 }
 
 func run(ctx context.Context, demo, outDir string, warmup time.Duration) (err error) {
-	cmd := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password=")
+	password := rand.Text() // without one, every page has a warning banner
+	cmd := exec.CommandContext(ctx, demo, "-listen", "127.0.0.1:0", "-password", password)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = 10 * time.Second
 	cmd.Stderr = io.Discard // payments fail on purpose
@@ -88,7 +91,7 @@ func run(ctx context.Context, demo, outDir string, warmup time.Duration) (err er
 			return err
 		}
 	}
-	return capture(ctx, address, outDir)
+	return capture(ctx, strings.Replace(address, "://", "://demo:"+password+"@", 1), outDir)
 }
 
 func capture(ctx context.Context, address, outDir string) error {
