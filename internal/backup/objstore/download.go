@@ -144,7 +144,7 @@ func listObjects(ctx context.Context, b Bucket, dir, after string, pageSize int)
 		attempt := func() error {
 			watch := newIdleWatch(ctx)
 			defer watch.close()
-			for o, err := range b.List(watch.ctx, dir, after, pageSize) {
+			for o, err := range b.List(watch.ctx, dir, after, pageSize) { //nolint:contextcheck // watch.ctx derives from ctx
 				if err := watch.pause(err); err != nil {
 					return err
 				}
