@@ -24,7 +24,7 @@ var (
 // Storage and backpressure.
 var (
 	DiskUnwritable = define("disk_unwritable", Error, Self, message.DiskUnwritable)
-	HistoryDamaged = define("history_damaged", Warning, Self, message.HistoryDamaged)
+	HistoryCorrupt = define("history_corrupt", Warning, Self, message.HistoryCorrupt)
 	SheddingLow    = define("overloaded/low", Warning, Self, message.SheddingLow)
 	SheddingAll    = define("overloaded/all", Warning, Self, message.SheddingAll)
 )
@@ -98,7 +98,7 @@ var (
 	MoreBreakers           = define("omitted/breaker_tripped", Warning, Self, message.MoreBreakers)
 	MoreStalledQueues      = define("omitted/queue_stalled", Warning, Self, message.MoreStalledQueues)
 	MoreStarvedQueues      = define("omitted/permits_held", Warning, Self, message.MoreStarvedQueues)
-	MoreDamagedHistory     = define("omitted/history_damaged", Warning, Self, message.MoreDamagedHistory)
+	MoreCorruptHistory     = define("omitted/history_corrupt", Warning, Self, message.MoreCorruptHistory)
 	MoreCanaries           = define("omitted/canary_stopped", Warning, Self, message.MoreCanaries)
 	MoreBlockedSchedules   = define("omitted/schedule_blocked", Warning, Self, message.MoreBlockedSchedules)
 	MoreBlockedTicks       = define("omitted/schedule_over_quota", Warning, Self, message.MoreBlockedTicks)

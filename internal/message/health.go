@@ -39,8 +39,8 @@ const (
 const (
 	ApplyStopped        = "node stopped applying the Raft log: %s"
 	DiskUnwritable      = "this node cannot write to its disk: %s"
-	HistoryDamaged      = "the finished runs in %s are unreadable until the file is repaired from another node or a backup: %s"
-	MoreDamagedHistory  = "additional damaged history files: %d"
+	HistoryCorrupt      = "the finished runs in %s are unreadable until the file is repaired from another node or a backup: %s"
+	MoreCorruptHistory  = "additional corrupt history files: %d"
 	BackupFailed        = "the last backup failed: %s"
 	ArchivingFailed     = "log archiving failed, so point-in-time recovery does not cover recent changes: %s"
 	ArchiveCorrupt      = "an archive file is corrupt: %s"

@@ -83,7 +83,7 @@ func (n *Node) Health() Health {
 		h.Offsite, offsiteProblems = n.cfg.Offsite.Status()
 	}
 	h.Backup, backupProblems = n.backups.Status()
-	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.damagedHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
+	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.corruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
 	h.Problems = slices.Concat(h.Problems, n.purger.problems(), n.runHealthChecks())
 	return h
 }

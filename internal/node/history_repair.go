@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// The interval between repair attempts doubles while a file stays damaged.
+	// The interval between repair attempts doubles while a file stays corrupt.
 	historyRepairInterval    = 30 * time.Second
 	maxHistoryRepairInterval = 15 * time.Minute
 
@@ -32,7 +32,7 @@ const (
 // historyPageBytes is about how much a peer reads for one [historyPage].
 var historyPageBytes = threshold.New(1<<20, 512)
 
-// A historyRepairer replaces damaged history files with the runs of a peer, or else with their
+// A historyRepairer replaces corrupt history files with the runs of a peer, or else with their
 // copies in the node's backups.
 type historyRepairer struct {
 	db        *boltstore.Store
@@ -47,14 +47,14 @@ type historyRepairer struct {
 
 func (r *historyRepairer) run(ctx context.Context) {
 	for interval := historyRepairInterval; clock.Sleep(ctx, interval); {
-		damaged := r.db.Damaged()
-		if len(damaged) == 0 {
+		corrupt := r.db.CorruptFiles()
+		if len(corrupt) == 0 {
 			interval, r.searched = historyRepairInterval, nil
 			continue
 		}
 
 		var failures error
-		for _, f := range damaged {
+		for _, f := range corrupt {
 			failures = errors.Join(failures, r.repairFromPeers(ctx, f.Name))
 		}
 		failures = errors.Join(failures, r.repairFromBackups(ctx))
@@ -62,14 +62,14 @@ func (r *historyRepairer) run(ctx context.Context) {
 			return
 		}
 
-		remaining := r.db.Damaged()
-		for _, f := range damaged {
-			if !slices.ContainsFunc(remaining, func(o boltstore.DamagedFile) bool { return o.Name == f.Name }) {
-				r.log.Error("repaired a damaged history file; check the disk", keyFile, f.Name, keyError, f.Reason)
+		remaining := r.db.CorruptFiles()
+		for _, f := range corrupt {
+			if !slices.ContainsFunc(remaining, func(o boltstore.CorruptFile) bool { return o.Name == f.Name }) {
+				r.log.Error("repaired a corrupt history file; check the disk", keyFile, f.Name, keyError, f.Reason)
 			}
 		}
 		if len(remaining) > 0 {
-			r.log.Error("found no intact copy of a damaged history file", keyFile, remaining[0].Name, keyError, errors.Join(errors.New(remaining[0].Reason), failures))
+			r.log.Error("found no intact copy of a corrupt history file", keyFile, remaining[0].Name, keyError, errors.Join(errors.New(remaining[0].Reason), failures))
 			interval = min(2*interval, maxHistoryRepairInterval)
 		}
 	}
@@ -80,7 +80,7 @@ func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (fai
 		if m.ID == r.replica.id {
 			continue
 		}
-		err := r.db.RepairFile(ctx, name, func(f boltstore.DamagedFile, minIndex uint64) iter.Seq2[[]*store.Run, error] {
+		err := r.db.RepairFile(ctx, name, func(f boltstore.CorruptFile, minIndex uint64) iter.Seq2[[]*store.Run, error] {
 			return r.fetch(ctx, m.ID, historyRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex})
 		})
 		if err == nil || errors.Is(err, store.ErrNotFound) {
@@ -129,7 +129,7 @@ func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *histo
 // repairFromBackups searches the backups of this cluster, newest first. Only those that this
 // node wrote are likely to have its files.
 func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error) {
-	if r.backupDir == "" || len(r.db.Damaged()) == 0 {
+	if r.backupDir == "" || len(r.db.CorruptFiles()) == 0 {
 		return nil
 	}
 	a, err := archive.Open(filepath.Join(r.backupDir, archive.DirName(r.replica.meta().Cluster)), r.keys)
@@ -141,7 +141,7 @@ func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error
 	}
 
 	for _, backup := range slices.Backward(a.Backups) {
-		wanted := slices.DeleteFunc(r.db.Damaged(), func(f boltstore.DamagedFile) bool { return r.searched[[2]string{backup.Path, f.Name}] })
+		wanted := slices.DeleteFunc(r.db.CorruptFiles(), func(f boltstore.CorruptFile) bool { return r.searched[[2]string{backup.Path, f.Name}] })
 		if len(wanted) == 0 {
 			continue
 		}
@@ -150,7 +150,7 @@ func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error
 			err = errors.Join(r.db.RepairFromBackup(ctx, file), file.Close())
 		}
 		if failures = errors.Join(failures, err); err == nil || errors.Is(err, store.ErrCorrupt) {
-			for _, f := range r.db.Damaged() {
+			for _, f := range r.db.CorruptFiles() {
 				r.searched[[2]string{backup.Path, f.Name}] = slices.Contains(wanted, f)
 			}
 		}

@@ -19,12 +19,12 @@ func (n *Node) startStorageMaintenance() {
 	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, log: n.log}).run)
 }
 
-// damagedHistory reports the history files that are missing or corrupt.
-func (n *Node) damagedHistory() (problems []health.Problem) {
+// corruptHistory reports the history files that are missing or corrupt.
+func (n *Node) corruptHistory() (problems []health.Problem) {
 	if db, onDisk := n.Replica.storage.(*boltstore.Store); onDisk {
-		for _, f := range db.Damaged() {
-			problems = append(problems, health.HistoryDamaged.New(f.Name, f.Name, f.Reason))
+		for _, f := range db.CorruptFiles() {
+			problems = append(problems, health.HistoryCorrupt.New(f.Name, f.Name, f.Reason))
 		}
 	}
-	return health.Summarize(problems, health.MoreDamagedHistory)
+	return health.Summarize(problems, health.MoreCorruptHistory)
 }

@@ -67,7 +67,7 @@ func (s *Store) writeWithFiles(w io.Writer, database *io.SectionReader, files []
 type sealedHeader struct{ Hour, Serial, Size, Hash uint64 }
 
 // send writes a sealed file to a backup. It omits a missing file, and writes zeros for what
-// is unreadable, so that damage does not prevent a backup of everything else.
+// is unreadable, so that corruption does not prevent a backup of everything else.
 func (d *sealedDir) send(w io.Writer, f *sealedFile) error {
 	file, err := d.open(f)
 	if errors.Is(err, ErrCorrupt) {
@@ -95,7 +95,7 @@ func (d *sealedDir) send(w io.Writer, f *sealedFile) error {
 	return nil
 }
 
-// receive durably stores a sealed file from a backup. A damaged copy replaces no existing file.
+// receive durably stores a sealed file from a backup. A corrupt copy replaces no existing file.
 func (d *sealedDir) receive(f *sealedFile, content io.Reader) error {
 	temp, err := createTempFile(d.dataDir)
 	if err != nil {

@@ -252,7 +252,7 @@ func (q *compiledRunQuery) mayMatchFilter(m []byte) bool {
 	return true
 }
 
-// mayHaveKeys reports whether an encoded run contains the keys that the query asks for.
+// mayHaveKeys reports whether an encoded run or block contains the query's keys.
 func (q *compiledRunQuery) mayHaveKeys(body []byte) bool {
 	for _, key := range q.keyBytes {
 		if !bytes.Contains(body, key) {

@@ -55,7 +55,7 @@ var blockingRows = threshold.New(256, 2)
 var errReplaced = errors.New("the database was reopened or replaced meanwhile")
 
 // compact replaces state.db with a copy that has no free pages. It copies a snapshot, then
-// the rows that commits have changed meanwhile. Commits wait only for the last of those and
+// the rows that commits have changed concurrently. Commits wait only for the last of those and
 // for the rename, before which a crash or an error leaves the old file in use.
 // The caller holds s.maintenance.
 func (s *Store) compact(ctx context.Context) error {

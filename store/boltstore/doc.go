@@ -28,7 +28,7 @@
 // [Store.Maintain] moves the blocks of a history bucket that is large or idle to an immutable,
 // compressed file in the directory "history". Each file has its own index. Open reads none of
 // them; they are verified on read and in the background. A missing or corrupt one makes only
-// its own runs unreadable; see [Store.Damaged].
+// its own runs unreadable; see [Store.CorruptFiles].
 //
 // # Integrity
 //

@@ -33,7 +33,7 @@ const (
 
 // Maintain does the store's background work until ctx is done or the store is closed. It seals
 // finished runs into files, deletes the files that retention has dropped, verifies the others once
-// a day, and compacts state.db when most of it is free. Commits and queries continue meanwhile.
+// a day, and compacts state.db when most of it is free. It does not block commits or queries.
 //
 // Failed work loses nothing. Its error is passed to report, and it is retried a minute later.
 // A store also works without Maintain, but keeps everything in state.db, which never shrinks.
@@ -142,7 +142,7 @@ func (s *Store) checksumOf(path string) bucketChecksum {
 // begins with a random one, so that frequent restarts do not keep it from reaching them all.
 func (m *maintainer) scrub(ctx context.Context) error {
 	s, now := m.store, m.store.listVersion()
-	if s.files.recheckDamaged(); len(s.files.damagedFiles()) > 0 {
+	if s.files.recheckCorrupt(); len(s.files.knownCorrupt()) > 0 {
 		m.runAgainBy(time.Now().Add(maintenanceRetryDelay))
 	}
 	if now.length == 0 {
@@ -160,7 +160,7 @@ func (m *maintainer) scrub(ctx context.Context) error {
 	}
 	if m.checked != now.file {
 		for _, f := range files {
-			_ = s.files.checkSize(f) // damage is recorded
+			_ = s.files.checkSize(f) // corruption is recorded
 		}
 		m.checked = now.file
 	}
@@ -195,7 +195,7 @@ func (m *maintainer) seal(ctx context.Context) error {
 		case err != nil:
 			return err
 		default:
-			m.swept = listVersion{} // the file stays unlisted if its runs were deleted meanwhile
+			m.swept = listVersion{} // the file stays unlisted if its runs were deleted concurrently
 			m.sealing = true
 		}
 	}
@@ -210,14 +210,14 @@ func (m *maintainer) rewrite(ctx context.Context) error {
 	if now == m.rewritten || now.length == 0 {
 		return nil
 	}
-	err := s.rewriteIf(ctx, func(f *sealedFile) bool { return f.needsRewrite() && !s.files.isDamaged(f.id) })
-	if err == nil && len(s.files.damagedFiles()) == 0 { // a repair does not change the list
+	err := s.rewriteIf(ctx, func(f *sealedFile) bool { return f.needsRewrite() && !s.files.isCorrupt(f.id) })
+	if err == nil && len(s.files.knownCorrupt()) == 0 { // a repair does not change the list
 		m.rewritten = now
 	}
 	return err
 }
 
-// rewriteIf rewrites the files for which due returns true. It continues past damaged ones.
+// rewriteIf rewrites the files for which due returns true. It continues past corrupt ones.
 func (s *Store) rewriteIf(ctx context.Context, due func(*sealedFile) bool) error {
 	files, failures := s.listSealed()
 	for _, f := range files {
@@ -274,7 +274,7 @@ func (m *maintainer) compact(ctx context.Context) error {
 
 // Purge removes from the store's files the bytes of everything that earlier commits deleted
 // or overwrote. It rewrites state.db and the sealed files that hold such bytes, and waits for
-// running backups, which may be copying them. Commits and queries continue meanwhile.
+// running backups, which may be copying them. It does not block commits or queries.
 //
 // Errors: ENOSPC if a copy of the remaining data does not fit, [ErrCorrupt], also for a file
 // that cannot be rewritten; [ErrClosed]; I/O errors and the context's error. Nothing is lost in any case.

@@ -60,7 +60,7 @@ func (w *stateWriteTransaction) retainSteps(key store.SegmentKey, keep *store.Ke
 
 // retainSealedSteps is retainSteps for the sealed files of the segment at path.
 //
-// A damaged file must neither fail the commit nor lose the steps, so it moves to the new
+// A corrupt file must neither fail the commit nor lose the steps, so it moves to the new
 // segment as a whole, where it can still be repaired.
 func (w *stateWriteTransaction) retainSealedSteps(path string, prefixes [][]byte, keep *store.Keep) error {
 	files, err := collectSealed(sealedFilesAt(w.tx, path))

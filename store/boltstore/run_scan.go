@@ -339,6 +339,9 @@ func (s *runScanner) readBlock(p *blockCursor, key, row []byte) {
 	if p.bound = key; !s.filter.mayMatchBlock(key, row) {
 		return
 	}
+	if !s.filter.mayHaveKeys(row) && checkRow(p.path, key, row) == nil {
+		return
+	}
 	runs, err := decodeBlock(p.runs, p.path, key, row)
 	if err != nil {
 		s.found = append(s.found, runScanResult{err: err})

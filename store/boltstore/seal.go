@@ -115,7 +115,7 @@ func (s *Store) seal(ctx context.Context, path string) error {
 
 	err = s.edit(func(w *stateWriteTransaction) error {
 		if bucketAt(w.tx, path) == nil {
-			return nil // dropped meanwhile
+			return nil // dropped concurrently
 		}
 		if err := w.deleteSealedBlocks(path, f, versions); err != nil {
 			return err
@@ -324,7 +324,7 @@ func (s *Store) sweep() (pinned bool, _ error) {
 	}
 	s.files.indexes.retain(serials)
 	s.files.frames.retain(serials)
-	s.files.retainDamage(serials)
+	s.files.retainCorruption(serials)
 
 	unlisted := slices.DeleteFunc(disk.Glob(s.files.dir(), "*"+sealedSuffix), func(path string) bool { return paths[path] })
 	all := len(unlisted)

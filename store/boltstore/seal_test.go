@@ -98,14 +98,14 @@ func (b *orderBook) sealFile(from, to, step uint64) string {
 	return added[0]
 }
 
-func (b *orderBook) wantDamaged(paths ...string) {
+func (b *orderBook) wantCorrupt(paths ...string) {
 	b.t.Helper()
 	var got []string
-	for _, f := range b.s.Damaged() {
+	for _, f := range b.s.CorruptFiles() {
 		got = append(got, filepath.Join(b.dir, f.Name))
 	}
 	if slices.Sort(paths); !slices.Equal(got, paths) {
-		b.t.Fatalf("damaged files: %v, want %v", got, paths)
+		b.t.Fatalf("corrupt files: %v, want %v", got, paths)
 	}
 }
 
@@ -363,7 +363,7 @@ func TestBackup_WithSealedFilesDetectsCorruption(t *testing.T) {
 		flipped[at] ^= 1 << rng.IntN(8)
 		for _, bad := range [][]byte{flipped, backup[:at]} {
 			if err := target.s.Restore(bytes.NewReader(bad)); !errors.Is(err, boltstore.ErrCorrupt) && !errors.Is(err, boltstore.ErrNewer) {
-				t.Fatalf("damage at byte %d of %d: got %v, want ErrCorrupt", at, len(backup), err)
+				t.Fatalf("corruption at byte %d of %d: got %v, want ErrCorrupt", at, len(backup), err)
 			}
 		}
 	}
@@ -404,7 +404,7 @@ func (b *orderBook) restart() {
 	b.s = mustOpen(b.t, b.dir)
 }
 
-func TestSealedFile_DamageAffectsOnlyItsRuns(t *testing.T) {
+func TestSealedFile_CorruptionAffectsOnlyItsRuns(t *testing.T) {
 	b := newOrderBook(t, t.TempDir())
 	b.sealFile(1, 100, 2)
 	path := b.sealFile(2, 100, 2)
@@ -412,7 +412,7 @@ func TestSealedFile_DamageAffectsOnlyItsRuns(t *testing.T) {
 	noError(t, os.Remove(path))
 	b.restart()
 	noError(t, b.s.MaintainNow(t.Context()))
-	b.wantDamaged(path)
+	b.wantCorrupt(path)
 
 	listed, failures := 0, 0
 	for _, err := range b.s.Runs(t.Context(), &store.Query{}) {
@@ -439,11 +439,11 @@ func TestSealedFile_DamageAffectsOnlyItsRuns(t *testing.T) {
 	noError(t, b.s.Purge(t.Context()))
 	writeFile(t, path, intact, int64(len(intact)))
 	noError(t, b.s.MaintainNow(t.Context()))
-	b.wantDamaged()
+	b.wantCorrupt()
 	b.check(b.s)
 }
 
-func TestSealedFile_DamageKeepsStepsOfLiveWorkflow(t *testing.T) {
+func TestSealedFile_CorruptionKeepsStepsOfLiveWorkflow(t *testing.T) {
 	b := newOrderBook(t, t.TempDir())
 	step := benchRun(2, benchSpec, nil, true)
 	step.Step = &store.Step{Parent: benchID(1), Name: "charge"}
@@ -460,7 +460,7 @@ func TestSealedFile_DamageKeepsStepsOfLiveWorkflow(t *testing.T) {
 	})
 	noError(t, b.s.RepairFromBackup(t.Context(), bytes.NewReader(backup)))
 	b.ids = append(b.ids, step.ID)
-	b.wantDamaged()
+	b.wantCorrupt()
 	b.check(b.s)
 }
 
@@ -475,16 +475,16 @@ func TestMaintain_FindsCorruptFileWithinADay(t *testing.T) {
 		go b.s.Maintain(t.Context(), func(err error) { t.Error(err) })
 
 		time.Sleep(25 * time.Hour)
-		b.wantDamaged(path)
+		b.wantCorrupt(path)
 		noError(t, b.s.RepairFromBackup(t.Context(), bytes.NewReader(backup)))
-		b.wantDamaged()
+		b.wantCorrupt()
 		b.check(b.s)
 	})
 }
 
 // fetchFromReference yields the reference's runs in small batches, and calls between before each.
-func (b *orderBook) fetchFromReference(between func()) func(boltstore.DamagedFile, uint64) iter.Seq2[[]*store.Run, error] {
-	return func(boltstore.DamagedFile, uint64) iter.Seq2[[]*store.Run, error] {
+func (b *orderBook) fetchFromReference(between func()) func(boltstore.CorruptFile, uint64) iter.Seq2[[]*store.Run, error] {
+	return func(boltstore.CorruptFile, uint64) iter.Seq2[[]*store.Run, error] {
 		return func(yield func([]*store.Run, error) bool) {
 			var all []*store.Run
 			for r, err := range b.ref.Runs(context.Background(), &store.Query{States: store.Final}) {
@@ -512,7 +512,7 @@ func TestRepairFile_RestoresExactlyTheLostRuns(t *testing.T) {
 	if err := b.s.Verify(t.Context()); !errors.Is(err, boltstore.ErrCorrupt) {
 		t.Fatalf("Verify: %v, want ErrCorrupt", err)
 	}
-	b.wantDamaged(missing, corrupt)
+	b.wantCorrupt(missing, corrupt)
 
 	// Runs of each place are retried after the peer has listed them.
 	next := uint64(13)
@@ -520,10 +520,10 @@ func TestRepairFile_RestoresExactlyTheLostRuns(t *testing.T) {
 		b.retry(next, next+1, next+2, next+3)
 		next += 4
 	})
-	for _, f := range b.s.Damaged() {
+	for _, f := range b.s.CorruptFiles() {
 		noError(t, b.s.RepairFile(t.Context(), f.Name, fetch))
 	}
-	b.wantDamaged()
+	b.wantCorrupt()
 	b.check(b.s)
 	b.checkKilled()
 }
@@ -538,9 +538,9 @@ func TestRepairFile_ResumesAfterKill(t *testing.T) {
 		noError(t, os.CopyFS(dir, os.DirFS(b.dir)))
 		s := mustOpen(t, dir)
 		noError(t, s.MaintainNow(t.Context()))
-		noError(t, s.RepairFile(t.Context(), s.Damaged()[0].Name, b.fetchFromReference(func() {})))
+		noError(t, s.RepairFile(t.Context(), s.CorruptFiles()[0].Name, b.fetchFromReference(func() {})))
 		b.check(s)
 	})
-	noError(t, b.s.RepairFile(t.Context(), b.s.Damaged()[0].Name, b.fetchFromReference(func() {})))
+	noError(t, b.s.RepairFile(t.Context(), b.s.CorruptFiles()[0].Name, b.fetchFromReference(func() {})))
 	b.check(b.s)
 }

@@ -116,7 +116,7 @@ func (f *sealedFile) withoutTombstones(runs []encodedRun) []encodedRun {
 }
 
 // sealedFiles yields the files whose keys begin with prefix. The caller must not change the
-// list meanwhile.
+// list concurrently.
 func sealedFiles(tx *bbolt.Tx, prefix []byte) iter.Seq2[*sealedFile, error] {
 	return func(yield func(*sealedFile, error) bool) {
 		b := tx.Bucket([]byte(sealedBucket))
@@ -284,7 +284,7 @@ func anyChange(runChange) bool { return true }
 // that satisfies mayExist, which also tells a later repair not to bring those runs back.
 func (d *sealedDir) superseded(f *sealedFile, changes []runChange, mayExist func(runChange) bool) *sealedFile {
 	from, _ := slices.BinarySearchFunc(changes, f.first, func(c runChange, id store.RunID) int { return c.id.Compare(id) })
-	next, unreadable := *f, d.isDamaged(f.id)
+	next, unreadable := *f, d.isCorrupt(f.id)
 	var ids [][]byte
 	for _, c := range changes[from:] {
 		id := c.id[:]

@@ -41,15 +41,15 @@ type sealedDir struct {
 	indexes, frames sectionCache
 	decoder         func() (*zstd.Decoder, error)
 	encoder         func() (*zstd.Encoder, error)
-	damageRegistry
+	corruptionRegistry
 }
 
-func newSealedDir(dataDir string, onDamage func()) *sealedDir {
+func newSealedDir(dataDir string, onCorruption func()) *sealedDir {
 	return &sealedDir{
 		dataDir: dataDir, indexes: sectionCache{limit: indexCacheBytes}, frames: sectionCache{limit: frameCacheBytes},
-		encoder:        sync.OnceValues(newEncoder),
-		decoder:        sync.OnceValues(func() (*zstd.Decoder, error) { return zstd.NewReader(nil) }),
-		damageRegistry: damageRegistry{onDamage: onDamage},
+		encoder:            sync.OnceValues(newEncoder),
+		decoder:            sync.OnceValues(func() (*zstd.Decoder, error) { return zstd.NewReader(nil) }),
+		corruptionRegistry: corruptionRegistry{onCorruption: onCorruption},
 	}
 }
 

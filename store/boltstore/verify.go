@@ -13,7 +13,7 @@ import (
 
 // Verify compares every stored value, including the history, with its bucket's
 // checksum, and every sealed file with its hash. It blocks commits while it runs.
-// Errors: [ErrCorrupt], which names every damaged file; [ErrClosed]; the context's error.
+// Errors: [ErrCorrupt], which names every corrupt file; [ErrClosed]; the context's error.
 func (s *Store) Verify(ctx context.Context) error {
 	s.writeMu.Lock()
 	defer s.writeMu.Unlock()

@@ -18,9 +18,9 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// A DamagedFile is a file of finished runs that is missing or corrupt. Only queries that may
+// A CorruptFile is a file of finished runs that is missing or corrupt. Only queries that may
 // match its runs fail.
-type DamagedFile struct {
+type CorruptFile struct {
 	Name   string // path within the data directory
 	Reason string
 
@@ -29,73 +29,73 @@ type DamagedFile struct {
 	First, Last store.RunID
 }
 
-// Damaged returns the files that reads, backups or [Store.Maintain] have found damaged, by
+// CorruptFiles returns the files that reads, backups or [Store.Maintain] have found corrupt, by
 // name. It does not block. A file leaves the list once it is repaired, once an intact copy is
 // put in its place, or once retention has dropped its runs.
-func (s *Store) Damaged() (list []DamagedFile) {
-	for _, d := range s.files.damagedFiles() {
-		list = append(list, DamagedFile{Name: d.file.id.name(), Reason: d.reason, Segment: d.file.segment(), First: d.file.first, Last: d.file.last})
+func (s *Store) CorruptFiles() (list []CorruptFile) {
+	for _, d := range s.files.knownCorrupt() {
+		list = append(list, CorruptFile{Name: d.file.id.name(), Reason: d.reason, Segment: d.file.segment(), First: d.file.first, Last: d.file.last})
 	}
-	slices.SortFunc(list, func(a, b DamagedFile) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(list, func(a, b CorruptFile) int { return cmp.Compare(a.Name, b.Name) })
 	return list
 }
 
-// A damageRegistry remembers which sealed files have failed a read. It is not persisted.
-type damageRegistry struct {
-	onDamage func()
+// A corruptionRegistry remembers which sealed files have failed a read. It is not persisted.
+type corruptionRegistry struct {
+	onCorruption func()
 
-	mu      sync.Mutex
-	damaged map[uint64]damage // by serial number
+	mu    sync.Mutex
+	files map[uint64]corruption // by serial number
 }
 
-type damage struct {
+type corruption struct {
 	file   sealedFile // without tombstones
 	reason string
-	info   fs.FileInfo // when the damage was found; nil if the file was missing
+	info   fs.FileInfo // when the corruption was found; nil if the file was missing
 }
 
-// corrupt records that f is damaged, and returns the error for it.
+// corrupt adds f to the registry, and returns the error for it.
 func (d *sealedDir) corrupt(f *sealedFile, reason string) error {
-	found := damage{file: *f, reason: reason}
+	found := corruption{file: *f, reason: reason}
 	found.file.tombstones = nil
 	found.info, _ = os.Stat(d.path(f.id))
 
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.damaged == nil {
-		d.damaged = make(map[uint64]damage)
+	if d.files == nil {
+		d.files = make(map[uint64]corruption)
 	}
-	if _, known := d.damaged[f.id.serial]; !known {
-		d.onDamage()
+	if _, known := d.files[f.id.serial]; !known {
+		d.onCorruption()
 	}
-	d.damaged[f.id.serial] = found
+	d.files[f.id.serial] = found
 	return &CorruptError{Bucket: f.id.name(), Reason: reason}
 }
 
-func (r *damageRegistry) isDamaged(id sealedID) bool {
+func (r *corruptionRegistry) isCorrupt(id sealedID) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, found := r.damaged[id.serial]
+	_, found := r.files[id.serial]
 	return found
 }
 
-func (r *damageRegistry) damagedFiles() []damage {
+func (r *corruptionRegistry) knownCorrupt() []corruption {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Collect(maps.Values(r.damaged))
+	return slices.Collect(maps.Values(r.files))
 }
 
-func (r *damageRegistry) clearDamage(id sealedID) {
+func (r *corruptionRegistry) clearCorruption(id sealedID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.damaged, id.serial)
+	delete(r.files, id.serial)
 }
 
-// retainDamage forgets the files whose serial numbers are not in keep.
-func (r *damageRegistry) retainDamage(keep map[uint64]bool) {
+// retainCorruption forgets the files whose serial numbers are not in keep.
+func (r *corruptionRegistry) retainCorruption(keep map[uint64]bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.damaged, func(serial uint64, _ damage) bool { return !keep[serial] })
+	maps.DeleteFunc(r.files, func(serial uint64, _ corruption) bool { return !keep[serial] })
 }
 
 // checkSize detects a missing or truncated file without reading it.
@@ -135,19 +135,19 @@ func (d *sealedDir) verify(f *sealedFile) error {
 	return nil
 }
 
-// reverify is verify, and also takes an intact file off the list of damaged ones. The caller
+// reverify is verify, and also takes an intact file off the list of corrupt ones. The caller
 // holds the store's maintenance lock; see [Store.RepairFile].
 func (d *sealedDir) reverify(f *sealedFile) error {
 	err := d.verify(f)
 	if err == nil {
-		d.clearDamage(f.id)
+		d.clearCorruption(f.id)
 	}
 	return err
 }
 
-// recheckDamaged verifies the damaged files that someone has replaced or changed.
-func (d *sealedDir) recheckDamaged() {
-	for _, known := range d.damagedFiles() {
+// recheckCorrupt verifies the corrupt files that someone has replaced or changed.
+func (d *sealedDir) recheckCorrupt() {
+	for _, known := range d.knownCorrupt() {
 		now, err := os.Stat(d.path(known.file.id))
 		was := known.info
 		if err == nil && (was == nil || !os.SameFile(was, now) || !was.ModTime().Equal(now.ModTime()) || was.Mode() != now.Mode()) {
@@ -156,13 +156,13 @@ func (d *sealedDir) recheckDamaged() {
 	}
 }
 
-// RepairFromBackup replaces [Store.Damaged] files with their intact copies in a backup of this
+// RepairFromBackup replaces the [Store.CorruptFiles] with their intact copies in a backup of this
 // store, if it has any. Errors: [ErrCorrupt] or [ErrNewer] for the backup, [ErrClosed], I/O errors.
 func (s *Store) RepairFromBackup(ctx context.Context, backup io.Reader) error {
 	return s.maintain(ctx, func(ctx context.Context) error {
-		defer s.files.recheckDamaged()
+		defer s.files.recheckCorrupt()
 		return readBackup(backup, io.Discard, func(f *sealedFile, content io.Reader) error {
-			if err := s.interrupted(ctx); err != nil || !s.files.isDamaged(f.id) {
+			if err := s.interrupted(ctx); err != nil || !s.files.isCorrupt(f.id) {
 				return err
 			}
 			return s.files.receive(f, content)
@@ -170,25 +170,25 @@ func (s *Store) RepairFromBackup(ctx context.Context, backup io.Reader) error {
 	})
 }
 
-// RepairFile replaces a [Store.Damaged] file with runs from another replica of the same log.
+// RepairFile replaces a [CorruptFile] with runs from another replica of the same log.
 // Replicas divide their history into files differently, so no other has the file itself.
 //
 // fetch must yield, in batches, all runs of the file's segment and ID range. Each batch, even
 // an empty one, must have been read at a log index of at least minIndex, and this store must
 // have reached that index when the batch is yielded. After an error the batches so far are kept.
 //
-// Errors: [store.ErrNotFound] if the file is no longer damaged, [ErrClosed], I/O errors and those of fetch.
-func (s *Store) RepairFile(ctx context.Context, name string, fetch func(file DamagedFile, minIndex uint64) iter.Seq2[[]*store.Run, error]) error {
+// Errors: [store.ErrNotFound] if the file is no longer corrupt, [ErrClosed], I/O errors and those of fetch.
+func (s *Store) RepairFile(ctx context.Context, name string, fetch func(file CorruptFile, minIndex uint64) iter.Seq2[[]*store.Run, error]) error {
 	return s.maintain(ctx, func(ctx context.Context) error {
-		// The file stays marked as damaged while the maintenance lock is held, so every run
+		// The file stays marked as corrupt while the maintenance lock is held, so every run
 		// that leaves its range after minIndex gets a tombstone.
 		s.writeMu.Lock()
 		source, minIndex := s.file, s.header.meta.Index
 		list, err := s.listSealed()
-		at := slices.IndexFunc(list, func(f *sealedFile) bool { return f.id.name() == name && s.files.isDamaged(f.id) })
+		at := slices.IndexFunc(list, func(f *sealedFile) bool { return f.id.name() == name && s.files.isCorrupt(f.id) })
 		s.writeMu.Unlock()
 		if at < 0 {
-			return cmp.Or(err, fmt.Errorf("no damaged file %s: %w", name, store.ErrNotFound))
+			return cmp.Or(err, fmt.Errorf("no corrupt file %s: %w", name, store.ErrNotFound))
 		}
 		f := list[at]
 
@@ -204,7 +204,7 @@ func (s *Store) RepairFile(ctx context.Context, name string, fetch func(file Dam
 			})
 		}
 
-		for runs, err := range fetch(DamagedFile{Name: name, Segment: f.segment(), First: f.first, Last: f.last}, minIndex) {
+		for runs, err := range fetch(CorruptFile{Name: name, Segment: f.segment(), First: f.first, Last: f.last}, minIndex) {
 			if err == nil {
 				err = change(func(w *stateWriteTransaction, now *sealedFile) error { return w.restoreRuns(now, runs) })
 			}
@@ -216,14 +216,14 @@ func (s *Store) RepairFile(ctx context.Context, name string, fetch func(file Dam
 			return err
 		}
 		if obsolete {
-			return fmt.Errorf("%s was dropped or replaced meanwhile: %w", name, store.ErrNotFound)
+			return fmt.Errorf("%s was dropped or replaced concurrently: %w", name, store.ErrNotFound)
 		}
 		_, err = s.sweep()
 		return err
 	})
 }
 
-// restoreRuns writes to the bucket of the damaged file f those runs that are current, but
+// restoreRuns writes to the bucket of the corrupt file f those runs that are current, but
 // that no intact part of its segment holds.
 func (w *stateWriteTransaction) restoreRuns(f *sealedFile, runs []*store.Run) error {
 	path := segmentPath(f.segment())
@@ -237,8 +237,8 @@ func (w *stateWriteTransaction) restoreRuns(f *sealedFile, runs []*store.Run) er
 		if !f.covers(r.ID[:]) || f.hasTombstone(r.ID[:]) {
 			continue
 		}
-		// A run that is in a damaged file, readable or not, moves to the bucket.
-		found, err := w.files.findInSegment(b.b, path, r.ID[:], func(o *sealedFile) bool { return w.files.isDamaged(o.id) })
+		// A run that is in a corrupt file, readable or not, moves to the bucket.
+		found, err := w.files.findInSegment(b.b, path, r.ID[:], func(o *sealedFile) bool { return w.files.isCorrupt(o.id) })
 		if err != nil {
 			return err
 		}
