@@ -46,8 +46,9 @@ func (a *app) serveCommand() *cobra.Command {
 
 Each flag overrides the environment variable of the same name, such as DATA_DIR
 for --data-dir. Lists are comma-separated. Credentials are read only from the
-environment: CONSOLE_PASSWORD, CONSOLE_TOKEN, CLUSTER_SECRET and WORKER_TOKEN.
-Without the first two, the console gets a new password at each start.`
+environment: CONSOLE_PASSWORD, CONSOLE_TOKEN, CLUSTER_SECRET, WORKER_TOKEN and
+ESCAPEMENT_BACKUP_KEYS. Without the first two, the console gets a new password
+at each start.`
 	cmd.Example = "  escapement serve\n  escapement serve --schedules schedules.yaml --commands commands.conf"
 
 	cmd.Flags().BoolVar(&probe, "probe", false, "only check whether the process at --http-addr is ready")

@@ -38,7 +38,7 @@ func TestLoadConfig_VariablesAreDocumented(t *testing.T) {
 }
 
 func TestVariables_ListEverythingButCredentials(t *testing.T) {
-	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK|IDENTITY$`)
+	credential := regexp.MustCompile(`PASSWORD|TOKEN|SECRET|WEBHOOK|KEYS$`)
 	_, err := LoadConfig(func(name string) string {
 		if listed := slices.ContainsFunc(Variables, func(v Variable) bool { return v.Name == name }); listed == credential.MatchString(name) {
 			t.Errorf("%s: listed is %t", name, listed)

@@ -274,7 +274,7 @@ func TestRestore_RetryRemovesOnlyItsOwnFiles(t *testing.T) {
 		again := func() error { return scheduler.Restore(dir, bytes.NewReader(data), "") }
 
 		var second error
-		first := io.MultiReader(hookReader(func() { second = again() }), bytes.NewReader(data))
+		first := io.MultiReader(bytes.NewReader(data[:len(data)/2]), hookReader(func() { second = again() }), bytes.NewReader(data[len(data)/2:]))
 		apitest.NoError(t, scheduler.Restore(dir, first, ""))
 		apitest.WantErr(t, "concurrent restore", second, scheduler.ErrInUse)
 

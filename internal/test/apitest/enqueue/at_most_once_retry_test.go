@@ -96,7 +96,13 @@ func TestAtMostOnce_RetryMustNameInterruptedStep(t *testing.T) {
 			}
 			f.must(f.RetrySteps(ctx, workflow, step))
 			f.wantPayments(2*time.Minute, 1)
-			f.must(f.RetryNow(ctx, workflow)) // the outcome is known now
+
+			// The outcome is known now, but a compensated child starts over and would pay again.
+			if err := f.RetryNow(ctx, workflow); shape == "compensated child" {
+				apitest.WantErr(f.t, "retry after the payment succeeded", err, scheduler.ErrConflict)
+			} else {
+				f.must(err)
+			}
 		})
 	}
 }
