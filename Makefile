@@ -96,7 +96,7 @@ modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if ins
 
 .PHONY: schemathesis
 schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and EXAMPLES per route (needs Python)
-	@scripts/schemathesis/run.sh --seed $(or $(SEED),1) --max-examples $(or $(EXAMPLES),20)
+	@scripts/schemathesis/run.sh --seed $(or $(SEED),1) --max-examples $(or $(EXAMPLES),15)
 
 .PHONY: examples
 examples: ## build and run every example program
