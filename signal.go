@@ -75,7 +75,7 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 		id, err = f.DeclareSignal(ctx, n, spec, decoder)
 	}
 	if err != nil {
-		return Future[T]{err: f.NoteMisuse(opError(err, "signal %q", sig.name))}
+		return Future[T]{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
 	}
 	return Future[T]{client: f.client, id: RunID(id)}
 }

@@ -165,7 +165,7 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 		id, err = f.Declare(ctx, n, spec)
 	}
 	if err != nil {
-		return Future[Out]{err: f.NoteMisuse(opError(err, "%s %q", noun, name))}
+		return Future[Out]{err: f.NoteUndeclared(ctx, opError(err, "%s %q", noun, name))}
 	}
 	f.CheckInput(ctx, id, call.input)
 	return Future[Out]{client: f.client, id: RunID(id)}

@@ -14,6 +14,9 @@ import (
 // Typical causes are a random ID or the time taken outside of a step, and steps named
 // by a counter while ranging over a map.
 //
+// It also fails the test if a step is dropped as invalid, as for a duplicate name. A
+// handler that never waits for the step, such as an Undo, would not notice.
+//
 // CheckInputs causes no replay itself, so combine it with [ForceReplay]. Pass it to
 // [Run], [scheduler.New] or a remote worker. Omit it from a test that changes an input
 // on purpose, as in a simulated deploy.

@@ -99,6 +99,11 @@ func TestCheckInputs_ReportsChangedInputs(t *testing.T) {
 			id, err := scheduler.Step(ctx, "id", func(context.Context) (string, error) { return rand.Text(), nil })
 			return errors.Join(err, payAll(ctx, id, id))
 		}, ""},
+		"duplicate name, never awaited": {func(ctx context.Context) error {
+			transfer.Step(ctx, "refund", "ann", scheduler.Undo())
+			transfer.Step(ctx, "refund", "bob", scheduler.Undo())
+			return nil
+		}, `step "refund": name is already in use`},
 		"step dropped by a failed attempt": {func(ctx context.Context) error {
 			attempt := scheduler.Current(ctx).Attempt()
 			if attempt == 1 {

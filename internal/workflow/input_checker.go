@@ -13,7 +13,8 @@ import (
 // step was created with. It compares inputs before the codec, whose output may vary.
 // It retains every input and is safe for concurrent use.
 type InputChecker struct {
-	// Report is called once for each step whose input changed.
+	// Report is called once for each step whose input changed, and for the first
+	// invalid step of each attempt.
 	Report func(error)
 
 	mu     sync.Mutex

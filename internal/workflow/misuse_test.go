@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -138,4 +139,29 @@ func TestHealth_ProgrammingErrorStillFailsAttemptAtLevel2(t *testing.T) {
 			t.Errorf("error = %q, problems = %+v", run.Error, misuses(t, f.s))
 		}
 	})
+}
+
+func TestWorkflow_LogsInvalidStepThatIsNeverAwaited(t *testing.T) {
+	for name, declare := range map[string]func(context.Context){
+		"duplicate Undo": func(ctx context.Context) { effect.Step(ctx, "refund", "refund", scheduler.Undo()) },
+		"option":         func(ctx context.Context) { effect.Step(ctx, "refund", "refund", scheduler.Unique("key")) },
+		"signal wait":    func(ctx context.Context) { reply.Receive(ctx, "refund") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var log apitest.LogBuffer
+				f := &fixture{t: t, node: []scheduler.Option{log.Capture(slog.LevelError)}}
+				f.run(func(ctx context.Context, _ string) (string, error) {
+					for range 3 {
+						declare(ctx)
+					}
+					return step(ctx, "ship")
+				})
+				f.wantResult("ship")
+				if log.CountLines("will not run") != 1 {
+					t.Errorf("log = %q, want one error", log.String())
+				}
+			})
+		})
+	}
 }

@@ -12,7 +12,11 @@ import (
 // A step that a retry runs again gets a new record, unless it is a child workflow that
 // resumes. This file carries out the planner's decision by filling in that record.
 
-const keyStep = "step" // log attribute
+// Log attributes.
+const (
+	keyStep  = "step"
+	keyError = "error"
+)
 
 // prepareRerunLocked gives the new step n the data that it keeps from earlier executions, if any.
 func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, spec *store.Spec, found stepLookupResult) (err error) {

@@ -324,3 +324,20 @@ func TestRetry_KeepsCheckpointOfStep(t *testing.T) {
 		})
 	}
 }
+
+func TestPlanRetry_MarksCleanupOfRestartedChild(t *testing.T) {
+	onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+		f.failSteps("ship")
+		f.run(func(ctx context.Context, _ string) (string, error) {
+			return child.Step(ctx, "order", "").Wait(ctx)
+		}, scheduler.WithHandler(child, func(ctx context.Context, _ string) (string, error) {
+			paid := effect.Step(ctx, "card", "card")
+			effect.Step(ctx, "refund", "refund", scheduler.Needs(paid), scheduler.Undo())
+			return effect.Step(ctx, "ship", "ship", scheduler.Needs(paid)).Wait(ctx)
+		}))
+		f.wantState(scheduler.Failed)
+		f.wantPlan(
+			"order repeat compensated, new key", "card repeat parent_restarted, new key",
+			"refund repeat cleanup, new key, after failure", "ship repeat parent_restarted, new key")
+	})
+}

@@ -446,3 +446,42 @@ func TestStrictRetry_RequiresLevel3(t *testing.T) {
 		}
 	})
 }
+
+// A step of one goroutine may be a reaction to another's failure. That of a child cannot.
+func TestStrictRetry_IndependentBranches(t *testing.T) {
+	branch := func(ctx context.Context, name string) (string, error) {
+		if name == "book" {
+			if err := scheduler.Sleep(ctx, "delay", long); err != nil {
+				return "", err
+			}
+		}
+		return step(ctx, name)
+	}
+	t.Run("goroutines", func(t *testing.T) {
+		onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+			f.failSteps("ship")
+			f.runStrictly(func(ctx context.Context, _ string) (string, error) {
+				shipped := make(chan error, 1)
+				go func() { shipped <- apitest.ErrOf(branch(ctx, "ship")) }()
+				_, err := branch(ctx, "book")
+				return "", errors.Join(err, <-shipped)
+			})
+			f.wantRefusal("book")
+			f.retrySteps("ship")
+			f.wantResult("")
+			f.wantEffects("book", "ship")
+		})
+	})
+	t.Run("children", func(t *testing.T) {
+		onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+			f.failSteps("ship")
+			f.runStrictly(func(ctx context.Context, _ string) (string, error) {
+				shipped, booked := child.Step(ctx, "shipping", "ship"), child.Step(ctx, "booking", "book")
+				return "", errors.Join(apitest.ErrOf(shipped.Wait(ctx)), apitest.ErrOf(booked.Wait(ctx)))
+			}, scheduler.WithHandler(child, branch))
+			f.retry(scheduler.Failed)
+			f.wantResult("")
+			f.wantEffects("book", "ship")
+		})
+	})
+}

@@ -150,6 +150,9 @@ func (t *tree) restart(x *Restart, seen map[string]bool, sameKey bool) error {
 					return err
 				}
 			}
+			if step.Record.Step.When != store.StepNow && step.Action != Keep {
+				step.Reason, step.AfterFailure = Cleanup, HasRun(step.Record)
+			}
 			if err := t.add(owner, step, x.lineage); err != nil {
 				return err
 			}
