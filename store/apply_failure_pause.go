@@ -133,8 +133,13 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 	// The unfinished steps become part of the new generation, so that the handler
 	// does not take them for interrupted ones. EventRunResumed covers these changes.
 	group := h.stepIndex.ensure(r.ID)
+	var withdrawn []RunID
 	for _, id := range slices.Concat(group.steps, group.cleanup) {
-		if step := h.stepIndex.liveStep(id); step.isStepOf(r.ID) {
+		switch step := h.stepIndex.liveStep(id); {
+		case !step.isStepOf(r.ID):
+		case step.Step.When == StepFinally && slices.Contains(requested.Causes, id):
+			withdrawn = append(withdrawn, id)
+		default:
 			continued := *step
 			continued.Step = new(*step.Step)
 			continued.Step.More = step.Step.More.Clone()
@@ -143,5 +148,12 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 		}
 	}
 	h.emit(Event{Kind: EventRunResumed, Run: &n})
+
+	// The handler declares these again if it still needs them.
+	for _, id := range withdrawn {
+		if step := h.runs.LiveRun(id); step != nil {
+			h.finalizer.skip(step, "it was declared after a failure that is being retried")
+		}
+	}
 	return Result{}
 }

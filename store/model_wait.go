@@ -15,6 +15,8 @@ type Waits struct {
 	Handled StepSet `msg:"h,omitempty"`
 	// Causes holds the failed steps in Handled that nevertheless made the last
 	// attempt fail. Retrying the finished run moves them to Repeat, so that they run again.
+	// With [Spec].PauseOnFailure it also holds the Finally steps that were declared in
+	// response, which a retry during the pause withdraws.
 	Causes []RunID `msg:"c,omitempty"`
 	Repeat []RunID `msg:"r,omitempty"`
 	// Forced holds the descendants that a manual retry must repeat. It applies

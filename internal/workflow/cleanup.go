@@ -20,6 +20,9 @@ func (t *StepTracker) declareCleanupLocked(ctx context.Context, n store.NewStep,
 	// is buffered: a flush stores all buffered steps, and stored steps may start.
 	bufferWasEmpty := !t.hasBufferedLocked() && !t.outcomes.dirty
 	found, err := t.declareLocked(ctx, n, spec, sequential)
+	if err == nil && n.Step.When == store.StepFinally && t.run.Spec.PauseOnFailure > 0 {
+		t.outcomes.noteFinally(found.id)
+	}
 	// Also store the step at once if the handler was canceled. That handler is not
 	// replayed after a crash, so a buffered step would be lost.
 	stopping := (t.attempt.Ended() || t.interruption != nil) && store.SurvivesCancel(t.batch.steps)

@@ -25,12 +25,20 @@ type stepFailureTracker struct {
 	failures []returnedStepError // in order of observation
 	passed   int                 // how many of them preceded the handler's last step
 	unlisted lazySet[uint32]     // numbers of their steps that no [store.StepMore].AfterFailures has
+	finals   []lateFinally       // declared since the handler's last step
 
 	handled     store.StepSet   // steps stored as handled
 	savedCauses []store.RunID   // the stored value of causes
 	unsaved     lazySet[uint32] // numbers of handled steps, not stored yet
 	causes      []store.RunID   // steps that made the handler fail
 	dirty       bool            // must be written before the handler blocks or acts
+}
+
+// A lateFinally is a Finally step that the handler declared right after a failure, so
+// that its input, or its existence, may depend on that failure.
+type lateFinally struct {
+	id       store.RunID
+	failures int // how many the handler had observed
 }
 
 // A returnedStepError is an error that a wait or an inline step returned to the handler.
@@ -95,7 +103,15 @@ func (t *stepFailureTracker) markHandled(steps ...stepRef) {
 
 // markProgress is called when the handler declares or completes another step. Earlier
 // step failures are then no longer presumed to be the cause if the workflow fails.
-func (t *stepFailureTracker) markProgress() { t.passed = len(t.failures) }
+func (t *stepFailureTracker) markProgress() { t.passed, t.finals = len(t.failures), nil }
+
+// noteFinally is called when a workflow that can pause on failure declares a Finally step.
+// If the step directly follows a failure that a retry repeats, the retry withdraws it.
+func (t *stepFailureTracker) noteFinally(id store.RunID) {
+	if len(t.failures) > t.passed {
+		t.finals = append(t.finals, lateFinally{id, len(t.failures)})
+	}
+}
 
 // newlyHandled returns the sequence numbers of the failed steps that the command add
 // must mark as handled, meaning that the handler continued despite their failure.
@@ -165,10 +181,14 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 	}
 
 	t.causes = nil
+	firstRecent := len(t.failures) // of those to repeat, since the handler's last step
 	for i, f := range t.failures {
 		_, isCause := slices.BinarySearch(returned, i)
 		if !isCause && (i < from || inherited[f.steps[0].id]) {
 			continue
+		}
+		if i >= t.passed && (isCause || !replaying) {
+			firstRecent = min(firstRecent, i)
 		}
 		for _, s := range f.steps {
 			delete(t.unsaved, s.number)
@@ -178,6 +198,11 @@ func (t *stepFailureTracker) selectCauses(returned []int, dropped, inherited laz
 			if stored && (isCause || !replaying) && len(t.causes) < maxCauses {
 				t.causes = append(t.causes, s.id)
 			}
+		}
+	}
+	for _, step := range t.finals {
+		if step.failures > firstRecent && !dropped[step.id] && len(t.causes) < maxCauses {
+			t.causes = append(t.causes, step.id)
 		}
 	}
 	t.dirty = len(t.unsaved) > 0 || !slices.Equal(t.causes, t.savedCauses)

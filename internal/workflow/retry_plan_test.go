@@ -341,3 +341,54 @@ func TestPlanRetry_MarksCleanupOfRestartedChild(t *testing.T) {
 			"refund repeat cleanup, new key, after failure", "ship repeat parent_restarted, new key")
 	})
 }
+
+// A Finally step that the handler declares in response to a failure belongs to that failure.
+func TestRetryPaused_WithdrawsFinallyThatFollowsFailure(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		for _, shipping := range []string{"task", "inline"} {
+			for _, fixed := range []bool{false, true} {
+				t.Run(fmt.Sprintf("strict=%v/%s/fixed=%v", strict, shipping, fixed), func(t *testing.T) {
+					onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+						ship, opts := step, []scheduler.RunOption{scheduler.PauseOnFailure(time.Hour), apitest.ExactBackoff(time.Second, 2)}
+						if shipping == "inline" {
+							ship = f.inline
+						}
+						if strict {
+							opts = append(opts, scheduler.StrictRetry())
+						}
+						f.failSteps("card", "ship")
+						f.serve(func(ctx context.Context, _ string) (string, error) {
+							_, _ = step(ctx, "card") // a handled failure
+							effect.Step(ctx, "unlock", "unlock", scheduler.Finally())
+							out, err := ship(ctx, "ship")
+							if err != nil {
+								effect.Step(ctx, "apologize", "apologize", scheduler.Finally())
+							}
+							effect.Step(ctx, "report", fmt.Sprint("shipped: ", err == nil), scheduler.Finally())
+							return out, err
+						})
+						f.id = apitest.Enqueue(t, f.s, parent, "", opts...).ID()
+						time.Sleep(time.Minute)
+						if report, unlock := f.planned("report"), f.planned("unlock"); report.Reason != "cleanup" || unlock.Reason != "unfinished" {
+							t.Errorf("plan = %q, want to declare only the late steps again", describePlan(f.plan()))
+						}
+
+						f.must(f.s.RetryNow(t.Context(), f.id)) // it fails and pauses again
+						time.Sleep(time.Minute)
+						f.wantEffects()
+						if !fixed {
+							f.must(f.s.Cancel(t.Context(), f.id))
+							f.wantState(scheduler.Failed)
+							f.wantEffects("shipped: false", "apologize", "unlock")
+							return
+						}
+						f.failSteps()
+						f.must(f.s.RetryNow(t.Context(), f.id))
+						f.wantResult("ship")
+						f.wantEffects("ship", "shipped: true", "unlock")
+					})
+				})
+			}
+		}
+	}
+}

@@ -57,7 +57,8 @@ func (p *Planner) Decide(records []*store.Run, declared Policy) Decision {
 	}
 
 	d, ranIn := keep(Unfinished), p.ranIn(r)
-	if ranIn != p.generation && r.State.Final() {
+	withdrawn := r.Step.When == store.StepFinally && p.causes[r.ID] // by the retry of a paused workflow
+	if ranIn != p.generation && (r.State.Final() || withdrawn) {
 		if p.stale.hasNeedOf(r) || p.cleanupReason(r, policy) != "" && !p.isPermanent(r) {
 			p.stale.add(r.ID)
 		}
