@@ -177,7 +177,7 @@ func (m *maintainer) scrub(ctx context.Context) error {
 		_ = s.files.reverify(f) // likewise
 		m.scrubbed, m.scrubbedAt = f.id.serial, m.scrubbedAt.Add(share)
 	}
-	return nil
+	return nil //nolint:nilerr // an interrupted pass continues later
 }
 
 // seal writes one file for each bucket that is due.

@@ -203,7 +203,7 @@ func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill 
 	var got bucketChecksum
 	for b, err := range s.files.allBlocks(&w.file) {
 		if err != nil {
-			return nil, nil, fmt.Errorf("read back a new file: %v", err) //nolint:errorlint // no stored data is corrupt
+			return nil, nil, fmt.Errorf("read back a new file: %v", err) // not ErrCorrupt: the stored data is intact
 		}
 		got.add(b.key, b.row)
 	}
