@@ -13,7 +13,7 @@ import (
 
 func TestLint_ChecksInputsAgainstHandlerType(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		dir := scheduler.WithDir(t.TempDir())
+		dir := scheduler.WithDataDir(t.TempDir())
 		s := apitest.Start(t, dir, scheduler.WithTasks("send"))
 		for id, fields := range map[string]string{
 			"good":     `"task": "send", "input": {"to": "a"}`,
