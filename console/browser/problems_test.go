@@ -9,20 +9,26 @@ import (
 	"github.com/escapement-go/scheduler/console"
 )
 
+type undecodable struct{}
+
+func (*undecodable) UnmarshalJSON([]byte) error { return errors.New("first; second") }
+
 func TestOverview_ShowsBannerAndTranslatesProblemByKind(t *testing.T) {
 	// A semicolon in an argument defeats the patterns that parse English.
-	_, address := serve(t, console.Config{}, scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { return errors.New("first; second") }))
+	task := scheduler.NewTask[undecodable, int]("send")
+	s, address := serve(t, console.Config{}, scheduler.WithHandler(task, func(context.Context, undecodable) (int, error) { return 0, nil }))
+	enqueue(t, s, task, undecodable{})
 	p := open(t, address)
 	p.visit("")
 	p.waitForText("This console has no authentication")
-	p.waitForText("A WithBackground function failed: first; second.")
+	p.waitForText(`No worker can decode the input of task "send"`)
 
 	eval[any](p, "document.querySelector('button[aria-label=Settings]').click()")
 	p.press("中文")
 	p.waitForText("此控制台未启用身份验证")
-	p.waitForText("：first; second。")
+	p.waitForText("：decode input: first; second; expected")
 	p.visit("cluster")
-	p.waitForText("：first; second。")
+	p.waitForText("：decode input: first; second; expected")
 }
 
 func TestQueues_DeletesSettings(t *testing.T) {
