@@ -19,7 +19,7 @@ func text(w *fixture, call string) string {
 
 func TestAsOf_ServesHistoricalState(t *testing.T) {
 	withConsole(t, console.Config{}, func(w *fixture) {
-		apitest.Enqueue(w.T, w.s, greet, "first")
+		first := w.greet("first")
 		time.Sleep(time.Minute)
 		then := url.QueryEscape(time.Now().Format(time.RFC3339))
 		before := text(w, "GET runs")
@@ -36,6 +36,7 @@ func TestAsOf_ServesHistoricalState(t *testing.T) {
 		for _, call := range []string{"meta", "overview", "pulse", "schedules", "queues", "nodes", "health", "lint", "forecast", "tasks", "workflows"} {
 			w.wantStatus(http.StatusOK, "GET "+call+"?as_of="+then, "")
 		}
+		w.wantStatus(http.StatusBadRequest, "GET runs/"+first.String()+"/retry-plan?as_of="+then, "")
 
 		for call, want := range map[string]int{
 			"POST runs?as_of=" + then:             http.StatusBadRequest,

@@ -26,6 +26,9 @@ type RetryPlan struct {
 // PlanRetry returns the plan of [RunService.Retry] or, if there are steps,
 // [RunService.RetrySteps]. It changes nothing.
 func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
+	if r.replica.historical { // it has no leader to catch up with
+		return plan, fmt.Errorf("%w: a run in a historical view cannot be retried", store.ErrInvalid)
+	}
 	if ctx, err = r.replica.CatchUp(Linearizable(ctx)); err != nil {
 		return plan, err
 	}
