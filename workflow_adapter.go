@@ -73,7 +73,8 @@ func (f *workflowAttempt) Result(ctx context.Context, step *store.Run) ([]byte, 
 	case f.client.Codec() == nil:
 		return worker.Open[Run](ctx, nil, Run{}, step.More.Result)
 	}
-	defer f.BeginCall()()
+	endCall := f.BeginCall()
+	defer endCall()
 	ctx, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
 	defer cancel()
 	run := publicFinishedRun(step)
@@ -252,7 +253,8 @@ func (f *workflowAttempt) EncodeResult(ctx context.Context, value []byte) ([]byt
 // A handler may still save results and add cleanup steps after its attempt times out
 // or is canceled. The codec therefore gets a longer-lived context with ctx's values.
 func (f *workflowAttempt) encode(ctx context.Context, r Run, plain []byte) ([]byte, error) {
-	defer f.BeginCall()()
+	endCall := f.BeginCall()
+	defer endCall()
 	lasting, cancel := f.attempt.Lasting(ctx)
 	defer cancel()
 	data, err := worker.Seal(lasting, f.client.Codec(), r, plain)

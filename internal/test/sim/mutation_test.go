@@ -265,7 +265,7 @@ var mutants = []struct {
 		{"store/apply_step.go", `if unmet == 0 && !step.skipsExecution() {`, `if !step.skipsExecution() {`},
 	}},
 	{"retry repeats successful steps", singleNode, []patch{
-		{"internal/workflow/history.go", `generation == h.generation || !h.repeats(latest)`, `generation == h.generation`},
+		{"internal/workflow/history.go", `decision.Action != retryplan.Keep {`, `decision.Action != retryplan.Keep || h.generation > 0 && latest.ID != id {`},
 	}},
 	{"successful dependency skips a step", singleNode, []patch{
 		{"store/apply_followup.go", `other.run != n.Step.Parent && n.State != Succeeded`, `other.run != n.Step.Parent && (n.State != Succeeded || other.unmet > 1)`},
@@ -274,7 +274,7 @@ var mutants = []struct {
 		{"store/apply_followup.go", `case step.Step.When == StepUndo && !unsuccessful:`, `case false:`},
 	}},
 	{"retention prunes steps of a live workflow", retention, []patch{
-		{"store/table_segment.go", `steps = min(steps, seg.Steps); steps > 0 {`, `steps = min(steps, seg.Steps, 0); steps > 0 {`},
+		{"store/table_segment.go", `if min(needed.steps, seg.Steps) > 0 {`, `if min(needed.steps, seg.Steps, 0) > 0 {`},
 	}},
 	{"partitioned worker keeps starting runs", contact, []patch{
 		{"internal/session/client_conn.go", `k.cfg.Pool.StartUntil(time.Now().Add(k.cfg.TTL - ago))`, `k.cfg.Pool.StartUntil(time.Time{})`},
@@ -326,7 +326,7 @@ var mutants = []struct {
 `},
 	}},
 	{"historical view includes a later entry", historicalViews, []patch{
-		{"internal/backup/archive/archive.go", `last > end || !yield(e, nil) {`, `!yield(e, nil) || last > end {`},
+		{"internal/backup/archive/archive.go", `e.Index >= cut.Index {`, `e.Index > cut.Index {`},
 	}},
 	{"restore skips an entry", clusterTests + "TestRestoreAt_AnyTime", []patch{
 		{"internal/backup/source_local.go", `a.Entries(after.Index)`, `a.Entries(after.Index + 1)`},
