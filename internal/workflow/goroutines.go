@@ -7,6 +7,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"unsafe"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/spawn"
@@ -53,6 +54,7 @@ type goroutineSet struct {
 	handlerWaits atomic.Bool                 // the handler's own goroutine is blocked in a wait
 	concurrent   atomic.Bool                 // as stored in [store.Waits].Concurrent
 	stopped      atomic.Bool                 // the handler is being suspended; written under mu
+	handlerStack uintptr                     // guarded by the tracker's mu; see [StepTracker.onHandlerGoroutineLocked]
 
 	mu      sync.Mutex
 	waits   lazySet[*goroutineWait] // of the other goroutines
@@ -173,7 +175,7 @@ func (t *StepTracker) WatchGoroutines(ctx context.Context) {
 // markConcurrentLocked is called before a wait or an inline step. If the caller is not
 // on the handler's goroutine, it records that replays must keep the goroutines in order.
 func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
-	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutine() {
+	if t.goroutines.concurrent.Load() || t.goroutines.group().Alone() || t.attempt.Ended() || t.onHandlerGoroutineLocked() {
 		return nil
 	}
 	if ok, err := t.level.reaches(ctx, format.ConcurrentWorkflows.Level()); !ok {
@@ -187,9 +189,23 @@ func (t *StepTracker) markConcurrentLocked(ctx context.Context) error {
 // handlerRoot is the outermost call site of the goroutines on which handlers run.
 var handlerRoot atomic.Uintptr
 
-// onHandlerGoroutine is like OnOwnGoroutine, which formats a stack trace, but is cheap
-// enough for every inline step. It does not tell one handler from another.
-func (t *StepTracker) onHandlerGoroutine() bool {
+// onHandlerGoroutineLocked is like OnOwnGoroutine, which formats a stack trace, but is
+// cheap enough for every inline step. A call at the same stack address as the last one
+// on the handler's goroutine needs no walk of the stack. Another goroutine could have that
+// address only after the handler's stack has moved, and at exactly the same depth.
+func (t *StepTracker) onHandlerGoroutineLocked() bool {
+	var local byte
+	address := uintptr(unsafe.Pointer(&local)) // only compared
+	if address != t.goroutines.handlerStack && !t.hasHandlerRoot() {
+		return false
+	}
+	t.goroutines.handlerStack = address
+	return true
+}
+
+// hasHandlerRoot reports whether the caller's stack begins like that of a handler. It
+// does not tell one handler from another.
+func (t *StepTracker) hasHandlerRoot() bool {
 	var stack [64]uintptr
 	n := runtime.Callers(2, stack[:])
 	if n < 2 || n == len(stack) {
