@@ -63,7 +63,14 @@ func (d *Dispatcher) GrantByScan(b *store.Batch, st *store.State) (int, error) {
 	d.limits.advance(b.Elapsed)
 	g := d.newSchedulingPass(&logEntryBuilder{clockReading: clockReading{b.Wall, b.Elapsed}, b: b, st: st})
 	for g.left > 0 {
-		want, got := g.scan(), g.pick()
+		want := g.scan()
+		unready := want.heap != nil && (want.heap.head().loose != 0 || !want.heap.isCurrent(want.heap.head(), st.LiveRun(want.id)))
+		got := g.pick()
+
+		// pick removes such a run if it would reserve a worker; see [readyQueue.removeUnready].
+		if unready && (len(want.heap.entries) == 0 || want.heap.head().id != want.id) {
+			want = g.scan()
+		}
 		if got.heap != want.heap || got.runSortKey != want.runSortKey {
 			return 0, fmt.Errorf("pick: got %+v of %+v, a scan has %+v of %+v, %s", got.runSortKey, got.input.at, want.runSortKey, want.input.at, want.heap.where())
 		}

@@ -56,6 +56,7 @@ recover_lagging_survivor() {
 restore_after_wrong_clock() {
   provision a "$BACKUP_SETTING"
   restart a
+  online a schedules pause heartbeat # or the wrong clock would add a run
   eventually has_runs 0 "$BACKUPS"
   stop a
   ssh a 'load_settings && CLOCK_OFFSET=720h "$SKEWED_NODE"'
