@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-
 	"github.com/escapement-go/scheduler/internal/health"
 )
 

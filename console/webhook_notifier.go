@@ -83,7 +83,8 @@ func (n *webhookNotifier) watch(ctx context.Context, source alertSource) {
 
 	var problems atomic.Pointer[[]health.Problem]
 	problems.Store(new([]health.Problem))
-	defer internals.Node(n.sched).AddHealthCheck(func() []health.Problem { return *problems.Load() })()
+	removeCheck := internals.Node(n.sched).AddHealthCheck(func() []health.Problem { return *problems.Load() })
+	defer removeCheck()
 
 	var lastWarning time.Time
 	for pause := minCheckInterval; clock.Sleep(ctx, pause); {

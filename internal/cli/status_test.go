@@ -54,7 +54,7 @@ func TestHealth_NoticesAreNotReasons(t *testing.T) {
 		sh := newShell(t)
 		sh.handler = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Content-Type", "application/json")
-			w.Write([]byte(body))
+			_, _ = w.Write([]byte(body))
 		})
 		if out := sh.run("health --strict --url http://localhost", 0); strings.Contains(out, "reasons") {
 			t.Errorf("the notice is listed as a reason: %s", out)

@@ -143,7 +143,7 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 		if n.Tried != 0 && int(n.Spec) < len(e.Specs) {
 			spec, err := specs.Intern(e.Specs[n.Spec])
 			if err != nil {
-				return nil, fmt.Errorf("run options: %v: %w", err, store.ErrInvalid) //nolint:errorlint // the cause is not part of the contract
+				return nil, fmt.Errorf("run options: %v: %w", err, store.ErrInvalid)
 			}
 			r.replica.View(func(st *store.State) { retained = st.RemembersRuns(spec, n.Tried) })
 		}

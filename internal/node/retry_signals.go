@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -42,10 +43,8 @@ func (r *RunService) continuationOf(ctx context.Context, step *store.Run) (*stor
 		if latest.More == nil || !latest.More.EndedWithParent || !r.isBeingRetried(parent) || waited >= continuationTimeout {
 			return nil, nil
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, continuationPoll) {
 			return nil, context.Cause(ctx)
-		case <-time.After(continuationPoll):
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 // that liveness probes pass while the node waits for its peers.
 func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
 	web := newHTTPServer(mux)
-	defer web.Close()
+	defer web.Close() //nolint:errcheck // the process is exiting
 
 	opts = slices.Concat(opts, app.Declarations, app.nodeOptions(cfg))
 	s, err := scheduler.New(append(opts, stopAfterDrain(web))...)

@@ -20,6 +20,8 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
+const keyAddress = "address" // in the log
+
 // An App is what a service runs.
 type App struct {
 	Name         string // owns the declarations; see [scheduler.WithApp]
@@ -73,11 +75,11 @@ func (app *App) serveDuring(ctx context.Context, run func(context.Context) error
 	runCtx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
 	for i, e := range endpoints {
-		listener, err := net.Listen("tcp", e.addr)
+		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", e.addr)
 		if err != nil {
 			return err
 		}
-		app.Logger.Info("listening", "address", listener.Addr().String())
+		app.Logger.Info("listening", keyAddress, listener.Addr().String())
 		if i == 0 && app.Listening != nil {
 			app.Listening(listener.Addr())
 		}
@@ -106,7 +108,7 @@ func CheckReady(ctx context.Context, addr string) error {
 	if err != nil {
 		return err
 	}
-	defer res.Body.Close()
+	defer res.Body.Close() //nolint:errcheck // read-only
 	if res.StatusCode != http.StatusOK {
 		return fmt.Errorf("not ready: %s", res.Status)
 	}

@@ -28,9 +28,9 @@ func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, 
 
 	mux.Handle("GET /readyz", w.ReadinessHandler())
 	// A worker reconnects automatically, so it is live as long as it responds.
-	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
+	mux.HandleFunc("GET /livez", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
 
 	web := newHTTPServer(mux)
-	defer web.Close()
+	defer web.Close() //nolint:errcheck // the process is exiting
 	return app.serveDuring(ctx, w.Run, serverEndpoint{cfg.HTTPAddr, web.Serve})
 }

@@ -9,6 +9,7 @@ import (
 // testDeleteRuns deletes a stored row, a row of the same flush, a step that the flush
 // moves and rows that do not exist, and reuses a deleted ID.
 func testDeleteRuns(t *testing.T, p Place) {
+	t.Helper()
 	var flushes flushGenerator
 	b := p.Open(t, Bounds{})
 	id := func(n uint64) store.RunID { return runID(start, n) }

@@ -8,9 +8,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
-
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 )
 
 // ParseFields parses a partial schedule from a JSON object. A field set to null

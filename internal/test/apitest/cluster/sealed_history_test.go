@@ -58,7 +58,8 @@ func namesFile(t *testing.T, s *scheduler.Scheduler, path string) bool {
 var echoHandler = scheduler.WithHandler(apitest.Echo, apitest.Echoes)
 
 func TestSealedHistory_IsRepairedFromPeer(t *testing.T) {
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	restore := threshold.Shrink(func(n int) int { return n - 1 })
+	defer restore()
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{echoHandler} })
 		ids := finishAndSeal(t, c.Nodes[c.Leader()], 5*time.Second)

@@ -289,7 +289,10 @@ func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(dir))...)
-		days, peak := thorough.Rounds(t, 10, 365), 0
+		days, peak := thorough.Rounds(t, 10, 60), 0
+		if thorough.Whole() {
+			days = 365
+		}
 		for range days {
 			for range 100 {
 				finish(t, s, job, strings.Repeat("x", 250))

@@ -71,7 +71,7 @@ func (b *batch) handlers() []scheduler.Option {
 }
 
 func (x *execution) recordCall(attempt *scheduler.Execution, effect string) {
-	c := call{effect: effect, key: attempt.IdempotencyKey(), resumed: attempt.Saved() != nil}
+	c := call{effect: effect, key: attempt.IdempotencyKey(), resumed: attempt.Resume(new(any))}
 	c.checkpointed = x.reacts && attempt.Checkpoint(true) == nil
 	x.mu.Lock()
 	defer x.mu.Unlock()

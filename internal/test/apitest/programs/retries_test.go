@@ -163,7 +163,7 @@ func (x *execution) operateStrictly(ctx context.Context, s *scheduler.Scheduler)
 		if err := s.RetrySteps(ctx, run.ID, named...); (err != nil) != (run.Undone || compensated) {
 			return fmt.Errorf("RetrySteps = %v, with the plan %+v", err, plan)
 		} else if err != nil {
-			return nil
+			return nil //nolint:nilerr // the refusal was expected
 		}
 	}
 
