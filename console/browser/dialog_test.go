@@ -3,6 +3,8 @@ package browser
 import (
 	"testing"
 
+	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/escapement-go/scheduler"
@@ -16,11 +18,23 @@ func TestDialog_EnterSubmitsValidInput(t *testing.T) {
 	p.visit("queues")
 	p.press("0\n/ 4")
 
-	p.fill("Concurrency limit", "many"+kb.Enter)
-	p.fill("Concurrency limit", "7"+kb.Enter)
+	for _, limit := range []string{"many", "7"} {
+		p.fill("Concurrency limit", limit)
+		perform(p, "press Enter", chromedp.KeyEvent(kb.Enter, textWithKeyDown))
+	}
 	p.waitForText("/ 7")
 	if eval[bool](p, "!!document.querySelector('dialog[open]')") {
 		t.Error("the dialog is still open")
+	}
+}
+
+// textWithKeyDown sends a key's text with its keydown event, as a keyboard does. A separate
+// character event would ignore preventDefault, and press the button that regains focus.
+func textWithKeyDown(k *input.DispatchKeyEventParams) {
+	if k.Type == kb.KeyDown {
+		k.Text = kb.Enter
+	} else {
+		k.Type, k.Text, k.UnmodifiedText = kb.KeyUp, "", ""
 	}
 }
 
