@@ -30,7 +30,7 @@ var (
 // in file, the rows snippet is replaced by none. Tick deduplication is unaffected.
 const (
 	file = "store/apply_tick_outcome.go"
-	rows = `	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), int64(64+len(t.Reason)))
+	rows = `	seg := r.history.addRow(TickSegment, uint32(max(t.To, 0)/tickDay), segmentRetention{}, int64(64+len(t.Reason))).Key()
 	r.dirty.Ticks = append(r.dirty.Ticks, TickRow{seg, t})
 `
 	none = "\t_ = t\n"
