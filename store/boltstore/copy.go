@@ -15,8 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
-// copyBatchBytes is how much a copy writes per transaction. It bounds the copy's memory,
-// and how long its fsyncs can delay those of the Raft log.
+// copyBatchBytes is the size of one transaction of a copy. It bounds the copy's memory,
+// and the delay that its fsyncs add to Raft log writes.
 var copyBatchBytes = threshold.New(2<<20, 16<<10)
 
 // A databaseCopy is a temporary database that receives the rows of state.db. Copying rows

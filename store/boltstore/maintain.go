@@ -18,7 +18,7 @@ var (
 	// compactFreeBytes is the least free space in state.db that is worth a compaction.
 	compactFreeBytes = threshold.New(4<<20, 4<<10)
 
-	// compactDelayMillis is how long state.db must stay mostly free before it is compacted.
+	// compactDelayMillis is the time for which state.db must stay mostly free before it is compacted.
 	// A busy store frees and refills much of the file within seconds.
 	compactDelayMillis = threshold.New(30_000, 1)
 )

@@ -228,7 +228,7 @@ func (d *sealedDir) install(temp string, id sealedID) error {
 	return errors.Join(disk.SyncDir(d.dir()), disk.SyncDir(d.dataDir))
 }
 
-// needsRewrite reports whether f has so many tombstones that it should be rewritten, or some
+// needsRewrite reports whether f has enough tombstones to justify a rewrite, or any
 // that its run count does not reflect.
 func (f *sealedFile) needsRewrite() bool {
 	n := uint64(f.numTombstones())

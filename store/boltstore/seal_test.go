@@ -432,7 +432,7 @@ func TestSealedFile_CorruptionAffectsOnlyItsRuns(t *testing.T) {
 		t.Errorf("run of the missing file: %v, want ErrCorrupt", err)
 	}
 
-	// Commits, backups and purges go on, and putting the file back is enough.
+	// Commits, backups and purges continue, and putting the file back is enough.
 	b.retry(50, 51)
 	b.finish(200, 210, 1)
 	noError(t, mustOpen(t, t.TempDir()).Restore(bytes.NewReader(mustBackup(t, b.s))))

@@ -100,7 +100,7 @@ func (f *sealedFile) hasTombstone(id []byte) bool {
 	return found
 }
 
-// addTombstones adds IDs that have none yet.
+// addTombstones adds tombstones for IDs, which must not have one yet.
 func (f *sealedFile) addTombstones(ids [][]byte) {
 	all := slices.AppendSeq(slices.Clone(ids), slices.Chunk(f.tombstones, idSize))
 	slices.SortFunc(all, bytes.Compare)
@@ -278,7 +278,7 @@ func deletesOrReplaces(c runChange) bool {
 
 func anyChange(runChange) bool { return true }
 
-// superseded returns f with tombstones for its runs among changes, or f itself if there are none.
+// superseded returns f with tombstones for its runs among changes, or f itself if no run is affected.
 //
 // An unreadable file must not fail a commit. It gets a tombstone for every change in its range
 // that satisfies mayExist, which also tells a later repair not to bring those runs back.

@@ -177,7 +177,7 @@ func (s *Store) RepairFromBackup(ctx context.Context, backup io.Reader) error {
 // an empty one, must have been read at a log index of at least minIndex, and this store must
 // have reached that index when the batch is yielded. After an error the batches so far are kept.
 //
-// Errors: [store.ErrNotFound] if the file is no longer corrupt, [ErrClosed], I/O errors and those of fetch.
+// Errors: [store.ErrNotFound] if the file is no longer corrupt, [ErrClosed], I/O errors, any error from fetch.
 func (s *Store) RepairFile(ctx context.Context, name string, fetch func(file CorruptFile, minIndex uint64) iter.Seq2[[]*store.Run, error]) error {
 	return s.maintain(ctx, func(ctx context.Context) error {
 		// The file stays marked as corrupt while the maintenance lock is held, so every run
