@@ -171,15 +171,15 @@ linters:
         text: 'exported: comment on exported .* should be of the form'
       # Programs and tests may print, exit and create root contexts.
       - linters: [forbidigo, sloglint]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|cmd|docs|outbox/outboxtest|schedulertest|scripts|console/(ui|browser)|internal/test/(apitarget|apitest|sim|harness|testmain)|store/storetest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|cmd|docs|integration|outbox/outboxtest|schedulertest|scripts|console/(ui|browser)|internal/test/(apitarget|apitest|sim|harness|testmain)|store/storetest)/)'
       - linters: [containedctx, contextcheck, exhaustive, noctx, unparam]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|integration|outbox/outboxtest)/)'
       - linters: [godoclint, revive]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest|internal/test/apitest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|integration|outbox/outboxtest|internal/test/apitest)/)'
         text: '(exported|should start with symbol name|package-comments|should have a package comment|pkg-doc|unused-receiver|empty-block)'
       # Tests and programs release their resources on exit.
       - linters: [errcheck]
-        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|outbox/outboxtest)/)'
+        path: '(_test\.go$|^((ai/)?(examples|bench)|docs|integration|outbox/outboxtest)/)'
         text: 'Error return value of .*\.(Close|Shutdown|Remove|RemoveAll|Rollback|Fprint.*)` is not checked'
       # Test bodies passed to schedulertest.Run are not helpers.
       - linters: [thelper]

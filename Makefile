@@ -10,7 +10,7 @@ export GOLANGCI_LINT_CACHE ?= $(CURDIR)/.cache/golangci-lint
 
 # Users import the public modules. The others contain tests and tools.
 PUBLIC_MODULES := . ai
-MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser outbox/outboxtest scripts/compat
+MODULES := $(PUBLIC_MODULES) bench bench/peers console/ui console/browser integration outbox/outboxtest scripts/compat
 
 .PHONY: help
 help: ## list the targets
@@ -93,6 +93,7 @@ modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if ins
 	$(GO) -C console/browser test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest test -count 1 -v ./...
 	$(GO) -C outbox/outboxtest run ./shop -once
+	$(GO) -C integration test -count 1 ./...
 
 .PHONY: schemathesis
 schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and EXAMPLES per route (needs Python)
