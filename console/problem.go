@@ -23,7 +23,7 @@ import (
 // client can decode a response into a Problem and use [errors.Is] and [errors.As]
 // with the scheduler's errors.
 type Problem struct {
-	Type   string `json:"type"` // ends in a code listed in docs/console.md
+	Type   string `json:"type"` // ends in a code listed in docs/reference/http-api.md
 	Title  string `json:"title"`
 	Status int    `json:"status"`
 	Detail string `json:"detail,omitempty"`

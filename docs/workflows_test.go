@@ -3,6 +3,8 @@ package docs_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"log"
 	"slices"
 	"strings"
 	"sync"
@@ -17,13 +19,27 @@ type Order struct{ Card, Goods string }
 
 type CardCharge struct{ Card, Key string }
 
-// Tasks used as steps.
+// The guide's first workflow and its steps.
 var (
-	Pay     = scheduler.NewTask[string, string]("pay")
-	Debit   = scheduler.NewTask[CardCharge, string]("debit")
-	Refund  = scheduler.NewTask[string, string]("refund")
-	Wallet  = scheduler.NewTask[Order, string]("wallet")
+	Fulfill = scheduler.NewTask[Order, string]("fulfill")
+	Pay     = scheduler.NewTask[string, string]("pay")    // takes a card, returns a payment ID
+	Refund  = scheduler.NewTask[string, string]("refund") // takes a payment ID
 	Ship    = scheduler.NewTask[Order, string]("ship")
+)
+
+func fulfill(ctx context.Context, o Order) (string, error) {
+	paid := Pay.Step(ctx, "pay", o.Card)
+	Refund.From(ctx, "refund", paid, scheduler.Undo()) // only on failure or cancellation
+	if _, err := paid.Wait(ctx); err != nil {
+		return "", err
+	}
+	return Ship.Step(ctx, "ship", o).Wait(ctx)
+}
+
+// Other tasks used as steps.
+var (
+	Debit   = scheduler.NewTask[CardCharge, string]("debit")
+	Wallet  = scheduler.NewTask[Order, string]("wallet")
 	Courier = scheduler.NewTask[Order, string]("courier")
 	Remind  = scheduler.NewTask[string, string]("remind")
 	Deploy  = scheduler.NewTask[string, string]("deploy")
@@ -34,9 +50,8 @@ var (
 	Summary = scheduler.NewTask[string, string]("summary")
 )
 
-// Workflows.
+// Other workflows.
 var (
-	Fulfill  = scheduler.NewTask[Order, string]("fulfill")
 	LoadAll  = scheduler.NewTask[[]string, []string]("load all")
 	Checkout = scheduler.NewTask[Order, string]("checkout")
 	Release  = scheduler.NewTask[string, string]("release")
@@ -47,13 +62,34 @@ var (
 	Nightly  = scheduler.NewTask[string, string]("nightly")
 )
 
-func fulfill(ctx context.Context, o Order) (string, error) {
-	paid := Pay.Step(ctx, "pay", o.Card)
-	Refund.From(ctx, "refund", paid, scheduler.Undo()) // only on failure or cancellation
-	if _, err := paid.Wait(ctx); err != nil {
-		return "", err
+func chargeCard(_ context.Context, card string) (string, error) { return "payment by " + card, nil }
+
+func refundPayment(_ context.Context, id string) (string, error) { return "refunded " + id, nil }
+
+func shipOrder(_ context.Context, o Order) (string, error) { return "shipped " + o.Goods, nil }
+
+func Example_workflow() {
+	ctx := context.Background()
+	s, err := scheduler.New(
+		scheduler.WithHandler(Fulfill, fulfill),
+		scheduler.WithHandler(Pay, chargeCard),
+		scheduler.WithHandler(Refund, refundPayment),
+		scheduler.WithHandler(Ship, shipOrder),
+	)
+	if err != nil {
+		log.Fatal(err)
 	}
-	return Ship.Step(ctx, "ship", o).Wait(ctx)
+	if err := s.Start(ctx); err != nil {
+		log.Fatal(err)
+	}
+	defer s.Shutdown(ctx)
+
+	run, err := Fulfill.Enqueue(ctx, s, Order{Card: "visa", Goods: "shoes"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	fmt.Println(run.Wait(ctx))
+	// Output: shipped shoes <nil>
 }
 
 func TestFulfill_SurvivesReplay(t *testing.T) {
