@@ -78,7 +78,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11, 0}
+	return file_workers_proto_rawDescGZIP(), []int{17, 0}
 }
 
 type Ended_Why int32
@@ -133,7 +133,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18, 0}
+	return file_workers_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type Report_Outcome int32
@@ -209,26 +209,52 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19, 0}
+	return file_workers_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type OpenRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                                                       // worker name; a newer process replaces an older one
-	Tasks         []string               `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`                                                                                     // tasks the worker can execute
-	Slots         uint32                 `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`                                                                                    // concurrency
-	Process       uint64                 `protobuf:"fixed64,4,opt,name=process,proto3" json:"process,omitempty"`                                                                               // random nonzero ID, fixed per process, that makes Open idempotent
-	Last          uint64                 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`                                                                                      // the process's previous session; 0: none
-	Patience      int64                  `protobuf:"varint,6,opt,name=patience,proto3" json:"patience,omitempty"`                                                                              // how long leases survive a disconnect; 0: 10 s
-	App           string                 `protobuf:"bytes,7,opt,name=app,proto3" json:"app,omitempty"`                                                                                         // application name
-	Generation    uint64                 `protobuf:"varint,8,opt,name=generation,proto3" json:"generation,omitempty"`                                                                          // application release
-	Queues        []string               `protobuf:"bytes,9,rep,name=queues,proto3" json:"queues,omitempty"`                                                                                   // queues used by the tasks
-	Level         uint32                 `protobuf:"varint,10,opt,name=level,proto3" json:"level,omitempty"`                                                                                   // format level of the worker's records; 0: none
-	Labels        map[string]string      `protobuf:"bytes,11,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`        // labels that runs can require
-	Resources     map[string]uint32      `protobuf:"bytes,12,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // capacity by resource name
-	Packs         bool                   `protobuf:"varint,13,opt,name=packs,proto3" json:"packs,omitempty"`                                                                                   // the worker batches runs, so more than slots may be running
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Name       string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`                                                                                       // worker name; a newer process replaces an older one
+	Tasks      []string               `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`                                                                                     // tasks the worker can execute
+	Slots      uint32                 `protobuf:"varint,3,opt,name=slots,proto3" json:"slots,omitempty"`                                                                                    // concurrency
+	Process    uint64                 `protobuf:"fixed64,4,opt,name=process,proto3" json:"process,omitempty"`                                                                               // random nonzero ID, fixed per process, that makes Open idempotent
+	Last       uint64                 `protobuf:"varint,5,opt,name=last,proto3" json:"last,omitempty"`                                                                                      // the process's previous session; 0: none
+	Patience   int64                  `protobuf:"varint,6,opt,name=patience,proto3" json:"patience,omitempty"`                                                                              // how long leases survive a disconnect; 0: 10 s
+	App        string                 `protobuf:"bytes,7,opt,name=app,proto3" json:"app,omitempty"`                                                                                         // application name
+	Generation uint64                 `protobuf:"varint,8,opt,name=generation,proto3" json:"generation,omitempty"`                                                                          // application release
+	Queues     []string               `protobuf:"bytes,9,rep,name=queues,proto3" json:"queues,omitempty"`                                                                                   // queues used by the tasks
+	Level      uint32                 `protobuf:"varint,10,opt,name=level,proto3" json:"level,omitempty"`                                                                                   // format level of the worker's records; 0: none
+	Labels     map[string]string      `protobuf:"bytes,11,rep,name=labels,proto3" json:"labels,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`        // labels that runs can require
+	Resources  map[string]uint32      `protobuf:"bytes,12,rep,name=resources,proto3" json:"resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // capacity by resource name
+	Packs      bool                   `protobuf:"varint,13,opt,name=packs,proto3" json:"packs,omitempty"`                                                                                   // the worker batches runs, so more than slots may be running
+	// The defaults of the worker's tasks, by task name. They apply to every run that is
+	// enqueued or scheduled by name. Send an entry for each task, "{}" if it has no options,
+	// in every Open. A task without an entry keeps the defaults that others registered.
+	//
+	// A value is a JSON object of run options. All are optional, and an unknown one is an error:
+	//
+	//	{"queue": "pay", "at_most_once": true, "timeout": "5s", "uses": {"gpu": 1}}
+	//
+	// These are written as in schedule files, with durations such as "90s":
+	//
+	//	queue, tenant, key, priority, timeout, total_timeout, expire_after, exclusive,
+	//	at_most_once, attempts, backoff, max_backoff, backoff_factor, backoff_jitter, meta,
+	//	cost, retain, retain_failed, pause_on_failure, strict_retry
+	//
+	// These are also accepted:
+	//
+	//	requires           {"label": ["value", ...]}; an empty list matches any value
+	//	uses               {"resource": amount}
+	//	preemptible        true or false
+	//	start_within       duration
+	//	unique_for         duration
+	//	unique_per_tenant  true or false
+	//
+	// If workers disagree, app, generation and last decide; see docs/workers.md.
+	Defaults       map[string]string `protobuf:"bytes,30,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	DefaultRecords []byte            `protobuf:"bytes,31,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"` // replaces defaults with an encoded command; Go workers only
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OpenRequest) Reset() {
@@ -352,12 +378,30 @@ func (x *OpenRequest) GetPacks() bool {
 	return false
 }
 
+func (x *OpenRequest) GetDefaults() map[string]string {
+	if x != nil {
+		return x.Defaults
+	}
+	return nil
+}
+
+func (x *OpenRequest) GetDefaultRecords() []byte {
+	if x != nil {
+		return x.DefaultRecords
+	}
+	return nil
+}
+
 type OpenResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	MaxPayload    uint32                 `protobuf:"varint,2,opt,name=max_payload,json=maxPayload,proto3" json:"max_payload,omitempty"` // size limit of a result or checkpoint, in bytes
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Session    uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	MaxPayload uint32                 `protobuf:"varint,2,opt,name=max_payload,json=maxPayload,proto3" json:"max_payload,omitempty"` // size limit of a result or checkpoint, in bytes
+	// If false although defaults were sent, the cluster has nodes of an older release. The
+	// session works, but runs enqueued by name lack the defaults. Log a warning, and call
+	// SetDefaults every 10 s until it succeeds.
+	DefaultsStored bool `protobuf:"varint,30,opt,name=defaults_stored,json=defaultsStored,proto3" json:"defaults_stored,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OpenResponse) Reset() {
@@ -404,6 +448,352 @@ func (x *OpenResponse) GetMaxPayload() uint32 {
 	return 0
 }
 
+func (x *OpenResponse) GetDefaultsStored() bool {
+	if x != nil {
+		return x.DefaultsStored
+	}
+	return false
+}
+
+type SetDefaultsRequest struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Session        uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Defaults       map[string]string      `protobuf:"bytes,2,rep,name=defaults,proto3" json:"defaults,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // as in OpenRequest
+	DefaultRecords []byte                 `protobuf:"bytes,3,opt,name=default_records,json=defaultRecords,proto3" json:"default_records,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *SetDefaultsRequest) Reset() {
+	*x = SetDefaultsRequest{}
+	mi := &file_workers_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDefaultsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDefaultsRequest) ProtoMessage() {}
+
+func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
+func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *SetDefaultsRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *SetDefaultsRequest) GetDefaults() map[string]string {
+	if x != nil {
+		return x.Defaults
+	}
+	return nil
+}
+
+func (x *SetDefaultsRequest) GetDefaultRecords() []byte {
+	if x != nil {
+		return x.DefaultRecords
+	}
+	return nil
+}
+
+type SetDefaultsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetDefaultsResponse) Reset() {
+	*x = SetDefaultsResponse{}
+	mi := &file_workers_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetDefaultsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetDefaultsResponse) ProtoMessage() {}
+
+func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
+func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{3}
+}
+
+// DeclareRequest lists everything that an application declares.
+type DeclareRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Files         []*ScheduleFile        `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
+	Schedules     []*ScheduleRecord      `protobuf:"bytes,3,rep,name=schedules,proto3" json:"schedules,omitempty"`                                                                     // Go workers only
+	Queues        map[string]string      `protobuf:"bytes,4,rep,name=queues,proto3" json:"queues,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // JSON of a scheduler.Queue, such as {"Limit": 4}, by name
+	Prune         bool                   `protobuf:"varint,5,opt,name=prune,proto3" json:"prune,omitempty"`                                                                            // delete what the application declared before and no longer does
+	Zone          string                 `protobuf:"bytes,6,opt,name=zone,proto3" json:"zone,omitempty"`                                                                               // IANA time zone of the cron expressions in files that set none; empty: UTC
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareRequest) Reset() {
+	*x = DeclareRequest{}
+	mi := &file_workers_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareRequest) ProtoMessage() {}
+
+func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
+func (*DeclareRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *DeclareRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *DeclareRequest) GetFiles() []*ScheduleFile {
+	if x != nil {
+		return x.Files
+	}
+	return nil
+}
+
+func (x *DeclareRequest) GetSchedules() []*ScheduleRecord {
+	if x != nil {
+		return x.Schedules
+	}
+	return nil
+}
+
+func (x *DeclareRequest) GetQueues() map[string]string {
+	if x != nil {
+		return x.Queues
+	}
+	return nil
+}
+
+func (x *DeclareRequest) GetPrune() bool {
+	if x != nil {
+		return x.Prune
+	}
+	return false
+}
+
+func (x *DeclareRequest) GetZone() string {
+	if x != nil {
+		return x.Zone
+	}
+	return ""
+}
+
+// ScheduleFile is a schedule file in YAML or JSON. It cannot refer to other files, and its
+// owner, if set, must be the session's application.
+type ScheduleFile struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"` // for error messages
+	Data          []byte                 `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleFile) Reset() {
+	*x = ScheduleFile{}
+	mi := &file_workers_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleFile) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleFile) ProtoMessage() {}
+
+func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
+func (*ScheduleFile) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ScheduleFile) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ScheduleFile) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type ScheduleRecord struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Command       []byte                 `protobuf:"bytes,1,opt,name=command,proto3" json:"command,omitempty"`              // encoded command
+	ByName        uint32                 `protobuf:"varint,2,opt,name=by_name,json=byName,proto3" json:"by_name,omitempty"` // if nonzero, its task's registered defaults apply
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScheduleRecord) Reset() {
+	*x = ScheduleRecord{}
+	mi := &file_workers_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScheduleRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScheduleRecord) ProtoMessage() {}
+
+func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
+func (*ScheduleRecord) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *ScheduleRecord) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+func (x *ScheduleRecord) GetByName() uint32 {
+	if x != nil {
+		return x.ByName
+	}
+	return 0
+}
+
+type DeclareResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Warnings      []string               `protobuf:"bytes,1,rep,name=warnings,proto3" json:"warnings,omitempty"` // to log, such as a declaration that a newer release overrides
+	Pending       string                 `protobuf:"bytes,2,opt,name=pending,proto3" json:"pending,omitempty"`   // why a part must wait; if not empty, repeat the call in 10 s
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeclareResponse) Reset() {
+	*x = DeclareResponse{}
+	mi := &file_workers_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeclareResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeclareResponse) ProtoMessage() {}
+
+func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
+func (*DeclareResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *DeclareResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *DeclareResponse) GetPending() string {
+	if x != nil {
+		return x.Pending
+	}
+	return ""
+}
+
 type FromWorker struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Frame:
@@ -419,7 +809,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[2]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -431,7 +821,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[2]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -444,7 +834,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{2}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -536,7 +926,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[3]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -548,7 +938,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[3]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -561,7 +951,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{3}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -692,7 +1082,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -704,7 +1094,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -717,7 +1107,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{4}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -749,7 +1139,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -761,7 +1151,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -774,7 +1164,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{5}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -831,7 +1221,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -843,7 +1233,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -856,7 +1246,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -893,7 +1283,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +1295,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +1308,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -968,7 +1358,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -980,7 +1370,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -993,7 +1383,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -1026,7 +1416,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1038,7 +1428,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1051,7 +1441,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 type Attached struct {
@@ -1064,7 +1454,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1076,7 +1466,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1089,7 +1479,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -1116,7 +1506,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1128,7 +1518,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1141,7 +1531,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -1162,7 +1552,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1174,7 +1564,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1187,7 +1577,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -1232,7 +1622,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1244,7 +1634,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1257,7 +1647,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -1354,7 +1744,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1366,7 +1756,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1379,7 +1769,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -1402,7 +1792,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1414,7 +1804,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1427,7 +1817,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -1474,7 +1864,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1486,7 +1876,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1499,7 +1889,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 type Lease struct {
@@ -1512,7 +1902,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1524,7 +1914,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1537,7 +1927,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -1565,7 +1955,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1967,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1980,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -1631,7 +2021,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +2033,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +2046,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Report) GetRun() []byte {
@@ -1733,7 +2123,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1745,7 +2135,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1758,7 +2148,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -1791,7 +2181,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1803,7 +2193,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1816,7 +2206,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -1838,7 +2228,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1850,7 +2240,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1863,7 +2253,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -1902,7 +2292,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +2304,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2317,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 type SayRequest struct {
@@ -1940,7 +2330,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1952,7 +2342,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1965,7 +2355,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -1996,7 +2386,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2398,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2411,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -2072,7 +2462,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2084,7 +2474,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2097,7 +2487,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -2143,7 +2533,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2545,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2558,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 type WaitRequest struct {
@@ -2184,7 +2574,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2196,7 +2586,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2209,7 +2599,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -2256,7 +2646,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2268,7 +2658,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2281,7 +2671,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -2314,7 +2704,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2716,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2729,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -2508,7 +2898,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2910,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2923,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -2587,7 +2977,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2599,7 +2989,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2612,7 +3002,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -2630,7 +3020,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2642,7 +3032,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2655,21 +3045,25 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
 type EnqueueRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Calls         []byte                 `protobuf:"bytes,1,opt,name=calls,proto3" json:"calls,omitempty"`             // encoded command; Go clients only, others use the console's HTTP API
-	Traceparent   string                 `protobuf:"bytes,2,opt,name=traceparent,proto3" json:"traceparent,omitempty"` // the caller's trace context
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Calls       []byte                 `protobuf:"bytes,1,opt,name=calls,proto3" json:"calls,omitempty"`             // encoded command; Go clients only
+	Traceparent string                 `protobuf:"bytes,2,opt,name=traceparent,proto3" json:"traceparent,omitempty"` // the caller's trace context
+	// Replaces calls. A run whose ID or unique key is in use is skipped and listed in
+	// EnqueueResponse.existing. Any error rejects them all; the Fault "unknown_task" means
+	// that no worker has ever registered the task. An older node answers "invalid".
+	Runs          []*NamedRun `protobuf:"bytes,3,rep,name=runs,proto3" json:"runs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2681,7 +3075,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2694,7 +3088,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -2711,16 +3105,117 @@ func (x *EnqueueRequest) GetTraceparent() string {
 	return ""
 }
 
+func (x *EnqueueRequest) GetRuns() []*NamedRun {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+// NamedRun is a run to enqueue with its task's registered defaults.
+type NamedRun struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            []byte                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // a version 7 UUID, which makes a retry safe; empty: the node chooses one
+	Task          string                 `protobuf:"bytes,2,opt,name=task,proto3" json:"task,omitempty"`
+	Input         []byte                 `protobuf:"bytes,3,opt,name=input,proto3" json:"input,omitempty"`     // JSON; empty: null
+	Options       string                 `protobuf:"bytes,4,opt,name=options,proto3" json:"options,omitempty"` // JSON object as in OpenRequest.defaults, which overrides them; may be empty
+	Delay         int64                  `protobuf:"varint,5,opt,name=delay,proto3" json:"delay,omitempty"`    // time until the run is due
+	At            int64                  `protobuf:"varint,6,opt,name=at,proto3" json:"at,omitempty"`          // Unix time at which it is due, in place of delay; 0: none
+	Unique        string                 `protobuf:"bytes,7,opt,name=unique,proto3" json:"unique,omitempty"`   // allows only one unfinished run of the task with this key
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NamedRun) Reset() {
+	*x = NamedRun{}
+	mi := &file_workers_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NamedRun) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NamedRun) ProtoMessage() {}
+
+func (x *NamedRun) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
+func (*NamedRun) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *NamedRun) GetId() []byte {
+	if x != nil {
+		return x.Id
+	}
+	return nil
+}
+
+func (x *NamedRun) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *NamedRun) GetInput() []byte {
+	if x != nil {
+		return x.Input
+	}
+	return nil
+}
+
+func (x *NamedRun) GetOptions() string {
+	if x != nil {
+		return x.Options
+	}
+	return ""
+}
+
+func (x *NamedRun) GetDelay() int64 {
+	if x != nil {
+		return x.Delay
+	}
+	return 0
+}
+
+func (x *NamedRun) GetAt() int64 {
+	if x != nil {
+		return x.At
+	}
+	return 0
+}
+
+func (x *NamedRun) GetUnique() string {
+	if x != nil {
+		return x.Unique
+	}
+	return ""
+}
+
 type EnqueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Existing      []*ExistingRun         `protobuf:"bytes,1,rep,name=existing,proto3" json:"existing,omitempty"` // the calls that created no run
+	Runs          [][]byte               `protobuf:"bytes,2,rep,name=runs,proto3" json:"runs,omitempty"`         // for each of EnqueueRequest.runs, the ID of the new or existing run
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +3227,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,12 +3240,19 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
 	if x != nil {
 		return x.Existing
+	}
+	return nil
+}
+
+func (x *EnqueueResponse) GetRuns() [][]byte {
+	if x != nil {
+		return x.Runs
 	}
 	return nil
 }
@@ -2766,7 +3268,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2778,7 +3280,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2791,7 +3293,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -2824,7 +3326,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2836,7 +3338,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2849,7 +3351,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -2868,7 +3370,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2880,7 +3382,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2893,7 +3395,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -2913,7 +3415,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2925,7 +3427,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2938,7 +3440,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -2963,7 +3465,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2975,7 +3477,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2988,7 +3490,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 type SignalRequest struct {
@@ -3003,7 +3505,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3015,7 +3517,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3028,7 +3530,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -3071,7 +3573,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3083,7 +3585,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3096,7 +3598,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -3130,7 +3632,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3142,7 +3644,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3155,7 +3657,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -3184,7 +3686,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3196,7 +3698,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3209,7 +3711,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -3250,7 +3752,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3262,7 +3764,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3777,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -3299,7 +3801,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3311,7 +3813,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3324,7 +3826,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *Fault) GetName() string {
@@ -3374,7 +3876,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3386,7 +3888,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3399,7 +3901,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -3432,7 +3934,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3946,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3959,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -3475,7 +3977,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3487,7 +3989,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3500,14 +4002,14 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
 
 const file_workers_proto_rawDesc = "" +
 	"\n" +
-	"\rworkers.proto\x12\rescapement.v1\"\x8f\x04\n" +
+	"\rworkers.proto\x12\rescapement.v1\"\xbb\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +
@@ -3524,17 +4026,50 @@ const file_workers_proto_rawDesc = "" +
 	" \x01(\rR\x05level\x12>\n" +
 	"\x06labels\x18\v \x03(\v2&.escapement.v1.OpenRequest.LabelsEntryR\x06labels\x12G\n" +
 	"\tresources\x18\f \x03(\v2).escapement.v1.OpenRequest.ResourcesEntryR\tresources\x12\x14\n" +
-	"\x05packs\x18\r \x01(\bR\x05packs\x1a9\n" +
+	"\x05packs\x18\r \x01(\bR\x05packs\x12D\n" +
+	"\bdefaults\x18\x1e \x03(\v2(.escapement.v1.OpenRequest.DefaultsEntryR\bdefaults\x12'\n" +
+	"\x0fdefault_records\x18\x1f \x01(\fR\x0edefaultRecords\x1a9\n" +
 	"\vLabelsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a<\n" +
 	"\x0eResourcesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\"I\n" +
+	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a;\n" +
+	"\rDefaultsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"r\n" +
 	"\fOpenResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1f\n" +
 	"\vmax_payload\x18\x02 \x01(\rR\n" +
-	"maxPayload\"\xd3\x01\n" +
+	"maxPayload\x12'\n" +
+	"\x0fdefaults_stored\x18\x1e \x01(\bR\x0edefaultsStored\"\xe1\x01\n" +
+	"\x12SetDefaultsRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12K\n" +
+	"\bdefaults\x18\x02 \x03(\v2/.escapement.v1.SetDefaultsRequest.DefaultsEntryR\bdefaults\x12'\n" +
+	"\x0fdefault_records\x18\x03 \x01(\fR\x0edefaultRecords\x1a;\n" +
+	"\rDefaultsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
+	"\x13SetDefaultsResponse\"\xc2\x02\n" +
+	"\x0eDeclareRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x121\n" +
+	"\x05files\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleFileR\x05files\x12;\n" +
+	"\tschedules\x18\x03 \x03(\v2\x1d.escapement.v1.ScheduleRecordR\tschedules\x12A\n" +
+	"\x06queues\x18\x04 \x03(\v2).escapement.v1.DeclareRequest.QueuesEntryR\x06queues\x12\x14\n" +
+	"\x05prune\x18\x05 \x01(\bR\x05prune\x12\x12\n" +
+	"\x04zone\x18\x06 \x01(\tR\x04zone\x1a9\n" +
+	"\vQueuesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
+	"\fScheduleFile\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
+	"\x04data\x18\x02 \x01(\fR\x04data\"C\n" +
+	"\x0eScheduleRecord\x12\x18\n" +
+	"\acommand\x18\x01 \x01(\fR\acommand\x12\x17\n" +
+	"\aby_name\x18\x02 \x01(\rR\x06byName\"G\n" +
+	"\x0fDeclareResponse\x12\x1a\n" +
+	"\bwarnings\x18\x01 \x03(\tR\bwarnings\x12\x18\n" +
+	"\apending\x18\x02 \x01(\tR\apending\"\xd3\x01\n" +
 	"\n" +
 	"FromWorker\x12/\n" +
 	"\x06attach\x18\x01 \x01(\v2\x15.escapement.v1.AttachH\x00R\x06attach\x12/\n" +
@@ -3720,12 +4255,22 @@ const file_workers_proto_rawDesc = "" +
 	"\x11broadcast_targets\x18\x15 \x01(\fR\x10broadcastTargets\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
-	"\rCloseResponse\"H\n" +
+	"\rCloseResponse\"u\n" +
 	"\x0eEnqueueRequest\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
-	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\"I\n" +
+	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\x12+\n" +
+	"\x04runs\x18\x03 \x03(\v2\x17.escapement.v1.NamedRunR\x04runs\"\x9c\x01\n" +
+	"\bNamedRun\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
+	"\x04task\x18\x02 \x01(\tR\x04task\x12\x14\n" +
+	"\x05input\x18\x03 \x01(\fR\x05input\x12\x18\n" +
+	"\aoptions\x18\x04 \x01(\tR\aoptions\x12\x14\n" +
+	"\x05delay\x18\x05 \x01(\x03R\x05delay\x12\x0e\n" +
+	"\x02at\x18\x06 \x01(\x03R\x02at\x12\x16\n" +
+	"\x06unique\x18\a \x01(\tR\x06unique\"]\n" +
 	"\x0fEnqueueResponse\x126\n" +
-	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\"Y\n" +
+	"\bexisting\x18\x01 \x03(\v2\x1a.escapement.v1.ExistingRunR\bexisting\x12\x12\n" +
+	"\x04runs\x18\x02 \x03(\fR\x04runs\"Y\n" +
 	"\n" +
 	"RunRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x16\n" +
@@ -3781,7 +4326,10 @@ const file_workers_proto_rawDesc = "" +
 	"\x03Say\x12\x19.escapement.v1.SayRequest\x1a\x1a.escapement.v1.SayResponse\x12?\n" +
 	"\x04Wait\x12\x1a.escapement.v1.WaitRequest\x1a\x1b.escapement.v1.WaitResponse\x12B\n" +
 	"\x05Steps\x12\x1b.escapement.v1.StepsRequest\x1a\x1c.escapement.v1.StepsResponse\x12B\n" +
-	"\x05Close\x12\x1b.escapement.v1.CloseRequest\x1a\x1c.escapement.v1.CloseResponse2\xdd\x03\n" +
+	"\x05Close\x12\x1b.escapement.v1.CloseRequest\x1a\x1c.escapement.v1.CloseResponse2\xae\x01\n" +
+	"\fDeclarations\x12T\n" +
+	"\vSetDefaults\x12!.escapement.v1.SetDefaultsRequest\x1a\".escapement.v1.SetDefaultsResponse\x12H\n" +
+	"\aDeclare\x12\x1d.escapement.v1.DeclareRequest\x1a\x1e.escapement.v1.DeclareResponse2\xdd\x03\n" +
 	"\x04Runs\x12H\n" +
 	"\aEnqueue\x12\x1d.escapement.v1.EnqueueRequest\x1a\x1e.escapement.v1.EnqueueResponse\x12<\n" +
 	"\x03Get\x12\x19.escapement.v1.RunRequest\x1a\x1a.escapement.v1.RunResponse\x12>\n" +
@@ -3808,132 +4356,152 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_workers_proto_goTypes = []any{
-	(Refused_Why)(0),           // 0: escapement.v1.Refused.Why
-	(Ended_Why)(0),             // 1: escapement.v1.Ended.Why
-	(Report_Outcome)(0),        // 2: escapement.v1.Report.Outcome
-	(*OpenRequest)(nil),        // 3: escapement.v1.OpenRequest
-	(*OpenResponse)(nil),       // 4: escapement.v1.OpenResponse
-	(*FromWorker)(nil),         // 5: escapement.v1.FromWorker
-	(*FromLeader)(nil),         // 6: escapement.v1.FromLeader
-	(*Fragment)(nil),           // 7: escapement.v1.Fragment
-	(*Attach)(nil),             // 8: escapement.v1.Attach
-	(*Credit)(nil),             // 9: escapement.v1.Credit
-	(*Ping)(nil),               // 10: escapement.v1.Ping
-	(*Said)(nil),               // 11: escapement.v1.Said
-	(*Retire)(nil),             // 12: escapement.v1.Retire
-	(*Attached)(nil),           // 13: escapement.v1.Attached
-	(*Refused)(nil),            // 14: escapement.v1.Refused
-	(*Assign)(nil),             // 15: escapement.v1.Assign
-	(*Assignment)(nil),         // 16: escapement.v1.Assignment
-	(*Cancel)(nil),             // 17: escapement.v1.Cancel
-	(*Pong)(nil),               // 18: escapement.v1.Pong
-	(*Retired)(nil),            // 19: escapement.v1.Retired
-	(*Lease)(nil),              // 20: escapement.v1.Lease
-	(*Ended)(nil),              // 21: escapement.v1.Ended
-	(*Report)(nil),             // 22: escapement.v1.Report
-	(*ReportRequest)(nil),      // 23: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),     // 24: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),  // 25: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil), // 26: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),         // 27: escapement.v1.SayRequest
-	(*Speech)(nil),             // 28: escapement.v1.Speech
-	(*Line)(nil),               // 29: escapement.v1.Line
-	(*SayResponse)(nil),        // 30: escapement.v1.SayResponse
-	(*WaitRequest)(nil),        // 31: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),       // 32: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),       // 33: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),      // 34: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),       // 35: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),      // 36: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),     // 37: escapement.v1.EnqueueRequest
-	(*EnqueueResponse)(nil),    // 38: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),         // 39: escapement.v1.RunRequest
-	(*RunResponse)(nil),        // 40: escapement.v1.RunResponse
-	(*ListRequest)(nil),        // 41: escapement.v1.ListRequest
-	(*ListResponse)(nil),       // 42: escapement.v1.ListResponse
-	(*CancelResponse)(nil),     // 43: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),      // 44: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),     // 45: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),     // 46: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),        // 47: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),       // 48: escapement.v1.LogsResponse
-	(*Fault)(nil),              // 49: escapement.v1.Fault
-	(*ExistingRun)(nil),        // 50: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),  // 51: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil), // 52: escapement.v1.RescheduleResponse
-	nil,                        // 53: escapement.v1.OpenRequest.LabelsEntry
-	nil,                        // 54: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                        // 55: escapement.v1.Assignment.MetaEntry
+	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
+	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
+	(Report_Outcome)(0),         // 2: escapement.v1.Report.Outcome
+	(*OpenRequest)(nil),         // 3: escapement.v1.OpenRequest
+	(*OpenResponse)(nil),        // 4: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),  // 5: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil), // 6: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),      // 7: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),        // 8: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),      // 9: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),     // 10: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),          // 11: escapement.v1.FromWorker
+	(*FromLeader)(nil),          // 12: escapement.v1.FromLeader
+	(*Fragment)(nil),            // 13: escapement.v1.Fragment
+	(*Attach)(nil),              // 14: escapement.v1.Attach
+	(*Credit)(nil),              // 15: escapement.v1.Credit
+	(*Ping)(nil),                // 16: escapement.v1.Ping
+	(*Said)(nil),                // 17: escapement.v1.Said
+	(*Retire)(nil),              // 18: escapement.v1.Retire
+	(*Attached)(nil),            // 19: escapement.v1.Attached
+	(*Refused)(nil),             // 20: escapement.v1.Refused
+	(*Assign)(nil),              // 21: escapement.v1.Assign
+	(*Assignment)(nil),          // 22: escapement.v1.Assignment
+	(*Cancel)(nil),              // 23: escapement.v1.Cancel
+	(*Pong)(nil),                // 24: escapement.v1.Pong
+	(*Retired)(nil),             // 25: escapement.v1.Retired
+	(*Lease)(nil),               // 26: escapement.v1.Lease
+	(*Ended)(nil),               // 27: escapement.v1.Ended
+	(*Report)(nil),              // 28: escapement.v1.Report
+	(*ReportRequest)(nil),       // 29: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),      // 30: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),   // 31: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),  // 32: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),          // 33: escapement.v1.SayRequest
+	(*Speech)(nil),              // 34: escapement.v1.Speech
+	(*Line)(nil),                // 35: escapement.v1.Line
+	(*SayResponse)(nil),         // 36: escapement.v1.SayResponse
+	(*WaitRequest)(nil),         // 37: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),        // 38: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),        // 39: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),       // 40: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),        // 41: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),       // 42: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),      // 43: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),            // 44: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),     // 45: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),          // 46: escapement.v1.RunRequest
+	(*RunResponse)(nil),         // 47: escapement.v1.RunResponse
+	(*ListRequest)(nil),         // 48: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 49: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 50: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 51: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 52: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 53: escapement.v1.SignalResponse
+	(*LogsRequest)(nil),         // 54: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 55: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 56: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 57: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 58: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 59: escapement.v1.RescheduleResponse
+	nil,                         // 60: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 61: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 62: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 63: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 64: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 65: escapement.v1.Assignment.MetaEntry
 }
 var file_workers_proto_depIdxs = []int32{
-	53, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	54, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	8,  // 2: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	9,  // 3: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	10, // 4: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	12, // 5: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	13, // 6: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	14, // 7: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	15, // 8: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	17, // 9: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	18, // 10: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	19, // 11: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	7,  // 12: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	9,  // 13: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	20, // 14: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	11, // 15: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	21, // 16: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 17: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	16, // 18: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	55, // 19: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	21, // 20: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 21: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 22: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	22, // 23: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	28, // 24: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	29, // 25: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	50, // 26: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	45, // 27: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	28, // 28: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	3,  // 29: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	5,  // 30: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	23, // 31: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	25, // 32: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	27, // 33: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	31, // 34: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	33, // 35: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	35, // 36: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	37, // 37: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	39, // 38: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	39, // 39: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	41, // 40: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	39, // 41: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	44, // 42: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	47, // 43: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	51, // 44: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	4,  // 45: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	6,  // 46: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	24, // 47: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	26, // 48: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	30, // 49: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	32, // 50: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	34, // 51: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	36, // 52: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	38, // 53: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	40, // 54: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	40, // 55: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	42, // 56: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	43, // 57: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	46, // 58: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	48, // 59: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	52, // 60: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	45, // [45:61] is the sub-list for method output_type
-	29, // [29:45] is the sub-list for method input_type
-	29, // [29:29] is the sub-list for extension type_name
-	29, // [29:29] is the sub-list for extension extendee
-	0,  // [0:29] is the sub-list for field type_name
+	60, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	61, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	62, // 2: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	63, // 3: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	8,  // 4: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	9,  // 5: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	64, // 6: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	14, // 7: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	15, // 8: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	16, // 9: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	18, // 10: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	19, // 11: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	20, // 12: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	21, // 13: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	23, // 14: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	24, // 15: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	25, // 16: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	13, // 17: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	15, // 18: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	26, // 19: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	17, // 20: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	27, // 21: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 22: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	22, // 23: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	65, // 24: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	27, // 25: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 26: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 27: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	28, // 28: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	34, // 29: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	35, // 30: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	44, // 31: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	57, // 32: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	52, // 33: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	34, // 34: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	3,  // 35: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	11, // 36: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	29, // 37: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	31, // 38: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	33, // 39: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	37, // 40: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	39, // 41: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	41, // 42: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	5,  // 43: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	7,  // 44: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	43, // 45: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	46, // 46: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	46, // 47: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	48, // 48: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	46, // 49: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	51, // 50: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	54, // 51: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	58, // 52: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	4,  // 53: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	12, // 54: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	30, // 55: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	32, // 56: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	36, // 57: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	38, // 58: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	40, // 59: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	42, // 60: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	6,  // 61: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	10, // 62: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	45, // 63: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	47, // 64: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	47, // 65: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	49, // 66: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	50, // 67: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	53, // 68: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	55, // 69: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	59, // 70: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	53, // [53:71] is the sub-list for method output_type
+	35, // [35:53] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -3941,13 +4509,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[2].OneofWrappers = []any{
+	file_workers_proto_msgTypes[8].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[3].OneofWrappers = []any{
+	file_workers_proto_msgTypes[9].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -3956,7 +4524,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Retired)(nil),
 		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[30].OneofWrappers = []any{
+	file_workers_proto_msgTypes[36].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -3972,9 +4540,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   53,
+			NumMessages:   63,
 			NumExtensions: 0,
-			NumServices:   3,
+			NumServices:   4,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

@@ -418,6 +418,162 @@ var Workers_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
+	Declarations_SetDefaults_FullMethodName = "/escapement.v1.Declarations/SetDefaults"
+	Declarations_Declare_FullMethodName     = "/escapement.v1.Declarations/Declare"
+)
+
+// DeclarationsClient is the client API for Declarations service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Declarations serves workers that configure the cluster. Its calls need an open session,
+// and fail with the Fault "not_found" after it has ended.
+type DeclarationsClient interface {
+	// SetDefaults stores task defaults that Open could not; see OpenResponse.defaults_stored.
+	// It fails with the Fault "format_level" until every node is upgraded, and with
+	// UNIMPLEMENTED on an older node. It is authorized as Open.
+	SetDefaults(ctx context.Context, in *SetDefaultsRequest, opts ...grpc.CallOption) (*SetDefaultsResponse, error)
+	// Declare stores the schedules and queue settings of the session's application, which
+	// OpenRequest.app must name. Call it once per process, after Open and before Work.
+	Declare(ctx context.Context, in *DeclareRequest, opts ...grpc.CallOption) (*DeclareResponse, error)
+}
+
+type declarationsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewDeclarationsClient(cc grpc.ClientConnInterface) DeclarationsClient {
+	return &declarationsClient{cc}
+}
+
+func (c *declarationsClient) SetDefaults(ctx context.Context, in *SetDefaultsRequest, opts ...grpc.CallOption) (*SetDefaultsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetDefaultsResponse)
+	err := c.cc.Invoke(ctx, Declarations_SetDefaults_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *declarationsClient) Declare(ctx context.Context, in *DeclareRequest, opts ...grpc.CallOption) (*DeclareResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeclareResponse)
+	err := c.cc.Invoke(ctx, Declarations_Declare_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// DeclarationsServer is the server API for Declarations service.
+// All implementations must embed UnimplementedDeclarationsServer
+// for forward compatibility.
+//
+// Declarations serves workers that configure the cluster. Its calls need an open session,
+// and fail with the Fault "not_found" after it has ended.
+type DeclarationsServer interface {
+	// SetDefaults stores task defaults that Open could not; see OpenResponse.defaults_stored.
+	// It fails with the Fault "format_level" until every node is upgraded, and with
+	// UNIMPLEMENTED on an older node. It is authorized as Open.
+	SetDefaults(context.Context, *SetDefaultsRequest) (*SetDefaultsResponse, error)
+	// Declare stores the schedules and queue settings of the session's application, which
+	// OpenRequest.app must name. Call it once per process, after Open and before Work.
+	Declare(context.Context, *DeclareRequest) (*DeclareResponse, error)
+	mustEmbedUnimplementedDeclarationsServer()
+}
+
+// UnimplementedDeclarationsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedDeclarationsServer struct{}
+
+func (UnimplementedDeclarationsServer) SetDefaults(context.Context, *SetDefaultsRequest) (*SetDefaultsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetDefaults not implemented")
+}
+func (UnimplementedDeclarationsServer) Declare(context.Context, *DeclareRequest) (*DeclareResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Declare not implemented")
+}
+func (UnimplementedDeclarationsServer) mustEmbedUnimplementedDeclarationsServer() {}
+func (UnimplementedDeclarationsServer) testEmbeddedByValue()                      {}
+
+// UnsafeDeclarationsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to DeclarationsServer will
+// result in compilation errors.
+type UnsafeDeclarationsServer interface {
+	mustEmbedUnimplementedDeclarationsServer()
+}
+
+func RegisterDeclarationsServer(s grpc.ServiceRegistrar, srv DeclarationsServer) {
+	// If the following call panics, it indicates UnimplementedDeclarationsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Declarations_ServiceDesc, srv)
+}
+
+func _Declarations_SetDefaults_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetDefaultsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeclarationsServer).SetDefaults(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Declarations_SetDefaults_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeclarationsServer).SetDefaults(ctx, req.(*SetDefaultsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Declarations_Declare_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeclareRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(DeclarationsServer).Declare(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Declarations_Declare_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(DeclarationsServer).Declare(ctx, req.(*DeclareRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Declarations_ServiceDesc is the grpc.ServiceDesc for Declarations service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Declarations_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.Declarations",
+	HandlerType: (*DeclarationsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "SetDefaults",
+			Handler:    _Declarations_SetDefaults_Handler,
+		},
+		{
+			MethodName: "Declare",
+			Handler:    _Declarations_Declare_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}
+
+const (
 	Runs_Enqueue_FullMethodName = "/escapement.v1.Runs/Enqueue"
 	Runs_Get_FullMethodName     = "/escapement.v1.Runs/Get"
 	Runs_Await_FullMethodName   = "/escapement.v1.Runs/Await"
