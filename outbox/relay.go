@@ -39,6 +39,7 @@ type relay struct {
 	duplicates      duplicateRowReporter
 	nextMaintenance time.Time
 	batchSize       int  // rows per claim
+	callSize        int  // rows per EnqueueMany with which the last batch left off, or 0 if it was completed
 	requeued        bool // rows that had exhausted their retries got their extra try at startup
 
 	localTime, dbTime time.Time // simultaneous readings of the two clocks

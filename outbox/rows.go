@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -152,6 +153,9 @@ var errDeferred = errors.New("delivery deferred to the next batch")
 // enqueue submits outbox rows strictly in order and records each outcome in its
 // row. The scheduler rejects a batch as a whole, so the batch size is halved until
 // the offending row is isolated, and doubled after each success.
+//
+// If time runs out, the next batch continues with the size reached. Otherwise a slow
+// scheduler would spend every batch on the same search, and deliver one row each time.
 func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 	var pending []*claimedRow
 	for i := range rows {
@@ -162,7 +166,13 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 	}
 
 	start := time.Now()
-	for size := len(pending); len(pending) > 0; {
+	size := cmp.Or(r.callSize, len(pending))
+	for r.callSize = 0; len(pending) > 0; {
+		if time.Since(start) > callTimeout/2 { // record the progress rather than time out
+			r.callSize = size
+			break
+		}
+
 		batch := pending[:min(size, len(pending))]
 		calls := make([]scheduler.Call, len(batch))
 		for i, row := range batch {
@@ -179,17 +189,12 @@ func (r *relay) enqueue(ctx context.Context, rows []claimedRow) error {
 			return err
 		case len(batch) > 1:
 			size = len(batch) / 2
-			continue
 		case duplicate && batch[0].unique != "":
 			pending = dropDuplicates(pending, conflict.Holder)
 		case errors.Is(err, scheduler.ErrConflict): // already delivered
 			pending = setOutcome(pending, 1, nil)
 		default:
 			pending = setOutcome(pending, 1, err)
-		}
-
-		if time.Since(start) > callTimeout/2 { // record the progress rather than time out
-			break
 		}
 	}
 	return nil

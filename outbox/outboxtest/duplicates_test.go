@@ -81,7 +81,7 @@ func TestRelay_RejectionsPreserveOrder(t *testing.T) {
 				}
 				p := newSQLiteFixture(t)
 				p.enqueue(t, calls...)
-				p.relay(t, slowClient{s.Scheduler})
+				p.relay(t, slowClient{Client: s.Scheduler})
 				s.Advance(time.Minute)
 				if diff := cmp.Diff(want, got); diff != "" {
 					t.Errorf("execution order (-want +got):\n%s", diff)

@@ -124,28 +124,40 @@ func TestEnqueue_UnboundedDelay(t *testing.T) {
 	}, scheduler.WithHandler(ship, doShip))
 }
 
-// slowClient enqueues 100 calls per second.
-type slowClient struct{ scheduler.Client }
+// slowClient enqueues about 100 calls per second. No batch takes exactly as long as the
+// relay's timeout, which would leave its outcome to chance.
+type slowClient struct {
+	scheduler.Client
+	commitLate bool // a call that times out takes effect
+}
 
 func (f slowClient) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]scheduler.RunID, error) {
 	select {
-	case <-time.After(time.Duration(len(calls)) * 10 * time.Millisecond):
+	case <-time.After(time.Duration(len(calls))*10*time.Millisecond + time.Microsecond):
 		return f.Client.EnqueueMany(ctx, calls)
 	case <-ctx.Done():
+	}
+	if !f.commitLate {
 		return nil, ctx.Err()
 	}
+	_, _ = f.Client.EnqueueMany(context.WithoutCancel(ctx), calls) // the response is lost
+	return nil, scheduler.ErrOutcomeUnknown
 }
 
 // A full batch cannot be delivered within the call timeout.
 func TestRelay_ShrinksBatchOnTimeout(t *testing.T) {
-	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
-		p := newSQLiteFixture(t)
-		calls := slices.Repeat([]scheduler.Call{ship.With(order{1})}, 2000)
-		p.enqueue(t, calls...)
-		p.relay(t, slowClient{s.Scheduler})
-		s.Advance(time.Minute)
-		s.WantRuns(t, "ship", len(calls))
-	}, scheduler.WithHandler(ship, doShip))
+	for name, commitLate := range map[string]bool{"not committed": false, "committed": true} {
+		t.Run(name, func(t *testing.T) {
+			schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+				p := newSQLiteFixture(t)
+				calls := slices.Repeat([]scheduler.Call{ship.With(order{1})}, 2000)
+				p.enqueue(t, calls...)
+				p.relay(t, slowClient{s.Scheduler, commitLate})
+				s.Advance(2 * time.Minute)
+				s.WantRuns(t, "ship", len(calls))
+			}, scheduler.WithHandler(ship, doShip))
+		})
+	}
 }
 
 func TestRelay_PrunesResultsInBatches(t *testing.T) {
