@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 
 	"github.com/hashicorp/raft"
 
@@ -79,16 +78,17 @@ const TemporaryFiles = tempFilePattern
 // MaxHeldBack limits the extra bytes of Raft log kept because they are not yet archived.
 const MaxHeldBack = 1 << 30
 
-// truncationLimit returns the index up to which the log may be truncated. Normally
-// that is flushed, the last index written to Storage. The result is lower if the
-// archive still needs older entries, unless those exceed [MaxHeldBack].
-func (n *Node) truncationLimit(g *failStopLogStore, flushed uint64) uint64 {
+// truncationLimit returns the index up to which the log may be truncated. flushed is the
+// last index written to Storage, and previous the one before, to which a corrupt Storage
+// may fall back. The result is lower if followers or the archive may need older entries,
+// unless the archive's exceed [MaxHeldBack].
+func (n *Node) truncationLimit(g *failStopLogStore, flushed, previous uint64) uint64 {
+	limit := previous
+	if n.conns != nil {
+		limit = flushed - min(flushed, minTrailing)
+	}
 	if n.cfg.Archived == nil || g.inner.Bytes() > n.cfg.TrailingBytes+MaxHeldBack {
-		return flushed
+		return limit
 	}
-	archived := n.cfg.Archived()
-	if archived > math.MaxUint64-minTrailing {
-		return flushed
-	}
-	return min(flushed, archived+minTrailing) // truncate subtracts minTrailing
+	return min(limit, n.cfg.Archived())
 }

@@ -58,6 +58,7 @@ type stateFlusher struct {
 	loaded       *store.Flush // pending with its evicted payloads, or nil
 	config       []byte       // Raft configuration for pending
 	pendingRows  int          // rows in pending
+	previous     uint64       // log index of the commit before the last; 0 if unknown
 	lastDuration time.Duration
 	lastEnd      time.Time // end of the last commit
 	failures     int
@@ -211,7 +212,7 @@ func (f *stateFlusher) flushLocked() error {
 	if f.dirty.Load() && f.node.haltState.err() == nil { // changed since pending was taken
 		chansync.Notify(f.wakeup)
 	}
-	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index)) {
+	if inst := f.node.inst.Load(); inst != nil && inst.guard.truncate(f.node.truncationLimit(inst.guard, f.position().index, f.previous)) {
 		chansync.Notify(f.wakeup)
 	}
 	return nil
@@ -256,6 +257,7 @@ func (f *stateFlusher) commitLocked() error {
 	}
 
 	f.clearFailureLocked()
+	f.previous = f.position().index
 	f.flushed.Store(&flushedLogPosition{f.pending.Meta.Index, f.pending.Meta.Term, f.config})
 	f.releaseFlushedLocked()
 	chansync.Notify(f.node.batcher.wakeup) // release throttled calls
@@ -324,7 +326,7 @@ func (f *stateFlusher) load() error {
 		return err
 	}
 
-	f.pending, f.loaded, f.config = nil, nil, nil
+	f.pending, f.loaded, f.config, f.previous = nil, nil, nil, 0
 	f.flushed.Store(&flushedLogPosition{state.Meta().Index, state.Meta().Term, config})
 	f.rows.Store(0)
 	f.correcting.Store(state.CorrectingLeap())

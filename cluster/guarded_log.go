@@ -284,9 +284,9 @@ func checkConfiguration(data []byte) (err error) {
 }
 
 // truncate deletes up to truncateStep of the oldest entries if the log is too large,
-// and reports whether more remain to delete. It deletes only entries before flushed,
-// the last index written to Storage. Only the flusher calls it.
-func (s *failStopLogStore) truncate(flushed uint64) (more bool) {
+// and reports whether more remain to delete. It deletes no entry after limit; see
+// [Node.truncationLimit]. Only the flusher calls it.
+func (s *failStopLogStore) truncate(limit uint64) (more bool) {
 	select {
 	case s.truncating <- struct{}{}:
 		defer s.truncating.Unlock()
@@ -295,7 +295,7 @@ func (s *failStopLogStore) truncate(flushed uint64) (more bool) {
 	}
 
 	s.truncateTo = max(s.truncateTo, s.size.trimToLimit())
-	upTo := min(s.truncateTo, flushed-min(flushed, minTrailing))
+	upTo := min(s.truncateTo, limit)
 
 	first, err := s.inner.FirstIndex()
 	if err != nil || first == 0 || first > upTo {

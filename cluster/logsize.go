@@ -6,8 +6,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// minTrailing is the minimum number of Raft log entries to keep after they are flushed
-// to [Storage]. A follower's last entries can conflict with the leader's, and the leader
+// minTrailing is the minimum number of Raft log entries that a cluster keeps after they are
+// flushed to [Storage]. A follower's last entries can conflict with the leader's, and the leader
 // must then resend from before the conflict. If its log does not reach back that far,
 // Raft sends the follower snapshots forever (hashicorp/raft#697).
 const minTrailing = 1024

@@ -103,13 +103,17 @@ func openLog(dir string, open func(dir string) (LogStore, error)) (LogStore, err
 	return log, nil
 }
 
+// segmentBytes is the size of a busy log's files. A start reads all of them, including one
+// that is mostly deleted and two that are mostly unused.
+const segmentBytes = 16 << 20
+
 func openSegments(dir string) (LogStore, error) {
 	if other := filepath.Join(dir, boltName); exists(other) {
 		return nil, corruptf("data directory uses a different log store: %s", other)
 	}
 
 	path := filepath.Join(dir, segmentsName)
-	log, err := seglog.Open(path)
+	log, err := seglog.Open(path, seglog.WithSegmentBytes(segmentBytes))
 	switch {
 	case errors.Is(err, seglog.ErrInUse):
 		return nil, fmt.Errorf("%w: %s", ErrFolderInUse, path)

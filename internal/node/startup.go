@@ -35,8 +35,8 @@ func (n *Node) startupSteps() []lifecycleStep {
 const workerLossTimeout = 10 * time.Second
 
 // trailingBytes is how much Raft log a single node retains after flushing it to the
-// database. It is only one large log file's worth, so disk space is reclaimed quickly.
-const trailingBytes = 64 << 20
+// database. It is small because every start reads the whole log.
+const trailingBytes = 16 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
 	dir, err := openDataDir(ctx, &n.cfg)

@@ -315,7 +315,7 @@ var mutants = []struct {
 		{"store/table_run.go", `r = t.LiveRun(r.Step.Owner())`, `r = nil`},
 	}},
 	{"log is compacted before it is archived", "./cluster TestEntries_RetainedUntilArchived", []patch{
-		{"cluster/archive.go", `return min(flushed, archived+minTrailing)`, `return flushed`},
+		{"cluster/archive.go", `return min(limit, n.cfg.Archived())`, `return limit`},
 	}},
 	{"archive includes uncommitted entries", "./cluster TestEntries_OmitsUncommitted", []patch{
 		{"cluster/archive.go", `	applied, inst := n.replica.visibleIndex(), n.inst.Load()
