@@ -216,8 +216,8 @@ type EventFilter struct {
 }
 
 // Events yields recent changes to runs, schedules, queues and nodes, oldest first.
-// Set f.Follow to stream new ones. The event journal retains the latest 64 MiB, or
-// 16 MiB without a data directory.
+// Set f.Follow to stream new ones. The event journal retains the latest 64 MiB or
+// 16 weeks, whichever is less, or 16 MiB without a data directory.
 //
 // To see who changed what, set f.Kinds to "changed", "refused" or both. Unless f.Follow
 // is set, Events then reads the audit log. That log keeps 20,000 entries per group:

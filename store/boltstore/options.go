@@ -3,7 +3,7 @@ package boltstore
 // Options configures a Store. Zero fields use defaults. Options may differ between nodes.
 type Options struct {
 	// JournalBytes limits the size of stored events; the oldest are dropped first.
-	// Default: 64 MiB.
+	// Events older than 16 weeks may be dropped sooner. Default: 64 MiB.
 	JournalBytes int64
 }
 

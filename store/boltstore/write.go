@@ -250,61 +250,6 @@ func (w *stateWriteTransaction) writeTicks(f *store.Flush) error {
 	return nil
 }
 
-// journalChunks is the number of bbolt buckets that share the event log's size limit.
-// The log is trimmed by deleting its oldest bucket.
-const journalChunks = 16
-
-// writeEvents stores f's events and drops the oldest to stay within the journal's size limit.
-func (w *stateWriteTransaction) writeEvents(f *store.Flush) error {
-	if len(f.Events) == 0 {
-		return nil
-	}
-
-	chunks, total := w.journalChunks()
-	var t *checksummedBucket
-	for _, e := range f.Events {
-		if len(chunks) == 0 || w.currentChecksum(chunks[len(chunks)-1]).bytes >= uint64(w.journalBytes/journalChunks) {
-			chunks, t = append(chunks, journalBucket+"/"+string(numberKey(e.Index))), nil
-		}
-
-		if t == nil {
-			var err error
-			if t, err = w.openBucket(chunks[len(chunks)-1], appendFill); err != nil {
-				return err
-			}
-		}
-
-		key := numberKey(e.Index)
-		row := w.rows.newRow(key, e.Data)
-		if err := t.put(key, row); err != nil {
-			return err
-		}
-		total += uint64(len(key) + len(row))
-	}
-
-	for len(chunks) > 1 && total > uint64(w.journalBytes) {
-		total -= w.currentChecksum(chunks[0]).bytes
-		if err := w.dropBucket(chunks[0]); err != nil {
-			return err
-		}
-		chunks = chunks[1:]
-	}
-	return nil
-}
-
-// journalChunks returns the paths of the bbolt buckets that hold the event journal,
-// oldest first, and their total size in bytes.
-func (w *stateWriteTransaction) journalChunks() (chunks []string, total uint64) {
-	for path, sum := range w.oldSums {
-		if parent, _ := splitPath(path); parent == journalBucket {
-			chunks = append(chunks, path)
-			total += sum.bytes
-		}
-	}
-	slices.Sort(chunks)
-	return chunks, total
-}
-
 // currentChecksum returns a bucket's checksum, including this transaction's changes.
 func (w *stateWriteTransaction) currentChecksum(path string) bucketChecksum {
 	if t, used := w.buckets[path]; used {

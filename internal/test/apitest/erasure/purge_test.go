@@ -307,3 +307,20 @@ func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
 		}
 	})
 }
+
+func TestEvents_ExpireAfterSixteenWeeks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(t.TempDir()))...)
+		for range 20 {
+			finish(t, s, job, "x")
+			time.Sleep(7*day + time.Hour)
+		}
+		for e, err := range s.Events(t.Context(), scheduler.EventFilter{}) {
+			if weeks := time.Since(e.Time) / (7 * day); err != nil || weeks < 16 || weeks > 18 {
+				t.Errorf("oldest event is %d weeks old, %v; want 16 to 18", weeks, err)
+			}
+			return
+		}
+		t.Error("no events")
+	})
+}
