@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -215,7 +216,7 @@ type Future[Out any] struct {
 	client Client
 	id     RunID
 	value  *Out  // set by [Value]
-	err    error // why the run could not be created
+	err    error // why the run could not be created; see [workflow.ReadError]
 }
 
 // ID returns the run's ID.
@@ -223,7 +224,7 @@ func (f Future[Out]) ID() RunID { return f.id }
 
 // resolved reports whether f already holds its result, as a future created by
 // [Value] does. If f's run could not be created, it also returns that error.
-func (f Future[Out]) resolved() (bool, error) { return f.value != nil, f.err }
+func (f Future[Out]) resolved() (bool, error) { return f.value != nil, workflow.ReadError(f.err) }
 
 // awaitExisting waits for a run that is known to exist. If this node has not
 // replicated the run yet, it retries with a linearizable read.
@@ -288,7 +289,7 @@ func findFutureIDs(input []byte) (ids []store.RunID) {
 // MarshalJSON implements [json.Marshaler], so a step's input can hold futures.
 func (f Future[Out]) MarshalJSON() ([]byte, error) {
 	if f.err != nil {
-		return nil, f.err
+		return nil, workflow.ReadError(f.err)
 	}
 	if f.value != nil {
 		value, err := json.Marshal(f.value)

@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -233,7 +234,7 @@ func WithGraph[In, Out any](task Task[In, Out], f func(ctx context.Context, in I
 func graphHandler[In, Out any](f func(ctx context.Context, in In) (Future[Out], error)) func(ctx context.Context, in In) (json.RawMessage, error) {
 	return func(ctx context.Context, in In) (json.RawMessage, error) {
 		last, err := f(ctx, in)
-		if err := cmp.Or(err, last.err); err != nil {
+		if err := cmp.Or(err, workflow.ReadError(last.err)); err != nil {
 			return nil, err
 		}
 		if last.value != nil {
@@ -280,7 +281,7 @@ func declareFileSteps(ctx context.Context, input json.RawMessage) (last Future[j
 		}
 		f := declareStep[json.RawMessage](ctx, "step", s.Name, call, o)
 		if f.err != nil {
-			return last, f.err
+			return last, workflow.ReadError(f.err)
 		}
 		declared[s.Name] = f
 	}

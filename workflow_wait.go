@@ -32,7 +32,7 @@ func (f Future[Out]) Wait(ctx context.Context) (out Out, err error) {
 	case f.value != nil:
 		return *f.value, nil
 	case f.err != nil:
-		return out, f.err
+		return out, workflow.ReadError(f.err)
 	}
 
 	x, client := worker.Current(ctx), f.client

@@ -58,6 +58,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 	}
 	if updatesWaits {
 		h.updateWaitSteps(r.ID, a.Waits)
+		h.recordOmittedStep(r, a.Waits.Omitted)
 	}
 
 	var more *RunMore // shared by steps without their own metadata

@@ -88,7 +88,7 @@ var features = append([]versionGatedFeature{
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},
 	{"recording a workflow's programming error", format.WorkflowMisuse.Level(), func(c *Command) bool {
-		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Misuse != nil
+		return c.Steps != nil && c.Steps.Waits != nil && (c.Steps.Waits.Misuse != nil || c.Steps.Waits.Omitted != "")
 	}},
 }, specCommandFeatures()...)
 

@@ -120,11 +120,23 @@ type Meta struct {
 	Purge    uint64 `msg:"pi,omitempty"` // log index of the last purge
 	PurgeDue int64  `msg:"pd,omitempty"` // ns elapsed at which the nodes perform it
 
+	Omitted []OmittedStep `msg:"om,omitempty"` // oldest first; immutable; level 3
+
 	Cluster string       `msg:"n,omitempty"` // cluster ID, assigned by the first leader
 	Nodes   []NodeRecord `msg:"m,omitempty"` // sorted by ID; immutable
 	Origin  *Origin      `msg:"o,omitempty"` // nil unless restored from a backup; immutable
 
 	Legacy *Legacy `msg:"lg,omitempty"` // nil unless a migration is unfinished; never changed in place
+}
+
+// An OmittedStep is a workflow step that did not run because its declaration was
+// invalid, although the handler did not read the error. The run may still succeed, so
+// the latest one of each task is kept apart from the run, for a day.
+type OmittedStep struct {
+	Task  string `msg:"t"`
+	Run   RunID  `msg:"r"`
+	Error string `msg:"e"`
+	Until int64  `msg:"u"` // ns elapsed
 }
 
 // Origin identifies the backup from which a cluster was restored. Both clusters

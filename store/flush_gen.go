@@ -263,8 +263,8 @@ func (z Arrived) Msgsize() (s int) {
 func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(24)
-	var zb0001Mask uint32 /* 24 bits */
+	zb0001Len := uint32(25)
+	var zb0001Mask uint32 /* 25 bits */
 	_ = zb0001Mask
 	if z.Record == 0 {
 		zb0001Len--
@@ -310,21 +310,25 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x80000
 	}
-	if z.Cluster == "" {
+	if z.Omitted == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
 	}
-	if z.Nodes == nil {
+	if z.Cluster == "" {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Origin == nil {
+	if z.Nodes == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
 	}
-	if z.Legacy == nil {
+	if z.Origin == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800000
+	}
+	if z.Legacy == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -438,23 +442,35 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.PurgeDue)
 		}
 		if (zb0001Mask & 0x100000) == 0 { // if not omitted
-			// string "n"
-			o = append(o, 0xa1, 0x6e)
-			o = msgp.AppendString(o, z.Cluster)
-		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
-			// string "m"
-			o = append(o, 0xa1, 0x6d)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
-			for za0001 := range z.Nodes {
-				o, err = z.Nodes[za0001].MarshalMsg(o)
+			// string "om"
+			o = append(o, 0xa2, 0x6f, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Omitted)))
+			for za0001 := range z.Omitted {
+				o, err = z.Omitted[za0001].MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0001)
+					err = msgp.WrapError(err, "Omitted", za0001)
 					return
 				}
 			}
 		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "n"
+			o = append(o, 0xa1, 0x6e)
+			o = msgp.AppendString(o, z.Cluster)
+		}
 		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+			// string "m"
+			o = append(o, 0xa1, 0x6d)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Nodes)))
+			for za0002 := range z.Nodes {
+				o, err = z.Nodes[za0002].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Nodes", za0002)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			if z.Origin == nil {
@@ -469,7 +485,7 @@ func (z *Meta) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint64(o, z.Origin.Index)
 			}
 		}
-		if (zb0001Mask & 0x800000) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000000) == 0 { // if not omitted
 			// string "lg"
 			o = append(o, 0xa2, 0x6c, 0x67)
 			if z.Legacy == nil {
@@ -657,6 +673,25 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "PurgeDue")
 				return
 			}
+		case "om":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Omitted")
+				return
+			}
+			if cap(z.Omitted) >= int(zb0002) {
+				z.Omitted = (z.Omitted)[:zb0002]
+			} else {
+				z.Omitted = make([]OmittedStep, zb0002)
+			}
+			for za0001 := range z.Omitted {
+				bts, err = z.Omitted[za0001].UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Omitted", za0001)
+					return
+				}
+			}
 		case "n":
 			z.Cluster, bts, err = msgp.ReadStringBytes(bts)
 			if err != nil {
@@ -664,21 +699,21 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0002 uint32
-			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Nodes")
 				return
 			}
-			if cap(z.Nodes) >= int(zb0002) {
-				z.Nodes = (z.Nodes)[:zb0002]
+			if cap(z.Nodes) >= int(zb0003) {
+				z.Nodes = (z.Nodes)[:zb0003]
 			} else {
-				z.Nodes = make([]NodeRecord, zb0002)
+				z.Nodes = make([]NodeRecord, zb0003)
 			}
-			for za0001 := range z.Nodes {
-				bts, err = z.Nodes[za0001].UnmarshalMsg(bts)
+			for za0002 := range z.Nodes {
+				bts, err = z.Nodes[za0002].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Nodes", za0001)
+					err = msgp.WrapError(err, "Nodes", za0002)
 					return
 				}
 			}
@@ -693,14 +728,14 @@ func (z *Meta) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				if z.Origin == nil {
 					z.Origin = new(Origin)
 				}
-				var zb0003 uint32
-				zb0003, bts, err = msgp.ReadMapHeaderBytes(bts)
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
 					err = msgp.WrapError(err, "Origin")
 					return
 				}
-				for zb0003 > 0 {
-					zb0003--
+				for zb0004 > 0 {
+					zb0004--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
 						err = msgp.WrapError(err, "Origin")
@@ -777,9 +812,13 @@ func (z *Meta) Msgsize() (s int) {
 	} else {
 		s += z.Correction.Msgsize()
 	}
-	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
-	for za0001 := range z.Nodes {
-		s += z.Nodes[za0001].Msgsize()
+	s += 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Uint64Size + 3 + msgp.Int64Size + 3 + msgp.ArrayHeaderSize
+	for za0001 := range z.Omitted {
+		s += z.Omitted[za0001].Msgsize()
+	}
+	s += 2 + msgp.StringPrefixSize + len(z.Cluster) + 2 + msgp.ArrayHeaderSize
+	for za0002 := range z.Nodes {
+		s += z.Nodes[za0002].Msgsize()
 	}
 	s += 2
 	if z.Origin == nil {
@@ -793,6 +832,89 @@ func (z *Meta) Msgsize() (s int) {
 	} else {
 		s += z.Legacy.Msgsize()
 	}
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *OmittedStep) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// map header, size 4
+	// string "t"
+	o = append(o, 0x84, 0xa1, 0x74)
+	o = msgp.AppendString(o, z.Task)
+	// string "r"
+	o = append(o, 0xa1, 0x72)
+	o, err = z.Run.MarshalMsg(o)
+	if err != nil {
+		err = msgp.WrapError(err, "Run")
+		return
+	}
+	// string "e"
+	o = append(o, 0xa1, 0x65)
+	o = msgp.AppendString(o, z.Error)
+	// string "u"
+	o = append(o, 0xa1, 0x75)
+	o = msgp.AppendInt64(o, z.Until)
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *OmittedStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "t":
+			z.Task, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Task")
+				return
+			}
+		case "r":
+			bts, err = z.Run.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Run")
+				return
+			}
+		case "e":
+			z.Error, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Error")
+				return
+			}
+		case "u":
+			z.Until, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Until")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *OmittedStep) Msgsize() (s int) {
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + z.Run.Msgsize() + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.Int64Size
 	return
 }
 

@@ -76,6 +76,7 @@ type WaitUpdate struct {
 
 	Concurrent bool    `msg:"cg,omitempty"` // sets [Waits].Concurrent
 	Misuse     *Misuse `msg:"mu,omitempty"` // replaces [Waits].Misuse
+	Omitted    string  `msg:"om,omitempty"` // the Error of an [OmittedStep]
 
 	// A restarted child workflow sets InheritUnread with its first steps to request
 	// the signals that it had not read. The node supplies them in Unread of the same

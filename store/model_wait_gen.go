@@ -1097,8 +1097,8 @@ func (z *WaitGuard) Msgsize() (s int) {
 func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(13)
-	var zb0001Mask uint16 /* 13 bits */
+	zb0001Len := uint32(14)
+	var zb0001Mask uint16 /* 14 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1144,13 +1144,17 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.InheritUnread == false {
+	if z.Omitted == "" {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Unread == nil {
+	if z.InheritUnread == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
+	}
+	if z.Unread == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1301,11 +1305,16 @@ func (z *WaitUpdate) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "om"
+			o = append(o, 0xa2, 0x6f, 0x6d)
+			o = msgp.AppendString(o, z.Omitted)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "q"
 			o = append(o, 0xa1, 0x71)
 			o = msgp.AppendBool(o, z.InheritUnread)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Unread)))
@@ -1605,6 +1614,12 @@ func (z *WaitUpdate) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "om":
+			z.Omitted, bts, err = msgp.ReadStringBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Omitted")
+				return
+			}
 		case "q":
 			z.InheritUnread, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -1684,7 +1699,7 @@ func (z *WaitUpdate) Msgsize() (s int) {
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Misuse.Error)
 	}
-	s += 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	s += 3 + msgp.StringPrefixSize + len(z.Omitted) + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
 	for za0006 := range z.Unread {
 		s += z.Unread[za0006].Msgsize()
 	}

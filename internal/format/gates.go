@@ -60,8 +60,8 @@ const ConcurrentWorkflows Gate = 3
 // Before, a step that depended on a skipped step named only that step.
 const SkipReasonKeepsCause Gate = 3
 
-// WorkflowMisuse lets a workflow record that a programming error failed its attempt.
-// Before, that looked like any other failure.
+// WorkflowMisuse lets a workflow record that a programming error failed its attempt
+// or kept a step from running. Before, that looked like any other failure, or none.
 const WorkflowMisuse Gate = 3
 
 // StepRetryFacts stores with each workflow step what a retry of the workflow is planned

@@ -69,6 +69,7 @@ var (
 	StepsIncompatible        = define("workflow_incompatible", Warning, Run, message.StepsIncompatible)
 	WorkflowsPaused          = define("workflow_paused", Warning, Task, message.WorkflowsPaused)
 	WorkflowsHeld            = define("workflow_paused/extended", Warning, Task, message.WorkflowsHeld)
+	WorkflowStepOmitted      = define("workflow_step_omitted", Warning, Task, message.WorkflowStepOmitted)
 	WorkflowMisuse           = define("workflow_misuse", Warning, Task, message.WorkflowMisuse)
 	InputUndecodable         = define("input_undecodable", Warning, Task, message.InputUndecodable)
 	TaskUnschedulable        = define("task_unschedulable", Warning, Task, message.TaskUnschedulable)

@@ -1,6 +1,9 @@
 package node
 
 import (
+	"iter"
+	"slices"
+
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
@@ -24,5 +27,18 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 		p.Run = run.ID.String()
 		problems = append(problems, p)
 	}
-	return health.Summarize(problems, health.MoreMisusedWorkflows)
+	return health.Summarize(append(problems, d.describeOmittedSteps()...), health.MoreMisusedWorkflows)
+}
+
+// describeOmittedSteps reports the tasks whose workflows recently went on without a step.
+func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem) {
+	_, now := d.replica.Now()
+	for o := range cluster.Walk(d.replica.raft, func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
+		if now < o.Until { // an idle cluster applies no entry that would remove it
+			p := health.WorkflowStepOmitted.New(o.Task, o.Task, o.Run, FirstLine(o.Error))
+			p.Run = o.Run.String()
+			problems = append(problems, p)
+		}
+	}
+	return problems
 }

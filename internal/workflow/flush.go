@@ -30,6 +30,7 @@ func (t *StepTracker) flushLocked(ctx context.Context) error {
 	if err := t.flushPublishedLocked(ctx); err != nil {
 		return err
 	}
+	t.recordOmittedLocked(ctx)
 	for t.hasBufferedLocked() || t.outcomes.dirty {
 		if err := ctx.Err(); err != nil {
 			return err // unsent steps can still be discarded

@@ -3,7 +3,6 @@ package workflow
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/store"
@@ -16,20 +15,6 @@ import (
 func (t *StepTracker) NoteMisuse(err error) error {
 	if isMisuse(err) {
 		t.misuse.Store(new(err))
-	}
-	return err
-}
-
-// NoteUndeclared is [StepTracker.NoteMisuse] for an error that is returned in a future.
-// The handler may never read it, and cannot wait for a cleanup step, so the first such
-// error of an attempt is also logged. It does not fail the attempt, which would
-// compensate workflows that have always succeeded without the step.
-func (t *StepTracker) NoteUndeclared(ctx context.Context, err error) error {
-	if isMisuse(t.NoteMisuse(err)) && !t.undeclared.Swap(true) {
-		t.attempt.Logger().ErrorContext(ctx, "workflow step is invalid and will not run", keyError, err)
-		if c := t.inputs.checker; c != nil {
-			c.Report(fmt.Errorf("run %v of task %q declared a step that will not run: %w", t.run.ID, t.run.Spec.Task, err))
-		}
 	}
 	return err
 }

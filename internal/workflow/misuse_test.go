@@ -165,3 +165,69 @@ func TestWorkflow_LogsInvalidStepThatIsNeverAwaited(t *testing.T) {
 		})
 	}
 }
+
+func omittedSteps(t *testing.T, s *scheduler.Scheduler) []scheduler.HealthProblem {
+	return slices.DeleteFunc(s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind != "workflow_step_omitted" })
+}
+
+func TestHealth_ReportsInvalidStepThatIsNeverAwaited(t *testing.T) {
+	twice := func(ctx context.Context, opts ...scheduler.StepOption) scheduler.Future[string] {
+		effect.Step(ctx, "refund", "refund", opts...)
+		return effect.Step(ctx, "refund", "refund", opts...)
+	}
+	for name, tc := range map[string]struct {
+		body func(context.Context) error
+		want string // empty if it is not reported
+	}{
+		"succeeds": {func(ctx context.Context) error { twice(ctx, scheduler.Undo()); return nil }, `step "refund": name is already in use`},
+		"only step": {func(ctx context.Context) error {
+			effect.Step(ctx, "refund", "refund", scheduler.Unique("key"))
+			return nil
+		}, "Unique"},
+		"still waits": {func(ctx context.Context) error {
+			twice(ctx, scheduler.Finally())
+			return scheduler.Sleep(ctx, "rest", time.Hour)
+		}, `"refund"`},
+		"fails": {func(ctx context.Context) error {
+			twice(ctx, scheduler.Undo())
+			return scheduler.Permanent(errors.New("declined"))
+		}, `"refund"`},
+		"panics": {func(ctx context.Context) error { twice(ctx, scheduler.Undo()); panic("bug") }, `"refund"`},
+		"after a handled one": {func(ctx context.Context) error {
+			_ = duplicateName(ctx)
+			twice(ctx)
+			return nil
+		}, `"refund"`},
+		"handled":  {func(ctx context.Context) error { _, _ = twice(ctx).Wait(ctx); return nil }, ""},
+		"returned": {duplicateName, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onNodeAndRemoteWorker(t, func(t *testing.T, f *fixture) {
+				f.startMisuse(tc.body)
+				got := omittedSteps(t, f.s)
+				if tc.want == "" && len(got) > 0 || tc.want != "" && (len(got) != 1 || got[0].Subject != "parent" || !strings.Contains(got[0].Reason, tc.want)) {
+					t.Errorf("problems = %+v, want %q", got, tc.want)
+				}
+			})
+		})
+	}
+}
+
+func TestHealth_OmittedStepSurvivesRestartForADay(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := &fixture{t: t}
+		f.onDisk()
+		f.startMisuse(func(ctx context.Context) error {
+			effect.Step(ctx, "refund", "refund", scheduler.Unique("key"))
+			return nil
+		})
+		f.restart()
+		if run, got := apitest.Get(t, f.s, f.id), omittedSteps(t, f.s); run.State != scheduler.Succeeded || len(got) != 1 {
+			t.Errorf("after a restart: state = %v, problems = %+v, want a success and one problem", run.State, got)
+		}
+		time.Sleep(24 * time.Hour)
+		if got := omittedSteps(t, f.s); len(got) > 0 {
+			t.Errorf("problems after a day = %+v", got)
+		}
+	})
+}

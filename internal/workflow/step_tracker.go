@@ -30,7 +30,7 @@ type StepTracker struct {
 	goroutines goroutineSet
 	order      replayOrder
 	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
-	undeclared atomic.Bool           // see [StepTracker.NoteUndeclared]
+	undeclared undeclaredSteps
 
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt

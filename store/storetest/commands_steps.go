@@ -130,6 +130,7 @@ func (g *Generator) waitUpdate(s *store.State, a *store.AddSteps) *store.WaitUpd
 	u.Concurrent = format.ConcurrentWorkflows.Open(s) && g.oneIn(3)
 	if format.WorkflowMisuse.Open(s) && g.oneIn(3) {
 		u.Misuse = &store.Misuse{Fence: a.Fence, Error: "duplicate name"}
+		u.Omitted = u.Misuse.Error
 	}
 	if r := s.LiveRun(a.Run); r != nil && len(r.Waits().Held) > 0 {
 		u.Verdict = &store.SignalVerdict{Number: r.Waits().Held[0].Number, Rejected: g.oneIn(2)}

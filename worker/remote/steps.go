@@ -328,8 +328,10 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 			}
 		}
 	}
-	if add.Waits != nil && add.Waits.Misuse != nil {
-		add.Waits.Misuse.Error = worker.CutError(add.Waits.Misuse.Error)
+	if u := add.Waits; u != nil {
+		if u.Omitted = worker.CutError(u.Omitted); u.Misuse != nil {
+			u.Misuse.Error = worker.CutError(u.Misuse.Error)
+		}
 	}
 	return add, w.checkWaits(add.Waits)
 }

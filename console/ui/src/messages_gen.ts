@@ -97,6 +97,7 @@ export const patterns = [
   { id: 'TickOverlapQueueFull', stored: true, pattern: /^an earlier run had not finished, and the overlap queue \(size (?<a>(?:[^;]|;\S)+?)\) was full$/ },
   { id: 'CanaryStopped', stored: false, pattern: /^canary version (?<a>"(?:[^"\\]|\\.)*"|'.+?') of task (?<b>"(?:[^"\\]|\\.)*"|'.+?') was stopped \(failed attempts: (?<c>-?\d+)\), last error: (?<d>(?:[^;]|;\S)+?)$/ },
   { id: 'CronLongStep', stored: false, pattern: /^\*\/(?<a>-?\d+) matches only (?<b>-?\d+), not every (?<c>-?\d+) (?<d>(?:[^;]|;\S)+?)s: a step cannot exceed the field's range$/ },
+  { id: 'WorkflowStepOmitted', stored: false, pattern: /^workflow (?<a>"(?:[^"\\]|\\.)*"|'.+?') declared an invalid step, which did not run \(latest run: (?<b>\S+)\): (?<c>(?:[^;]|;\S)+?)$/ },
   { id: 'ResumeAwaitsTenant', stored: false, pattern: /^waiting to resume: tenant (?<a>"(?:[^"\\]|\\.)*"|'.+?') is at its concurrency limit of (?<b>-?\d+) \((?<c>-?\d+) running\)$/ },
   { id: 'CronOverlapFirst', stored: false, pattern: /^the schedule fires only at the first occurrence of the repeated time$/ },
   { id: 'MoreIncompatibleRuns', stored: false, pattern: /^additional runs waiting for a worker with compatible workflow code: (?<a>-?\d+)$/ },

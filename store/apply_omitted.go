@@ -1,0 +1,35 @@
+package store
+
+import (
+	"slices"
+	"strings"
+	"time"
+)
+
+// Limits on [Meta].Omitted, which every flush writes.
+const (
+	omittedStepLifetime  = 24 * time.Hour
+	maxOmittedSteps      = 20
+	maxOmittedErrorBytes = 300
+)
+
+// recordOmittedStep replaces the [OmittedStep] of r's task, unless cause is empty.
+func (s *stateMachineContext) recordOmittedStep(r *Run, cause string) {
+	if cause == "" {
+		return
+	}
+	list := slices.DeleteFunc(slices.Clone(s.meta.Omitted), func(o OmittedStep) bool { return o.Task == r.Spec.Task })
+	list = append(list, OmittedStep{
+		Task: r.Spec.Task, Run: r.ID, Until: s.after(int64(omittedStepLifetime)),
+		Error: strings.Clone(strings.ToValidUTF8(cause[:min(len(cause), maxOmittedErrorBytes)], "")),
+	})
+	s.meta.Omitted = list[max(len(list)-maxOmittedSteps, 0):]
+}
+
+func (s *stateMachineContext) expireOmittedSteps() {
+	for len(s.meta.Omitted) > 0 && s.meta.Omitted[0].Until <= s.meta.Elapsed {
+		if s.meta.Omitted = s.meta.Omitted[1:]; len(s.meta.Omitted) == 0 {
+			s.meta.Omitted = nil // as after loading
+		}
+	}
+}
