@@ -30,10 +30,75 @@
 // or more attempts. A schedule creates a run at each tick of its [Trigger] and
 // records every tick's outcome; see [Scheduler.Ticks].
 //
+// # API overview
+//
+// To define and run work:
+//
+//   - Start and stop: [New], [WithDataDir], [Scheduler.Run], or [Scheduler.Start]
+//     and [Scheduler.Shutdown]
+//   - Tasks: [NewTask] and [WithHandler], [NewJob] and [WithFunc], [WithBatch],
+//     [WithMiddleware]
+//   - Enqueueing: [Task.Enqueue], [Scheduler.EnqueueMany], [Future.Wait], [In],
+//     [Unique], [Debounce], [Scheduler.Reschedule]
+//   - Failures: [Retry], [Timeout], [Permanent], [AtMostOnce], [WithOnFailed]
+//   - Inside a handler: [Current], [Execution.IdempotencyKey], [Execution.Progress],
+//     [Execution.Checkpoint], [Execution.Logger]
+//   - Schedules: [WithCron], [WithSchedule], [WithScheduleFile], [Cron], [Every],
+//     [Except], [Overlap], [CatchUp], [Scheduler.Schedule], [Scheduler.Backfill]
+//   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
+//     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
+//
+// To control where and when it runs:
+//
+//   - Limits: [WithConcurrency], [WithQueue], [Queue], [InQueue], [Key], [Priority],
+//     [WithTenant], [ForTenant], [Scheduler.PauseQueue], [Scheduler.Lock]
+//   - Placement: [Requires], [WithLabel], [Uses], [WithResource], [Broadcast]
+//
+// To operate the scheduler:
+//
+//   - Queries: [Scheduler.Get], [Scheduler.Runs], [Scheduler.Count],
+//     [Scheduler.Ticks], [Scheduler.Logs], [Scheduler.Events]
+//   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
+//     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider]
+//   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
+//     [Scheduler.PlanRetry], [Scheduler.RetrySteps]
+//   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],
+//     [Scheduler.Purge], [WithCodec]
+//   - Clustering: [WithCluster], [WithApp], [Scheduler.Nodes], [Linearizable],
+//     [Relaxed]
+//   - Backups: [WithBackups], [Scheduler.Backup], [Restore], [RestoreAt],
+//     [WithAutoRestore]
+//
+// Other packages add a web console and HTTP API (console), remote workers and clients
+// (worker/remote), programs, HTTP requests and containers as tasks (worker/exec),
+// enqueueing in a SQL transaction (outbox), backups to object storage (offsite) and
+// tests in virtual time (schedulertest).
+//
+// # Names that are easy to confuse
+//
+//   - [In] delays a run, and [At] gives it a due time. [After] is a trigger that
+//     repeats, and [Scheduler.At] opens a view of the past.
+//   - [Retry] sets a run's automatic retries. [Scheduler.RetryNow] resumes a failed
+//     run, [Scheduler.RunAgain] enqueues a copy of a run, and [Scheduler.RunNow]
+//     starts a schedule's task.
+//   - [WithHandler] and [WithFunc] register ordinary workflows too. [WithGraph], also
+//     named [WithWorkflow], is only for a static graph of steps.
+//   - [WithLogger] sets the logger, and [WithLog] the Raft log store.
+//   - [WithID] is a run option. The other With functions configure the scheduler.
+//   - [By] names the author of a change for the audit log, and [Note] is the lowest
+//     severity of [Scheduler.Lint].
+//   - [Key] groups runs for limits and ordering. [Unique] rejects duplicates, and
+//     [Execution.IdempotencyKey] is for the services that a handler calls.
+//   - [Scheduler.Run] runs the scheduler, and [Scheduler.Runs] lists runs.
+//   - [Canary] tries a new version of a schedule or, with [Scheduler.SetCanary], of
+//     a task's workers.
+//   - [ErrParked] means that the node has halted.
+//
 // # Guarantees
 //
-// Acknowledged writes are durable. Each tick has exactly one recorded outcome.
-// A run has at most one valid lease at a time and one accepted result.
+// With [WithDataDir], acknowledged writes are durable. Each tick has exactly one
+// recorded outcome. A run has at most one valid lease at a time and one accepted
+// result.
 //
 // Execution is at least once: a crash or network partition can cause a handler
 // to run again. See [Execution.IdempotencyKey] and [Execution.Fence].
@@ -63,38 +128,6 @@
 //
 // Handlers can call the scheduler until they return. Later calls return
 // [ErrClosed].
-//
-// # API overview
-//
-//   - Runs: [NewTask], [WithHandler], [Task.Enqueue], [In], [Retry], [Timeout],
-//     [Unique], [Scheduler.Runs], [Scheduler.Cancel], [Scheduler.RetryNow]
-//   - Handlers: [Current], [Execution.Progress], [Execution.Checkpoint]
-//   - Schedules: [WithCron], [WithSchedule], [Cron], [Every], [Overlap],
-//     [CatchUp], [Canary], [Scheduler.Ticks], [Scheduler.Backfill]
-//   - Workflows: [Task.Step], [Step], [Sleep], [Undo], [NewSignal]
-//   - Queues: [InQueue], [WithQueue], [Priority]
-//   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick],
-//     [Scheduler.Health], [Scheduler.Events], [Scheduler.Logs], [Scheduler.Lint]
-//   - Clustering: [WithCluster], [Scheduler.Nodes], [Linearizable], [Relaxed]
-//   - Backups: [WithBackups], [Scheduler.Backup], [Restore]
-//
-// Some names are easy to confuse:
-//
-//   - [In] delays a run, and [At] gives it a due time. [After] is a trigger that
-//     repeats, and [Scheduler.At] opens a view of the past.
-//   - [Retry] sets a run's automatic retries. [Scheduler.RetryNow] resumes a failed
-//     run, [Scheduler.RunAgain] enqueues a copy of a run, and [Scheduler.RunNow]
-//     starts a schedule's task.
-//   - [WithHandler] and [WithFunc] register ordinary workflows too. [WithGraph], also
-//     named [WithWorkflow], is only for a static graph of steps.
-//   - [WithLogger] sets the logger, and [WithLog] the Raft log store.
-//   - [WithID] is a run option. The other With functions configure the scheduler.
-//   - [By] names the author of a change for the audit log, and [Note] is the lowest
-//     severity of [Scheduler.Lint].
-//   - [ErrParked] means that the node has halted.
-//
-// Package worker/exec runs programs, HTTP requests and containers as tasks.
-// Package schedulertest tests schedules and handlers in virtual time.
 //
 // # Compatibility
 //

@@ -1,13 +1,14 @@
 // Package cluster replicates the scheduler's state with Raft, on one node or
 // many.
 //
+// Applications need only [Config] and [Peer], which they pass to
+// scheduler.WithCluster, and [Network] to replace TCP. The other names are
+// exported for the scheduler's own packages.
+//
 // A [Node] batches commands into log entries (group commit), applies committed
 // entries to a [store.State], flushes that state to [Storage] in the
 // background, and tracks leadership. It shields its callers from disk faults
 // and from known defects of the Raft library; see DESIGN.md.
-//
-// Applications normally need only [Config] and [Peer], which they pass to
-// scheduler.WithCluster.
 //
 // # Shutdown
 //

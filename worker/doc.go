@@ -1,6 +1,12 @@
-// Package worker executes attempts. A [Pool] accepts leased runs, starts each when
-// it is due, and retries its report until that is committed. Applications normally
-// use the root package, or the subpackages exec and remote.
+// Package worker executes attempts.
+//
+// Applications need no name from this package. The root package registers handlers,
+// and has its own Permanent, RetryAfter and Snooze. Package worker/remote runs
+// handlers in other processes, and worker/exec runs programs as tasks. The names here
+// are exported for the scheduler's own packages.
+//
+// A [Pool] accepts leased runs, starts each when it is due, and retries its report
+// until that is committed.
 //
 // # Lifecycle of an attempt
 //
