@@ -47,7 +47,7 @@ func TestOutcomeOf_ControlsRetries(t *testing.T) {
 				}
 				s.Advance(10*time.Minute + 30*time.Second)
 				run, err := s.Get(t.Context(), id)
-				if finished := !run.Finished.IsZero(); err != nil || finished != c.finished || int(run.Failures) != c.failures {
+				if finished := !run.Finished.IsZero(); err != nil || finished != c.finished || run.Failures != c.failures {
 					t.Errorf("got finished %v, %d failures and error %v; want %v and %d", finished, run.Failures, err, c.finished, c.failures)
 				}
 			}, scheduler.WithFunc(fetch, func(_ context.Context, status int) error {

@@ -2,6 +2,7 @@ package docs_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -52,4 +53,62 @@ func TestFulfillOrder_RefusesRetryAfterRefund(t *testing.T) {
 			t.Error("a refunded order was retried")
 		}
 	}, scheduler.WithHandler(FulfillOrder, fulfill))
+}
+
+var Review = scheduler.NewSignal[scheduler.Approval]("review")
+
+func fulfillIfApproved(ctx context.Context, o Order) (string, error) {
+	decision, err := Review.Receive(ctx, "review").Wait(ctx)
+	if err != nil || !decision.Approved {
+		return "rejected", err
+	}
+	return fulfill(ctx, o)
+}
+
+func TestFulfillIfApproved_WaitsForApproval(t *testing.T) {
+	runShop(t, func(t *testing.T, shop *fakeShop) {
+		ctx, s, requestID := t.Context(), shop.s, "request-1"
+		run, err := FulfillOrder.Enqueue(ctx, s, Order{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		shop.wantCalls(t, "")
+		err = Review.WithKey(requestID).Send(ctx, s, run.ID(), scheduler.Approval{Approved: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		shop.wantCalls(t, "pay ship")
+	}, scheduler.WithHandler(FulfillOrder, fulfillIfApproved))
+}
+
+func TestFulfillOrder_RejectionPausesOnlyAsError(t *testing.T) {
+	failIfRejected := func(ctx context.Context, o Order) (string, error) {
+		result, err := fulfillIfApproved(ctx, o)
+		if err == nil && result == "rejected" {
+			err = scheduler.Permanent(errors.New(result))
+		}
+		return result, err
+	}
+	for _, c := range []struct {
+		name    string
+		handler func(context.Context, Order) (string, error)
+		paused  bool
+	}{
+		{"result", fulfillIfApproved, false},
+		{"error", failIfRejected, true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			runShop(t, func(t *testing.T, shop *fakeShop) {
+				id := shop.enqueue(t, FulfillOrder.With(Order{}))
+				if err := Review.Send(t.Context(), shop.s, id, scheduler.Approval{}); err != nil {
+					t.Fatal(err)
+				}
+				shop.wantCalls(t, "")
+				run, err := shop.s.Get(t.Context(), id)
+				if err != nil || run.PausedUntil.IsZero() == c.paused || run.State.Final() == c.paused {
+					t.Errorf("got state %v, PausedUntil %v and error %v; want paused = %v", run.State, run.PausedUntil, err, c.paused)
+				}
+			}, scheduler.WithHandler(FulfillOrder, c.handler))
+		})
+	}
 }
