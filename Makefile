@@ -189,6 +189,21 @@ upgrade-test: ## upgrade three nodes and a remote worker from each release in BA
 install-check: ## install HEAD as a user would and run the README program on released data
 	@scripts/install-check.sh $(PUBLIC_MODULES)
 
+# HOLD lists MODULE@VERSION pairs to use instead of the newest versions.
+.PHONY: latest-check
+latest-check: ## build and test a copy of the public modules with the newest dependencies
+	@scripts/latest-check.sh $(HOLD)
+
+GOVULNCHECK ?= $(GO) run golang.org/x/vuln/cmd/govulncheck@v1.10.0
+# Offline, use file:// and the directory data/osv of the module golang.org/x/vulndb.
+VULNDB ?= https://vuln.go.dev
+
+.PHONY: vuln-check
+vuln-check: ## fail if a package that the public modules import has a vulnerability in VULNDB
+	@status=0; for m in $(PUBLIC_MODULES); do \
+		$(GOVULNCHECK) -C $$m -db $(VULNDB) -scan package ./... || status=1; \
+	done; exit $$status
+
 PLATFORMS ?= windows/amd64 darwin/arm64
 # The OpenAI SDK takes minutes to compile per platform, and its importers have
 # no platform-specific code. CROSS_SKIP=none includes them.
