@@ -67,11 +67,12 @@ func growth(ctx context.Context, p *program.BenchmarkConfig, dir string) error {
 	from, before := 0, int64(0)
 	for _, to := range []int{total / 10, total} {
 		fmt.Printf("\n%d finished runs of 256 bytes\n", to)
-		err := program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error {
+		err := program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) (err error) {
 			if err := fill(ctx, p, s, dir, from, to); err != nil {
 				return err
 			}
-			return search(ctx, s, to)
+			to, err = search(ctx, p, s, to)
+			return err
 		}, handler)
 		if err != nil {
 			return err
@@ -90,23 +91,12 @@ func growth(ctx context.Context, p *program.BenchmarkConfig, dir string) error {
 // fill finishes the runs numbered [from, to), and waits for the background work that they cause.
 func fill(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, dir string, from, to int) error {
 	cpu := conditions.Begin()
-	err := program.EnqueueN(ctx, s, to-from, func(i int) scheduler.Call {
-		number := strconv.Itoa(from + i)
-		opts := []scheduler.RunOption{scheduler.Meta("order", number)}
-		if (from+i)%keyedEvery == 0 {
-			opts = append(opts, scheduler.Key("customer-"+number), scheduler.Unique("invoice-"+number))
-		}
-		return work.With(order{from + i, text(230)}, opts...)
-	})
-	if err != nil {
-		return err
-	}
-	if _, err := program.Finished(ctx, s); err != nil {
+	if err := finish(ctx, s, from, to); err != nil {
 		return err
 	}
 
 	last := int64(-1)
-	err = program.Poll(ctx, program.Pick(p, 45*time.Second, 0), func() (bool, error) { // longer than a compaction's delay
+	err := program.Poll(ctx, program.Pick(p, 45*time.Second, 0), func() (bool, error) { // longer than a compaction's delay
 		previous := last
 		last = diskUsage(dir)
 		return p.Once || last == previous, nil
@@ -118,35 +108,67 @@ func fill(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Schedule
 // keyedEvery is the distance between the runs that have a key and a unique key.
 const keyedEvery = 100
 
-// search times the listing of single runs, out of the given number.
-func search(ctx context.Context, s *scheduler.Scheduler, among int) error {
-	for _, by := range []struct {
-		name   string
-		filter func(number string) scheduler.RunFilter
-	}{
-		{"Meta", func(n string) scheduler.RunFilter { return scheduler.RunFilter{Meta: map[string]string{"order": n}} }},
-		{"Key", func(n string) scheduler.RunFilter { return scheduler.RunFilter{Key: "customer-" + n} }},
-		{"UniqueKey", func(n string) scheduler.RunFilter { return scheduler.RunFilter{UniqueKey: "invoice-" + n} }},
-	} {
-		const searches = 101
-		var times []time.Duration
-		cpu := conditions.Begin()
-		for range searches {
+// finish executes the runs numbered [from, to).
+func finish(ctx context.Context, s *scheduler.Scheduler, from, to int) error {
+	err := program.EnqueueN(ctx, s, to-from, func(i int) scheduler.Call {
+		number := strconv.Itoa(from + i)
+		opts := []scheduler.RunOption{scheduler.Meta("order", number)}
+		if (from+i)%keyedEvery == 0 {
+			opts = append(opts, scheduler.Key("customer-"+number), scheduler.Unique("invoice-"+number))
+		}
+		return work.With(order{from + i, text(230)}, opts...)
+	})
+	if err != nil {
+		return err
+	}
+	_, err = program.Finished(ctx, s)
+	return err
+}
+
+var searches = []struct {
+	name   string
+	filter func(number string) scheduler.RunFilter
+}{
+	{"Meta", func(n string) scheduler.RunFilter { return scheduler.RunFilter{Meta: map[string]string{"order": n}} }},
+	{"Key", func(n string) scheduler.RunFilter { return scheduler.RunFilter{Key: "customer-" + n} }},
+	{"UniqueKey", func(n string) scheduler.RunFilter { return scheduler.RunFilter{UniqueKey: "invoice-" + n} }},
+}
+
+// search times the listing of single runs, out of the given number, and returns the new number.
+// The time depends on how many runs are not sealed yet, so it adds about one sealed file's
+// worth of runs in several rounds and searches after each.
+func search(ctx context.Context, p *program.BenchmarkConfig, s *scheduler.Scheduler, among int) (int, error) {
+	const rounds, perRound = 8, 13
+	times := make([][]time.Duration, len(searches))
+	for range rounds {
+		added := program.Pick(p, 5000, keyedEvery)
+		if err := finish(ctx, s, among, among+added); err != nil {
+			return 0, err
+		}
+		if err := program.Pause(ctx, program.Pick(p, 2*time.Second, 0)); err != nil { // for the flush
+			return 0, err
+		}
+		among += added
+
+		for i := range perRound * len(searches) {
+			by := searches[i/perRound]
 			start, found := time.Now(), 0
 			for _, err := range s.Runs(ctx, by.filter(strconv.Itoa(rand.IntN(among)/keyedEvery*keyedEvery))) {
 				if err != nil {
-					return err
+					return 0, err
 				}
 				found++
 			}
 			if found != 1 {
-				return fmt.Errorf("found %d runs by %s, want 1", found, by.name)
+				return 0, fmt.Errorf("found %d runs by %s, want 1", found, by.name)
 			}
-			times = append(times, time.Since(start))
+			times[i/perRound] = append(times[i/perRound], time.Since(start))
 		}
-		fmt.Printf("find one by %s: %v of CPU; %v\n", by.name, cpu.CPU()/searches, spread.Of(times))
 	}
-	return nil
+	for i, by := range searches {
+		fmt.Printf("find one by %s: %v\n", by.name, spread.Of(times[i]))
+	}
+	return among, nil
 }
 
 // coldStart measures a start without the page cache.

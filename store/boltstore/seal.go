@@ -38,6 +38,10 @@ var (
 // files in total. Long delays spread the finishing runs over many hours.
 const maxOpenFiles = 4
 
+// earlySealDivisor gives the part of sealBytes from which a bucket is sealed as soon as all
+// buckets together would fill one file. Every start and every search reads what is unsealed.
+const earlySealDivisor = 8
+
 // dueForSealing returns the history buckets to seal now, largest first.
 func (s *Store) dueForSealing() (due []string, _ error) {
 	err := s.view(func(tx *bbolt.Tx) error {
@@ -57,7 +61,7 @@ func (s *Store) dueForSealing() (due []string, _ error) {
 		full := uint64(sealBytes.Get())
 		for _, path := range paths {
 			key, size := runSegmentAt(path), h.sums[path].bytes
-			if size < full && open <= maxOpenFiles*full {
+			if (size < full/earlySealDivisor || open < full) && open <= maxOpenFiles*full {
 				seg := readRunSegment(tx, key.Time, key.Part)
 				if seg == nil || h.meta.Elapsed-seg.Last < int64(sealIdleSeconds.Get())*int64(time.Second) {
 					continue
