@@ -177,7 +177,7 @@ func (f *runFinalizer) resumeChild(n *Run) {
 
 // recordFinishOrder sets [StepMore].FinishedAfter on n, a copy of a run that is finishing.
 func (f *runFinalizer) recordFinishOrder(n *Run) {
-	if n.Step == nil || n.Step.Kind == StepValue || !format.ConcurrentWorkflows.Open(f) {
+	if f.runs.concurrent == 0 || n.Step == nil || n.Step.Kind == StepValue || !format.ConcurrentWorkflows.Open(f) {
 		return
 	}
 	if parent := f.runs.LiveRun(n.Step.Parent); parent != nil && parent.Waits().Concurrent {

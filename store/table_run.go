@@ -26,6 +26,7 @@ type runTable struct {
 	misused      map[RunID]struct{} // see [State.Misuses]
 	undecodable  map[string]Unread  // by task, see [State.Unread]
 	paused       int                // number of directly paused runs
+	concurrent   int                // number of workflows with [Waits].Concurrent
 
 	failurePaused map[RunID]struct{} // see [State.PausedOnFailure]
 
@@ -75,6 +76,9 @@ func (t *runTable) count(r *Run, delta int) {
 	if st := r.Steps(); st != nil && st.Waits != nil {
 		t.countSuccessor(r, delta)
 		t.countMisuse(r, delta)
+		if st.Waits.Concurrent {
+			t.concurrent += delta
+		}
 	}
 	if reason := r.incompatibility(); reason != 0 {
 		t.countIncompatible(r, reason, delta)
