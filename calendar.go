@@ -140,7 +140,7 @@ func NamedCalendar(name string) Calendar {
 // WithCalendar creates a named calendar at startup, before schedules are declared.
 // It does not modify an existing one; use [Scheduler.SetCalendar].
 func WithCalendar(name string, c Calendar) Option {
-	return optionFunc(func(o *schedulerConfig) {
+	return declaration(func(o *schedulerConfig) {
 		c := Calendars(c)
 		o.addError(cmp.Or(runspec.CheckName("calendar name", name), c.err))
 		if slices.ContainsFunc(c.except, func(x store.Exclusion) bool { return x.Calendar != "" }) {

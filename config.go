@@ -53,11 +53,18 @@ const (
 )
 
 func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
-	c := &schedulerConfig{
+	c := defaultConfig()
+	return c, c.apply(opts)
+}
+
+func defaultConfig() *schedulerConfig {
+	return &schedulerConfig{
 		Config: node.Config{
-			Handlers:   make(map[string]worker.Handler),
-			Queues:     make(map[string]store.Queue),
-			Tenants:    make(map[string]store.Queue),
+			Registry: node.Registry{
+				Handlers: make(map[string]worker.Handler),
+				Queues:   make(map[string]store.Queue),
+				Tenants:  make(map[string]store.Queue),
+			},
 			Slots:      max(32, 4*runtime.GOMAXPROCS(0)),
 			MaxPayload: defaultMaxPayload,
 			Retention:  dispatch.RetentionPolicy(defaultRetention),
@@ -70,7 +77,11 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 		inputs:       make(map[string]inputChecker),
 		drainTimeout: defaultDrainTimeout,
 	}
+}
 
+// apply applies opts to c and validates the result. It returns all errors.
+func (c *schedulerConfig) apply(opts []Option) error {
+	finalized := len(c.schedules)
 	for _, o := range opts {
 		if o == nil {
 			c.addError(fmt.Errorf("option must not be nil: %w", ErrInvalid))
@@ -79,7 +90,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 		o.applyScheduler(c)
 	}
 
-	c.finalizeSchedules() // after all options, since their order is arbitrary
+	c.finalizeSchedules(c.schedules[finalized:]) // after all options, since their order is arbitrary
 	if c.prune && c.App == "" {
 		c.addError(fmt.Errorf("WithPrune requires WithApp to identify the schedules it may delete: %w", ErrInvalid))
 	}
@@ -100,7 +111,7 @@ func newSchedulerConfig(opts []Option) (*schedulerConfig, error) {
 	for i, err := range c.errs {
 		c.errs[i] = fmt.Errorf("scheduler: %w", err)
 	}
-	return c, errors.Join(c.errs...)
+	return errors.Join(c.errs...)
 }
 
 // nodeConfig returns the node configuration for s. s is nil for a remote worker.
@@ -179,13 +190,14 @@ func newWorkerConfig(opts []Option) (node.Config, error) {
 	return c.nodeConfig(nil), errors.Join(errs...)
 }
 
+// clone returns a copy of c to which declarations can be applied without changing c.
 func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
 	d.Handlers, d.taskDefaults, d.inputs = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.inputs)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
-	d.Tenants = maps.Clone(c.Tenants)
+	d.Tenants, d.Batched = maps.Clone(c.Tenants), maps.Clone(c.Batched)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)
-	d.background = slices.Clip(c.background)
+	d.background, d.Middleware = slices.Clip(c.background), slices.Clip(c.Middleware)
 	return &d
 }
 

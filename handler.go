@@ -227,7 +227,7 @@ func (x *Execution) Client() Client {
 		case *Scheduler:
 			view := *componentsOf(host)
 			view.member = x.attempt
-			return &Scheduler{&view}
+			return newScheduler(&view)
 		case remoteWorkflowClient:
 			return host.ForBatchMember(x.attempt)
 		}
@@ -410,7 +410,7 @@ func WithBatch[In, Out any](task Task[In, Out], n int, wait time.Duration, f fun
 // batchOption returns an option that creates a new batch handler for each scheduler it
 // configures, so that one batch never mixes runs of different schedulers.
 func batchOption(task string, handler func() Option) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		handler().applyScheduler(c)
 		if c.Batched == nil {
 			c.Batched = make(map[string]bool)

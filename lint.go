@@ -149,16 +149,17 @@ func (s *Scheduler) lint(ctx context.Context, p *reconcile.Plan, started bool) (
 
 // planDryRun computes the schedules that would exist if the options in declared were applied.
 func planDryRun(ctx context.Context, s *Scheduler, declared []Option) (p *reconcile.Plan, started bool, err error) {
-	if started = componentsOf(s).node.Started(); started {
+	c := componentsOf(s) // once, since Add may replace it
+	if started = c.node.Started(); started {
 		if err := s.awaitReadable(ctx); err != nil {
 			return nil, true, err
 		}
 	}
-	decls, err := componentsOf(s).cfg.with(declared, started)
+	decls, err := c.cfg.with(declared, started)
 	if err != nil {
 		return nil, started, err
 	}
-	p, err = componentsOf(s).reconciler.Plan(ctx, decls, started, componentsOf(s).cfg.Clock.Now().UnixNano())
+	p, err = c.reconciler.Plan(ctx, decls, started, c.cfg.Clock.Now().UnixNano())
 	return p, started, err
 }
 

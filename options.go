@@ -17,7 +17,13 @@ type optionFunc func(*schedulerConfig)
 
 func (f optionFunc) applyScheduler(c any) { f(c.(*schedulerConfig)) }
 
-func errorOption(err error) Option { return optionFunc(func(c *schedulerConfig) { c.addError(err) }) }
+// A declaration is an option that [Scheduler.Add] accepts. Of the node's configuration,
+// it may change only the node.Registry. [schedulerConfig.clone] must copy what it changes.
+type declaration func(*schedulerConfig)
+
+func (f declaration) applyScheduler(c any) { f(c.(*schedulerConfig)) }
+
+func errorOption(err error) Option { return declaration(func(c *schedulerConfig) { c.addError(err) }) }
 
 // WithLogger sets the logger. By default, the scheduler's warnings and errors and
 // all handler logs go to [slog.Default]. Use [slog.DiscardHandler] to disable logging.

@@ -21,7 +21,7 @@ import (
 // are waiting to start still run. They are dropped only if the trigger changes from
 // wall-clock times ([Cron]) to an interval ([Every]), or the reverse.
 func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		c.addSchedule(newDefinition(id, trigger, call, opts))
 	})
 }
@@ -31,7 +31,7 @@ func WithSchedule(id string, trigger Trigger, call Call, opts ...ScheduleOption)
 // those of [WithSchedule]. Unlike with crontab, errors are retried, by default for
 // several hours; see [Retry].
 func WithCron(name, expr string, f func(ctx context.Context) error, opts ...ScheduleOption) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		job := NewJob[None](name)
 		var work func(context.Context, None) error
 		if f != nil {

@@ -31,7 +31,7 @@ func WithFunc[In any](task Task[In, None], f func(ctx context.Context, in In) er
 // generic callers because referring to *schedulerConfig in generic code would slow
 // the build of every importing package; see [schedulerComponents].
 func handlerOption(name string, base *runSettings, h worker.Handler, inputs inputChecker) Option {
-	return optionFunc(func(c *schedulerConfig) { c.addHandler(name, base, h, inputs) })
+	return declaration(func(c *schedulerConfig) { c.addHandler(name, base, h, inputs) })
 }
 
 func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Handler, inputs inputChecker) {
@@ -53,7 +53,7 @@ func (c *schedulerConfig) addHandler(name string, base *runSettings, h worker.Ha
 
 // WithTasks declares tasks that this process enqueues but does not handle.
 func WithTasks(names ...string) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		for _, name := range names {
 			c.addError(runspec.CheckName("task name", name))
 		}
@@ -103,7 +103,7 @@ func WithDrainTimeout(d time.Duration) Option {
 // deferred calls run. A deadline set by f also applies to such waits, so prefer
 // [Timeout] to limit an attempt.
 func WithMiddleware(f func(ctx context.Context, next func(ctx context.Context) error) error) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		if f == nil {
 			c.addError(fmt.Errorf("middleware is nil: %w", ErrInvalid))
 			return

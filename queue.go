@@ -315,7 +315,7 @@ func pauseQueue(ctx context.Context, s *Scheduler, name string, paused bool) err
 // Deleting the option leaves the settings in force; see [WithPrune].
 func WithQueue(name string, q Queue) Option {
 	rec, err := q.toStored(name)
-	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })
+	return declaration(func(c *schedulerConfig) { c.addQueue(c.Queues, "queue", name, rec, err) })
 }
 
 func (c *schedulerConfig) addQueue(all map[string]store.Queue, label, name string, rec store.Queue, err error) {
@@ -427,5 +427,5 @@ func pauseTenant(ctx context.Context, s *Scheduler, name string, paused bool) er
 // WithTenant declares a tenant's configuration at startup, like [WithQueue].
 func WithTenant(name string, t Tenant) Option {
 	rec, err := t.toStored(name)
-	return optionFunc(func(c *schedulerConfig) { c.addQueue(c.Tenants, "tenant", name, rec, err) })
+	return declaration(func(c *schedulerConfig) { c.addQueue(c.Tenants, "tenant", name, rec, err) })
 }

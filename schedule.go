@@ -148,7 +148,7 @@ func Paused() ScheduleOption {
 // Removing an entry deletes the schedule only if the files set "prune" or the
 // application uses [WithPrune].
 func WithScheduleFile(path string) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		switch {
 		case path == "":
 			c.addError(fmt.Errorf("schedule file: empty path: %w", ErrInvalid))
@@ -177,7 +177,7 @@ func WithStrictScheduleFiles() Option {
 // particular, all sources and files must belong to the same application, which their
 // "owner" field names. While f fails, its last result stays in effect.
 func WithScheduleSource(name string, f func(ctx context.Context) ([]byte, error)) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("schedule source name", name))
 		switch {
 		case f == nil:
@@ -251,12 +251,11 @@ func (c *schedulerConfig) addSchedule(d *reconcile.ScheduleDefinition, err error
 	c.schedules = append(c.schedules, d)
 }
 
-// finalizeSchedules applies scheduler-wide defaults to the declared schedules and
+// finalizeSchedules applies scheduler-wide defaults to newly declared schedules and
 // validates them. Errors are added to c.errs.
-func (c *schedulerConfig) finalizeSchedules() {
-	decls := c.declarations()
-	c.errs = append(c.errs, decls.FinalizeDeclared(decls.Schedules)...)
-	for _, d := range decls.Schedules {
+func (c *schedulerConfig) finalizeSchedules(defs []*reconcile.ScheduleDefinition) {
+	c.errs = append(c.errs, c.declarations().FinalizeDeclared(defs)...)
+	for _, d := range defs {
 		if err := d.CheckFires(); err != nil {
 			c.addError(fmt.Errorf("schedule %q: %w", d.Schedule.ID, err))
 		}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
@@ -22,13 +23,13 @@ import (
 // Create one with [New] and start it with [Scheduler.Run] or [Scheduler.Start]. It
 // is safe for concurrent use.
 type Scheduler struct {
-	components any // *schedulerComponents
+	components *atomic.Value // of *schedulerComponents; replaced by Add
 }
 
 // schedulerComponents holds a Scheduler's internal components. Scheduler stores it
-// in a field of type any to keep users' builds fast. With a typed field, every
+// in an untyped field to keep users' builds fast. With a typed field, every
 // importing package would instantiate the generic code reachable from these types,
-// which takes about a second.
+// which takes about a second. It is immutable once the Scheduler is returned.
 type schedulerComponents struct {
 	cfg        *schedulerConfig
 	node       *node.Node
@@ -39,19 +40,34 @@ type schedulerComponents struct {
 
 // componentsOf returns s's internal components. Do not make it a method: like a typed
 // field, that would slow users' builds; see [schedulerComponents].
-func componentsOf(s *Scheduler) *schedulerComponents { return s.components.(*schedulerComponents) }
+func componentsOf(s *Scheduler) *schedulerComponents {
+	return s.components.Load().(*schedulerComponents)
+}
 
-// New creates a scheduler without starting it. It reports all invalid options in one error.
+func newScheduler(c *schedulerComponents) *Scheduler {
+	s := &Scheduler{new(atomic.Value)}
+	s.components.Store(c)
+	return s
+}
+
+// componentsFor returns the components of a scheduler that has the given node.
+func componentsFor(cfg *schedulerConfig, n *node.Node) *schedulerComponents {
+	return &schedulerComponents{cfg: cfg, node: n, reconciler: reconcile.New(cfg.declarations(), n)}
+}
+
+// New creates a scheduler without starting it. It reports all invalid options in one
+// error. To register handlers that depend on the scheduler, use [Scheduler.Add].
 func New(opts ...Option) (*Scheduler, error) {
 	cfg, err := newSchedulerConfig(opts)
 	if err != nil {
 		return nil, err
 	}
-	s := &Scheduler{&schedulerComponents{cfg: cfg}}
-	if componentsOf(s).node, err = node.New(cfg.nodeConfig(s)); err != nil {
+	s := newScheduler(&schedulerComponents{cfg: cfg})
+	n, err := node.New(cfg.nodeConfig(s))
+	if err != nil {
 		return nil, fmt.Errorf("scheduler: %w", err)
 	}
-	componentsOf(s).reconciler = reconcile.New(cfg.declarations(), componentsOf(s).node)
+	s.components.Store(componentsFor(cfg, n))
 	return s, nil
 }
 
@@ -231,7 +247,7 @@ func (s *Scheduler) At(ctx context.Context, t time.Time) (historical *Scheduler,
 	if err != nil {
 		return nil, err
 	}
-	return &Scheduler{&schedulerComponents{cfg: componentsOf(s).cfg, node: past, reconciler: reconcile.New(componentsOf(s).cfg.declarations(), past)}}, nil
+	return newScheduler(componentsFor(componentsOf(s).cfg, past)), nil
 }
 
 // Export writes an anonymized recording of the scheduling decisions between from
@@ -264,12 +280,12 @@ func replay(ctx context.Context, recording io.Reader, opts []Option) (historical
 	if err != nil {
 		return nil, nil, err
 	}
-	historical = &Scheduler{&schedulerComponents{cfg: cfg}}
+	historical = newScheduler(&schedulerComponents{cfg: cfg})
 	n, play, err := node.Replay(ctx, cfg.nodeConfig(historical), recording)
 	if err != nil {
 		return nil, nil, err
 	}
-	componentsOf(historical).node, componentsOf(historical).reconciler = n, reconcile.New(cfg.declarations(), n)
+	historical.components.Store(componentsFor(cfg, n))
 	changed, err = play()
 	return historical, changed, err
 }

@@ -110,7 +110,7 @@ func Custom(name string, params any, opts ...TriggerOption) Trigger {
 //
 // f runs without locks, on one goroutine per schedule, and is abandoned after 5 seconds.
 func WithTrigger(name string, f func(params json.RawMessage) (cron.Schedule, error)) Option {
-	return optionFunc(func(c *schedulerConfig) {
+	return declaration(func(c *schedulerConfig) {
 		c.addError(runspec.CheckName("trigger name", name))
 		switch {
 		case f == nil:

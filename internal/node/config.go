@@ -16,7 +16,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -40,27 +39,21 @@ type Config struct {
 	App        string
 	Generation uint64
 
-	Handlers      map[string]worker.Handler             // by task
-	Tasks         []string                              // tasks enqueued here that have no local handler
-	Queues        map[string]store.Queue                // by name
-	Tenants       map[string]store.Queue                // by name
-	HandlerQueues []string                              // queues of locally handled tasks
-	Middleware    []Middleware                          // outermost first
-	Slots         int                                   // concurrent handlers; 0 disables the worker
-	Batched       map[string]bool                       // tasks whose handlers process runs in batches
-	Labels        []store.Pair                          // worker labels, sorted
-	Resources     []store.Use                           // worker resources, sorted
-	Codec         worker.Codec                          // optional
-	Host          any                                   // returned by [worker.Execution.Host]
-	MaxPayload    int                                   // in bytes
-	Triggers      map[string]triggereval.TriggerFactory // custom triggers by name
-	Zone          string                                // default time zone of cron expressions
-	DrainTimeout  time.Duration                         // how long a graceful shutdown waits for handlers
-	Retention     dispatch.RetentionPolicy
-	Backups       backup.Policy
-	Offsite       backup.OffsiteUploader // nil if disabled
-	BackupKeys    crypt.Keys             // for every kind of backup
-	AutoRestore   bool                   // restore the latest backup instead of creating an empty cluster
+	Registry
+
+	Slots        int           // concurrent handlers; 0 disables the worker
+	Labels       []store.Pair  // worker labels, sorted
+	Resources    []store.Use   // worker resources, sorted
+	Codec        worker.Codec  // optional
+	Host         any           // returned by [worker.Execution.Host]
+	MaxPayload   int           // in bytes
+	Zone         string        // default time zone of cron expressions
+	DrainTimeout time.Duration // how long a graceful shutdown waits for handlers
+	Retention    dispatch.RetentionPolicy
+	Backups      backup.Policy
+	Offsite      backup.OffsiteUploader // nil if disabled
+	BackupKeys   crypt.Keys             // for every kind of backup
+	AutoRestore  bool                   // restore the latest backup instead of creating an empty cluster
 
 	// Declare stores the schedules and other settings declared in the application's
 	// code. It runs after the node has joined and before it accepts calls.

@@ -38,6 +38,7 @@ const (
 	errNotStarted   notRunningError = "the scheduler has not started: call Start or Run first, and wait for Ready"
 	errStarting     notRunningError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
 	errStartedTwice notRunningError = "already started: create another scheduler with New"
+	errNotIdle      notRunningError = "the scheduler has already been started or shut down: call Add before Start or Run"
 	errShutDown     notRunningError = "the scheduler is shut down"
 )
 

@@ -57,6 +57,16 @@ func (l *lifecycle) Check() error {
 	return errShutDown
 }
 
+// whileIdle calls f with l.mu held, unless a start or shutdown has begun.
+func (l *lifecycle) whileIdle(f func() error) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.phase != idle {
+		return errNotIdle
+	}
+	return f()
+}
+
 // beginStart enters the starting phase, at most once. Shutdown calls abort to cancel
 // startup.
 func (l *lifecycle) beginStart(abort context.CancelFunc) error {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
-	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -89,15 +88,12 @@ func New(cfg Config) (*Node, error) {
 	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
 	n.purger = &purger{replica: replica, peers: n.Peers, logs: n.logs, log: n.log, backedUp: n.backedUp, wakeup: make(chan struct{}, 1)}
 	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
-	n.Triggers = newTriggerService(replica, n.Peers, cfg.Triggers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
+	n.Triggers = newTriggerService(replica, n.Peers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
 	n.Locks = &LockService{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
-	if cfg.hasWorker() {
-		n.cfg.Handlers = maps.Clone(cfg.Handlers)
-		n.cfg.Handlers[store.Locks] = n.Locks.holdLock
-	}
+	n.setRegistry(cfg.Registry)
 
 	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
 	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, Keys: cfg.BackupKeys, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})

@@ -41,7 +41,7 @@ func newNode(t *testing.T, change func(*node.Config)) (*node.Node, *countingStor
 	d := &countingStorage{Store: memstore.New(memstore.Options{})}
 	cfg := node.Config{
 		Storage:  func() (node.Storage, error) { d.open++; return d, nil },
-		Handlers: map[string]worker.Handler{"echo": func(_ context.Context, x *worker.Execution) ([]byte, error) { return x.Run().Input, nil }},
+		Registry: node.Registry{Handlers: map[string]worker.Handler{"echo": func(_ context.Context, x *worker.Execution) ([]byte, error) { return x.Run().Input, nil }}},
 		Slots:    1, MaxPayload: 1 << 10, Clock: clock.System, LogHandler: slog.DiscardHandler, HandlerLogger: slog.New(slog.DiscardHandler),
 	}
 	change(&cfg)

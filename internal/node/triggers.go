@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler/engine/cron"
@@ -20,12 +21,13 @@ type TriggerService struct {
 	replica   *Replica
 	calendars trigger.CalendarCache
 	evaluator *triggereval.Evaluator
+	custom    atomic.Pointer[map[string]triggereval.TriggerFactory] // Registry.Triggers, which can be evaluated before Start
 }
 
-func newTriggerService(r *Replica, peers *PeerClient, funcs map[string]triggereval.TriggerFactory, deliver func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)) *TriggerService {
+func newTriggerService(r *Replica, peers *PeerClient, deliver func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)) *TriggerService {
 	t := &TriggerService{replica: r}
 	t.evaluator = triggereval.New(triggereval.Config{
-		Trigger:   func(name string) triggereval.TriggerFactory { return funcs[name] },
+		Trigger:   func(name string) triggereval.TriggerFactory { return (*t.custom.Load())[name] },
 		Calendars: &t.calendars,
 		Peers:     r.otherNodes,
 		CallPeer: func(ctx context.Context, node string, q *triggereval.Request) (*triggereval.Response, error) {

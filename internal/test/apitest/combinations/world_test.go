@@ -197,10 +197,10 @@ func (w *world) start(i int) {
 	}
 }
 
-// newProcess returns a process with the options that nodes and remote workers share.
+// newProcess returns a process with the settings that nodes and remote workers share.
 func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 	p := &process{host: h, release: w.release, endpoint: w.net.Host(h.name), stoppedAt: never, killedAt: never}
-	opts := append(w.handlers(p), scheduler.WithApp("app", w.generation), scheduler.WithConcurrency(h.slots), scheduler.WithDrainTimeout(h.drain))
+	opts := []scheduler.Option{scheduler.WithApp("app", w.generation), scheduler.WithConcurrency(h.slots), scheduler.WithDrainTimeout(h.drain)}
 	opts = append(opts, scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
 		if r.Level >= slog.LevelWarn && testing.Verbose() {
 			r.Attrs(func(a slog.Attr) bool { r.Message += fmt.Sprintf(" %.80s", a); return true })
@@ -224,12 +224,12 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 
 func (w *world) startNode(i int) (err error) {
 	p, opts := w.newProcess(w.hosts[i])
-	opts = append(opts, scheduler.WithTasks(workTask.Name(), batchTask.Name(), flowTask.Name()))
+	declarations := append(w.handlers(p), scheduler.WithTasks(workTask.Name(), batchTask.Name(), flowTask.Name()))
 	for name, q := range w.release.queues {
-		opts = append(opts, scheduler.WithQueue(name, q))
+		declarations = append(declarations, scheduler.WithQueue(name, q))
 	}
 	for name, t := range w.release.tenants {
-		opts = append(opts, scheduler.WithTenant(name, t))
+		declarations = append(declarations, scheduler.WithTenant(name, t))
 	}
 	if w.release.prune {
 		opts = append(opts, scheduler.WithPrune())
@@ -251,8 +251,15 @@ func (w *world) startNode(i int) (err error) {
 		opts = append(opts, scheduler.WithCluster(c))
 	}
 
-	if p.node, err = scheduler.New(opts...); err != nil {
+	// Nodes and releases differ in which declarations they pass to New, and which to Add.
+	split := (3*int(w.generation-1) + i) % (len(declarations) + 1)
+	if p.node, err = scheduler.New(append(opts, declarations[:split]...)...); err != nil {
 		return err
+	}
+	for _, d := range declarations[split:] {
+		if err := p.node.Add(d); err != nil {
+			return err
+		}
 	}
 	stopServing := func() {}
 	p.stop = func(drain time.Duration) error {
@@ -278,7 +285,7 @@ func (w *world) startWorker(i int) error {
 	if w.codec {
 		cfg.Codec = base64Codec{}
 	}
-	worker, err := remote.NewWorker(cfg, opts...)
+	worker, err := remote.NewWorker(cfg, append(opts, w.handlers(p)...)...)
 	if err != nil {
 		return err
 	}

@@ -209,7 +209,7 @@ var notWrites = strings.Fields(`Scheduler.At Scheduler.Await Scheduler.Backup Sc
 Scheduler.Count Scheduler.Demand Scheduler.Events Scheduler.Explain Scheduler.ExplainTick Scheduler.PlanRetry Scheduler.Export Scheduler.Forecast
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
-Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
+Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
 Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestWrites_AreClassified(t *testing.T) {
