@@ -96,8 +96,10 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // [Custom] trigger or a tenant quota are applied later. ctx limits only startup. A
 // scheduler can be started once.
 //
-// If the directory is locked, Start waits up to 5 seconds, since a killed process
-// may still be exiting.
+// If the directory is locked, Start logs a warning and waits, since the previous
+// process may still be shutting down. It waits until ctx is done or for as long as a
+// shutdown can take: [WithDrainTimeout] plus 18 seconds, and 5 more for each of off-site
+// backups and cluster handover.
 //
 // While Start waits for a lost quorum, queries and [Scheduler.Backup] work on the
 // node's stored state. After a crash, that state may lack the last few seconds.

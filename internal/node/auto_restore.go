@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -126,14 +127,14 @@ func (n *Node) restoreInPlace(ctx context.Context, source backup.RestoreSource, 
 
 // checkUnfinishedRestore rejects a partly restored data directory. If the restore
 // was automatic, it empties the directory instead, so that the node tries again.
-func checkUnfinishedRestore(ctx context.Context, cfg *Config) error {
+func checkUnfinishedRestore(ctx context.Context, cfg *Config, log *slog.Logger) error {
 	marker := filepath.Join(cfg.Dir, restoringFile)
 	if content, _ := os.ReadFile(marker); !cfg.AutoRestore || string(content) != autoRestoreMarker {
 		return CheckRestoreFinished(cfg.Dir)
 	}
 
 	// Another process may be restoring, or may finish while this one waits.
-	db, err := openDatabase(ctx, cfg.Dir)
+	db, err := openDatabase(ctx, cfg, log)
 	if err != nil {
 		return StorageError(err)
 	}

@@ -116,5 +116,6 @@ const (
 	keyDropped  = "left_out"
 	keyHandlers = "handlers"
 	keyLocation = "location"
+	keyHolder   = "holder"
 	keyWithin   = "within"
 )

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -73,18 +74,18 @@ func (c *Config) logsPath() string {
 
 // openDataDir opens the data directory and resolves the node ID. Errors:
 // [ErrInUse], [ErrCorrupt], [ErrNewer]; [store.ErrInvalid] if it belongs to another node.
-func openDataDir(ctx context.Context, cfg *Config) (*dataDir, error) {
+func openDataDir(ctx context.Context, cfg *Config, log *slog.Logger) (*dataDir, error) {
 	if cfg.Dir == "" {
 		return openMemory(cfg)
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("data directory: %w", err)
 	}
-	if err := checkUnfinishedRestore(ctx, cfg); err != nil {
+	if err := checkUnfinishedRestore(ctx, cfg, log); err != nil {
 		return nil, err
 	}
 
-	db, err := openDatabase(ctx, cfg.Dir)
+	db, err := openDatabase(ctx, cfg, log)
 	if err != nil {
 		return nil, StorageError(err)
 	}
@@ -108,23 +109,31 @@ func openMemory(cfg *Config) (f *dataDir, err error) {
 	return f, err
 }
 
-// dirLockTimeout is how long startup waits for the directory lock. A killed process
-// holds it until its last write completes.
-const dirLockTimeout = 5 * time.Second
-
-// openDatabase opens the database, waiting for its lock. Errors: [ErrInUse].
-func openDatabase(ctx context.Context, dir string) (*boltstore.Store, error) {
-	ctx, cancel := context.WithTimeout(ctx, dirLockTimeout)
+// openDatabase opens the database. It waits for the lock for as long as a previous
+// process with the same settings can take to shut down. Errors: [ErrInUse], which also
+// wraps ctx's error if that ended the wait.
+func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstore.Store, error) {
+	limit := cfg.longestShutdown()
+	waitCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	for {
-		db, err := boltstore.Open(dir, boltstore.Options{})
+	for first := true; ; first = false {
+		db, err := boltstore.Open(cfg.Dir, boltstore.Options{})
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err
 		}
-		if !clock.Sleep(ctx, 50*time.Millisecond) {
-			return nil, fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", ErrInUse, boltstore.Owner(dir), dir)
+		if first {
+			log.Warn("waiting for the data directory to be unlocked", keyLocation, cfg.Dir, keyHolder, boltstore.Owner(cfg.Dir), keyWithin, limit)
+		}
+		if !clock.Sleep(waitCtx, 50*time.Millisecond) {
+			break
 		}
 	}
+
+	err := fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", ErrInUse, boltstore.Owner(cfg.Dir), cfg.Dir)
+	if ctx.Err() != nil {
+		err = fmt.Errorf("%w: %w", ctx.Err(), err)
+	}
+	return nil, err
 }
 
 func newNodeID() string { return "node-" + uuid.NewString()[:8] }

@@ -3,11 +3,13 @@ package node
 import (
 	"context"
 	"errors"
+	"math"
 	"time"
 )
 
 // shutdownSteps returns the shutdown sequence. Startup may have failed at any
-// point, so each step tolerates unopened components.
+// point, so each step tolerates unopened components. A step that can outlast the
+// deadline must be counted in [Config.longestShutdown].
 func (n *Node) shutdownSteps() []lifecycleStep {
 	return []lifecycleStep{
 		{"transferring leadership", n.stepDown},
@@ -20,6 +22,19 @@ func (n *Node) shutdownSteps() []lifecycleStep {
 		{"finishing the off-site backup", n.closeOffsite},
 		{"closing the log and data directory", n.closeLog},
 	}
+}
+
+// longestShutdown returns the sum of the time limits of [Node.shutdownSteps], for a
+// shutdown whose deadline is c.DrainTimeout.
+func (c *Config) longestShutdown() time.Duration {
+	others := stepDownTimeout + 2*drainGrace + alertGrace + backgroundGrace + closeTimeout
+	if c.Cluster != nil && c.Cluster.Handover {
+		others += handoverTimeout
+	}
+	if c.Offsite != nil {
+		others += minFinalUpload
+	}
+	return min(c.DrainTimeout, math.MaxInt64-others) + others
 }
 
 // stepDownTimeout limits how long shutdown waits to transfer leadership.

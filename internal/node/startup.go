@@ -39,7 +39,7 @@ const workerLossTimeout = 10 * time.Second
 const trailingBytes = 16 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
-	dir, err := openDataDir(ctx, &n.cfg)
+	dir, err := openDataDir(ctx, &n.cfg, n.log)
 	if err != nil {
 		return withOwnerHint(err, n.cfg.Dir)
 	}

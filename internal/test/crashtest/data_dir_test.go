@@ -57,7 +57,13 @@ func wantStartError(t *testing.T, dir string, want error) error {
 	t.Helper()
 	ctx := apitest.Context(t)
 	s := newEcho(t, dir)
-	startErr := s.Start(ctx) // waits several seconds for a locked directory
+	startCtx := ctx
+	if errors.Is(want, scheduler.ErrInUse) { // otherwise Start waits as long as a shutdown can take
+		var cancel context.CancelFunc
+		startCtx, cancel = context.WithTimeout(ctx, 200*time.Millisecond)
+		defer cancel()
+	}
+	startErr := s.Start(startCtx)
 	apitest.WantErr(t, "start", startErr, want)
 	apitest.WantErr(t, "start after a failed start", s.Start(ctx), scheduler.ErrClosed)
 	apitest.WantErr(t, "call after a failed start", apitest.ErrOf(apitest.Echo.Enqueue(ctx, s, "x")), scheduler.ErrClosed)
@@ -136,7 +142,7 @@ func TestDataDir_LockedBySameProcess(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	s := startEcho(t, dir)
-	t.Run("refused", func(t *testing.T) { // each start waits several seconds, so run them in parallel
+	t.Run("refused", func(t *testing.T) {
 		t.Run("same path", func(t *testing.T) {
 			t.Parallel()
 			_ = wantStartError(t, dir, scheduler.ErrInUse)

@@ -2,6 +2,9 @@ package runs_test
 
 import (
 	"context"
+	"errors"
+	"log/slog"
+	"math"
 	"runtime"
 	"strings"
 	"sync"
@@ -84,6 +87,64 @@ func TestStart_WaitsForDataDirLock(t *testing.T) {
 		}
 		apitest.Shutdown(t, third)
 	})
+}
+
+// A deploy may start the next process as soon as it has signaled the previous one.
+func TestStart_OutlastsSlowShutdown(t *testing.T) {
+	for name, opts := range map[string][]scheduler.Option{"default": nil, "long drain": {scheduler.WithDrainTimeout(time.Minute)}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				stuck := make(chan struct{}) // ignores cancellation
+				defer close(stuck)
+				opts := append(opts, scheduler.WithDataDir(t.TempDir()))
+				old := apitest.NewScheduler(t, append(opts,
+					scheduler.WithHandler(apitest.Block, func(context.Context, int) (int, error) { <-stuck; return 0, nil }),
+					scheduler.WithBackground(func(context.Context, *scheduler.Scheduler) error { <-stuck; return nil }))...)
+				ctx, terminate := context.WithCancel(t.Context())
+				stopped := make(chan error, 1)
+				go func() { stopped <- old.Run(ctx) }()
+				<-old.Ready()
+				apitest.Enqueue(t, old, apitest.Block, 0)
+				synctest.Wait()
+
+				terminate()
+				var log apitest.LogBuffer
+				apitest.Start(t, append(opts, log.Capture(slog.LevelWarn))...)
+				if err := <-stopped; err == nil {
+					t.Error("the old scheduler did not report its stuck handler")
+				}
+				synctest.Wait()
+				if n := log.CountLines("waiting for the data directory"); n != 1 {
+					t.Errorf("the wait was logged %d times, want once:\n%s", n, log.String())
+				}
+			})
+		})
+	}
+}
+
+func TestStart_LockWaitEnds(t *testing.T) {
+	for name, c := range map[string]struct {
+		drain, deadline, want time.Duration
+	}{
+		"at its limit":     {5 * time.Second, time.Hour, 23 * time.Second},
+		"with the context": {5 * time.Second, time.Second, time.Second},
+		"without overflow": {math.MaxInt64, time.Minute, time.Minute},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := scheduler.WithDataDir(t.TempDir())
+				apitest.Start(t, dir)
+				ctx, cancel := context.WithTimeout(t.Context(), c.deadline)
+				defer cancel()
+
+				begin := time.Now()
+				err := apitest.NewScheduler(t, dir, scheduler.WithDrainTimeout(c.drain)).Start(ctx)
+				apitest.WantErr(t, "Start", err, scheduler.ErrInUse)
+				apitest.WantEqual(t, "wait", time.Since(begin).Truncate(time.Second), c.want)
+				apitest.WantEqual(t, "the error is the context's", errors.Is(err, context.DeadlineExceeded), c.want == c.deadline)
+			})
+		})
+	}
 }
 
 func TestRun_EndsWithShutdown(t *testing.T) {
