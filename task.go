@@ -49,7 +49,8 @@ func NewJob[In any](name string, defaults ...RunOption) Task[In, None] {
 func (t Task[In, Out]) Name() string { return t.name }
 
 // With binds an input and options to the task, for use in a schedule or batch. If
-// the input cannot be encoded as JSON, using the Call returns [ErrInvalid].
+// the input cannot be encoded as JSON, or is nested more than 1,000 levels deep, using
+// the Call returns [ErrInvalid].
 func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 	if t.base == nil {
 		return Call{err: fmt.Errorf("uninitialized Task; use NewTask: %w", ErrInvalid)}
@@ -62,7 +63,7 @@ func (t Task[In, Out]) With(in In, opts ...RunOption) Call {
 		c.err = cmp.Or(c.err, fmt.Errorf("encode input: %w: %w", ErrInvalid, err))
 		return c
 	}
-	c.input = input
+	c.input, c.err = input, cmp.Or(c.err, runspec.CheckInputDepth(input))
 	return c
 }
 

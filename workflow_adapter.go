@@ -173,9 +173,9 @@ func declareStep[Out any](ctx context.Context, noun, name string, call Call, o *
 }
 
 func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o *stepSettings) (n store.NewStep, _ *store.Spec, err error) {
-	// An existing step keeps its options. One that is computed from a deadline, for
-	// example, may have become invalid since.
-	if call.settings != nil && call.err != nil && errors.Is(call.err, call.settings.err) {
+	// An existing step keeps its options and input. An option that is computed from a
+	// deadline may have become invalid since, and the input may predate the nesting limit.
+	if call.settings != nil && call.err != nil && (errors.Is(call.err, call.settings.err) || errors.Is(call.err, runspec.ErrInputTooDeep)) {
 		if recorded, err := f.Recorded(ctx, name, o.repeat); err != nil || recorded {
 			call.err = err
 		}

@@ -35,6 +35,7 @@ func TestDefaults_MatchConstants(t *testing.T) {
 		"Cron expression length":                byteSize(cron.MaxLength),
 		"Versions per schedule":                 store.MaxVersions,
 		"Schedule file size":                    byteSize(schedfile.MaxBytes),
+		"Input nesting depth":                   runspec.MaxInputDepth,
 		"Schedule file nesting depth":           schedfile.MaxDepth,
 		"iCalendar file size":                   byteSize(icalendar.MaxFile),
 		"Stored times of an iCalendar file":     byteSize(icalendar.MaxStored),

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/runspec"
 )
 
 // A tableRenderer renders a JSON document as rows of cells, which are then escaped and
@@ -23,14 +24,11 @@ func (a *app) print(result any, renderers ...tableRenderer) error {
 	var doc bytes.Buffer
 	enc := json.NewEncoder(&doc)
 	enc.SetEscapeHTML(false)
-	if a.json {
-		enc.SetIndent("", "  ")
-	}
 	if err := enc.Encode(result); err != nil {
 		return err
 	}
 	if a.json {
-		return a.printJSON(doc.String())
+		return a.printJSON(indent(doc.Bytes()))
 	}
 
 	rows := sections(renderers...)(doc.Bytes())
@@ -60,6 +58,18 @@ func (a *app) printJSON(doc string) error {
 	}
 	_, err := io.WriteString(a.Stdout, b.String())
 	return err
+}
+
+// maxIndentDepth limits indentation, which multiplies a document's size by its depth.
+const maxIndentDepth = 64
+
+// indent indents a JSON document, unless it is too deeply nested.
+func indent(doc []byte) string {
+	var indented bytes.Buffer
+	if runspec.NestedDeeper(doc, maxIndentDepth) || json.Indent(&indented, doc, "", "  ") != nil {
+		return string(doc)
+	}
+	return indented.String()
 }
 
 // sections returns a renderer that separates the output of several by empty lines.

@@ -81,7 +81,7 @@ func readCalls(data []byte, maxPayload int) (*store.Enqueue, []string, error) {
 		if int(run.Spec) >= len(e.Specs) || run.ID.IsZero() {
 			return invalid(fmt.Errorf("run %d lacks an ID or task", i))
 		}
-		if err := errors.Join(checkKeys(run), runspec.CheckPayload(run.Input, run.Meta, maxPayload)); err != nil {
+		if err := errors.Join(checkKeys(run), runspec.CheckPayload(run.Input, run.Meta, maxPayload), runspec.CheckInputDepth(run.Input)); err != nil {
 			return nil, nil, err
 		}
 		if len(run.Input) > 0 && !json.Valid(run.Input) {

@@ -111,6 +111,9 @@ func resolveRun(f *schedfile.RunOptionFields, task string, defaults *TaskDefault
 
 	t.Task = task
 	if f.Has("input") {
+		if err := runspec.CheckInputDepth(f.Input); err != nil {
+			return t, f.FieldError("input", err)
+		}
 		t.Input = f.Input
 	}
 	if t.Input == nil {

@@ -156,7 +156,7 @@ var Escapement = ImportPolicy{
 		{Path: "cmd/escapement", May: []string{"internal/cli"}},
 		{Path: "internal/cli", May: []string{
 			".", "console", "recovery", "engine/cron", "internal/bridge", "internal/textparse", "internal/schedule/importer", "internal/schedule/reconcile",
-			"internal/commandfile", "internal/service",
+			"internal/commandfile", "internal/service", "internal/runspec",
 		}},
 		{Path: "internal/schedule/importer", May: []string{"engine/cron", "internal/commandfile", "internal/schedule/schedfile", "internal/schedule/yamllimit"}},
 		{Path: "internal/commandfile", May: []string{".", "worker/exec", "internal/schedule/yamllimit"}},
