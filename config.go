@@ -29,6 +29,7 @@ type schedulerConfig struct {
 
 	taskDefaults map[string]*runSettings // run defaults of locally handled tasks
 	inputs       map[string]inputChecker // of those tasks
+	stubs        map[string]handlerStub  // by task; see schedulertest.Stub
 
 	codec        Codec // Config.Codec is its internal adapter
 	calendars    map[string][]store.Exclusion
@@ -75,6 +76,7 @@ func defaultConfig() *schedulerConfig {
 		},
 		taskDefaults: make(map[string]*runSettings),
 		inputs:       make(map[string]inputChecker),
+		stubs:        make(map[string]handlerStub),
 		drainTimeout: defaultDrainTimeout,
 	}
 }
@@ -122,7 +124,13 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		p.Handlers = maps.Clone(c.Handlers)
 		p.Handlers[reconcile.StepsTask] = handler(graphHandler(declareFileSteps))
 	}
-	p.Declare = func(ctx context.Context) error { return componentsOf(s).reconciler.Start(ctx) }
+	c.applyStubs(&p.Registry)
+	p.Declare = func(ctx context.Context) error {
+		if err := componentsOf(s).cfg.checkStubs(); err != nil { // only now, since Add may supply the handlers
+			return err
+		}
+		return componentsOf(s).reconciler.Start(ctx)
+	}
 	p.Undeclared = func() []health.Problem { return componentsOf(s).reconciler.Problems() }
 
 	if c.router != nil {
@@ -146,7 +154,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 // newWorkerConfig builds a remote worker's configuration, rejecting node-only options.
 func newWorkerConfig(opts []Option) (node.Config, error) {
 	c, err := newSchedulerConfig(opts)
-	errs := []error{err}
+	errs := []error{err, c.checkStubs()}
 	for _, o := range []struct {
 		name  string
 		given bool
@@ -195,7 +203,7 @@ func (c *schedulerConfig) clone() *schedulerConfig {
 	d := *c
 	d.Handlers, d.taskDefaults, d.inputs = maps.Clone(c.Handlers), maps.Clone(c.taskDefaults), maps.Clone(c.inputs)
 	d.calendars, d.Queues, d.Triggers = maps.Clone(c.calendars), maps.Clone(c.Queues), maps.Clone(c.Triggers)
-	d.Tenants, d.Batched = maps.Clone(c.Tenants), maps.Clone(c.Batched)
+	d.Tenants, d.Batched, d.stubs = maps.Clone(c.Tenants), maps.Clone(c.Batched), maps.Clone(c.stubs)
 	d.Tasks, d.schedules, d.sources = slices.Clip(c.Tasks), slices.Clip(c.schedules), slices.Clip(c.sources)
 	d.background, d.Middleware = slices.Clip(c.background), slices.Clip(c.Middleware)
 	return &d

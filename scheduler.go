@@ -314,6 +314,8 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Worker:        newWorkerConfig,
 	Override:      withOverrides,
 	InvalidOption: errorOption,
+	Stub:          withStub,
+	EnqueueOnly:   enqueueOnly,
 	Offsite: func(create func() backup.OffsiteUploader) Option {
 		return optionFunc(func(c *schedulerConfig) { c.Offsite = create() })
 	},

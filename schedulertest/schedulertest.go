@@ -21,6 +21,7 @@ type Scheduler struct {
 
 	t           *testing.T
 	opts        []scheduler.Option
+	beforeStart []func(*scheduler.Scheduler) error
 	usesTempDir bool      // the data directory was replaced with a temporary one
 	startTime   time.Time // in virtual time
 
@@ -53,10 +54,17 @@ func RunAt(t *testing.T, begin time.Time, f func(t *testing.T, s *Scheduler), op
 		t.Cleanup(func() { time.Sleep(time.Hour) })
 
 		s := &Scheduler{t: t, startTime: time.Now(), pendingFailures: make(map[string][]error)}
-		s.opts = append([]scheduler.Option{
+		s.opts = []scheduler.Option{
 			scheduler.WithLogger(slog.New(slog.NewTextHandler(t.Output(), nil))), scheduler.WithMiddleware(s.injectFailure),
 			scheduler.WithRetention(scheduler.Retention{}), // retain the whole test's history
-		}, opts...)
+		}
+		for _, o := range opts {
+			if hook, ok := o.(beforeStart); ok {
+				s.beforeStart = append(s.beforeStart, hook.call)
+			} else {
+				s.opts = append(s.opts, o)
+			}
+		}
 		s.opts = append(s.opts, internals.Override(bridge.TestOverrides{SingleNode: true})) // networking does not work in virtual time
 		s.start()
 		t.Cleanup(s.stop)
@@ -98,6 +106,11 @@ func (s *Scheduler) start() {
 		s.t.Fatal(err)
 	}
 	s.Scheduler = inner // before Start, since handlers may use it
+	for _, f := range s.beforeStart {
+		if err := f(inner); err != nil {
+			s.t.Fatalf("BeforeStart: %v", err)
+		}
+	}
 	if err := inner.Start(s.t.Context()); err != nil {
 		s.t.Fatal(err)
 	}
