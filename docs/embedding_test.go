@@ -1,0 +1,150 @@
+package docs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/schedulertest"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+var Welcome = scheduler.NewJob[string]("welcome", scheduler.InQueue("mail"))
+
+type Accounts struct{ jobs scheduler.Client }
+
+func (a *Accounts) SignUp(ctx context.Context, email string) error {
+	_, err := Welcome.Enqueue(ctx, a.jobs, email)
+	return err
+}
+
+func (a *Accounts) SendWelcome(context.Context, string) error {
+	return scheduler.Permanent(errors.New("no mail server"))
+}
+
+func (a *Accounts) DeleteUnconfirmed(context.Context) error { return nil }
+
+func NewAccounts(s *scheduler.Scheduler) (*Accounts, error) {
+	a := &Accounts{jobs: s}
+	return a, s.Add(
+		scheduler.WithFunc(Welcome, a.SendWelcome),
+		scheduler.WithCron("accounts.clean", "0 3 * * *", a.DeleteUnconfirmed),
+		scheduler.WithQueue("mail", scheduler.Queue{Limit: 4}),
+	)
+}
+
+func _(ctx context.Context, serveHTTP func(*Accounts)) error {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+
+	s, err := scheduler.New(scheduler.WithDataDir("data"))
+	if err != nil {
+		return err
+	}
+	accounts, err := NewAccounts(s)
+	if err != nil {
+		return err
+	}
+	go func() {
+		<-s.Ready() // until then, Enqueue fails
+		serveHTTP(accounts)
+	}()
+	return s.Run(ctx)
+}
+
+func TestSignUp_Enqueues(t *testing.T) {
+	jobs := schedulertest.NewClient(t)
+	accounts := &Accounts{jobs: jobs}
+	if err := accounts.SignUp(t.Context(), "ann@example.com"); err != nil {
+		t.Fatal(err)
+	}
+	if got := schedulertest.Inputs(jobs, Welcome); !slices.Equal(got, []string{"ann@example.com"}) {
+		t.Errorf("enqueued %q", got)
+	}
+}
+
+func TestSignUp_SendsWelcome(t *testing.T) {
+	var accounts *Accounts
+	wire := schedulertest.BeforeStart(func(s *scheduler.Scheduler) (err error) {
+		accounts, err = NewAccounts(s)
+		return err
+	})
+	noMail := schedulertest.Stub(scheduler.WithFunc(Welcome, func(context.Context, string) error { return nil }))
+
+	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
+		if err := accounts.SignUp(t.Context(), "ann@example.com"); err != nil {
+			t.Fatal(err)
+		}
+		s.Advance(time.Minute)
+		s.WantRuns(t, "welcome", 1)
+	}, wire, noMail)
+}
+
+func withAdminSocket(path string) scheduler.Option {
+	return scheduler.WithBackground(func(ctx context.Context, s *scheduler.Scheduler) error {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by a killed process
+			return err
+		}
+		listener, err := new(net.ListenConfig).Listen(ctx, "unix", path)
+		if err != nil {
+			return err
+		}
+		server := grpc.NewServer()
+		remote.Register(server, s)
+		context.AfterFunc(ctx, server.Stop)
+		return server.Serve(listener)
+	})
+}
+
+func resendWelcome(ctx context.Context, socket, email string) error {
+	jobs, err := remote.NewClient(remote.Config{Addresses: []string{"unix:" + socket}})
+	if err != nil {
+		return err
+	}
+	defer jobs.Close()
+
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Second) // the client retries while the server is down
+	defer cancel()
+	run, err := Welcome.Enqueue(ctx, jobs, email)
+	if err == nil {
+		fmt.Println("enqueued", run.ID())
+	}
+	return err
+}
+
+func TestAdminSocket(t *testing.T) {
+	dir, err := os.MkdirTemp("", "admin") //nolint:usetesting // t.TempDir can exceed the length limit of a socket path
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(dir)
+	socket := filepath.Join(dir, "jobs.sock")
+	if err := os.WriteFile(socket, nil, 0o600); err != nil { // as a killed process leaves it
+		t.Fatal(err)
+	}
+
+	s, err := scheduler.New(quiet, withAdminSocket(socket), scheduler.WithTasks(Welcome.Name()))
+	if err == nil {
+		err = s.Start(t.Context())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	enqueueErr := resendWelcome(t.Context(), socket, "ann@example.com")
+	stats, statsErr := s.Stats(t.Context())
+	if err := errors.Join(enqueueErr, statsErr, s.Shutdown(t.Context())); err != nil || stats.Live != 1 {
+		t.Errorf("got %d runs, %v, want 1", stats.Live, err)
+	}
+}
