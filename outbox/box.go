@@ -2,12 +2,12 @@ package outbox
 
 import (
 	"context"
-	"database/sql"
 	"fmt"
 	"math"
 	"regexp"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -29,8 +29,9 @@ type Box struct {
 	codec    worker.Codec // may be nil
 	err      error        // configuration error, returned by every call
 
-	ids       node.IDGenerator
-	onceCalls idempotencyKeyTracker
+	ids          node.IDGenerator
+	onceCalls    idempotencyKeyTracker
+	warnedOfPool atomic.Bool
 
 	mu     sync.Mutex // guards relays
 	relays map[*relay]struct{}
@@ -82,24 +83,6 @@ func New(database Database, opts ...Option) *Box {
 		b.err = fmt.Errorf("outbox: Notify requires Postgres: %w", scheduler.ErrInvalid)
 	}
 	return b
-}
-
-// A Tx is a database transaction, such as a [*sql.Tx] or an [Exec].
-type Tx interface {
-	ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error)
-}
-
-// Exec adapts a function to [Tx], for drivers other than database/sql. With pgx:
-//
-//	outbox.Exec(func(ctx context.Context, query string, args ...any) error {
-//		_, err := tx.Exec(ctx, query, args...)
-//		return err
-//	})
-type Exec func(ctx context.Context, query string, args ...any) error
-
-// ExecContext implements [Tx].
-func (f Exec) ExecContext(ctx context.Context, query string, args ...any) (sql.Result, error) {
-	return nil, f(ctx, query, args...)
 }
 
 // Enqueue adds a row to the outbox in tx, requesting a run of call. It returns the ID
@@ -162,6 +145,7 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		}
 	}
 
+	b.warnIfPool(ctx, tx, calls[0].Task())
 	for len(args) > 0 {
 		n := 0
 		for size := 0; n < len(args) && n < 3*maxRowsPerInsert && size < maxBatchBytes; n += 3 {

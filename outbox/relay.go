@@ -252,6 +252,7 @@ const (
 	keyError  = "error"
 	keyHolder = "holder_id"
 	keyName   = "name"
+	keyType   = "type"
 	keyRun    = "run_id"
 	keyTask   = "task"
 )
