@@ -16,8 +16,10 @@ type Config struct {
 	// Title is the application name shown in the UI.
 	Title string
 
-	// Path is the mount path as seen by browsers. By default it is derived from the
-	// mux pattern and [http.StripPrefix]. Set it behind a proxy that rewrites paths.
+	// Path is the mount path as seen by browsers. By default it is derived from
+	// [http.StripPrefix] and [http.Request.Pattern], which [http.ServeMux], chi and
+	// echo v5 set. Set Path under other routers, such as gin and echo v4, and behind
+	// a proxy that rewrites paths.
 	Path string
 
 	// Authorize allows an action by returning nil. It runs after Password and

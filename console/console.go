@@ -2,7 +2,6 @@ package console
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"reflect"
 
@@ -12,8 +11,8 @@ import (
 )
 
 // New returns a handler that serves the web console and HTTP API under any mount
-// path. API requests return 503 until the scheduler is started. Event streams end
-// when the scheduler or the HTTP server shuts down.
+// path; see [Config.Path]. API requests return 503 until the scheduler is started.
+// Event streams end when the scheduler or the HTTP server shuts down.
 func New(s *scheduler.Scheduler, c Config) http.Handler {
 	log := internals.Node(s).Logger()
 	if c.User == nil && c.hasCredentials() {
@@ -35,9 +34,7 @@ func New(s *scheduler.Scheduler, c Config) http.Handler {
 			sched: s, admission: rt.admission, denials: rt.denials, next: http.StripPrefix("/api/v1/advisor", c.Advisor),
 		})
 	}
-	rt.mux.HandleFunc("/api/", func(w http.ResponseWriter, r *http.Request) {
-		toProblem(fmt.Errorf("%w: %s %s", errNoRoute, r.Method, r.URL.Path)).write(w)
-	})
+	rt.mux.HandleFunc("/api/", notFound)
 	rt.mux.HandleFunc("/", rt.serveUI)
 	return rt
 }
@@ -55,7 +52,10 @@ type router struct {
 }
 
 func (rt *router) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	mount, rest := splitMount(r, rt.config.Path)
+	if !canFlush(w) {
+		w = bufferedWriter{w}
+	}
+	mount, rest := rt.splitMount(r)
 	setSecurityHeaders(w.Header())
 	if !rt.config.authenticate(r) {
 		if r.Header.Get("Authorization") != "" { // a browser's first request never has credentials

@@ -55,7 +55,9 @@ func (h *eventHTTPHandler) subscribe(q *apiRequest, in eventsQuery) (*streamResp
 	return &streamResponse{mediaType: "text/event-stream", write: func(w io.Writer, flush func() error) error {
 		defer cancel()
 		defer h.feed.unsubscribe(sub)
-		return h.streamChanges(ctx, sub, func(event string, m *Message) error {
+		ctx, stop := context.WithTimeout(ctx, q.maxWait())
+		defer stop()
+		return h.streamChanges(ctx, sub, !q.buffered(), func(event string, m *Message) error {
 			if err := writeMessage(w, event, m); err != nil {
 				return err
 			}
@@ -89,7 +91,8 @@ func writeMessage(w io.Writer, event string, m *Message) error {
 }
 
 // streamChanges sends change events until ctx is done, the scheduler shuts down or send fails.
-func (h *eventHTTPHandler) streamChanges(ctx context.Context, sub *feedSubscriber, send func(event string, m *Message) error) error {
+// Without follow, it sends only the changes that the client has missed.
+func (h *eventHTTPHandler) streamChanges(ctx context.Context, sub *feedSubscriber, follow bool, send func(event string, m *Message) error) error {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	lastSent := time.Now()
@@ -108,6 +111,9 @@ func (h *eventHTTPHandler) streamChanges(ctx context.Context, sub *feedSubscribe
 				return err
 			}
 			lastSent = time.Now()
+		}
+		if !follow {
+			return nil
 		}
 		if time.Since(lastSent) >= heartbeatInterval {
 			if err := send("", nil); err != nil {
@@ -148,7 +154,7 @@ func (h *eventHTTPHandler) journal(q *apiRequest, in eventJournalQuery) (*stream
 
 	return &streamResponse{mediaType: "application/jsonl", write: func(w io.Writer, flush func() error) error {
 		enc := json.NewEncoder(w)
-		for deadline := time.Now().Add(wait); ; {
+		for deadline := time.Now().Add(min(wait, q.maxWait())); ; {
 			found := false
 			for e, err := range h.sched.Events(q.ctx(), scheduler.EventFilter{After: in.After, Run: in.Run, Schedule: in.Schedule, Target: in.Target}) {
 				if err != nil {
@@ -167,7 +173,7 @@ func (h *eventHTTPHandler) journal(q *apiRequest, in eventJournalQuery) (*stream
 				return flush()
 			}
 
-			if !clock.Sleep(q.ctx(), pollInterval) {
+			if !clock.Sleep(q.ctx(), min(pollInterval, time.Until(deadline))) {
 				return q.ctx().Err()
 			}
 		}

@@ -39,8 +39,13 @@ func ProblemSentinels() map[string]error {
 func ProblemOf(err error) *Problem { return toProblem(err) }
 
 func SplitMount(r *http.Request, configured string) (mount, rest string) {
-	return splitMount(r, configured)
+	rt := &router{config: &Config{Path: configured}, mux: http.NewServeMux()}
+	rt.mux.Handle("GET /api/v1/runs", http.NotFoundHandler())
+	return rt.splitMount(r)
 }
+
+// Pages lists the first segments of the UI's paths.
+var Pages = pages
 
 func MaskText(text string) string { return maskText(text) }
 

@@ -1,9 +1,11 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"log/slog"
+	"net/http"
 	"strings"
 	"time"
 
@@ -39,7 +41,8 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 	if !known {
 		return nil, invalid("parameter \"as\" must be text or events, got %q", in.As)
 	}
-	out, follow := &streamResponse{mediaType: format.mediaType}, in.As == "events"
+	out, events := &streamResponse{mediaType: format.mediaType}, in.As == "events"
+	follow := events && (!q.buffered() || in.run.State.Final()) // a finished run's log ends by itself
 	if in.As == "text" {
 		out.filename = fmt.Sprintf("%s-%v.log", in.run.Task, in.ID)
 	}
@@ -57,7 +60,12 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 		defer cancel()
 		defer release()
 		if follow {
-			if err := flush(); err != nil { // send the headers now
+			var stop context.CancelFunc
+			ctx, stop = context.WithTimeout(ctx, q.maxWait())
+			defer stop()
+
+			q.w.WriteHeader(http.StatusOK) // after a bare flush, echo and chi would send it twice
+			if err := flush(); err != nil {
 				return err
 			}
 		}
@@ -83,7 +91,7 @@ func (h *runLogHTTPHandler) get(q *apiRequest, in logQuery) (*streamResponse, er
 				}
 			}
 		}
-		if follow && readErr == nil { // without "end", the browser reconnects
+		if follow && readErr == nil && ctx.Err() == nil { // without "end", the browser reconnects
 			if _, err := io.WriteString(w, "event: end\ndata:\n\n"); err != nil {
 				return err
 			}

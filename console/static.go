@@ -11,6 +11,7 @@ import (
 	"mime"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -55,12 +56,20 @@ var assets = sync.OnceValue(func() map[string]*staticAsset {
 
 const mountPlaceholder = "/__mount__/" // replaced in index.html
 
+// pages lists the first segments of the paths that ui/src/app.ts routes.
+var pages = []string{"", "runs", "schedules", "workflows", "queues", "advisor", "audit", "cluster"}
+
 // serveUI serves an asset, or index.html for any other path; pages are routed in
-// the browser.
+// the browser. The status is 404 if the path is not a page, which is also the case
+// if the mount path is wrong.
 func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 	if err := rt.config.authorize(r, Read, Target{}); err != nil {
 		rt.denials.record(anonymousRequest(r), err) //nolint:contextcheck // the request carries the context
 		writeDeniedPage(w, err)
+		return
+	}
+	if strings.Contains(r.URL.EscapedPath(), apiPrefix) {
+		notFound(w, r)
 		return
 	}
 	if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -74,6 +83,9 @@ func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 	if asset == nil || name == "index.html" {
 		w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		w.Header().Set("Cache-Control", "private, no-cache")
+		if page, _, _ := strings.Cut(name, "/"); asset == nil && !slices.Contains(pages, page) {
+			w.WriteHeader(http.StatusNotFound)
+		}
 		_, _ = w.Write(renderIndex(mountPath(r))) // the client may have disconnected
 		return
 	}

@@ -52,7 +52,10 @@ func (d deadlineWriter) Write(data []byte) (int, error) {
 func (d deadlineWriter) flush() error {
 	d.setDeadline(time.Now().Add(writeTimeout))
 	defer d.setDeadline(time.Time{})
-	return d.controller.Flush()
+	if err := d.controller.Flush(); !errors.Is(err, http.ErrNotSupported) {
+		return err
+	}
+	return nil // the data is sent when the response ends
 }
 
 func (d deadlineWriter) setDeadline(deadline time.Time) { _ = d.controller.SetWriteDeadline(deadline) } // not every server supports deadlines

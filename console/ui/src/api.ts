@@ -77,9 +77,17 @@ export async function call<T>(method: string, path: string, body?: unknown, opti
     if (method !== 'GET' && value?.warnings) warnings.value = value.warnings;
     return value as T;
   }
-  let problem: Record<string, any> = { title: answer.statusText };
-  if (answer.headers.get('Content-Type')?.includes('json')) problem = parse(text);
-  throw new Problem(answer.status, problem);
+  throw problemOf(method, answer, text);
+}
+
+// problemOf converts an error response. One that is not a problem document comes from middleware or a proxy in front of the console.
+export function problemOf(method: string, answer: Response, text: string): Problem {
+  const type = answer.headers.get('Content-Type') ?? '';
+  const body = type.includes('json') && text ? parse(text) : undefined;
+  if (body?.title || body?.detail) return new Problem(answer.status, body);
+
+  const likelyCSRF = method !== 'GET' && [400, 403].includes(answer.status);
+  return new Problem(answer.status, { title: answer.statusText, type: likelyCSRF ? 'middleware' : '' });
 }
 
 export const get = <T>(path: string, signal?: AbortSignal) => call<T>('GET', path, undefined, { signal });

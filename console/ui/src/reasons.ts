@@ -1,5 +1,6 @@
 import { lost, Problem } from './api';
 import { prefs } from './prefs';
+import { mount } from './router';
 import { clock, ms, relative } from './time';
 import type { Explanation, Gate, Need } from './types';
 import { type Key, problemText, t, tn, word } from './words';
@@ -72,6 +73,8 @@ export function reason(e: Explanation): string {
 // "scheduler: cancel run …: it has ended as succeeded: conflict".
 export function complaint(err: unknown): string {
   if (lost.value) return t('Cannot reach the scheduler. Check your connection and try again.');
+  if (err instanceof Problem && err.kind === 'middleware')
+    return t('The request was rejected with status {status} before it reached the console. If the application has CSRF middleware, exempt {path} from it; the console has its own protection.', { status: err.status, path: mount });
   const text = (err as Error).message.replace(/^scheduler: /, '').replace(/: (invalid|conflict|not found)$/, '');
   if (prefs.lang.value !== 'zh' || !(err instanceof Problem)) return sentence(text);
 

@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
-import { Problem, parse } from '../api';
+import { parse, problemOf } from '../api';
 import { h } from '../h';
 import { useData } from '../live';
 import { button, input, link, note, waiting } from '../parts';
@@ -22,7 +22,7 @@ async function stream(body: unknown, signal: AbortSignal, told: (step: Step) => 
     body: JSON.stringify(body),
     signal,
   });
-  if (!answer.ok || !answer.body) throw new Problem(answer.status, parse((await answer.text()) || '{}'));
+  if (!answer.ok || !answer.body) throw problemOf('POST', answer, await answer.text());
   const reader = answer.body.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {

@@ -1,0 +1,2 @@
+// Package routers tests the console under echo, gin and chi.
+package routers
