@@ -44,6 +44,7 @@ const (
 	RuleDuplicate   Rule = "duplicate"    // a value listed more than once
 	RuleWrap        Rule = "wrap"         // a range that wraps around
 	RuleWeekday     Rule = "weekday"      // numeric weekdays where Sunday is, or may be meant as, 1
+	RuleNamedStep   Rule = "named-step"   // a step after a name, which Quartz ignores
 	RuleGap         Rule = "gap"          // times skipped by a DST transition
 	RuleOverlap     Rule = "overlap"      // times repeated by a DST transition
 	RuleEveryDay    Rule = "every-day"    // @every with whole days, in a zone with DST
@@ -75,6 +76,7 @@ func (e *Expr) Lint(from, to time.Time) []Finding {
 		l.checkDayFields()
 		l.checkWildcardMinute()
 		l.checkWeekdayNumbers()
+		l.checkNamedSteps()
 		l.checkFieldItems()
 		l.checkSkippedYears()
 		l.checkSkippedMonths()

@@ -5,6 +5,7 @@ import (
 	"math/bits"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/escapement-go/scheduler/internal/message"
 )
@@ -62,18 +63,8 @@ func (l *linter) checkWeekdayNumbers() {
 		}
 		severity, text = Warning, message.CronMaybeQuartz
 	}
-	if l.ast.Macro != "" {
-		return
-	}
 
-	// The AST normalizes weekdays, so inspect the source.
-	fields := strings.Fields(strings.TrimRight(l.e.Source(), ") \t"))
-	weekday := len(fields) - 1
-	if l.ast.Year != nil {
-		weekday--
-	}
-
-	for item := range strings.SplitSeq(fields[weekday], ",") {
+	for _, item := range l.sourceItems(FieldDayOfWeek) {
 		day, _, _ := strings.Cut(item, "/")
 		day, _, _ = strings.Cut(day, "#")
 		if strings.ContainsAny(day, "1234567") && !strings.HasPrefix(day, "H") {
@@ -81,6 +72,36 @@ func (l *linter) checkWeekdayNumbers() {
 			return
 		}
 	}
+}
+
+// checkNamedSteps warns about items such as MON/2 in the Quartz dialect. Quartz itself
+// accepts them but ignores the step.
+func (l *linter) checkNamedSteps() {
+	if d := l.e.opts.Dialect; !d.Has(quartzDays) || d.isAWS() {
+		return
+	}
+	for _, f := range []Field{FieldMonth, FieldDayOfWeek} {
+		for _, item := range l.sourceItems(f) {
+			start, step, hasStep := strings.Cut(item, "/")
+			if hasStep && step != "1" && len(start) >= 3 && unicode.IsLetter(rune(start[0])) && unicode.IsLetter(rune(start[1])) {
+				l.add(Warning, RuleNamedStep, f, nil, message.CronNamedStep, item, start)
+			}
+		}
+	}
+}
+
+// sourceItems returns the list items of the month or weekday field as they were
+// written, which the AST does not preserve. A macro has none.
+func (l *linter) sourceItems(f Field) []string {
+	if l.ast.Macro != "" {
+		return nil
+	}
+	fields := strings.Fields(strings.TrimRight(l.e.Source(), ") \t"))
+	i := len(fields) - 1 - int(FieldDayOfWeek-f)
+	if l.ast.Year != nil {
+		i--
+	}
+	return strings.Split(fields[i], ",")
 }
 
 func (l *linter) checkFieldItems() {

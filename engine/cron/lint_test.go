@@ -81,6 +81,33 @@ func TestLint_FlagsQuartzWeekdayNumbers(t *testing.T) {
 	}
 }
 
+func TestLint_WarnsOfStepAfterNameInQuartz(t *testing.T) {
+	from := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC)
+	for _, c := range []struct {
+		expr    string
+		dialect cron.Dialect
+		want    []cron.Field
+	}{
+		{"0 0 9 ? * MON/2", cron.Quartz, []cron.Field{cron.FieldDayOfWeek}},
+		{"0 0 9 1 feb,jan/3 ? 2024", cron.Quartz, []cron.Field{cron.FieldMonth}},
+		{"0 0 9 ? JAN-JUN/2 MON-FRI/2", cron.Quartz, []cron.Field{cron.FieldMonth, cron.FieldDayOfWeek}},
+		{"0 0 9 ? */3 2-6/2", cron.Quartz, nil},
+		{"0 0 9 ? JAN MON-FRI", cron.Quartz, nil},
+		{"0 0 9 ? * H(2-6)/2", cron.Quartz | cron.Hashed, nil},
+		{"0 9 * * MON-FRI/2", cron.Standard, nil},
+	} {
+		var got []cron.Field
+		for _, f := range cron.MustParse(c.expr, cron.WithDialect(c.dialect), cron.WithHashKey("k")).Lint(from, from.AddDate(1, 0, 0)) {
+			if f.Rule == cron.RuleNamedStep {
+				got = append(got, f.Field)
+			}
+		}
+		if diff := cmp.Diff(c.want, got); diff != "" {
+			t.Errorf("%q: fields differ (-want +got):\n%s", c.expr, diff)
+		}
+	}
+}
+
 func TestLint_ReportsTransitionTimes(t *testing.T) {
 	e := cron.MustParse("30 1 * * *", cron.WithZone("America/New_York"))
 	from, to := time.Date(2024, 1, 1, 0, 0, 0, 0, time.UTC), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)

@@ -14,6 +14,7 @@ const (
 	CronStarMinute         = "fires every minute of the hour; set the minute to 0 to fire once"
 	CronMaybeQuartz        = "the weekday numbers are read as %s (1 is Monday), but \"?\" suggests Quartz or AWS syntax (1 is Sunday): use names such as MON, or select the Quartz or AWS dialect"
 	CronWeekdayNumbers     = "1 is Sunday in this dialect, but Monday in standard cron: write %s to avoid confusion"
+	CronNamedStep          = "the step in %s applies here, but Quartz ignores a step after a name; write %s to fire as in Quartz"
 	CronLongStep           = "*/%d matches only %d, not every %d %ss: a step cannot exceed the field's range"
 	CronMonthStep          = "*/%d restarts on the 1st of each month, so the intervals are uneven"
 	CronUnevenStep         = "*/%d does not divide %d evenly: the gap from the last value (%d) to the first (%d) is %s, not %d"

@@ -49,6 +49,7 @@ export const patterns = [
   { id: 'TenantUsesAllSlots', stored: false, pattern: /^tenant (?<a>"(?:[^"\\]|\\.)*"|'.+?') is using all (?<b>-?\d+) slots for task (?<c>"(?:[^"\\]|\\.)*"|'.+?'); limit its concurrency to leave capacity for other tenants$/ },
   { id: 'CronTooLongExpanded', stored: false, pattern: /^expression is too long once its weekday numbers are converted to names: (?<a>-?\d+) bytes, the maximum is (?<b>-?\d+)$/ },
   { id: 'HistoryCorrupt', stored: false, pattern: /^the finished runs in (?<a>(?:[^;]|;\S)+?) are unreadable until the file is repaired from another node or a backup: (?<b>(?:[^;]|;\S)+?)$/ },
+  { id: 'CronNamedStep', stored: false, pattern: /^the step in (?<a>(?:[^;]|;\S)+?) applies here, but Quartz ignores a step after a name; write (?<b>(?:[^;]|;\S)+?) to fire as in Quartz$/ },
   { id: 'LintBreakerUnreachable', stored: false, pattern: /^the (?<b>(?:[^;]|;\S)+?) of queue (?<a>"(?:[^"\\]|\\.)*"|'.+?') needs more attempts within its window than (?<c>(?:[^;]|;\S)+?) allows: lower Min or raise Within$/ },
   { id: 'LintOverlapCancels', stored: false, pattern: /^(?<a>(?:[^;]|;\S)+?), but ticks are only (?<b>\S+) apart: a new tick will cancel the previous run if it is still running$/ },
   { id: 'NoBroadcastSupport', stored: false, pattern: /^none of the matching workers supports broadcast runs, which require an up-to-date Go worker$/ },

@@ -184,6 +184,7 @@ export const messagesZh: Record<MessageID, string> = {
   CronLongStep: '*/{a} 只有 {b}，不是每 {c} 一次：步长在每个字段重新开始',
   CronMonthStep: '*/{a} 在每月 1 日重新开始，与上个月长短无关',
   CronUnevenStep: '*/{a} 不能整除 {b}：从 {c} 到 {d} 的间隔不是 {f}',
+  CronNamedStep: '{a} 中的步长在这里会生效，但 Quartz 会忽略名称后的步长；写成 {b} 即可与 Quartz 的触发时间一致',
   CronWraps: '{a} 跨过字段的末尾',
   CronDuplicate: '{a} 写了多次，只触发一次',
   CronLeapYears: '只在闰年触发',
