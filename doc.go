@@ -37,7 +37,7 @@
 //   - Start and stop: [New], [WithDataDir], [Scheduler.Run], or [Scheduler.Start]
 //     and [Scheduler.Shutdown]
 //   - Tasks: [NewTask] and [WithHandler], [NewJob] and [WithFunc], [WithBatch],
-//     [WithMiddleware]
+//     [WithMiddleware], and [Scheduler.Add] to register them after New
 //   - Enqueueing: [Task.Enqueue], [Scheduler.EnqueueMany], [Future.Wait], [In],
 //     [Unique], [Debounce], [Scheduler.Reschedule]
 //   - Failures: [Retry], [Timeout], [Permanent], [AtMostOnce], [WithOnFailed]
