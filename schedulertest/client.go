@@ -109,7 +109,7 @@ func (c *Client) Enqueue(ctx context.Context, call scheduler.Call) (scheduler.Ru
 
 // EnqueueMany records all runs or none; see [scheduler.Scheduler.EnqueueMany].
 func (c *Client) EnqueueMany(ctx context.Context, calls []scheduler.Call) ([]scheduler.RunID, error) {
-	c.declareTasks(calls...)
+	c.declareTasks(ctx, calls...)
 	ids, err := c.sched.EnqueueMany(ctx, calls)
 	if err == nil {
 		c.record(ids...)
@@ -145,7 +145,7 @@ func (c *Client) Signal(ctx context.Context, run scheduler.RunID, name string, v
 // SendSignal implements [scheduler.SignalSender], and records a run that it starts.
 func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (scheduler.RunID, error) {
 	if req.Start != nil {
-		c.declareTasks(*req.Start)
+		c.declareTasks(ctx, *req.Start)
 	}
 	id, err := c.sched.SendSignal(ctx, req)
 	if err == nil {
@@ -158,12 +158,12 @@ func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (s
 func (c *Client) Codec() scheduler.Codec { return c.sched.Codec() }
 
 // declareTasks makes the tasks of calls known, if c accepts every task.
-func (c *Client) declareTasks(calls ...scheduler.Call) {
+func (c *Client) declareTasks(ctx context.Context, calls ...scheduler.Call) {
 	replica := internals.Node(c.sched).Replica
 	for _, call := range calls {
 		if task := call.Task(); c.anyTask && replica.CheckTask(task) != nil {
 			open := &store.OpenSession{Node: "schedulertest", Asks: []string{task}}
-			_ = replica.Call(c.tb.Context(), store.Command{Kind: store.KindOpenSession, Open: open}) // the enqueue fails too
+			_ = replica.Call(ctx, store.Command{Kind: store.KindOpenSession, Open: open}) // the enqueue fails too
 		}
 	}
 }

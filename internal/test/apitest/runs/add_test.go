@@ -20,6 +20,7 @@ import (
 	"github.com/escapement-go/scheduler/console"
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 )
 
 func startAdded(t *testing.T, s *scheduler.Scheduler) {
@@ -251,5 +252,18 @@ func TestAdd_SeenByEarlierConsole(t *testing.T) {
 		if w := request(http.MethodPost, "runs", `{"task": "pay", "input": "a"}`); !strings.Contains(w.Body.String(), `"queue":"payments"`) {
 			t.Errorf("POST runs: got %d %s, want a run in the task's default queue", w.Code, w.Body)
 		}
+	})
+}
+
+func TestAdd_SeenByEarlierRemoteServer(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.NewScheduler(t)
+		client, _ := remotetest.NewClient(t, s)
+		apitest.NoError(t, s.Add(scheduler.WithHandler(apitest.Echo, apitest.Echoes)))
+		startAdded(t, s)
+
+		run, err := apitest.Echo.Enqueue(t.Context(), client, "a")
+		apitest.NoError(t, err)
+		apitest.Wait(t, run)
 	})
 }
