@@ -172,7 +172,7 @@ func (s *Store) closeAndReplace(path string) error {
 // CheckCopy verifies the checksum of a file written by [Store.Backup], bypassing
 // the page cache where possible. Errors: [ErrCorrupt], [ErrNewer], I/O errors.
 func CheckCopy(path string) error {
-	dropPageCache(path)
+	disk.DropPageCache(path)
 	f, err := os.Open(path)
 	if err != nil {
 		return err

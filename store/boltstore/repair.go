@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -36,7 +37,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	var repair corruptBlockRepairPlan
 	err := s.view(func(tx *bbolt.Tx) error {
 		releasePages(tx) // only the cached copy may be corrupt
-		dropPageCache(s.path())
+		disk.DropPageCache(s.path())
 		summary, err := checkFile(s.file.f)
 		if err != nil {
 			return err

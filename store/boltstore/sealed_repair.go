@@ -15,6 +15,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -122,8 +123,8 @@ func (d *sealedDir) verify(f *sealedFile) error {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	dropPageCache(file.Name())
-	defer dropPageCache(file.Name())
+	disk.DropPageCache(file.Name())
+	defer disk.DropPageCache(file.Name())
 
 	hash := xxhash.New()
 	if _, err := io.CopyN(hash, file, int64(f.size)); err != nil {

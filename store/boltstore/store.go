@@ -102,7 +102,7 @@ func (s *Store) reopen(stuck bool) error {
 		s.file = nil
 	}
 	s.tallies = runCountsCache{} // transaction IDs may have changed
-	dropPageCache(s.path())
+	disk.DropPageCache(s.path())
 	if err := s.open(); err != nil {
 		s.err = fmt.Errorf("reopen %s after a failed commit: %w", s.dir, err)
 		return s.err

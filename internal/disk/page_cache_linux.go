@@ -1,4 +1,4 @@
-package boltstore
+package disk
 
 import (
 	"os"
@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dropPageCache evicts a file from the page cache, so that reads show what is on disk.
+// DropPageCache evicts a file from the page cache, so that reads show what is on disk.
 // After a failed fsync, the cache can hold pages that the kernel will never write.
-func dropPageCache(path string) {
+func DropPageCache(path string) {
 	f, err := os.Open(path)
 	if err != nil {
 		return

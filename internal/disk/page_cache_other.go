@@ -1,0 +1,6 @@
+//go:build !linux
+
+package disk
+
+// DropPageCache does nothing on this platform.
+func DropPageCache(string) {}
