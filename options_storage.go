@@ -156,6 +156,10 @@ func WithDiskReserve(bytes int64) Option {
 // time, log index and node, as in 20260102T030405Z-4711-a.backup, and gets that
 // name only after verification. Archive segments end in .log.
 //
+// Backups are incremental: except for very small ones, the .backup file only lists
+// files of the node's .parts directory, which its backups share. Copy the whole of dir,
+// or use [Scheduler.Backup] for one self-contained file.
+//
 // A slow, full or unwritable dir never blocks runs or calls. The failure is logged,
 // reported by [Health] and retried after a tenth of the interval, but at least a
 // minute. Meanwhile the data directory retains up to 1 GiB of unarchived log (on

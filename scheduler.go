@@ -171,6 +171,9 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // opened; run it again. Package recovery also restores off-site backups and
 // recovers a surviving node's data directory.
 //
+// r may also be the *os.File of a backup in a [WithBackups] directory. A copy of that
+// file alone is not enough.
+//
 // The result is a new single-node cluster. Stop all old nodes first; they can join
 // it only with empty data directories. If nodeID is empty, a single node's backup
 // keeps its ID and a cluster's backup gets a new one.
@@ -183,8 +186,8 @@ func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 // scheduler; [ErrConflict] if dir is not empty; [ErrInUse] during another restore;
 // [ErrCorrupt]; [ErrNewer].
 func Restore(dir string, r io.Reader, nodeID string) (err error) {
-	return restore(dir, "BACKUP_FILE", nodeID, func(context.Context) (*backup.RestorePlan, error) {
-		return backup.StreamPlan(r), nil
+	return restore(dir, "BACKUP_FILE", nodeID, func(ctx context.Context) (*backup.RestorePlan, error) {
+		return backup.StreamPlan(ctx, r)
 	})
 }
 

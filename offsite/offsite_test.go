@@ -60,7 +60,7 @@ func TestWithBackups_RejectsInvalidConfig(t *testing.T) {
 
 func TestWithBackups_SeaweedFS(t *testing.T) {
 	url := s3test.Start(t)
-	for name, test := range map[string]func(*testing.T, string){"bucket": testBucket, "disk-loss": testDiskLoss, "misconfigured": testMisconfigured} {
+	for name, test := range map[string]func(*testing.T, string){"bucket": testBucket, "disk-loss": testDiskLoss, "incremental": testIncremental, "misconfigured": testMisconfigured} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, s3test.WithPrefix(url, name))
@@ -139,6 +139,30 @@ func testDiskLoss(t *testing.T, url string) {
 			t.Errorf("time %d: got %+v, %v", i, report, err)
 		}
 	}
+}
+
+// testIncremental backs up a state that is large enough to be split into parts.
+func testIncremental(t *testing.T, url string) {
+	ctx, dir := apitest.Context(t), t.TempDir()
+	s := apitest.StartRealTime(t, apitest.Quiet, scheduler.WithDataDir(dir), scheduler.WithHandler(apitest.Echo, apitest.Echoes))
+	for i := range 20 {
+		apitest.Enqueue(t, s, apitest.Echo, strings.Repeat(fmt.Sprintf("%4d", i), 25_000), scheduler.In(time.Hour))
+	}
+	apitest.Shutdown(t, s)
+	for _, dir := range []string{dir, t.TempDir()} {
+		s = newNode(t, dir, offsite.Config{URL: url, Credentials: s3test.Credentials()})
+		noError(t, s.Start(ctx))
+		apitest.WantEqual(t, "pending runs", apitest.Live(t, s), 20)
+		apitest.Shutdown(t, s)
+	}
+
+	opts := recovery.Options{Credentials: s3test.Credentials(), Transport: &http.Transport{DisableKeepAlives: true}}
+	list, err := recovery.ListBackups(ctx, url, opts)
+	if noError(t, err); len(list) != 2 || !strings.HasSuffix(list[0].Snapshots[0].Name, ".index") {
+		t.Fatalf("got %+v, want two histories with incremental snapshots", list)
+	}
+	noError(t, recovery.DeleteHistory(ctx, url, list[0].ID, opts))
+	noError(t, apitest.ErrOf(recovery.Verify(ctx, url, opts)))
 }
 
 func testMisconfigured(t *testing.T, url string) {

@@ -145,7 +145,7 @@ func (b *dataDirBuilder) applyBackup(ctx context.Context, plan *backup.RestorePl
 		return err
 	}
 	b.report.Problems = append(b.report.Problems, "backup: "+err.Error())
-	b.report.warnf("the backup was taken from a corrupt database, and queries that read the affected rows fail")
+	b.report.warnf("part of the backup's history is corrupt or missing, and queries that read the affected runs fail")
 	return nil
 }
 

@@ -59,7 +59,7 @@ type Snapshot struct {
 	Name  string    `json:"name"` // path or object key
 	Time  time.Time `json:"time"`
 	Index uint64    `json:"index"` // last log entry it includes; 0 if unknown
-	Bytes int64     `json:"bytes"`
+	Bytes int64     `json:"bytes"` // including the parts that it shares with other backups
 }
 
 func (r *Report) fillFromDB(db *boltstore.Store) error {

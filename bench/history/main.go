@@ -3,7 +3,7 @@
 // Command history measures a node that has been in service for a while: what a run, a
 // search and a cold start cost as finished runs pile up, and how its files shrink.
 //
-//	go run ./history [-case growth,shrink] [-n runs] [-backlog runs]
+//	go run ./history [-case growth,shrink,backup] [-n runs] [-backlog runs]
 package main
 
 import (
@@ -22,8 +22,8 @@ import (
 )
 
 var (
-	selected = flag.String("case", "growth,shrink", "cases to run")
-	finished = flag.Int("n", 0, "finished runs for growth, which also measures a tenth of them (default 10,000,000)")
+	selected = flag.String("case", "growth,shrink,backup", "cases to run")
+	finished = flag.Int("n", 0, "finished runs for growth, which also measures a tenth of them (default 10,000,000), and for backup (default 1,000,000)")
 	backlog  = flag.Int("backlog", 0, "runs of 4 KiB for shrink (default 300,000)")
 )
 
@@ -39,7 +39,7 @@ var (
 
 func main() {
 	program.Main(func(ctx context.Context, p *program.BenchmarkConfig) error {
-		cases := map[string]func(context.Context, *program.BenchmarkConfig, string) error{"growth": growth, "shrink": shrink}
+		cases := map[string]func(context.Context, *program.BenchmarkConfig, string) error{"growth": growth, "shrink": shrink, "backup": periodicBackup}
 		for name := range strings.SplitSeq(*selected, ",") {
 			run, ok := cases[name]
 			if !ok {

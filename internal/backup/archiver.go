@@ -173,7 +173,7 @@ func (a *logArchiver) catchUp(ctx context.Context) error {
 			return err
 		}
 		a.safeIndex.Store(a.w.Last())
-		if a.w.Full() && a.mayRotate() {
+		if (a.w.Full() || a.precedesPurge()) && a.mayRotate() {
 			if err := a.beginSegment(ctx, true); err != nil {
 				return err
 			}
@@ -341,6 +341,13 @@ func (a *logArchiver) appendUpTo(index uint64) error {
 		}
 	}
 	return nil
+}
+
+// precedesPurge reports whether the current file began before the last purge request. It then
+// holds deleted data, and must end so that it expires with the backups from before the purge.
+func (a *logArchiver) precedesPurge() (precedes bool) {
+	a.replica.Log().View(func(st *store.State) { precedes = a.w.Start() < st.Meta().Purge })
+	return precedes
 }
 
 // mayRotate reports whether enough time has passed to start another archive file,

@@ -1,9 +1,9 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"io"
 	"math"
 	"os"
 	"path/filepath"
@@ -12,6 +12,8 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -146,6 +148,9 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 	at, err := s.writeFile(ctx, tempPath)
 	if err != nil {
 		_ = os.Remove(tempPath) // the next attempt overwrites it
+		if ctx.Err() == nil {
+			_ = pruneParts(dir, s.replica.ID(), archive.Newest) // the disk may be full; the next attempt prunes too
+		}
 		return status, err
 	}
 	_ = os.Chtimes(tempPath, started, started) // on failure, the write time is close enough
@@ -166,9 +171,9 @@ func (s *Service) write(ctx context.Context) (status Status, err error) {
 	return status, err
 }
 
-// prune deletes the backups in excess of Policy.Keep, and then the archived log
-// that precedes the oldest remaining backup. It also deletes the expired files of
-// removed nodes.
+// prune deletes the backups in excess of Policy.Keep, and then the parts that only they
+// used and the archived log that precedes the oldest remaining backup. It also deletes
+// the expired files of removed nodes.
 func (s *Service) prune(dir string) error {
 	backups, err := s.list()
 	if len(backups) == 0 {
@@ -197,8 +202,19 @@ func (s *Service) prune(dir string) error {
 	if planned := s.clock.Now().Add(-s.policy.window()); planned.Before(before) {
 		before = planned
 	}
-	return errors.Join(err, archive.Prune(dir, s.replica.ID(), backups[0].Index),
-		archive.PruneRemovedNodes(dir, isRemoved, before), pruneHeartbeats(dir, isRemoved, before))
+	return errors.Join(err, pruneParts(dir, s.replica.ID(), archive.Newest), archive.Prune(dir, s.replica.ID(), backups[0].Index),
+		pruneRemovedNodes(dir, isRemoved, before))
+}
+
+// pruneRemovedNodes deletes the files that removed nodes wrote before a time.
+func pruneRemovedNodes(dir string, isRemoved func(node string) bool, before time.Time) error {
+	err := errors.Join(archive.PruneRemovedNodes(dir, isRemoved, before), pruneHeartbeats(dir, isRemoved, before))
+	for _, node := range nodesWithParts(dir) {
+		if isRemoved(node) {
+			err = errors.Join(err, pruneParts(dir, node, before))
+		}
+	}
+	return err
 }
 
 // window returns how long it takes to create as many backups as the policy retains.
@@ -222,18 +238,79 @@ func (p *Policy) nextToDelete(times []time.Time) int {
 	return 0
 }
 
-// writeFile writes, syncs and verifies a snapshot, and returns its log position.
+// writeFile writes, syncs and verifies a backup, and returns its log position.
 func (s *Service) writeFile(ctx context.Context, path string) (at store.Meta, err error) {
+	dir := partDirOf(filepath.Dir(path), s.replica.ID())
+	for retried := false; ; retried = true {
+		at, index, err := s.writeUnverified(ctx, path, dir)
+		if err != nil {
+			return at, err
+		}
+		if index == nil {
+			return at, checkBackup(path, s.keys, s.replica.VerifySnapshot)
+		}
+
+		// Only a second attempt can replace a reused part that has become corrupt.
+		corrupt, err := s.deleteCorruptParts(ctx, dir, index)
+		if err == nil && corrupt == nil {
+			disk.DropPageCache(path)
+			_, err = readIndex(path)
+			return at, err
+		}
+		if err != nil || retried {
+			return at, errors.Join(err, corrupt)
+		}
+		s.log.Error("replacing corrupt files in the backup directory; check the disk", keyError, corrupt)
+	}
+}
+
+// writeUnverified durably writes a backup. If it is incremental, its index is returned.
+func (s *Service) writeUnverified(ctx context.Context, path string, dir partDir) (at store.Meta, index *parts.Index, err error) {
+	stored, err := dir.List(ctx)
+	if err != nil {
+		return at, nil, err
+	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
-		return at, err
+		return at, nil, err
 	}
-	err = s.keys.Write(f, func(w io.Writer) (err error) {
-		at, err = s.replica.WriteSnapshot(ctx, w)
-		return err
-	})
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return at, err
+
+	builder := Builder{Keys: s.keys, Dir: filepath.Base(string(dir)), Stored: stored, Put: dir.put}
+	if at, index, err = builder.Build(ctx, f, s.replica.WriteSnapshot); index != nil {
+		err = errors.Join(disk.SyncDir(string(dir)), disk.SyncDir(filepath.Dir(path)))
+		if err == nil {
+			_, err = f.Write(index.Encode())
+		}
 	}
-	return at, checkBackup(path, s.keys, s.replica.VerifySnapshot)
+	return at, index, errors.Join(err, f.Sync(), f.Close())
+}
+
+// deleteCorruptParts verifies the parts of a new backup, and deletes and describes the corrupt
+// ones. A restore can do without a history file, so those that an earlier backup has verified
+// are read again only once a day.
+func (s *Service) deleteCorruptParts(ctx context.Context, dir partDir, index *parts.Index) (corrupt, err error) {
+	started, verified := time.Now(), s.verifiedParts
+	if started.Sub(s.historyCheckedAt) >= verifyInterval {
+		s.historyCheckedAt, verified = started, nil
+	}
+
+	s.verifiedParts = make(map[parts.Part]bool)
+	for _, p := range index.Parts {
+		if p.File == "" || !verified[p] {
+			disk.DropPageCache(dir.Path(p.Name))
+			_, err = readPart(ctx, dir, s.keys, p)
+			disk.DropPageCache(dir.Path(p.Name))
+		}
+		switch {
+		case err == nil:
+			s.verifiedParts[p] = true
+		case errors.Is(err, store.ErrCorrupt), errors.Is(err, crypt.ErrKey): // its name shows that it had this key
+			if corrupt, err = cmp.Or(corrupt, err), removeIfExists(dir.Path(p.Name)); err != nil {
+				return corrupt, err
+			}
+		default:
+			return corrupt, err
+		}
+	}
+	return corrupt, nil
 }

@@ -17,6 +17,7 @@ import (
 // interface so that only programs that use it link the storage client.
 type OffsiteUploader interface {
 	RestoreSource
+	HistoryFileSource
 
 	// UseKeys sets the keys that encrypt and decrypt the backups. Call it first.
 	UseKeys(keys crypt.Keys)
@@ -33,7 +34,7 @@ type OffsiteUploader interface {
 type NodeToBackUp struct {
 	DataDir       string // for temporary files
 	Raft          *cluster.Node
-	WriteSnapshot func(ctx context.Context, w io.Writer) (store.Meta, error)
+	WriteSnapshot func(ctx context.Context, w io.Writer) (store.Meta, error) // see [ReplicaToBackUp]
 	Clock         clock.Clock
 	Logger        *slog.Logger
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/throttle"
@@ -28,7 +29,8 @@ type ReplicaToBackUp interface {
 	ClusterID() string // empty until the first leader assigns it
 	Log() RaftLogReader
 
-	// WriteSnapshot writes a consistent snapshot and returns its log position.
+	// WriteSnapshot writes a consistent snapshot and returns its log position. It may add
+	// parts instead if w is a parts.Writer, which must then observe ctx itself.
 	WriteSnapshot(ctx context.Context, w io.Writer) (store.Meta, error)
 	// VerifySnapshot checks the integrity of a snapshot file.
 	VerifySnapshot(path string) error
@@ -63,6 +65,10 @@ type Service struct {
 	log      *slog.Logger
 	throttle *throttle.CPUBudget
 	archiver *logArchiver
+
+	// Owned by the backup goroutine.
+	verifiedParts    map[parts.Part]bool // of the last backup
+	historyCheckedAt time.Time           // when all parts were last read
 
 	last atomic.Pointer[Status] // nil until the service runs
 }

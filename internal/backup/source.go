@@ -40,6 +40,12 @@ type HistoryEditor interface {
 	ReleaseHold(ctx context.Context, id string) error
 }
 
+// A HistoryFileSource can supply single history files from its incremental backups.
+type HistoryFileSource interface {
+	// OpenHistoryFiles returns a backup that holds only the readable copies of the named files.
+	OpenHistoryFiles(ctx context.Context, names []string) (io.ReadCloser, error)
+}
+
 // A RestorePlan is a snapshot and the log entries to apply to it.
 type RestorePlan struct {
 	Snapshot io.ReadCloser
@@ -47,7 +53,8 @@ type RestorePlan struct {
 	Issued   IDHighWaterMarks
 	Warnings []string
 
-	// Fallbacks open older snapshots, newest first, in case Snapshot is corrupt.
+	// Fallbacks open older snapshots, newest first, in case Snapshot is corrupt. The last
+	// may be Snapshot again, without the history files that are unreadable.
 	Fallbacks []func() (io.ReadCloser, error)
 }
 

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ func (d DirSource) Histories(context.Context) (list []RestoreTimeline, err error
 		h.Index, h.Wall = a.End()
 		for _, f := range a.Backups {
 			if info, err := os.Stat(f.Path); err == nil { // otherwise it was just pruned
-				h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index, Bytes: info.Size()})
+				h.Snapshots = append(h.Snapshots, Snapshot{Name: f.Path, Time: f.Started, Index: f.Index, Bytes: info.Size() + partsSize(f.Path)})
 			}
 		}
 		list = append(list, h)
@@ -61,7 +62,7 @@ func earlierClusters(a *archive.Archive, all []*archive.Archive) (names []string
 }
 
 // Open implements [RestoreSource].
-func (d DirSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+func (d DirSource) Open(ctx context.Context, history string, t time.Time) (*RestorePlan, error) {
 	latest := t.IsZero()
 	if latest || t.After(archive.Newest) {
 		t = archive.Newest
@@ -93,10 +94,19 @@ func (d DirSource) Open(_ context.Context, history string, t time.Time) (*Restor
 		fence, session := a.Highest()
 		plan.Issued = IDHighWaterMarks{max(plan.Issued.Fence, fence), max(plan.Issued.Session, session)}
 	}
+	opener := &Opener{Keys: d.Keys}
 	for _, older := range covering.BackupsBefore(cut.Index)[1:] {
-		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return covering.OpenBackup(older) })
+		plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return opener.openFile(ctx, older.Path) })
 	}
-	return plan, plan.OpenSnapshot(func() (io.ReadCloser, error) { return covering.OpenBackup(from) })
+	return plan, plan.openFile(ctx, opener, from.Path)
+}
+
+// openFile sets p.Snapshot to a backup file, and adds the last of p.Fallbacks.
+func (p *RestorePlan) openFile(ctx context.Context, opener *Opener, path string) error {
+	if index, _ := readIndex(path); index != nil { // opening it reports an error
+		p.Fallbacks = append(p.Fallbacks, func() (io.ReadCloser, error) { return opener.OpenReadable(ctx, partDirFor(path, index), index) })
+	}
+	return p.OpenSnapshot(func() (io.ReadCloser, error) { return opener.openFile(ctx, path) })
 }
 
 // archivedEntries reads archived log entries up to and including last. Gaps and
@@ -124,8 +134,9 @@ func (d DirSource) Verify(ctx context.Context, progress ProgressFunc) (corrupt [
 	}
 	var checks []func() error
 	for _, a := range all {
-		for _, f := range a.Backups {
-			checks = append(checks, FileSource{f.Path, d.Keys}.check)
+		seen := make(map[string]bool)
+		for _, f := range slices.Backward(a.Backups) {
+			checks = append(checks, FileSource{f.Path, d.Keys}.checks(ctx, seen)...)
 		}
 		for _, s := range a.Segments {
 			checks = append(checks, func() error { return s.Check(ctx) })
@@ -154,7 +165,7 @@ func (d DirSource) DeleteHistory(_ context.Context, id string) error {
 	}
 
 	everyNode := func(string) bool { return true }
-	if err := errors.Join(archive.PruneRemovedNodes(a.Dir, everyNode, archive.Newest), pruneHeartbeats(a.Dir, everyNode, archive.Newest)); err != nil {
+	if err := pruneRemovedNodes(a.Dir, everyNode, archive.Newest); err != nil {
 		return err
 	}
 	_ = os.Remove(a.Dir) // fails if it holds other files
@@ -195,35 +206,61 @@ type FileSource struct {
 func (f FileSource) String() string { return f.Path }
 
 // Histories implements [RestoreSource]. It lists one snapshot, dated by the file's mtime.
-func (f FileSource) Histories(context.Context) ([]RestoreTimeline, error) {
+func (f FileSource) Histories(ctx context.Context) ([]RestoreTimeline, error) {
 	info, err := os.Stat(f.Path)
 	if err != nil {
 		return nil, err
 	}
 	at := info.ModTime().UTC()
-	only := Snapshot{Name: f.Path, Time: at, Bytes: info.Size()}
-	return []RestoreTimeline{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}, f.check()
+	only := Snapshot{Name: f.Path, Time: at, Bytes: info.Size() + partsSize(f.Path)}
+	list := []RestoreTimeline{{From: at, To: at, Current: true, Snapshots: []Snapshot{only}}}
+	corrupt, err := f.Verify(ctx, nil)
+	return list, cmp.Or(append(corrupt, err)...)
 }
 
 // Open implements [RestoreSource].
-func (f FileSource) Open(_ context.Context, history string, t time.Time) (*RestorePlan, error) {
+func (f FileSource) Open(ctx context.Context, history string, t time.Time) (*RestorePlan, error) {
 	if history != "" || !t.IsZero() {
 		return nil, fmt.Errorf("%s is a single backup file; --at and --history require a backup directory or bucket: %w", f, store.ErrInvalid)
 	}
-	r, err := f.Keys.Open(f.Path)
-	return &RestorePlan{Snapshot: r}, err
+	plan := new(RestorePlan)
+	return plan, plan.openFile(ctx, &Opener{Keys: f.Keys}, f.Path)
+}
+
+// OpenHistoryFiles implements [HistoryFileSource]. It returns all of a self-contained backup.
+func (f FileSource) OpenHistoryFiles(ctx context.Context, names []string) (io.ReadCloser, error) {
+	index, err := readIndex(f.Path)
+	if err != nil {
+		return nil, err
+	} else if index == nil {
+		return f.Keys.Open(f.Path)
+	}
+	return (&Opener{Keys: f.Keys}).OpenReadable(ctx, partDirFor(f.Path, index), HistoryFilesOf(names, index))
 }
 
 // Verify implements [RestoreSource].
 func (f FileSource) Verify(ctx context.Context, progress ProgressFunc) ([]error, error) {
-	return RunChecks(ctx, []func() error{f.check}, 1, progress)
+	return RunChecks(ctx, f.checks(ctx, make(map[string]bool)), 1, progress)
 }
 
-func (f FileSource) check() error {
-	if err := checkBackup(f.Path, f.Keys, boltstore.CheckCopy); err != nil {
-		return fmt.Errorf("%s: %w", f, err)
+// checks returns the integrity checks of the backup; see [PartChecks].
+func (f FileSource) checks(ctx context.Context, seen map[string]bool) []func() error {
+	index, err := readIndex(f.Path)
+	if index != nil {
+		return PartChecks(ctx, partDirFor(f.Path, index), f.Keys, f.Path, index, seen, func() error {
+			_, err := os.Stat(f.Path)
+			return err
+		})
 	}
-	return nil
+	return []func() error{func() error {
+		if err != nil {
+			return err
+		}
+		if err := checkBackup(f.Path, f.Keys, boltstore.CheckCopy); err != nil {
+			return fmt.Errorf("%s: %w", f, err)
+		}
+		return nil
+	}}
 }
 
 // checkBackup verifies a backup file, with checkPlain unless it is encrypted. Decryption
@@ -247,8 +284,15 @@ func checkBackup(path string, keys crypt.Keys, checkPlain func(path string) erro
 }
 
 // StreamPlan returns a plan that restores the backup in r, and fails with [crypt.ErrKey] if
-// it is encrypted. It reads nothing until it is applied, when the target has been claimed.
-func StreamPlan(r io.Reader) *RestorePlan {
+// it is encrypted. It consumes nothing until it is applied, when the target has been claimed.
+// If r is the open file of an incremental backup, the parts are found next to it.
+func StreamPlan(ctx context.Context, r io.Reader) (*RestorePlan, error) {
+	if f, ok := r.(*os.File); ok {
+		if index, _ := readIndex(f.Name()); index != nil { // otherwise reading r reports any error
+			return FileSource{Path: f.Name()}.Open(ctx, "", time.Time{})
+		}
+	}
+
 	open := sync.OnceValues(func() (io.Reader, error) {
 		plain, _, err := crypt.Keys{}.Reader(r)
 		return plain, err
@@ -259,5 +303,5 @@ func StreamPlan(r io.Reader) *RestorePlan {
 			return 0, err
 		}
 		return plain.Read(b)
-	}))}
+	}))}, nil
 }

@@ -24,12 +24,12 @@ type RestoreTimeline struct {
 	Heartbeats []Heartbeat // newest first
 }
 
-// A Snapshot describes a full backup.
+// A Snapshot describes a backup of the whole state.
 type Snapshot struct {
 	Name  string
 	Time  time.Time
 	Index uint64
-	Bytes int64
+	Bytes int64 // including the parts that it shares with others
 }
 
 // Includes reports whether a cluster, given by its short ID, wrote h or preceded it.

@@ -81,3 +81,7 @@ const StrictRetry Gate = 3
 // its snapshots then include. Before, all history stayed in state.db, and earlier releases
 // can install only such snapshots.
 const SealedHistory Gate = 3
+
+// IncrementalBackups lets a periodic backup be an index of parts that it shares with other
+// backups. Before, each was a full copy, and earlier releases can read only those.
+const IncrementalBackups Gate = 3

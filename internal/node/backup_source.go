@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -75,12 +76,15 @@ func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta
 		return at, callError(err)
 	}
 
-	cancelable := writerFunc(func(b []byte) (int, error) {
+	var cancelable io.Writer = writerFunc(func(b []byte) (int, error) {
 		if ctx.Err() != nil {
 			return 0, context.Cause(ctx)
 		}
 		return w.Write(b)
 	})
+	if _, incremental := w.(parts.Writer); incremental { // it observes the cancellation itself
+		cancelable = w
+	}
 	if at, _, err = r.storage.Backup(cancelable); r.raft.Repair(ctx, err) { // Backup verifies before it writes
 		at, _, err = r.storage.Backup(cancelable)
 	}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
@@ -40,6 +41,7 @@ type historyRepairer struct {
 	peers     *PeerClient
 	backupDir string // empty without backups
 	keys      crypt.Keys
+	offsite   backup.HistoryFileSource // may be nil
 	log       *slog.Logger
 
 	searched map[[2]string]bool // backups that lack an intact copy, by path and file name
@@ -57,7 +59,7 @@ func (r *historyRepairer) run(ctx context.Context) {
 		for _, f := range corrupt {
 			failures = errors.Join(failures, r.repairFromPeers(ctx, f.Name))
 		}
-		failures = errors.Join(failures, r.repairFromBackups(ctx))
+		failures = errors.Join(failures, r.repairFromBackups(ctx), r.repairFromOffsite(ctx))
 		if ctx.Err() != nil {
 			return
 		}
@@ -140,22 +142,39 @@ func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error
 		r.searched = make(map[[2]string]bool)
 	}
 
-	for _, backup := range slices.Backward(a.Backups) {
-		wanted := slices.DeleteFunc(r.db.CorruptFiles(), func(f boltstore.CorruptFile) bool { return r.searched[[2]string{backup.Path, f.Name}] })
+	for _, b := range slices.Backward(a.Backups) {
+		wanted := slices.DeleteFunc(r.db.CorruptFiles(), func(f boltstore.CorruptFile) bool { return r.searched[[2]string{b.Path, f.Name}] })
 		if len(wanted) == 0 {
 			continue
 		}
-		file, err := r.keys.Open(backup.Path)
-		if err == nil {
-			err = errors.Join(r.db.RepairFromBackup(ctx, file), file.Close())
-		}
+		err := r.repairFrom(ctx, backup.FileSource{Path: b.Path, Keys: r.keys}, wanted)
 		if failures = errors.Join(failures, err); err == nil || errors.Is(err, store.ErrCorrupt) {
 			for _, f := range r.db.CorruptFiles() {
-				r.searched[[2]string{backup.Path, f.Name}] = slices.Contains(wanted, f)
+				r.searched[[2]string{b.Path, f.Name}] = slices.Contains(wanted, f)
 			}
 		}
 	}
 	return failures
+}
+
+// repairFromOffsite searches the off-site backups, which have this node's files if it has led.
+func (r *historyRepairer) repairFromOffsite(ctx context.Context) error {
+	if wanted := r.db.CorruptFiles(); r.offsite != nil && len(wanted) > 0 {
+		return r.repairFrom(ctx, r.offsite, wanted)
+	}
+	return nil
+}
+
+func (r *historyRepairer) repairFrom(ctx context.Context, source backup.HistoryFileSource, wanted []boltstore.CorruptFile) error {
+	var names []string
+	for _, f := range wanted {
+		names = append(names, f.Name)
+	}
+	files, err := source.OpenHistoryFiles(ctx, names)
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.db.RepairFromBackup(ctx, files), files.Close())
 }
 
 // awaitStored waits until Storage has reached a log index.

@@ -16,7 +16,7 @@ func (n *Node) startStorageMaintenance() {
 	n.Go(func(ctx context.Context) {
 		db.Maintain(ctx, func(err error) { n.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
-	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, log: n.log}).run)
+	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, offsite: n.cfg.Offsite, log: n.log}).run)
 }
 
 // corruptHistory reports the history files that are missing or corrupt.

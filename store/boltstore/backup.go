@@ -10,6 +10,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
@@ -38,6 +39,10 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 	if err := s.checkOpen(); err != nil {
 		return nil, err
 	}
+	if incremental, ok := w.(parts.Writer); ok && s.worthSplitting() {
+		return s.backupParts(incremental, running)
+	}
+
 	c, err := s.newCopy(s.checkOpen)
 	if err != nil {
 		return nil, err
@@ -52,11 +57,7 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 		if files, err = allSealed(tx, h); err != nil {
 			return err
 		}
-		paths := make(map[string]bool)
-		for _, f := range files {
-			paths[s.files.path(f.id)] = true
-		}
-		s.backups.limit(running, paths)
+		s.pin(running, files)
 
 		if err := c.copyAll(tx, h); err != nil {
 			return err
@@ -77,6 +78,15 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 		return header, writeDatabaseOnly(w, database)
 	}
 	return header, s.writeWithFiles(w, database, files)
+}
+
+// pin declares that a running backup reads no sealed files but these.
+func (s *Store) pin(running *runningBackup, files []*sealedFile) {
+	paths := make(map[string]bool)
+	for _, f := range files {
+		paths[s.files.path(f.id)] = true
+	}
+	s.backups.limit(running, paths)
 }
 
 // checkRoomIn returns ENOSPC if w is a file in the data directory, as for a Raft snapshot,
@@ -115,7 +125,7 @@ func (s *Store) replace(r io.Reader) error {
 		return err
 	}
 	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
-	if err := errors.Join(readBackup(r, temp, s.files.receive), temp.Sync(), temp.Close()); err != nil {
+	if err := s.files.load(r, temp, s.files.receive); err != nil {
 		return err
 	}
 
@@ -150,6 +160,18 @@ func (s *Store) replace(r io.Reader) error {
 	return err
 }
 
+// load durably writes the database of a backup to the empty file temp, and closes it.
+func (d *sealedDir) load(backup io.Reader, temp *os.File, receive receiveFunc) error {
+	r, incremental, err := sniffBackup(backup)
+	switch {
+	case err != nil:
+		return errors.Join(err, temp.Close())
+	case incremental:
+		return d.loadParts(r, temp, receive)
+	}
+	return errors.Join(readWhole(r, temp, receive), temp.Sync(), temp.Close())
+}
+
 // canRenameOpenFiles reports whether the OS can rename open files. Tests change it.
 var canRenameOpenFiles = runtime.GOOS != "windows"
 
@@ -177,5 +199,5 @@ func CheckCopy(path string) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(readBackup(f, io.Discard, nil), f.Close())
+	return errors.Join(scanBackup(f, nil), f.Close())
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,6 +24,7 @@ import (
 //     sealed files.
 //  2. filesMagic, the database's length and the database. Then each sealed file: its hour,
 //     serial number, length and hash, and its content. All integers are 8 bytes, little endian.
+//  3. The index of an incremental backup; see package parts.
 const (
 	trailerMagic = "escapement copy"
 	trailerSize  = len(trailerMagic) + 1 + 8
@@ -66,6 +68,10 @@ func (s *Store) writeWithFiles(w io.Writer, database *io.SectionReader, files []
 // A sealedHeader precedes a sealed file in a backup.
 type sealedHeader struct{ Hour, Serial, Size, Hash uint64 }
 
+func headerOf(f *sealedFile) sealedHeader {
+	return sealedHeader{uint64(f.id.hour), f.id.serial, f.size, f.hash}
+}
+
 // send writes a sealed file to a backup. It omits a missing file, and writes zeros for what
 // is unreadable, so that corruption does not prevent a backup of everything else.
 func (d *sealedDir) send(w io.Writer, f *sealedFile) error {
@@ -76,7 +82,7 @@ func (d *sealedDir) send(w io.Writer, f *sealedFile) error {
 		return err
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	if err := binary.Write(w, binary.LittleEndian, sealedHeader{uint64(f.id.hour), f.id.serial, f.size, f.hash}); err != nil {
+	if err := binary.Write(w, binary.LittleEndian, headerOf(f)); err != nil {
 		return err
 	}
 
@@ -114,25 +120,63 @@ func (d *sealedDir) receive(f *sealedFile, content io.Reader) error {
 	return d.install(temp.Name(), f.id)
 }
 
-// readBackup copies the database in a backup to w, and calls receive, unless it is nil, for each
-// sealed file. Only the id, size and hash of that file are set. The backup's checksum is
-// verified last. Errors: [ErrCorrupt], [ErrNewer], [store.ErrInvalid], those of its arguments.
-func readBackup(backup io.Reader, w io.Writer, receive func(f *sealedFile, content io.Reader) error) error {
+// A receiveFunc takes a sealed file from a backup. Only its id, size and hash are set. A nil
+// receiveFunc ignores the files.
+type receiveFunc func(f *sealedFile, content io.Reader) error
+
+// sniffBackup returns a reader of the whole backup, and whether it consists of joined parts.
+// Errors: [store.ErrInvalid] if it cannot be restored to a Store; those of backup.
+func sniffBackup(backup io.Reader) (_ *bufio.Reader, incremental bool, _ error) {
 	const memstoreMagic = "escapement memory"
-	r := &backupBodyReader{r: bufio.NewReaderSize(backup, 64<<10), hash: xxhash.New(), version: databaseOnlyVersion}
-	start, err := r.r.Peek(len(memstoreMagic))
-	switch {
-	case string(start) == memstoreMagic:
-		return fmt.Errorf("the backup of an in-memory scheduler cannot be restored to a data directory: %w", store.ErrInvalid)
+	r := bufio.NewReaderSize(backup, 64<<10)
+	switch start, err := r.Peek(max(len(memstoreMagic), len(parts.IndexMagic))); {
+	case bytes.HasPrefix(start, []byte(memstoreMagic)):
+		return nil, false, fmt.Errorf("the backup of an in-memory scheduler cannot be restored to a data directory: %w", store.ErrInvalid)
+	case bytes.HasPrefix(start, []byte(parts.IndexMagic)):
+		return nil, false, indexOnlyError(r)
 	case err != nil && !errors.Is(err, io.EOF):
+		return nil, false, err
+	default:
+		return r, bytes.HasPrefix(start, []byte(parts.StreamMagic)), nil
+	}
+}
+
+func indexOnlyError(r io.Reader) error {
+	data, err := io.ReadAll(r)
+	if err != nil {
 		return err
-	case !bytes.HasPrefix(start, []byte(filesMagic)):
+	}
+	index, err := parts.DecodeIndex(data)
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("this incremental backup only lists %d files of the directory %s next to it, so it must be restored from there by its path; %s: %w",
+		len(index.Parts), index.Dir, parts.SelfContainedHint, store.ErrInvalid)
+}
+
+// scanBackup verifies a backup of any kind, and passes its sealed files to receive.
+func scanBackup(backup io.Reader, receive receiveFunc) error {
+	r, incremental, err := sniffBackup(backup)
+	switch {
+	case err != nil:
+		return err
+	case incremental:
+		return readParts(r, func([]byte) error { return nil }, receive)
+	}
+	return readWhole(r, io.Discard, receive)
+}
+
+// readWhole copies the database in a self-contained backup to w, and calls receive for each sealed
+// file. The backup's checksum is verified last. Errors: [ErrCorrupt], [ErrNewer], those of its arguments.
+func readWhole(backup *bufio.Reader, w io.Writer, receive receiveFunc) error {
+	r := &backupBodyReader{r: backup, hash: xxhash.New(), version: databaseOnlyVersion}
+	if start, _ := backup.Peek(len(filesMagic)); string(start) != filesMagic { // sniffBackup reported any error
 		_, err := io.Copy(w, r)
 		return err
 	}
 
 	r.version = withFilesVersion
-	err = readWithFiles(r, w, receive)
+	err := readWithFiles(r, w, receive)
 	if !r.ended && err != nil {
 		return err
 	}
@@ -142,7 +186,7 @@ func readBackup(backup io.Reader, w io.Writer, receive func(f *sealedFile, conte
 	return r.err
 }
 
-func readWithFiles(r io.Reader, w io.Writer, receive func(*sealedFile, io.Reader) error) error {
+func readWithFiles(r io.Reader, w io.Writer, receive receiveFunc) error {
 	var head struct {
 		Magic [len(filesMagic)]byte
 		Size  int64
@@ -153,7 +197,19 @@ func readWithFiles(r io.Reader, w io.Writer, receive func(*sealedFile, io.Reader
 	if _, err := io.CopyN(w, r, head.Size); err != nil {
 		return err
 	}
+	return readFiles(r, receive)
+}
 
+func receiveFilePart(part []byte, receive receiveFunc) error {
+	err := readFiles(bytes.NewReader(part), receive)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return corruptf("malformed part of a backup")
+	}
+	return err
+}
+
+// readFiles reads sealed files, each with its header, until EOF.
+func readFiles(r io.Reader, receive receiveFunc) error {
 	for {
 		var h sealedHeader
 		if err := binary.Read(r, binary.LittleEndian, &h); errors.Is(err, io.EOF) {

@@ -80,9 +80,22 @@ func (c *databaseCopy) copyAll(from *bbolt.Tx, h *databaseHeader) error {
 
 func (c *databaseCopy) copyBucket(from *bbolt.Tx, path string, want bucketChecksum) error {
 	to, err := c.bucket(path)
-	source := bucketAt(from, path)
-	if err != nil || source == nil {
+	if err == nil {
+		err = visitRows(from, path, want, func(key, row []byte) error { return c.write(from, path, key, row) })
+	}
+	if err != nil {
 		return err
+	}
+	c.corrupt[path] = !neededToStart(path) && !to.sum.sameRows(want)
+	return nil
+}
+
+// visitRows calls visit for the rows of the bucket at path, whose checksum is want. It
+// verifies each if the bucket is [neededToStart].
+func visitRows(tx *bbolt.Tx, path string, want bucketChecksum, visit func(key, row []byte) error) error {
+	source := bucketAt(tx, path)
+	if source == nil {
+		return nil
 	}
 
 	live := neededToStart(path)
@@ -96,14 +109,26 @@ func (c *databaseCopy) copyBucket(from *bbolt.Tx, path string, want bucketChecks
 				return err
 			}
 		}
-		if err := c.write(from, path, key, row); err != nil {
+		if err := visit(key, row); err != nil {
 			return err
 		}
 		key, row = cursor.Next()
 	}
-
-	c.corrupt[path] = !live && !to.sum.sameRows(want)
 	return nil
+}
+
+// visitHeaderRows verifies and visits the rows that [databaseHeader] is read from.
+func visitHeaderRows(tx *bbolt.Tx, visit func(bucket string, key, row []byte) error) (err error) {
+	for _, name := range []string{sumsBucket, metaBucket, configBucket} {
+		err = cmp.Or(err, tx.Bucket([]byte(name)).ForEach(func(key, row []byte) error {
+			return cmp.Or(checkRow(name, key, row), visit(name, key, row))
+		}))
+	}
+	return err
+}
+
+func checksumMismatch(path string) error {
+	return &CorruptError{Bucket: displayPath(path), Reason: "rows do not match the bucket's checksum"}
 }
 
 // neededToStart reports whether a node reads the bucket at path when it starts.
@@ -142,18 +167,12 @@ func (c *databaseCopy) finish(from *bbolt.Tx, h *databaseHeader) error {
 	for _, path := range slices.Concat(slices.Collect(maps.Keys(h.sums)), slices.Collect(maps.Keys(c.buckets))) {
 		got, want := cmp.Or(c.buckets[path], new(checksummedBucket)).sum, h.sums[path]
 		if got.rows != want.rows || !c.corrupt[path] && !got.sameRows(want) {
-			return &CorruptError{Bucket: displayPath(path), Reason: "rows do not match the bucket's checksum"}
+			return checksumMismatch(path)
 		}
 	}
 
-	err := c.file.db.Update(func(tx *bbolt.Tx) (err error) {
-		for _, name := range []string{metaBucket, configBucket, sumsBucket} {
-			to := tx.Bucket([]byte(name))
-			err = cmp.Or(err, from.Bucket([]byte(name)).ForEach(func(key, row []byte) error {
-				return cmp.Or(checkRow(name, key, row), to.Put(key, row))
-			}))
-		}
-		return err
+	err := c.file.db.Update(func(tx *bbolt.Tx) error {
+		return visitHeaderRows(from, func(bucket string, key, row []byte) error { return tx.Bucket([]byte(bucket)).Put(key, row) })
 	})
 	if err != nil {
 		return err

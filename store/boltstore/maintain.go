@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -68,6 +69,7 @@ type maintainer struct {
 	unsealable map[string]bucketChecksum // history buckets that were corrupt in this version
 	sealing    bool                      // this run has sealed something, so more may be due
 	rewritten  listVersion               // when last searched for files to rewrite
+	repaired   map[uint64]bool           // serial numbers of files that became intact since then
 	swept      listVersion               // when last swept; zero to sweep again
 	sweptAt    time.Time
 	checked    *databaseFile // whose sealed files have been checked to exist
@@ -91,7 +93,7 @@ type listVersion struct {
 }
 
 func newMaintainer(s *Store) *maintainer {
-	m := &maintainer{store: s, unsealable: make(map[string]bucketChecksum), scrubbed: rand.Uint64(), scrubbedAt: time.Now()}
+	m := &maintainer{store: s, unsealable: make(map[string]bucketChecksum), repaired: make(map[uint64]bool), scrubbed: rand.Uint64(), scrubbedAt: time.Now()}
 	m.jobs = []maintenanceJob{
 		{name: "verify sealed files", run: m.scrub},
 		{name: "seal finished runs", run: m.seal},
@@ -207,12 +209,18 @@ func (m *maintainer) seal(ctx context.Context) error {
 
 func (m *maintainer) rewrite(ctx context.Context) error {
 	s, now := m.store, m.store.listVersion()
-	if now == m.rewritten || now.length == 0 {
+	maps.Copy(m.repaired, s.files.takeRepaired())
+	if now == m.rewritten && len(m.repaired) == 0 || now.length == 0 {
 		return nil
 	}
-	err := s.rewriteIf(ctx, func(f *sealedFile) bool { return f.needsRewrite() && !s.files.isCorrupt(f.id) })
-	if err == nil && len(s.files.knownCorrupt()) == 0 { // a repair does not change the list
+
+	// A repaired file may bring back runs that a purge has removed since.
+	err := s.rewriteIf(ctx, func(f *sealedFile) bool {
+		return (f.needsRewrite() || m.repaired[f.id.serial] && len(f.tombstones) > 0) && !s.files.isCorrupt(f.id)
+	})
+	if err == nil {
 		m.rewritten = now
+		clear(m.repaired)
 	}
 	return err
 }

@@ -304,6 +304,22 @@ func TestPurge_RemovesSealedRuns(t *testing.T) {
 	b.check(b.s)
 }
 
+func TestMaintain_RemovesPurgedRunsFromRepairedFile(t *testing.T) {
+	b := newOrderBook(t, t.TempDir())
+	path := b.sealFile(1, 100, 1)
+	b.retry(42)
+	backup := mustBackup(t, b.s)
+	noError(t, os.Remove(path))
+	noError(t, errors.Join(b.s.MaintainNow(t.Context()), b.s.Purge(t.Context())))
+
+	noError(t, b.s.RepairFromBackup(t.Context(), bytes.NewReader(backup)))
+	noError(t, b.s.MaintainNow(t.Context()))
+	if text := sealedText(t, b.dir); strings.Contains(text, "order 42;") || !strings.Contains(text, "order 43;") {
+		t.Error("the purged run is back, or its neighbor is gone")
+	}
+	b.check(b.s)
+}
+
 func TestMaintain_DeletesDroppedFilesAfterBackup(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newOrderBook(t, t.TempDir())

@@ -45,8 +45,9 @@ func (s *Store) CorruptFiles() (list []CorruptFile) {
 type corruptionRegistry struct {
 	onCorruption func()
 
-	mu    sync.Mutex
-	files map[uint64]corruption // by serial number
+	mu       sync.Mutex
+	files    map[uint64]corruption // by serial number
+	repaired map[uint64]bool       // files that are intact again, until takeRepaired
 }
 
 type corruption struct {
@@ -64,7 +65,7 @@ func (d *sealedDir) corrupt(f *sealedFile, reason string) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.files == nil {
-		d.files = make(map[uint64]corruption)
+		d.files, d.repaired = make(map[uint64]corruption), make(map[uint64]bool)
 	}
 	if _, known := d.files[f.id.serial]; !known {
 		d.onCorruption()
@@ -89,7 +90,19 @@ func (r *corruptionRegistry) knownCorrupt() []corruption {
 func (r *corruptionRegistry) clearCorruption(id sealedID) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	delete(r.files, id.serial)
+	if _, known := r.files[id.serial]; known {
+		delete(r.files, id.serial)
+		r.repaired[id.serial] = true
+	}
+}
+
+// takeRepaired returns the serial numbers of the files that became intact since the last call.
+func (r *corruptionRegistry) takeRepaired() map[uint64]bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	repaired := maps.Clone(r.repaired)
+	clear(r.repaired)
+	return repaired
 }
 
 // retainCorruption forgets the files whose serial numbers are not in keep.
@@ -162,7 +175,7 @@ func (d *sealedDir) recheckCorrupt() {
 func (s *Store) RepairFromBackup(ctx context.Context, backup io.Reader) error {
 	return s.maintain(ctx, func(ctx context.Context) error {
 		defer s.files.recheckCorrupt()
-		return readBackup(backup, io.Discard, func(f *sealedFile, content io.Reader) error {
+		return scanBackup(backup, func(f *sealedFile, content io.Reader) error {
 			if err := s.interrupted(ctx); err != nil || !s.files.isCorrupt(f.id) {
 				return err
 			}

@@ -116,9 +116,6 @@ func Open(dir string, keys crypt.Keys) (*Archive, error) {
 	return a, nil
 }
 
-// OpenBackup opens one of a.Backups for reading its plaintext.
-func (a *Archive) OpenBackup(f File) (io.ReadCloser, error) { return a.keys.Open(f.Path) }
-
 func (a *Archive) markBad(f File, next uint64, err error) {
 	if errors.Is(err, os.ErrNotExist) {
 		return

@@ -3,7 +3,8 @@
 // Each cluster has a subdirectory, named by a prefix of its ID and shared by its
 // nodes. File names hold the time, log index and node:
 //
-//	7f3a9c21/20261019T030000Z-1234567-a.backup   full backup
+//	7f3a9c21/20261019T030000Z-1234567-a.backup   backup
+//	7f3a9c21/a.parts/                            data of incremental backups; see package parts
 //	7f3a9c21/20261019T020411Z-1230001-a.log      segment
 //	7f3a9c21/a.heartbeat                         written by package backup
 //

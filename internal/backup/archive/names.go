@@ -45,6 +45,15 @@ func parseFileName(file, suffix string) (n FileName, ok bool) {
 	return n, errs == [3]error{}
 }
 
+// NodeOf returns the node in the name of a backup or segment, or false for another file.
+func NodeOf(file string) (node string, ok bool) {
+	n, ok := parseFileName(file, BackupSuffix)
+	if !ok {
+		n, ok = parseFileName(file, segmentSuffix)
+	}
+	return n.Node, ok
+}
+
 // A File is a backup or an archived log segment on disk.
 type File struct {
 	FileName

@@ -180,6 +180,9 @@ func (w *Writer) truncateTorn() error {
 // Last returns the last durably archived Raft log index, or 0.
 func (w *Writer) Last() uint64 { return w.last }
 
+// Start returns the log index of the current file's snapshot.
+func (w *Writer) Start() uint64 { return w.snapshotIndex }
+
 // Until returns the timestamp of the newest archived log entry.
 func (w *Writer) Until() time.Time { return time.Unix(0, w.wall).UTC() }
 

@@ -5,6 +5,7 @@ package crypt
 import (
 	"bufio"
 	"bytes"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -27,6 +28,8 @@ var errNoKey = fmt.Errorf("%w: the backup is encrypted; pass its key with --key-
 type Cipher interface {
 	// KeyID identifies the key that encrypts, without revealing it.
 	KeyID() string
+	// Sign returns a message authentication code of data under the key that encrypts.
+	Sign(data []byte) []byte
 	// Encrypt returns a writer whose Close completes the output, without closing w.
 	Encrypt(w io.Writer) (io.WriteCloser, error)
 	// Decrypt returns the plaintext of r. It and the reader fail with [ErrKey], a
@@ -44,6 +47,15 @@ func (k Keys) ID() string {
 		return ""
 	}
 	return k.Cipher.KeyID()
+}
+
+// Name returns the name under which to store content with the given hash, of at least 16
+// bytes. With a key it does not reveal the hash, and it changes when the key does.
+func (k Keys) Name(hash []byte) string {
+	if k.Cipher != nil {
+		hash = k.Cipher.Sign(hash)
+	}
+	return hex.EncodeToString(hash[:16])
 }
 
 // CheckContinues returns [ErrKey] if k would add plaintext to backups that were written
@@ -83,6 +95,7 @@ func (k Keys) Seal(data []byte) ([]byte, error) {
 		return data, nil
 	}
 	var out bytes.Buffer
+	out.Grow(len(data) + len(data)/4000 + 512)
 	w, err := k.Cipher.Encrypt(&out)
 	if err == nil {
 		_, err = w.Write(data)

@@ -1,6 +1,7 @@
 package objstore
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"iter"
@@ -45,6 +46,10 @@ func put(ctx context.Context, b Bucket, key string, r io.Reader, size int64) err
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout+time.Duration(size/minUploadRate)*time.Second)
 	defer cancel()
 	return b.Put(ctx, key, r, size)
+}
+
+func putBytes(ctx context.Context, b Bucket, key string, data []byte) error {
+	return put(ctx, b, key, bytes.NewReader(data), int64(len(data)))
 }
 
 // deleteObjects deletes objects in parallel batches. Some services take one request per

@@ -2,16 +2,20 @@
 // restores from it.
 //
 // Each leader term writes its own stream, a directory with a unique name. No two
-// processes write to one stream and only its heartbeat changes, so the store needs
-// neither locks nor conditional writes, only consistent listings:
+// processes write to one stream, and only its heartbeat and the version in its manifest
+// change. The store thus needs neither locks nor conditional writes, only consistent listings:
 //
 //	LINEAGE-STARTED-RANDOM/stream.json
 //	LINEAGE-STARTED-RANDOM/heartbeat.json
 //	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL.zst
+//	LINEAGE-STARTED-RANDOM/snapshots/CREATED-INDEX-WALL-SIZE.index
 //	LINEAGE-STARTED-RANDOM/log/ORDER-FIRST-LAST-WALL.s2
 //	LINEAGE-STARTED-RANDOM.hold
+//	LINEAGE.parts/NAME-LINEAGE-STARTED-RANDOM
 //
-// With a key, snapshots and chunks are age files. Manifests and heartbeats never are.
+// A snapshot is either self-contained or an index of parts, which outlive the stream that
+// uploaded them; see parts.go. With a key, self-contained snapshots, parts and chunks are age
+// files. Manifests, indexes and heartbeats never are.
 //
 // A lineage is a cluster and all clusters restored from it. Times are Unix ns, and
 // WALL is the timestamp of the last entry included. ORDER is the complement of

@@ -19,8 +19,11 @@ import (
 // Versions of the bucket's manifests, object keys and log chunks. A stream has the lowest
 // one that describes it, so that earlier releases can read it if possible.
 const (
-	plainVersion  = 1
-	formatVersion = 2 // snapshots and chunks are compressed and then encrypted
+	plainVersion       = 1
+	encryptedVersion   = 2 // snapshots and chunks are compressed and then encrypted
+	incrementalVersion = 3 // snapshots may be indexes of parts
+
+	formatVersion = incrementalVersion
 )
 
 // Object names within the directory of one leader term's backups.
@@ -51,15 +54,20 @@ type logPosition struct {
 
 func (p *logPosition) advance(e store.Entry) { p.Index, p.Wall = e.Index, cmp.Or(e.Wall(), p.Wall) }
 
-// A snapshotObject is a backup file compressed with Zstandard.
+// A snapshotObject is a backup file compressed with Zstandard, or the index of an incremental one.
 type snapshotObject struct {
 	logPosition
 	stream  string
 	created int64 // Unix ns
-	size    int64
+	size    int64 // of an index, that of its parts
+
+	incremental bool
 }
 
 func (s snapshotObject) key() string {
+	if s.incremental {
+		return fmt.Sprintf("%s%020d-%d-%d-%d.index", s.stream+snapshotsDir, s.created, s.Index, s.Wall, s.size)
+	}
 	return fmt.Sprintf("%s%020d-%d-%d.zst", s.stream+snapshotsDir, s.created, s.Index, s.Wall)
 }
 
@@ -71,10 +79,14 @@ func (s snapshotObject) compare(other snapshotObject) int {
 func parseSnapshot(stream string, o Object) (snapshotObject, bool) {
 	s := snapshotObject{stream: stream, size: o.Size}
 	_, err := fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d.zst", &s.created, &s.Index, &s.Wall)
+	if s.incremental = err != nil; s.incremental {
+		_, err = fmt.Sscanf(o.Key, stream+snapshotsDir+"%d-%d-%d-%d.index", &s.created, &s.Index, &s.Wall, &s.size)
+	}
 	return s, err == nil && s.key() == o.Key
 }
 
-func (s snapshotObject) open(ctx context.Context, src RestoreSource) (io.ReadCloser, error) {
+// openWhole opens a self-contained snapshot.
+func (s snapshotObject) openWhole(ctx context.Context, src RestoreSource) (io.ReadCloser, error) {
 	object := newObjectReader(ctx, src.Bucket, s.key())
 	r := &snapshotReader{key: s.key(), object: object}
 	var err error

@@ -2,12 +2,14 @@ package objstore_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
 	"io/fs"
 	"iter"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -28,16 +30,19 @@ import (
 func TestMain(m *testing.M) { testmain.Run(m) }
 
 // A memBucket is an in-memory bucket that fails the test if an object other than a
-// heartbeat changes.
+// heartbeat or the version in a manifest changes.
 type memBucket struct {
-	t        *testing.T
-	readKeys crypt.Keys
+	t                *testing.T
+	readKeys         crypt.Keys
+	snapshotInterval time.Duration // overrides that of policy
 
 	hang, loseReplies, rejectSnapshots atomic.Bool
 
 	mu      sync.Mutex
 	objects map[string][]byte
 }
+
+var versionField = regexp.MustCompile(`^{"version":\d+`)
 
 func withBucket(t *testing.T, test func(t *testing.T, b *memBucket)) {
 	t.Parallel()
@@ -62,7 +67,7 @@ func (b *memBucket) Put(ctx context.Context, key string, r io.Reader, _ int64) e
 		return errors.New("quota exceeded")
 	}
 	data, err := io.ReadAll(r)
-	if old := b.swap(key, data); old != nil && !bytes.Equal(old, data) && !strings.HasSuffix(key, "/heartbeat.json") {
+	if old := b.swap(key, data); old != nil && !bytes.Equal(versionField.ReplaceAll(old, nil), versionField.ReplaceAll(data, nil)) && !strings.HasSuffix(key, "/heartbeat.json") {
 		b.t.Errorf("object %s was changed", key)
 	}
 	if b.loseReplies.Load() {
@@ -105,7 +110,7 @@ func (b *memBucket) List(ctx context.Context, dir, after string, _ int) iter.Seq
 		}
 		for _, key := range b.keys(dir) {
 			if key = dir + strings.SplitAfter(key[len(dir):], "/")[0]; key > after {
-				if after = key; !yield(objstore.Object{Key: key}, nil) {
+				if after = key; !yield(objstore.Object{Key: key, Size: int64(len(b.get(key)))}, nil) {
 					return
 				}
 			}
@@ -123,6 +128,8 @@ func (b *memBucket) Delete(_ context.Context, keys []string) error {
 var policy = objstore.UploadPolicy{SyncInterval: time.Second, SnapshotInterval: 5 * time.Minute, Retention: 10 * time.Minute}
 
 func (b *memBucket) options(more ...scheduler.Option) []scheduler.Option {
+	policy := policy
+	policy.SnapshotInterval = cmp.Or(b.snapshotInterval, policy.SnapshotInterval)
 	return append([]scheduler.Option{
 		apitest.Quiet, apitest.TinyRunCache, scheduler.WithHandler(apitest.Echo, apitest.Echoes),
 		apitest.Root.Offsite(func() backup.OffsiteUploader { return objstore.NewUploader(b, policy) }),

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -48,6 +50,7 @@ func (w *leaderTermBackupWriter) maintain(ctx context.Context) {
 		var err error
 		if w.snapshotDue() {
 			err = w.uploadSnapshot(ctx)
+			w.snapshotFailed = err != nil
 			w.recordResult(ctx, uploadingSnapshot, err)
 			attempted()
 		}
@@ -78,12 +81,17 @@ func (w *leaderTermBackupWriter) finishFirstSnapshot(ctx context.Context) error 
 
 func (w *leaderTermBackupWriter) snapshotDue() bool {
 	age := w.node.Clock.Now().Sub(utc(w.base.created)).Abs() // negative if the clock was set back
-	return w.base.Index == 0 || w.keyChanged || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
+	return w.base.Index == 0 || w.replaceBase || age >= w.policy.SnapshotInterval || w.logBytes.Load() >= max(snapshotLogBytes, w.base.size)
 }
 
-// uploadSnapshot compresses a snapshot into a temporary file and uploads it. It
-// cannot be streamed, because its object key depends on its contents.
+// uploadSnapshot uploads the parts of a snapshot that the bucket lacks, and then their index.
+// A self-contained snapshot goes through a temporary file instead, because its object key
+// depends on its contents.
 func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
+	reusable, err := w.reusableParts(ctx)
+	if err != nil {
+		return err
+	}
 	spool, err := os.CreateTemp(w.node.DataDir, cluster.TemporaryFiles)
 	if err != nil {
 		return err
@@ -93,20 +101,23 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 
 	s := snapshotObject{stream: w.id, created: w.node.Clock.Now().UnixNano()}
 	logBytes := w.logBytes.Load()
-	err = w.Keys.Write(diskSpaceCheckingWriter{spool, w.node.DataDir}, func(out io.Writer) error {
-		encoder := newSnapshotEncoder(out)
-		at, err := w.node.WriteSnapshot(ctx, encoder)
-		s.logPosition = logPosition{at.Index, at.Wall}
-		return errors.Join(err, encoder.Close())
-	})
+	builder := backup.Builder{
+		Keys: w.Keys, Dir: w.lineage + parts.DirSuffix, Stored: reusable, Put: w.putPart,
+		Compress: func(out io.Writer) io.WriteCloser { return newSnapshotEncoder(out) },
+	}
+	at, index, err := builder.Build(ctx, diskSpaceCheckingWriter{spool, w.node.DataDir}, w.node.WriteSnapshot)
 	if err != nil || !w.leadsIn(w.term) { // the next leader takes over
 		return err
 	}
 
-	if s.size, err = spool.Seek(0, io.SeekCurrent); err != nil {
-		return err
+	s.logPosition = logPosition{at.Index, at.Wall}
+	if index != nil {
+		s.incremental, s.size = true, index.Size()
+		err = w.putIndex(ctx, s, index)
+	} else if s.size, err = spool.Seek(0, io.SeekCurrent); err == nil {
+		err = put(ctx, w.Bucket, s.key(), io.NewSectionReader(spool, 0, s.size), s.size)
 	}
-	if err := put(ctx, w.Bucket, s.key(), io.NewSectionReader(spool, 0, s.size), s.size); err != nil {
+	if err != nil {
 		return err
 	}
 	w.setBase(s)
@@ -116,7 +127,7 @@ func (w *leaderTermBackupWriter) uploadSnapshot(ctx context.Context) error {
 }
 
 func (w *leaderTermBackupWriter) setBase(base snapshotObject) {
-	w.base, w.keyChanged = base, false
+	w.base, w.replaceBase = base, false
 	w.updateStatus(func(s *uploadStatus) { s.snapshot = utc(base.created) })
 }
 
@@ -125,7 +136,7 @@ func (w *leaderTermBackupWriter) setBase(base snapshotObject) {
 func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, pruneInterval)
 	defer cancel()
-	c, err := loadCatalog(ctx, w.Bucket)
+	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage)
 	if err != nil {
 		return err
 	}
@@ -137,7 +148,8 @@ func (w *leaderTermBackupWriter) checkAndPrune(ctx context.Context) error {
 
 	w.reportOtherWriters(c, own)
 	bucket := &deletionTrackingBucket{Bucket: w.Bucket}
-	err = c.ofLineage(own.lineage).prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano())
+	c = c.ofLineage(own.lineage)
+	err = errors.Join(w.sweepParts(ctx, bucket, stored, c), c.prune(ctx, bucket, w.node.Clock.Now().Add(-w.policy.Retention).UnixNano()))
 	if ctx.Err() != nil && bucket.deleted.Load() { // slow but working; the next round continues
 		return nil
 	}

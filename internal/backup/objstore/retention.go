@@ -85,12 +85,24 @@ func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
 		return fmt.Errorf("backup history %s continues this one and needs its files: %w", other, store.ErrConflict)
 	}
 
-	// Delete the oldest first, so that an interrupted call can be repeated with the same ID.
+	// Delete the oldest first and the manifests last, so that an interrupted call can be repeated with the same ID.
 	var streams backupCatalog
 	for s := range chosen.ancestry() {
 		if neededBy[s] == "" {
 			streams = append(streams, s)
 		}
+	}
+	for _, s := range slices.Backward(streams) {
+		if err := s.deleteBefore(ctx, src.Bucket, afterEverySnapshot); err != nil {
+			return err
+		}
+	}
+	stored, c, err := loadPartsAndCatalog(ctx, src.Bucket, chosen.lineage)
+	if err == nil {
+		_, err = stored.sweep(ctx, src.Bucket, c.ofLineage(chosen.lineage), func(s *leaderTermBackup) bool { return streams.find(s.id) != nil })
+	}
+	if err != nil {
+		return err
 	}
 	for _, s := range slices.Backward(streams) {
 		if err := s.deleteAll(ctx, src.Bucket); err != nil {
@@ -100,9 +112,10 @@ func (src RestoreSource) DeleteHistory(ctx context.Context, id string) error {
 	return nil
 }
 
+var afterEverySnapshot = snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
+
 func (s *leaderTermBackup) deleteAll(ctx context.Context, b Bucket) error {
-	end := snapshotObject{logPosition: logPosition{Index: math.MaxUint64}}
-	if err := s.deleteBefore(ctx, b, end); err != nil {
+	if err := s.deleteBefore(ctx, b, afterEverySnapshot); err != nil {
 		return err
 	}
 	if err := b.Delete(ctx, []string{s.id + heartbeatName, s.holdKey()}); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -137,12 +138,39 @@ func (src RestoreSource) Open(ctx context.Context, history string, t time.Time) 
 		plan.Entries = func(after store.Meta) iter.Seq2[store.Entry, error] {
 			return src.entries(ctx, s, logPosition{after.Index, after.Wall}, last)
 		}
-		for _, older := range bases[1:] {
-			plan.Fallbacks = append(plan.Fallbacks, func() (io.ReadCloser, error) { return older.open(ctx, src) })
-		}
-		return plan, plan.OpenSnapshot(func() (io.ReadCloser, error) { return bases[0].open(ctx, src) })
+		return plan, src.openSnapshots(ctx, plan, bases)
 	}
 	return nil, fmt.Errorf("no backup covers %s; the available backup histories are %s: %w", t.UTC().Format(time.RFC3339), c.describe(), store.ErrNotFound)
+}
+
+// openSnapshots sets plan.Snapshot to the first of bases, and plan.Fallbacks.
+func (src RestoreSource) openSnapshots(ctx context.Context, plan *backup.RestorePlan, bases []snapshotObject) error {
+	type openFunc func(context.Context, backup.PartStore, *parts.Index) (io.ReadCloser, error)
+	opens := func(s snapshotObject, openParts openFunc) func() (io.ReadCloser, error) {
+		return func() (io.ReadCloser, error) {
+			if !s.incremental {
+				return s.openWhole(ctx, src)
+			}
+			index, err := s.readIndex(ctx, src.Bucket)
+			if err != nil {
+				return nil, err
+			}
+			stored, err := listParts(ctx, src.Bucket, index.Dir)
+			if err != nil {
+				return nil, err
+			}
+			return openParts(ctx, stored, index)
+		}
+	}
+
+	opener := &backup.Opener{Keys: src.Keys}
+	for _, older := range bases[1:] {
+		plan.Fallbacks = append(plan.Fallbacks, opens(older, opener.Open))
+	}
+	if bases[0].incremental {
+		plan.Fallbacks = append(plan.Fallbacks, opens(bases[0], opener.OpenReadable))
+	}
+	return plan.OpenSnapshot(opens(bases[0], opener.Open))
 }
 
 // choose returns the backup with the given id. An empty id selects the backup that no
@@ -269,7 +297,10 @@ func (src RestoreSource) Verify(ctx context.Context, progress backup.ProgressFun
 		return nil, err
 	}
 
-	var checks []func() error
+	checks, err := src.partChecks(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	for _, h := range c.histories() {
 		if len(h.Snapshots) > 0 {
 			checks = append(checks, func() error { _, err := src.chunksAfter(ctx, c.find(h.ID), h.Snapshots[0].Index); return err })
@@ -291,7 +322,11 @@ func (src RestoreSource) Verify(ctx context.Context, progress backup.ProgressFun
 }
 
 func (src RestoreSource) verifySnapshot(ctx context.Context, s snapshotObject) error {
-	r, err := s.open(ctx, src)
+	if s.incremental {
+		_, err := s.readIndex(ctx, src.Bucket)
+		return err
+	}
+	r, err := s.openWhole(ctx, src)
 	if err != nil {
 		return err
 	}

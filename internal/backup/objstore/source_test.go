@@ -20,7 +20,7 @@ func TestSource_ReadsFormat1(t *testing.T) {
 		noError(t, json.Unmarshal(data, &b.objects))
 		b.wantRuns("", latest, 4)
 
-		b.swap(b.keys("stream.json")[1], []byte(`{"version": 3, "start": "another type"}`))
+		b.swap(b.keys("stream.json")[1], []byte(`{"version": 4, "start": "another type"}`))
 		_, err = b.restore("", latest)
 		apitest.WantErr(t, "newer format", err, store.ErrNewer)
 	})

@@ -20,19 +20,24 @@ import (
 // a large snapshot does not delay the log.
 type leaderTermBackupWriter struct {
 	*Uploader
-	id   string
-	term uint64
+	id, lineage string
+	term        uint64
 
 	// Owned by the uploader's goroutine.
 	encoder *chunkEncoder
 	head    logPosition // end of the uploaded log
 	pending *encodedChunk
 
-	base            snapshotObject // the newest; zero if none; owned by the maintenance goroutine
-	keyChanged      bool           // base has another key, or none; likewise
-	firstAttempt    chan struct{}  // closed once a snapshot exists or an attempt has failed
-	logBytes        atomic.Int64   // uploaded since base
-	objectsDeleted  atomic.Bool    // objects that the stream needs were deleted
+	// Owned by the maintenance goroutine.
+	manifest       leaderTermBackupManifest
+	base           snapshotObject // the newest; zero if none
+	replaceBase    bool           // base has another key or none, or has lost parts
+	snapshotFailed bool           // the next attempt reuses the parts that the last one uploaded
+	swept          uint64         // hash of the snapshots and parts at the last sweep
+
+	firstAttempt    chan struct{} // closed once a snapshot exists or an attempt has failed
+	logBytes        atomic.Int64  // uploaded since base
+	objectsDeleted  atomic.Bool   // objects that the stream needs were deleted
 	stopMaintenance func()
 }
 
@@ -74,23 +79,29 @@ func (u *Uploader) startStream(ctx context.Context) (*leaderTermBackupWriter, er
 	if err := u.holdDivergedStreams(ctx, c.ofLineage(s.lineage), &meta); err != nil {
 		return nil, err
 	}
-	data, err := json.Marshal(s.leaderTermBackupManifest)
-	if err == nil {
-		err = put(ctx, u.Bucket, s.id+manifestName, bytes.NewReader(data), int64(len(data)))
-	}
-	if err != nil {
+	w := &leaderTermBackupWriter{Uploader: u, id: s.id, lineage: s.lineage, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
+	if err := w.putManifest(ctx, s.leaderTermBackupManifest); err != nil {
 		return nil, err
 	}
-
-	w := &leaderTermBackupWriter{Uploader: u, id: s.id, term: term, encoder: newChunkEncoder(), head: s.Start, firstAttempt: make(chan struct{})}
 	if bases := s.baseSnapshots(); len(bases) > 0 {
 		w.setBase(bases[0])
-		w.keyChanged = c.find(bases[0].stream).Key != s.Key
+		w.replaceBase = c.find(bases[0].stream).Key != s.Key
 	}
 	u.updateStatus(func(s *uploadStatus) { s.streaming = true })
 	u.reportOtherWriters(c, s)
 	w.startMaintenance(ctx)
 	return w, nil
+}
+
+func (w *leaderTermBackupWriter) putManifest(ctx context.Context, m leaderTermBackupManifest) error {
+	data, err := json.Marshal(m)
+	if err == nil {
+		err = putBytes(ctx, w.Bucket, w.id+manifestName, data)
+	}
+	if err == nil {
+		w.manifest = m
+	}
+	return err
 }
 
 // checkMayWrite fails if the stream s would put a copy's backups next to its source's,
@@ -115,7 +126,7 @@ func (u *Uploader) newStream(c backupCatalog, meta *store.Meta) *leaderTermBacku
 		leaderTermBackupManifest: leaderTermBackupManifest{Version: plainVersion, Cluster: meta.Cluster, Start: logPosition{meta.Index, meta.Wall}, Fence: meta.Fence, Session: meta.Session},
 	}
 	if s.Key = u.Keys.ID(); s.Key != "" {
-		s.Version = formatVersion
+		s.Version = encryptedVersion
 	}
 	for _, earlier := range c {
 		if id := earlier.Cluster; id != "" && (id == meta.Cluster || meta.Origin != nil && id == meta.Origin.Cluster) {

@@ -46,7 +46,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/node", May: []string{
 			"internal/workflow", "internal/workflow/retryplan", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
 			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
-			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
+			"internal/backup", "internal/backup/crypt", "internal/backup/parts", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
 		}},
 
 		// Gives other public packages access to the root's internals.
@@ -73,7 +73,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/httpbind"},
 
 		// Components.
-		{Path: "store/boltstore", May: []string{"store"}},
+		{Path: "store/boltstore", May: []string{"store", "internal/backup/parts"}},
 		{Path: "store/memstore", May: []string{"store", "store/frames"}},
 		{Path: "store/frames", May: []string{"store"}},
 		{Path: "store/storetest", May: []string{"internal/format", "internal/test/thorough", "store"}},
@@ -81,9 +81,10 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/seglog"},
 		{Path: "worker", May: []string{"store", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
-		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/runspec", "internal/throttle"}},
+		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},
 		{Path: "internal/backup/crypt"},
+		{Path: "internal/backup/parts", May: []string{"store"}},
 		{Path: "internal/throttle"},
 		{Path: "internal/backup/replay", May: []string{"store", "internal/dispatch"}},
 		{Path: "internal/runlog", May: []string{"store"}},
@@ -143,7 +144,7 @@ var Escapement = ImportPolicy{
 		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},
 		{Path: "encryption", May: []string{".", "internal/bridge", "internal/backup/crypt/agecipher"}},
 		{Path: "internal/backup/crypt/agecipher", May: []string{"store", "internal/backup/crypt"}},
-		{Path: "internal/backup/objstore", May: []string{"internal/backup/crypt", "cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive"}},
+		{Path: "internal/backup/objstore", May: []string{"internal/backup/crypt", "cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive", "internal/backup/parts"}},
 		{Path: "internal/backup/s3", May: []string{"store", "internal/backup/objstore"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},

@@ -2,6 +2,7 @@
 package agecipher
 
 import (
+	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -50,6 +51,7 @@ func splitKeys(text string) (words []string) {
 type cipher struct {
 	recipient  age.Recipient
 	keyID      string
+	signingKey []byte
 	identities []age.Identity
 }
 
@@ -77,11 +79,18 @@ func (c *cipher) add(key string) error {
 	if c.identities = append(c.identities, identities[0]); c.recipient == nil {
 		sum := sha256.Sum256([]byte(recipient.String())) // the public key would let others forge backups
 		c.recipient, c.keyID = recipient, hex.EncodeToString(sum[:8])
+		c.signingKey = []byte("escapement names " + recipient.String())
 	}
 	return nil
 }
 
 func (c *cipher) KeyID() string { return c.keyID }
+
+func (c *cipher) Sign(data []byte) []byte {
+	mac := hmac.New(sha256.New, c.signingKey)
+	mac.Write(data)
+	return mac.Sum(nil)
+}
 
 func (c *cipher) Encrypt(w io.Writer) (io.WriteCloser, error) { return age.Encrypt(w, c.recipient) }
 

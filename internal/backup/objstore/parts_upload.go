@@ -1,0 +1,88 @@
+package objstore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
+)
+
+// reusableParts returns the sizes of the stored parts that the next snapshot may list.
+func (w *leaderTermBackupWriter) reusableParts(ctx context.Context) (map[string]int64, error) {
+	stored, c, err := loadPartsAndCatalog(ctx, w.Bucket, w.lineage)
+	if err != nil {
+		return nil, err
+	}
+
+	// Nodes have different history files, so a returning leader needs its own earlier snapshots.
+	var retained []snapshotObject
+	if own := c.find(w.id); own != nil {
+		recent := w.node.Clock.Now().Add(-w.policy.Retention / 2).UnixNano()
+		for _, s := range own.baseSnapshots() {
+			if n := len(retained); n == 0 || s.stream != retained[n-1].stream && s.created > recent {
+				retained = append(retained, s)
+			}
+		}
+	}
+	indexes, _, err := readIndexes(ctx, w.Bucket, retained)
+	if err != nil {
+		return nil, err
+	}
+
+	listed, sizes := partNames(indexes), make(map[string]int64)
+	for _, p := range stored.objects {
+		if listed[p.name] || p.stream == w.id {
+			sizes[p.name] = p.Size
+		}
+	}
+	return sizes, nil
+}
+
+func (w *leaderTermBackupWriter) putPart(ctx context.Context, name string, data []byte) error {
+	if !w.leadsIn(w.term) {
+		return cluster.ErrNotLeader
+	}
+	return putBytes(ctx, w.Bucket, fmt.Sprintf("%s%s/%s-%s", w.lineage, parts.DirSuffix, name, w.id), data)
+}
+
+// putIndex completes an incremental snapshot. Earlier releases would overlook it, so the
+// manifest first gets a version that they reject.
+func (w *leaderTermBackupWriter) putIndex(ctx context.Context, s snapshotObject, index *parts.Index) error {
+	if m := w.manifest; m.Version < incrementalVersion {
+		m.Version = incrementalVersion
+		if err := w.putManifest(ctx, m); err != nil {
+			return err
+		}
+	}
+	return putBytes(ctx, w.Bucket, s.key(), index.Encode())
+}
+
+// sweepParts deletes the parts that the snapshots of the lineage c no longer use, and requests a
+// snapshot if the newest one has lost a part.
+func (w *leaderTermBackupWriter) sweepParts(ctx context.Context, b Bucket, stored *storedParts, c backupCatalog) error {
+	listing := xxhash.Sum64(fmt.Append(nil, stored.objects, c.snapshots(), w.snapshotFailed))
+	if listing == w.swept {
+		return nil
+	}
+	indexes, err := stored.sweep(ctx, b, c, func(s *leaderTermBackup) bool {
+		if s.id == w.id {
+			return !w.snapshotFailed
+		}
+		return s.superseded
+	})
+	if err != nil {
+		return err
+	}
+
+	w.swept = listing
+	isMissing := func(p parts.Part) bool { return stored.byName[p.Name].Key == "" }
+	if index := indexes[w.base]; w.base.incremental && (index == nil || slices.ContainsFunc(index.Parts, isMissing)) {
+		w.node.Logger.Warn("newest off-site snapshot is incomplete; uploading another", keyObject, w.base.key())
+		w.replaceBase = true
+	}
+	return nil
+}

@@ -1,0 +1,201 @@
+package backup
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/backup/archive"
+	"github.com/escapement-go/scheduler/internal/backup/parts"
+	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// A partDir is the path of the directory that holds one node's parts. It implements [PartStore].
+// While the node is a member, only its backup goroutine changes the directory.
+type partDir string
+
+// partDirOf returns a node's parts in a cluster's directory.
+func partDirOf(dir, node string) partDir {
+	return partDir(filepath.Join(dir, archive.Escape(node)+parts.DirSuffix))
+}
+
+// partDirFor returns the parts of the backup file at path.
+func partDirFor(path string, index *parts.Index) partDir {
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target
+	}
+	return partDir(filepath.Join(filepath.Dir(path), index.Dir))
+}
+
+func nodesWithParts(dir string) (nodes []string) {
+	for _, path := range disk.Glob(dir, "*"+parts.DirSuffix) {
+		if node, err := url.QueryUnescape(strings.TrimSuffix(filepath.Base(path), parts.DirSuffix)); err == nil {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
+}
+
+func (d partDir) Path(name string) string { return filepath.Join(string(d), name) }
+
+func (d partDir) List(context.Context) (map[string]int64, error) {
+	files, err := d.files()
+	sizes := make(map[string]int64)
+	for _, f := range files {
+		sizes[f.Name()] = f.Size()
+	}
+	return sizes, err
+}
+
+// files lists the directory, which may be missing.
+func (d partDir) files() (files []fs.FileInfo, _ error) {
+	entries, err := os.ReadDir(string(d))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil { // otherwise it was just pruned
+			files = append(files, info)
+		}
+	}
+	return files, err
+}
+
+func (d partDir) Get(_ context.Context, name string) ([]byte, error) {
+	return os.ReadFile(d.Path(name))
+}
+
+// put stores a part, whose name is durable once the directory is synced.
+func (d partDir) put(_ context.Context, name string, data []byte) error {
+	if err := os.MkdirAll(string(d), 0o700); err != nil {
+		return err
+	}
+	f, err := os.OpenFile(d.Path("unfinished"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return os.Rename(f.Name(), d.Path(name))
+}
+
+// pruneParts deletes the parts that a node wrote before a time, unless a backup in the cluster's
+// directory uses them. That includes backups that an operator has renamed to keep them.
+func pruneParts(dir, node string, before time.Time) error {
+	own := partDirOf(dir, node)
+	files, err := own.files()
+	if err != nil || len(files) == 0 {
+		return err
+	}
+	used, err := usedParts(dir, node)
+	if err != nil {
+		return err
+	}
+
+	// A power loss must not bring back a deleted backup without its parts.
+	if err := disk.SyncDir(dir); err != nil {
+		return err
+	}
+	for _, f := range files {
+		if !used[f.Name()] && f.ModTime().Before(before) {
+			err = errors.Join(err, removeIfExists(own.Path(f.Name())))
+		}
+	}
+	if len(used) == 0 {
+		_ = os.Remove(string(own)) // fails unless it is empty
+	}
+	return err
+}
+
+// usedParts returns the names of a node's parts that the backups in dir list.
+func usedParts(dir, node string) (map[string]bool, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	used, own := make(map[string]bool), filepath.Base(string(partDirOf(dir, node)))
+	for _, e := range entries {
+		writer, known := archive.NodeOf(e.Name())
+		if known && writer != node || !slices.Contains([]fs.FileMode{0, fs.ModeSymlink}, e.Type()) {
+			continue
+		}
+		switch index, err := readIndex(filepath.Join(dir, e.Name())); {
+		case index != nil && index.Dir == own:
+			for _, p := range index.Parts {
+				used[p.Name] = true
+			}
+		case errors.Is(err, store.ErrCorrupt), errors.Is(err, fs.ErrNotExist): // it cannot be restored
+		case errors.Is(err, fs.ErrPermission) && !strings.HasSuffix(e.Name(), archive.BackupSuffix): // another user's file
+		case err != nil:
+			return nil, err
+		}
+	}
+	return used, nil
+}
+
+func removeIfExists(path string) error {
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// readIndex returns the index in the backup file at path, or nil if the backup is not
+// incremental. It does not read from a pipe.
+func readIndex(path string) (*parts.Index, error) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
+		return nil, err
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close() //nolint:errcheck // read-only
+
+	start := make([]byte, len(parts.IndexMagic))
+	if _, err := f.ReadAt(start, 0); err != nil && !errors.Is(err, io.EOF) {
+		return nil, err
+	} else if !bytes.Equal(start, []byte(parts.IndexMagic)) {
+		return nil, nil
+	}
+	data, err := io.ReadAll(f)
+	if err != nil {
+		return nil, err
+	}
+	index, err := parts.DecodeIndex(data)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return index, nil
+}
+
+// partsSize returns the size of the parts of the backup at path, or 0.
+func partsSize(path string) int64 {
+	if index, _ := readIndex(path); index != nil {
+		return index.Size()
+	}
+	return 0
+}
+
+// openFile opens a backup file of either kind as the stream that a store restores.
+func (o *Opener) openFile(ctx context.Context, path string) (io.ReadCloser, error) {
+	index, err := readIndex(path)
+	if err != nil {
+		return nil, err
+	} else if index == nil {
+		return o.Keys.Open(path)
+	}
+	return o.Open(ctx, partDirFor(path, index), index)
+}
