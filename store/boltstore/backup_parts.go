@@ -20,7 +20,7 @@ import (
 
 // A part of an incremental backup starts with one of these bytes.
 const (
-	// rowsPart is followed by the zstd of rows: bucket path, key and row, each with its length
+	// rowsPart is followed by the zlib of rows: bucket path, key and row, each with its length
 	// as a uvarint. An empty key only creates the bucket.
 	rowsPart = 'r'
 
@@ -187,11 +187,7 @@ func (p *rowSplitter) endPart(tx *bbolt.Tx) error {
 	}
 	part := stagedPart{digest: sha256.Sum256(p.rows), offset: p.staged}
 	if !p.to.Has(part.digest) {
-		encoder, err := p.store.files.encoder()
-		if err != nil {
-			return err
-		}
-		p.packed = encoder.EncodeAll(p.rows, append(p.packed[:0], rowsPart))
+		p.packed = appendCompressed(append(p.packed[:0], rowsPart), p.rows)
 		part.size = int64(len(p.packed))
 		if err := p.store.checkRoom(p.staged + part.size); err != nil {
 			return err
@@ -240,7 +236,7 @@ func (d *sealedDir) loadParts(r io.Reader, temp *os.File, receive receiveFunc) e
 
 	if err = db.Update(initLayout); err == nil {
 		err = readParts(r, func(packed []byte) error {
-			return db.Update(func(tx *bbolt.Tx) error { return d.putRows(tx, packed) })
+			return db.Update(func(tx *bbolt.Tx) error { return putRows(tx, packed) })
 		}, receive)
 	}
 	if err == nil {
@@ -255,12 +251,8 @@ func finishUnsynced(db *bbolt.DB) error {
 	return errors.Join(db.Update(func(*bbolt.Tx) error { return nil }), db.Sync())
 }
 
-func (d *sealedDir) putRows(tx *bbolt.Tx, packed []byte) error {
-	decoder, err := d.decoder()
-	if err != nil {
-		return err
-	}
-	rows, err := decoder.DecodeAll(packed, nil)
+func putRows(tx *bbolt.Tx, packed []byte) error {
+	rows, err := appendDecompressed(nil, packed)
 	if err != nil {
 		return corruptf("malformed part of a backup: %v", err)
 	}

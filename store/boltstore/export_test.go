@@ -8,7 +8,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/klauspost/compress/zstd"
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/internal/disk"
@@ -140,14 +139,12 @@ func (s *Store) OnStep(f func(canCommit bool)) {
 	}
 }
 
-// Decompress returns the content of every zstd frame in a file, without using its index.
+// Decompress returns the content of every compressed frame in a file, without using its index.
 func Decompress(file []byte) (all []byte) {
-	decoder, _ := zstd.NewReader(nil)
-	defer decoder.Close()
 	for rest, found := file, true; found; {
-		const magic = "\x28\xb5\x2f\xfd"
+		const magic = "\x78\x01"
 		if _, rest, found = bytes.Cut(rest, []byte(magic)); found {
-			all, _ = decoder.DecodeAll(append([]byte(magic), rest...), all) // fails after the frame
+			all, _ = appendDecompressed(all, append([]byte(magic), rest...)) // the magic also occurs by chance
 		}
 	}
 	return all

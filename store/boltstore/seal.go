@@ -103,7 +103,7 @@ func (s *Store) seal(ctx context.Context, path string) error {
 
 			var prefetcher filePrefetcher
 			c := b.Cursor()
-			for key, row := c.First(); key != nil && w.blocks.bytes < uint64(sealBytes.Get()); key, row = c.Next() {
+			for key, row := c.First(); key != nil && w.blockBytes < sealBytes.Get(); key, row = c.Next() {
 				prefetcher.visit(row)
 				if err := w.add(path, key, row); err != nil {
 					return err
@@ -203,22 +203,24 @@ func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill 
 		return nil, nil, err
 	}
 
-	// The file is about to be the only copy of its runs, so read them back.
-	var got bucketChecksum
-	for b, err := range s.files.allBlocks(&w.file) {
-		if err != nil {
-			return nil, nil, fmt.Errorf("read back a new file: %v", err) // not ErrCorrupt: the stored data is intact
-		}
-		got.add(b.key, b.row)
-	}
-	if got != w.blocks {
-		return nil, nil, errors.New("a new file differs from what was written")
+	// The file is about to be the only copy of its runs, so read it back.
+	if err := cmp.Or(s.files.verify(&w.file), s.files.checkLastFrame(&w.file)); err != nil {
+		return nil, nil, fmt.Errorf("read back a new file: %v", err) // not ErrCorrupt: the stored data is intact
 	}
 	if err := s.checkpoint(ctx); err != nil {
 		return nil, nil, err
 	}
 	f := w.file
 	return &f, w.counts.build(bucketChecksum{}).append(nil), nil
+}
+
+// checkLastFrame returns an error unless the table of f leads to a readable last frame.
+func (d *sealedDir) checkLastFrame(f *sealedFile) error {
+	t, err := d.table(f)
+	if err == nil {
+		_, _, err = d.readFrame(f, t, t.frameOf(f.last[:]), nil)
+	}
+	return err
 }
 
 // install durably renames a synced temporary file to the sealed file id.

@@ -8,11 +8,11 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"sort"
 	"sync"
 
 	"github.com/cespare/xxhash/v2"
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
@@ -39,16 +39,12 @@ var (
 type sealedDir struct {
 	dataDir         string
 	indexes, frames sectionCache
-	decoder         func() (*zstd.Decoder, error)
-	encoder         func() (*zstd.Encoder, error)
 	corruptionRegistry
 }
 
 func newSealedDir(dataDir string, onCorruption func()) *sealedDir {
 	return &sealedDir{
 		dataDir: dataDir, indexes: sectionCache{limit: indexCacheBytes}, frames: sectionCache{limit: frameCacheBytes},
-		encoder:            sync.OnceValues(newEncoder),
-		decoder:            sync.OnceValues(func() (*zstd.Decoder, error) { return zstd.NewReader(nil) }),
 		corruptionRegistry: corruptionRegistry{onCorruption: onCorruption},
 	}
 }
@@ -169,16 +165,12 @@ func (d *sealedDir) frame(f *sealedFile, t *sealedTable, n int) ([]sealedBlock, 
 
 // readFrame decompresses a frame into buf, and returns its blocks and the memory that they alias.
 func (d *sealedDir) readFrame(f *sealedFile, t *sealedTable, n int, buf []byte) (blocks []sealedBlock, data []byte, _ error) {
-	decoder, err := d.decoder()
-	if err != nil {
-		return nil, nil, err
-	}
 	body, err := d.readSection(f, t, n)
 	if err != nil {
 		return nil, nil, err
 	}
 
-	data, err = decoder.DecodeAll(body, buf[:0])
+	data, err = appendDecompressed(slices.Grow(buf[:0], frameBytes.Get()*5/4), body)
 	r := fieldReader{rest: data, malformed: err != nil}
 	for len(r.rest) > 0 {
 		blocks = append(blocks, sealedBlock{r.take(uint64(idSize)), r.bytes()})

@@ -11,7 +11,6 @@ import (
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
-	"github.com/klauspost/compress/zstd"
 
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
@@ -20,7 +19,7 @@ import (
 // A sealed file holds blocks of finished runs, unchanged and in ID order. It consists of
 // sealedMagic and these sections:
 //
-//	frames          zstd of a few blocks, each: key, length (uvarint), row
+//	frames          zlib of a few blocks, each: key, length (uvarint), row
 //	posting pages   see sealed_index.go
 //	ID filter       Bloom filter of the run IDs
 //	term filter     Bloom filter of the terms in the posting pages
@@ -45,13 +44,12 @@ type sealedWriter struct {
 	temp *os.File
 	out  *bufio.Writer // its first error is sticky
 	hash *xxhash.Digest
-	zstd *zstd.Encoder
 
-	frame    []byte // blocks of the open frame
-	frames   []frameSummary
-	sections []uint64 // lengths
-	section  []byte   // buffer
-	blocks   bucketChecksum
+	frame      []byte // blocks of the open frame
+	frames     []frameSummary
+	sections   []uint64 // lengths
+	section    []byte   // buffer
+	blockBytes int      // before compression
 
 	ids, postings []uint64
 	counts        *runCountsBuilder
@@ -66,22 +64,13 @@ type frameSummary struct {
 	longest uint16
 }
 
-func newEncoder() (*zstd.Encoder, error) {
-	return zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1),
-		zstd.WithEncoderCRC(false), zstd.WithLowerEncoderMem(true), zstd.WithWindowSize(128<<10))
-}
-
 func (d *sealedDir) newWriter(segment store.SegmentKey) (*sealedWriter, error) {
-	encoder, err := d.encoder()
-	if err != nil {
-		return nil, err
-	}
 	temp, err := createTempFile(d.dataDir)
 	if err != nil {
 		return nil, err
 	}
 
-	w := &sealedWriter{temp: temp, hash: xxhash.New(), zstd: encoder, counts: newRunCountsBuilder()}
+	w := &sealedWriter{temp: temp, hash: xxhash.New(), counts: newRunCountsBuilder()}
 	w.file = sealedFile{id: sealedID{segment.Time, rand.Uint64()}, part: segment.Part, size: uint64(len(sealedMagic))}
 	w.out = bufio.NewWriterSize(io.MultiWriter(temp, w.hash), 64<<10)
 	_, _ = w.out.WriteString(sealedMagic)
@@ -110,7 +99,7 @@ func (w *sealedWriter) add(path string, key, row []byte) (err error) {
 	}
 	w.counts.dropOversized()
 
-	w.blocks.add(key, row)
+	w.blockBytes += len(key) + len(row)
 	w.frame = append(binary.AppendUvarint(append(w.frame, key...), uint64(len(row))), row...)
 	if len(w.frame) >= frameBytes.Get() && len(w.frames) < maxFrames {
 		w.endFrame()
@@ -145,7 +134,7 @@ func (w *sealedWriter) index(path string, r *encodedRun) error {
 
 func (w *sealedWriter) endFrame() {
 	if len(w.frame) > 0 {
-		w.writeSection(func(b []byte) []byte { return w.zstd.EncodeAll(w.frame, b) })
+		w.writeSection(func(b []byte) []byte { return appendCompressed(b, w.frame) })
 		w.frame = w.frame[:0]
 		runtime.Gosched() // do not delay due runs
 	}

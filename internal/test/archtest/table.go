@@ -204,7 +204,7 @@ var Escapement = ImportPolicy{
 		{"google.golang.org/grpc", []string{"worker/remote/...", "examples/...", "internal/service", "internal/test/apitest/remotetest"}, "confined to worker/remote"},
 		{"google.golang.org/protobuf", []string{"worker/remote/..."}, "confined to worker/remote"},
 		{"github.com/minio/minio-go", []string{"internal/backup/s3", "offsite", "recovery", "internal/test/s3test"}, "confined to off-site backups"},
-		{"github.com/klauspost/compress", []string{"internal/backup/objstore", "store/boltstore"}, "confined to off-site backups and sealed history files"},
+		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
 		{"filippo.io/age", []string{"internal/backup/crypt/agecipher"}, "confined to backup encryption"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
 		{"github.com/openai/openai-go", []string{"ai/openai"}, "confined to ai/openai"},
