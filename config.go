@@ -143,7 +143,9 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 		p.Background = append(p.Background, func(ctx context.Context) error { return f(ctx, s) })
 	}
 
-	for _, base := range c.taskDefaults {
+	p.Defaults = make(map[string]*store.TaskDefaults, len(c.taskDefaults))
+	for task, base := range c.taskDefaults {
+		p.Defaults[task] = base.asDefaults()
 		if name := base.spec.Queue; name != DefaultQueue {
 			p.HandlerQueues = append(p.HandlerQueues, name)
 		}
@@ -152,7 +154,7 @@ func (c *schedulerConfig) nodeConfig(s *Scheduler) node.Config {
 }
 
 // newWorkerConfig builds a remote worker's configuration, rejecting node-only options.
-func newWorkerConfig(opts []Option) (node.Config, error) {
+func newWorkerConfig(opts []Option) (node.Config, *reconcile.WorkerDeclarations, error) {
 	c, err := newSchedulerConfig(opts)
 	errs := []error{err, c.checkStubs()}
 	for _, o := range []struct {
@@ -165,15 +167,10 @@ func newWorkerConfig(opts []Option) (node.Config, error) {
 		{"WithCluster", c.Cluster != nil},
 		{"WithTasks", len(c.Tasks) > 0},
 		{"WithCalendar", len(c.calendars) > 0},
-		{"WithQueue", len(c.Queues) > 0},
 		{"WithTenant", len(c.Tenants) > 0},
-		{"WithSchedule or WithCron", len(c.schedules) > 0},
-		{"WithScheduleFile", c.scheduleFile != ""},
 		{"WithScheduleSource", len(c.sources) > 0},
 		{"WithTrigger", len(c.Triggers) > 0},
 		{"WithStrictScheduleFiles", c.strictFiles},
-		{"WithPrune", c.prune},
-		{"WithZone", c.zone != ""},
 		{"WithMaxPayload", c.MaxPayload != defaultMaxPayload},
 		{"WithRunCache", c.RunCache != 0},
 		{"WithDiskReserve", c.DiskReserve != nil},
@@ -195,7 +192,14 @@ func newWorkerConfig(opts []Option) (node.Config, error) {
 	if err == nil && (len(c.Handlers) == 0 || c.Slots == 0) { // an invalid handler was already reported
 		errs = append(errs, fmt.Errorf("scheduler: a remote worker requires a handler and a concurrency of at least 1: %w", ErrInvalid))
 	}
-	return c.nodeConfig(nil), errors.Join(errs...)
+
+	var declared *reconcile.WorkerDeclarations
+	if err == nil || c.App == "" { // without an application, it reads no invalid schedule
+		if declared, err = c.declarations().ForWorker(); err != nil {
+			errs = append(errs, fmt.Errorf("scheduler: %w", err))
+		}
+	}
+	return c.nodeConfig(nil), declared, errors.Join(errs...)
 }
 
 // clone returns a copy of c to which declarations can be applied without changing c.

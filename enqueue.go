@@ -102,7 +102,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 	if err != nil {
 		return nil, res, err
 	}
-	if err := node.EncodeInputs(ctx, componentsOf(s).cfg.Codec, e, componentsOf(s).cfg.MaxPayload); err != nil {
+	if err := s.encodeInputs(ctx, e); err != nil {
 		return nil, res, opError(err, "enqueue %q", calls[0].Task())
 	}
 
@@ -113,6 +113,16 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 		}
 	}
 	return e.Runs, res, err
+}
+
+// encodeInputs encodes the inputs of e's runs with the codec, which may select its key
+// by a tenant that comes from the task's defaults.
+func (s *Scheduler) encodeInputs(ctx context.Context, e *store.Enqueue) error {
+	c := componentsOf(s)
+	if err := c.node.Runs.ApplyDefaults(ctx, e); err != nil {
+		return err
+	}
+	return node.EncodeInputs(ctx, c.cfg.Codec, e, c.cfg.MaxPayload)
 }
 
 // inheritTenant gives each call without a tenant the tenant of the run in ctx, if any.
@@ -163,7 +173,7 @@ func newEnqueue(ctx context.Context, calls []Call, maxPayload int, fromLocalHand
 		n := &e.Runs[i]
 		*n = store.NewRun{
 			ID: set.id, Spec: spec, Input: calls[i].input, Unique: set.unique, Key: cmp.Or(calls[i].key, set.spec.Key), Meta: set.meta,
-			Tried: set.tried, Debounce: calls[i].storedDebounce(),
+			Tried: set.tried, ByName: set.byName(), Debounce: calls[i].storedDebounce(),
 		}
 		n.Clock, n.Due = set.due()
 	}

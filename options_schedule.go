@@ -64,6 +64,8 @@ func WithZone(name string) Option {
 // of an older generation restarts during a rollout, it does not overwrite the newer
 // generation's declarations, and logs the ones it skips.
 //
+// The generation also selects among a task's defaults during a rollout; see [NewTask].
+//
 // Applications that share a cluster need distinct names. Otherwise each treats the
 // others' schedules as its own obsolete ones.
 func WithApp(name string, generation uint64) Option {

@@ -51,6 +51,8 @@ func Uses(resource string, n int) RunOption {
 		used := slices.DeleteFunc(slices.Clone(s.spec.Uses), func(u store.Use) bool { return u.Name == resource })
 		if n > 0 {
 			used = append(used, store.Use{Name: resource, N: uint32(n)})
+		} else {
+			s.own |= store.OwnUses
 		}
 		slices.SortFunc(used, func(a, b store.Use) int { return cmp.Compare(a.Name, b.Name) })
 		s.spec.Uses = used

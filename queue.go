@@ -236,6 +236,24 @@ func (q Queue) toStored(name string) (store.Queue, error) {
 	}, cmp.Or(err, keyErr, breakerErr, keyBreakerErr, routeErr)
 }
 
+// encodeQueue returns the JSON of the [Queue] that q was built from.
+func encodeQueue(q store.Queue) ([]byte, error) {
+	return json.Marshal(Queue{
+		Limit: int(q.Limit), KeyLimit: int(q.KeyLimit), Rate: publicRate(q.Rate), KeyRate: publicRate(q.KeyRate), MaxWaiting: int(q.MaxWaiting),
+		Breaker: publicBreaker(q.Breaker), Routing: Routing(q.Routing), StrictRate: q.StrictRate,
+		Ordered: q.Ordered, MaxActive: int(q.MaxActive), KeyMaxActive: int(q.KeyMaxActive), KeyBreaker: publicBreaker(q.KeyBreaker),
+	})
+}
+
+// decodeQueue validates the JSON of a [Queue] and converts it to its stored form.
+func decodeQueue(name string, data []byte) (store.Queue, error) {
+	var q Queue
+	if err := decodeStrict(data, &q); err != nil {
+		return store.Queue{}, fmt.Errorf("%v: %w", err, ErrInvalid)
+	}
+	return q.toStored(name)
+}
+
 func (q Queue) checkLimits() error {
 	for _, limit := range []struct {
 		name   string

@@ -52,7 +52,7 @@ func newReschedule(id RunID, opts []RunOption) (*store.Reschedule, error) {
 		c.Priority = set.spec.Priority
 	}
 
-	set.delay, set.at, set.spec.Priority, set.spec.Queue = unset.delay, time.Time{}, unset.spec.Priority, ""
+	set.delay, set.at, set.spec.Priority, set.spec.Queue, set.own = unset.delay, time.Time{}, unset.spec.Priority, "", 0
 	if len(opts) == 0 || !reflect.DeepEqual(set, unset) {
 		return nil, fmt.Errorf("options must be one or more of In, At, Priority and InQueue: %w", ErrInvalid)
 	}

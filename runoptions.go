@@ -40,6 +40,8 @@ type runSettings struct {
 	debounceMax time.Duration
 	attempts    uint32 // as passed to [Retry] in the last list of options, or 0
 
+	own store.ByName // which options were set; see [runSettings.byName]
+
 	tenants *tenantRunOptionsCache // per-tenant cache; set only on a task's defaults
 }
 
@@ -188,7 +190,7 @@ func (s *runSettings) with(opts []RunOption) *runSettings {
 // In delays the run by d, regardless of wall-clock adjustments. If d is not
 // positive, the run is due immediately.
 func In(d time.Duration) RunOption {
-	return runOption(func(s *runSettings) { s.delay, s.at = max(d, 0), time.Time{} })
+	return runOption(func(s *runSettings) { s.delay, s.at, s.own = max(d, 0), time.Time{}, s.own|store.OwnDue })
 }
 
 // At makes the run due at wall-clock time t, or immediately if t has passed.
@@ -209,7 +211,7 @@ func At(t time.Time) RunOption {
 func InQueue(name string) RunOption {
 	return runOption(func(s *runSettings) {
 		s.check(runspec.CheckUnreservedName("queue name", name))
-		s.spec.Queue = name
+		s.spec.Queue, s.own = name, s.own|store.OwnQueue
 	})
 }
 
@@ -248,7 +250,7 @@ func Priority(class PriorityClass) RunOption {
 		if class > Critical {
 			s.check(fmt.Errorf("unknown priority class %d: %w", class, ErrInvalid))
 		}
-		s.spec.Priority = store.Priority(class)
+		s.spec.Priority, s.own = store.Priority(class), s.own|store.OwnPriority
 	})
 }
 
@@ -356,6 +358,9 @@ func Retry(b Backoff) RunOption {
 		retry, err := runspec.Backoff(b).Retry()
 		s.check(err)
 		s.spec.Retry, s.attempts = retry, b.Attempts
+		if s.own = s.own&^store.OwnAttempts | store.OwnRetry; b.Attempts > 1 {
+			s.own |= store.OwnAttempts
+		}
 	})
 }
 

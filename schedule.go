@@ -218,7 +218,7 @@ func newDefinition(id string, when Trigger, call Call, opts []ScheduleOption) (*
 
 	sc, spec := &d.def.Schedule, set.spec
 	sc.Trigger, sc.Spec, sc.Input, sc.Meta = when.data, &spec, call.input, set.meta
-	d.def.ZoneResolved, d.def.ICSFiles = when.id != "", when.icsFiles
+	d.def.ZoneResolved, d.def.ICSFiles, d.def.ByName = when.id != "", when.icsFiles, set.byName()
 	return &d.def, d.def.Check()
 }
 

@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -304,12 +303,11 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
 		return newReschedule(RunID(id), opts.([]RunOption))
 	},
-	Task: func(s *Scheduler, name string) (any, *store.Spec) {
-		if base := componentsOf(s).cfg.taskDefaults[name]; base != nil {
-			return Task[json.RawMessage, json.RawMessage]{name, base}, &base.spec
-		}
-		return NewTask[json.RawMessage, json.RawMessage](name), nil
-	},
+	Task:        func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
+	Defaults:    func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },
+	Reconciler:  func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },
+	EncodeQueue: encodeQueue,
+	DecodeQueue: decodeQueue,
 	DescribeInput: func(s *Scheduler, task string, input []byte) (string, bool) {
 		return componentsOf(s).reconciler.DescribeInput(task, input)
 	},

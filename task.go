@@ -30,11 +30,18 @@ type None = struct{}
 // NewTask declares a task. The options are defaults for its runs. If the name, an
 // option or a type is invalid, the first call that uses the task returns
 // [ErrInvalid].
+//
+// Nodes and workers register the defaults of the tasks they handle with the cluster,
+// which applies them to runs that only name the task, as over HTTP. A task that is
+// declared without options is such a name: its runs get the registered defaults, unless
+// a call overrides them.
 func NewTask[In, Out any](name string, defaults ...RunOption) Task[In, Out] {
 	base := newSettings(name)
 	base.check(checkJSON("input", reflect.TypeFor[In]()))
 	base.check(checkJSON("result", reflect.TypeFor[Out]()))
-	base.apply(defaults)
+	if base.apply(defaults); len(defaults) == 0 {
+		base.own = store.Inherits
+	}
 	base.encode()
 	base.tenants = newTenantCache()
 	return Task[In, Out]{name: name, base: base}

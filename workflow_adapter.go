@@ -208,7 +208,10 @@ func (f *workflowAttempt) newStep(ctx context.Context, name string, call Call, o
 	if !set.at.IsZero() {
 		o.step.At = set.at.UnixNano()
 	}
-	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta}, Step: o.step}
+	n = store.NewStep{Run: store.NewRun{Key: set.spec.Key, Meta: set.meta, ByName: set.byName()}, Step: o.step}
+	if n.Run.ByName != 0 && f.client.Codec() != nil {
+		n.Run.ByName |= store.OwnIdentity
+	}
 	n.Step.Name, n.Step.Delay, n.Step.Rerun = name, int64(set.delay), o.repeat.Flags()
 	n.Step.Needs = append(n.Step.Needs, findFutureIDs(call.input)...)
 	plainSize := len(call.input)

@@ -196,9 +196,11 @@ type Task struct {
 	Took50    string   `json:"took_p50,omitempty"`
 	Took99    string   `json:"took_p99,omitempty"`
 
-	// The task's defaults, set only if the serving node has its handler.
+	// The task's defaults, set once a node or worker with its handler has registered them.
 	Queue    string `json:"queue,omitempty"`
 	Tenant   string `json:"tenant,omitempty"`
 	Timeout  string `json:"timeout,omitempty"`  // per attempt
 	Attempts int    `json:"attempts,omitempty"` // maximum attempts; 2147483647 is unlimited
+
+	Defaults map[string]any `json:"defaults,omitempty"` // all options that differ from the built-in defaults, by their names in schedule files
 }

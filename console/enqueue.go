@@ -3,6 +3,7 @@ package console
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -19,17 +21,22 @@ type enqueueHTTPHandler struct {
 	keys  *idempotencyTable
 }
 
-func (in *enqueueInput) target(v *apiHandlers, _ *apiRequest) (Target, error) {
-	in.Body.applyDefaults(v.sched)
-	return in.Body.asTarget(), nil
+func (in *enqueueInput) target(v *apiHandlers, q *apiRequest) (Target, error) {
+	err := in.Body.applyDefaults(q.ctx(), v.sched)
+	return in.Body.asTarget(), err
 }
 
-func (req *enqueueRequest) applyDefaults(sched *scheduler.Scheduler) {
-	task, defaults := internals.Task(sched, cmp.Or(req.Task, req.Name))
-	req.task = task.(scheduler.Task[json.RawMessage, json.RawMessage])
+// applyDefaults reads the task's defaults once, so that the run gets the queue and tenant
+// that the request is authorized for.
+func (req *enqueueRequest) applyDefaults(ctx context.Context, sched *scheduler.Scheduler) error {
+	name := cmp.Or(req.Task, req.Name)
+	defaults, err := internals.Node(sched).Replica.CurrentTaskDefaults(ctx, name)
+	req.task = internals.Task(name, defaults).(scheduler.Task[json.RawMessage, json.RawMessage])
 	if defaults != nil {
-		req.Queue, req.Tenant = cmp.Or(req.Queue, defaults.Queue), cmp.Or(req.Tenant, defaults.Tenant)
+		spec := runspec.TemplateOf(defaults)
+		req.Queue, req.Tenant = cmp.Or(req.Queue, spec.Queue), cmp.Or(req.Tenant, spec.Tenant)
 	}
+	return internals.Error(err, "enqueue %q", name)
 }
 
 func (req *enqueueRequest) asTarget() Target {

@@ -24,7 +24,9 @@ func (h *enqueueHTTPHandler) enqueueMany(q *apiRequest, in enqueueManyInput) (ou
 	calls := make([]scheduler.Call, len(in.Body.Runs))
 	for i := range in.Body.Runs {
 		req := &in.Body.Runs[i]
-		req.applyDefaults(h.sched)
+		if err := req.applyDefaults(q.ctx(), h.sched); err != nil {
+			return Runs{}, err
+		}
 		if hasKey && req.ID.IsZero() {
 			req.ID = batchRunID(key, i)
 		}

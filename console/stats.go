@@ -1,13 +1,15 @@
 package console
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
 )
 
 type statsHTTPHandler struct {
@@ -87,8 +89,8 @@ func (h *statsHTTPHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, 
 	return out, nil
 }
 
-// tasks lists every task that had a run in the last day, has a schedule, or is
-// registered on a worker.
+// tasks lists every task that had a run in the last day, has a schedule, or has
+// been registered by a worker.
 func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f := q.scopeMatcher()
@@ -128,10 +130,14 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 		task(s.Task).Schedules = append(task(s.Task).Schedules, s.ID)
 	}
 
+	n := internals.Node(h.sched)
 	if q.scope.unrestricted() {
 		workers, err := h.sched.Workers(q.ctx())
 		if err != nil {
 			return out, err
+		}
+		for name := range node.Walk(n, (*store.State).TasksWithDefaults) {
+			task(name)
 		}
 		for _, w := range workers {
 			for _, name := range w.Tasks {
@@ -142,13 +148,22 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 
 	for _, name := range slices.Sorted(maps.Keys(byName)) {
 		t := byName[name]
-		if _, defaults := internals.Task(h.sched, name); defaults != nil && q.scope.contains(defaults.Tenant, cmp.Or(defaults.Queue, scheduler.DefaultQueue)) {
-			t.Queue, t.Tenant, t.Attempts = defaults.Queue, defaults.Tenant, int(defaults.Retry.Attempts)
-			if defaults.Timeout > 0 {
-				t.Timeout = time.Duration(defaults.Timeout).String()
-			}
+		if d := n.Replica.TaskDefaults(name); d != nil {
+			t.setDefaults(d, q.scope)
 		}
 		out.Tasks = append(out.Tasks, *t)
 	}
 	return out, nil
+}
+
+// setDefaults describes d in t, if the task's queue and tenant are in scope.
+func (t *Task) setDefaults(d *store.TaskDefaults, scope Scope) {
+	spec := runspec.TemplateOf(d)
+	if !scope.contains(spec.Tenant, spec.Queue) {
+		return
+	}
+	t.Queue, t.Tenant, t.Attempts, t.Defaults = spec.Queue, spec.Tenant, int(spec.Retry.Attempts), runspec.DescribeDefaults(d)
+	if spec.Timeout > 0 {
+		t.Timeout = time.Duration(spec.Timeout).String()
+	}
 }

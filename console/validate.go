@@ -62,7 +62,9 @@ func (req *enqueueRequest) checkNewNames(ctx context.Context, sched *scheduler.S
 		return err
 	}
 	defaults := enqueueRequest{Task: req.Task, Name: req.Name}
-	defaults.applyDefaults(sched)
+	if err := defaults.applyDefaults(ctx, sched); err != nil {
+		return err
+	}
 	if req.Queue == defaults.Queue || slices.ContainsFunc(stats.Queues, func(q scheduler.QueueStats) bool { return q.Name == req.Queue }) {
 		queue = nil
 	}

@@ -92,3 +92,12 @@ func _(ctx context.Context, global []string, dial []grpc.DialOption, region sche
 	}
 	return w.Run(ctx)
 }
+
+func _(appOf func(context.Context) string) remote.ServerOption {
+	return remote.AuthorizeDeclarations(func(ctx context.Context, d remote.Declaration) error {
+		if d.App != appOf(ctx) { // such as the name in the caller's certificate
+			return fmt.Errorf("worker %q may not declare for %q", d.Worker, d.App)
+		}
+		return nil
+	})
+}

@@ -119,6 +119,8 @@ func (s *State) execute(c *Command) Result {
 		return s.putQueue(c.Queue, c.QueuePart)
 	case KindOpenSession:
 		return s.sessionTable.open(c.Open)
+	case KindSetDefaults:
+		return s.sessionTable.setDefaults(c.Defaults)
 	case KindEndSession:
 		return s.sessionTable.end(c.End)
 	case KindStopSession:

@@ -77,6 +77,7 @@ const (
 	KindReschedule
 	KindDeleteRuns
 	KindPurge
+	KindSetDefaults
 	kindEnd
 )
 
@@ -126,6 +127,7 @@ type Command struct {
 	Reschedule *Reschedule     `msg:"rs,omitempty"`
 	DeleteRuns *DeleteRuns     `msg:"dr,omitempty"`
 	Purge      *Purge          `msg:"pg,omitempty"`
+	Defaults   *SetDefaults    `msg:"td,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -167,8 +169,9 @@ type NewRun struct {
 	ID     RunID  `msg:"i"`
 	Spec   uint32 `msg:"p,omitempty"` // index into Enqueue.Specs
 	Clock  Clock  `msg:"k,omitempty"`
-	Exists bool   `msg:"x,omitempty"` // with SkipDuplicates: the node found a run with this ID
-	Due    int64  `msg:"d,omitempty"` // ns wall on the Wall clock; a delay in ns on the Elapsed clock
+	Exists bool   `msg:"x,omitempty"`  // with SkipDuplicates: the node found a run with this ID
+	ByName ByName `msg:"bn,omitempty"` // the receiving node applies and clears it; Apply ignores it
+	Due    int64  `msg:"d,omitempty"`  // ns wall on the Wall clock; a delay in ns on the Elapsed clock
 	Input  []byte `msg:"n,omitempty"`
 	Unique string `msg:"u,omitempty"`
 	Key    string `msg:"y,omitempty"` // see [Run].Key
@@ -183,6 +186,24 @@ type NewRun struct {
 	// Debounce, if set, takes the place of Clock and Due. It requires format level 2.
 	Debounce *Debounce `msg:"db,omitempty"`
 }
+
+// ByName marks a run that takes the options it does not set from its task's
+// [TaskDefaults]. It is zero for a run whose options are complete. An option counts as
+// set if it differs from the built-in default, or if a flag says so.
+type ByName uint16
+
+// The flags of [ByName]. They are stored in outboxes, so their values never change.
+const (
+	Inherits      ByName = 1 << iota // always set
+	OwnQueue                         // the queue is set
+	OwnPriority                      // the priority is set
+	OwnRetry                         // the retry policy is set
+	OwnAttempts                      // it asks for several attempts
+	OwnUses                          // it removes a resource, so Uses is complete
+	OwnDue                           // the due time is set
+	OwnIdentity                      // a codec has seen the tenant and metadata, so they must not change
+	OwnFileFields                    // every option that schedule files have is set
+)
 
 // Debounce makes an enqueue update the unstarted run that has the same task, queue,
 // tenant and Key, if there is one, instead of creating a run.
@@ -450,6 +471,8 @@ type OpenSession struct {
 	Labels    []Pair `msg:"lb,omitempty"` // worker labels
 	Resources []Use  `msg:"rs,omitempty"` // worker capacity
 
+	Defaults *SetDefaults `msg:"td,omitempty"` // of its tasks; requires format level 3
+
 	// These fields describe a remote worker. Node then holds the worker's name, in
 	// a separate namespace.
 	Worker   bool   `msg:"w,omitempty"`
@@ -562,7 +585,7 @@ func (c *Command) hasBody() bool {
 
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil,
-		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil,
+		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
 		KindRefused: c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]

@@ -301,6 +301,34 @@ func (z *Batch) Msgsize() (s int) {
 }
 
 // MarshalMsg implements msgp.Marshaler
+func (z ByName) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	o = msgp.AppendUint16(o, uint16(z))
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *ByName) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	{
+		var zb0001 uint16
+		zb0001, bts, err = msgp.ReadUint16Bytes(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		(*z) = ByName(zb0001)
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z ByName) Msgsize() (s int) {
+	s = msgp.Uint16Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
 func (z *Checkpoint) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// map header, size 3
@@ -378,8 +406,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(37)
-	var zb0001Mask uint64 /* 37 bits */
+	zb0001Len := uint32(38)
+	var zb0001Mask uint64 /* 38 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -524,6 +552,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Purge == nil {
 		zb0001Len--
 		zb0001Mask |= 0x1000000000
+	}
+	if z.Defaults == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1129,6 +1161,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 					// string "d"
 					o = append(o, 0xa1, 0x64)
 					o = msgp.AppendInt64(o, z.Purge.Delay)
+				}
+			}
+		}
+		if (zb0001Mask & 0x2000000000) == 0 { // if not omitted
+			// string "td"
+			o = append(o, 0xa2, 0x74, 0x64)
+			if z.Defaults == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Defaults.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Defaults")
+					return
 				}
 			}
 		}
@@ -2167,6 +2212,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "td":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Defaults = nil
+			} else {
+				if z.Defaults == nil {
+					z.Defaults = new(SetDefaults)
+				}
+				bts, err = z.Defaults.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Defaults")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2382,6 +2444,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.Int64Size
+	}
+	s += 3
+	if z.Defaults == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Defaults.Msgsize()
 	}
 	return
 }
@@ -3630,8 +3698,8 @@ func (z *Lease) Msgsize() (s int) {
 func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(12)
-	var zb0001Mask uint16 /* 12 bits */
+	zb0001Len := uint32(13)
+	var zb0001Mask uint16 /* 13 bits */
 	_ = zb0001Mask
 	if z.Spec == 0 {
 		zb0001Len--
@@ -3641,37 +3709,41 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Due == 0 {
+	if z.ByName == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Input == nil {
+	if z.Due == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Unique == "" {
+	if z.Input == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Key == "" {
+	if z.Unique == "" {
 		zb0001Len--
 		zb0001Mask |= 0x80
 	}
-	if z.Meta == nil {
+	if z.Key == "" {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Trace == "" {
+	if z.Meta == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200
 	}
-	if z.Tried == 0 {
+	if z.Trace == "" {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Debounce == nil {
+	if z.Tried == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x800
+	}
+	if z.Debounce == nil {
+		zb0001Len--
+		zb0001Mask |= 0x1000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -3703,26 +3775,31 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.Exists)
 		}
 		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "bn"
+			o = append(o, 0xa2, 0x62, 0x6e)
+			o = msgp.AppendUint16(o, uint16(z.ByName))
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
 			// string "d"
 			o = append(o, 0xa1, 0x64)
 			o = msgp.AppendInt64(o, z.Due)
 		}
-		if (zb0001Mask & 0x20) == 0 { // if not omitted
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			o = msgp.AppendBytes(o, z.Input)
 		}
-		if (zb0001Mask & 0x40) == 0 { // if not omitted
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendString(o, z.Unique)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "y"
 			o = append(o, 0xa1, 0x79)
 			o = msgp.AppendString(o, z.Key)
 		}
-		if (zb0001Mask & 0x100) == 0 { // if not omitted
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
 			// string "m"
 			o = append(o, 0xa1, 0x6d)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Meta)))
@@ -3734,17 +3811,17 @@ func (z *NewRun) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x200) == 0 { // if not omitted
+		if (zb0001Mask & 0x400) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendString(o, z.Trace)
 		}
-		if (zb0001Mask & 0x400) == 0 { // if not omitted
+		if (zb0001Mask & 0x800) == 0 { // if not omitted
 			// string "t"
 			o = append(o, 0xa1, 0x74)
 			o = msgp.AppendInt64(o, z.Tried)
 		}
-		if (zb0001Mask & 0x800) == 0 { // if not omitted
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "db"
 			o = append(o, 0xa2, 0x64, 0x62)
 			if z.Debounce == nil {
@@ -3803,6 +3880,16 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Exists")
 				return
 			}
+		case "bn":
+			{
+				var zb0002 uint16
+				zb0002, bts, err = msgp.ReadUint16Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "ByName")
+					return
+				}
+				z.ByName = ByName(zb0002)
+			}
 		case "d":
 			z.Due, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -3828,16 +3915,16 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "m":
-			var zb0002 uint32
-			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0003 uint32
+			zb0003, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Meta")
 				return
 			}
-			if cap(z.Meta) >= int(zb0002) {
-				z.Meta = (z.Meta)[:zb0002]
+			if cap(z.Meta) >= int(zb0003) {
+				z.Meta = (z.Meta)[:zb0003]
 			} else {
-				z.Meta = make([]Pair, zb0002)
+				z.Meta = make([]Pair, zb0003)
 			}
 			for za0001 := range z.Meta {
 				bts, err = z.Meta[za0001].UnmarshalMsg(bts)
@@ -3889,7 +3976,7 @@ func (z *NewRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewRun) Msgsize() (s int) {
-	s = 1 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.BoolSize + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
+	s = 1 + 2 + z.ID.Msgsize() + 2 + msgp.Uint32Size + 2 + z.Clock.Msgsize() + 2 + msgp.BoolSize + 3 + msgp.Uint16Size + 2 + msgp.Int64Size + 2 + msgp.BytesPrefixSize + len(z.Input) + 2 + msgp.StringPrefixSize + len(z.Unique) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Meta {
 		s += z.Meta[za0001].Msgsize()
 	}
@@ -3906,8 +3993,8 @@ func (z *NewRun) Msgsize() (s int) {
 func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -3949,17 +4036,21 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Worker == false {
+	if z.Defaults == nil {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Process == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.Patience == 0 {
+	if z.Process == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
+	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -4043,16 +4134,29 @@ func (z *OpenSession) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "td"
+			o = append(o, 0xa2, 0x74, 0x64)
+			if z.Defaults == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Defaults.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Defaults")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -4210,6 +4314,23 @@ func (z *OpenSession) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "td":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Defaults = nil
+			} else {
+				if z.Defaults == nil {
+					z.Defaults = new(SetDefaults)
+				}
+				bts, err = z.Defaults.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Defaults")
+					return
+				}
+			}
 		case "w":
 			z.Worker, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
@@ -4261,6 +4382,12 @@ func (z *OpenSession) Msgsize() (s int) {
 	s += 3 + msgp.ArrayHeaderSize
 	for za0005 := range z.Resources {
 		s += z.Resources[za0005].Msgsize()
+	}
+	s += 3
+	if z.Defaults == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Defaults.Msgsize()
 	}
 	s += 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Int64Size
 	return

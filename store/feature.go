@@ -84,6 +84,9 @@ var features = append([]versionGatedFeature{
 	}},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
+	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {
+		return c.Kind == KindSetDefaults || c.Open != nil && c.Open.Defaults != nil
+	}},
 	{"recording a workflow's goroutines", format.ConcurrentWorkflows.Level(), func(c *Command) bool {
 		return c.Steps != nil && c.Steps.Waits != nil && c.Steps.Waits.Concurrent
 	}},

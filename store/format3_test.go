@@ -47,13 +47,22 @@ func format3Records() map[string]record {
 		Time: 1, Rows: 2, Opened: 3, Class: store.ClassFailed, Retain: 4, KeptFor: 5, KeptAt: 6,
 		Workflows: &store.SegmentWorkflows{IDs: []store.RunID{id}, Steps: 7, Sum: 8},
 	}
+	defaults := store.TaskDefaults{
+		Task: "payroll", Spec: &retained, Meta: []store.Pair{{Key: "k", Value: "v"}}, Unique: "u", Clock: store.Wall, Due: 1, Debounce: &store.Debounce{Key: "d"},
+	}
+	setDefaults := &store.SetDefaults{Session: 1, Tasks: []store.TaskDefaults{defaults}, Started: true}
 	batch.Commands = append(batch.Commands,
 		store.Command{Kind: store.KindReschedule, Reschedule: &store.Reschedule{ID: id}},
 		store.Command{Kind: store.KindDeleteRuns, DeleteRuns: &store.DeleteRuns{
 			AsOf: 1, Runs: []store.DeletedRun{{ID: id, Part: 2, Bytes: 3, Steps: 4, IsStep: true, Signaled: true}},
 		}},
 		store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: 1}},
+		store.Command{Kind: store.KindSetDefaults, Defaults: setDefaults},
 	)
+	records["task-versions"] = &store.TaskVersions{All: []store.TaskVersion{{ID: 1, Defaults: defaults, App: "shop", Gen: 2, Unused: true, Since: 3}}}
+	records["task-session"] = &store.Session{ID: 1, Defaults: []uint64{2}}
+	records["task-open"] = &store.OpenSession{Node: "n", Defaults: setDefaults}
+	records["task-run"] = &store.NewRun{ID: id, ByName: store.Inherits | store.OwnFileFields}
 
 	misuse := &store.Misuse{Fence: 1, Error: "duplicate name"}
 	records["wait-concurrent"] = &store.Waits{Concurrent: true, Misuse: misuse}

@@ -449,6 +449,8 @@ type Session struct {
 	Labels    []Pair `msg:"lb,omitempty"` // see [OpenSession]; immutable, like Resources
 	Resources []Use  `msg:"rs,omitempty"`
 
+	Defaults []uint64 `msg:"td,omitempty"` // sorted IDs of its [TaskVersion] values; immutable; level 3
+
 	Opened  int64  `msg:"o"`           // ns elapsed
 	Seen    int64  `msg:"s"`           // ns elapsed of its last command
 	Acked   uint64 `msg:"a"`           // results with a lower Seq were discarded

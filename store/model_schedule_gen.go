@@ -2608,8 +2608,8 @@ func (z *SegmentWorkflows) Msgsize() (s int) {
 func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(18)
-	var zb0001Mask uint32 /* 18 bits */
+	zb0001Len := uint32(19)
+	var zb0001Mask uint32 /* 19 bits */
 	_ = zb0001Mask
 	if z.Tasks == nil {
 		zb0001Len--
@@ -2639,29 +2639,33 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x100
 	}
-	if z.Ended == false {
+	if z.Defaults == nil {
 		zb0001Len--
-		zb0001Mask |= 0x1000
+		zb0001Mask |= 0x200
 	}
-	if z.Stops == false {
+	if z.Ended == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Results == nil {
+	if z.Stops == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Worker == false {
+	if z.Results == nil {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.Process == 0 {
+	if z.Worker == false {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Patience == 0 {
+	if z.Process == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
+	}
+	if z.Patience == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2726,6 +2730,14 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
+		if (zb0001Mask & 0x200) == 0 { // if not omitted
+			// string "td"
+			o = append(o, 0xa2, 0x74, 0x64)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Defaults)))
+			for za0004 := range z.Defaults {
+				o = msgp.AppendUint64(o, z.Defaults[za0004])
+			}
+		}
 		// string "o"
 		o = append(o, 0xa1, 0x6f)
 		o = msgp.AppendInt64(o, z.Opened)
@@ -2735,45 +2747,45 @@ func (z *Session) MarshalMsg(b []byte) (o []byte, err error) {
 		// string "a"
 		o = append(o, 0xa1, 0x61)
 		o = msgp.AppendUint64(o, z.Acked)
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendBool(o, z.Ended)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "p"
 			o = append(o, 0xa1, 0x70)
 			o = msgp.AppendBool(o, z.Stops)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "r"
 			o = append(o, 0xa1, 0x72)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Results)))
-			for za0004 := range z.Results {
+			for za0005 := range z.Results {
 				// map header, size 2
 				// string "q"
 				o = append(o, 0x82, 0xa1, 0x71)
-				o = msgp.AppendUint64(o, z.Results[za0004].Seq)
+				o = msgp.AppendUint64(o, z.Results[za0005].Seq)
 				// string "r"
 				o = append(o, 0xa1, 0x72)
-				o, err = z.Results[za0004].Result.MarshalMsg(o)
+				o, err = z.Results[za0005].Result.MarshalMsg(o)
 				if err != nil {
-					err = msgp.WrapError(err, "Results", za0004, "Result")
+					err = msgp.WrapError(err, "Results", za0005, "Result")
 					return
 				}
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			o = msgp.AppendBool(o, z.Worker)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "k"
 			o = append(o, 0xa1, 0x6b)
 			o = msgp.AppendUint64(o, z.Process)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendInt64(o, z.Patience)
@@ -2893,6 +2905,25 @@ func (z *Session) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "td":
+			var zb0005 uint32
+			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Defaults")
+				return
+			}
+			if cap(z.Defaults) >= int(zb0005) {
+				z.Defaults = (z.Defaults)[:zb0005]
+			} else {
+				z.Defaults = make([]uint64, zb0005)
+			}
+			for za0004 := range z.Defaults {
+				z.Defaults[za0004], bts, err = msgp.ReadUint64Bytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Defaults", za0004)
+					return
+				}
+			}
 		case "o":
 			z.Opened, bts, err = msgp.ReadInt64Bytes(bts)
 			if err != nil {
@@ -2924,48 +2955,48 @@ func (z *Session) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				return
 			}
 		case "r":
-			var zb0005 uint32
-			zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Results")
 				return
 			}
-			if cap(z.Results) >= int(zb0005) {
-				z.Results = (z.Results)[:zb0005]
+			if cap(z.Results) >= int(zb0006) {
+				z.Results = (z.Results)[:zb0006]
 			} else {
-				z.Results = make([]Kept, zb0005)
+				z.Results = make([]Kept, zb0006)
 			}
-			for za0004 := range z.Results {
-				var zb0006 uint32
-				zb0006, bts, err = msgp.ReadMapHeaderBytes(bts)
+			for za0005 := range z.Results {
+				var zb0007 uint32
+				zb0007, bts, err = msgp.ReadMapHeaderBytes(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Results", za0004)
+					err = msgp.WrapError(err, "Results", za0005)
 					return
 				}
-				for zb0006 > 0 {
-					zb0006--
+				for zb0007 > 0 {
+					zb0007--
 					field, bts, err = msgp.ReadMapKeyZC(bts)
 					if err != nil {
-						err = msgp.WrapError(err, "Results", za0004)
+						err = msgp.WrapError(err, "Results", za0005)
 						return
 					}
 					switch msgp.UnsafeString(field) {
 					case "q":
-						z.Results[za0004].Seq, bts, err = msgp.ReadUint64Bytes(bts)
+						z.Results[za0005].Seq, bts, err = msgp.ReadUint64Bytes(bts)
 						if err != nil {
-							err = msgp.WrapError(err, "Results", za0004, "Seq")
+							err = msgp.WrapError(err, "Results", za0005, "Seq")
 							return
 						}
 					case "r":
-						bts, err = z.Results[za0004].Result.UnmarshalMsg(bts)
+						bts, err = z.Results[za0005].Result.UnmarshalMsg(bts)
 						if err != nil {
-							err = msgp.WrapError(err, "Results", za0004, "Result")
+							err = msgp.WrapError(err, "Results", za0005, "Result")
 							return
 						}
 					default:
 						bts, err = msgp.Skip(bts)
 						if err != nil {
-							err = msgp.WrapError(err, "Results", za0004)
+							err = msgp.WrapError(err, "Results", za0005)
 							return
 						}
 					}
@@ -3015,9 +3046,9 @@ func (z *Session) Msgsize() (s int) {
 	for za0003 := range z.Resources {
 		s += z.Resources[za0003].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
-	for za0004 := range z.Results {
-		s += 1 + 2 + msgp.Uint64Size + 2 + z.Results[za0004].Result.Msgsize()
+	s += 3 + msgp.ArrayHeaderSize + (len(z.Defaults) * (msgp.Uint64Size)) + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 2 + msgp.ArrayHeaderSize
+	for za0005 := range z.Results {
+		s += 1 + 2 + msgp.Uint64Size + 2 + z.Results[za0005].Result.Msgsize()
 	}
 	s += 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Int64Size
 	return

@@ -126,9 +126,11 @@ var specFeatures = []struct {
 	{"Retain", format.RetentionClasses.Level(), "rt", func(s *Spec) bool { return s.Retain > 0 }},
 	{"RetainFailed", format.RetentionClasses.Level(), "rf", func(s *Spec) bool { return s.RetainFailed > 0 }},
 	{"StrictRetry", format.StrictRetry.Level(), "sr", func(s *Spec) bool { return s.StrictRetry }},
-	{"Broadcast", Level2, BroadcastLabel, func(s *Spec) bool {
-		return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
-	}},
+	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
+}
+
+func (s *Spec) broadcasts() bool {
+	return slices.ContainsFunc(s.Labels, func(l Pair) bool { return l.Key == BroadcastLabel })
 }
 
 // Pair is a key-value pair, such as a label or a metadata entry. Wherever the
@@ -203,6 +205,13 @@ func (s *Spec) Copy() *Spec {
 // Encode returns the canonical encoding of s. Equal specs produce the same bytes,
 // so the bytes can serve as the spec's identity.
 func (s *Spec) Encode() []byte { return mustEncode((*encodedRunSpec)(s).MarshalMsg(nil)) }
+
+// SpecTask returns the task of an encoded [Spec] without decoding the rest, or "" if
+// raw is malformed.
+func SpecTask(raw []byte) string {
+	task, _, _ := msgp.ReadStringBytes(seekField(raw, "t"))
+	return task
+}
 
 // MarshalMsg implements [msgp.Marshaler] by writing [Spec.Encode] as one binary value.
 func (s *Spec) MarshalMsg(b []byte) ([]byte, error) {

@@ -25,6 +25,7 @@ type State struct {
 
 	*historySegmentTable
 	*queueTable
+	*taskDefaultsTable
 	*sessionTable
 	*documentTable
 	*runTable
@@ -52,7 +53,8 @@ func NewState() *State {
 		stateMachineContext: shared, historySegmentTable: newHistorySegmentTable(shared), queueTable: newQueueTable(shared),
 		documentTable: newDocumentTable(shared), calendarTable: newCalendarTable(shared), scheduleTable: newScheduleTable(shared),
 	}
-	s.sessionTable = newSessionTable(shared, s.queueTable)
+	s.taskDefaultsTable = newTaskDefaultsTable(shared)
+	s.sessionTable = newSessionTable(shared, s.queueTable, s.taskDefaultsTable)
 	s.runTable = newRunTable(shared, s.queueTable)
 	s.uniqueKeyTable = newUniqueKeyTable(shared, s.runTable)
 	s.stepIndex = newStepIndex(s.runTable)
@@ -98,8 +100,11 @@ func (s *State) Load(img *Image) error {
 		img.Uniques(func(u *Unique) error { s.uniqueKeyTable.load(u); return nil }),
 		img.Calendars(func(c *Calendar) error { s.calendarTable.byName[c.Name] = c; return nil }),
 		img.Records(func(r *Record) error {
-			if r.Space == KeyBreakerSpace {
+			switch r.Space {
+			case KeyBreakerSpace:
 				return s.queueTable.loadKeyBreaker(r)
+			case TaskDefaultsSpace:
+				return s.taskDefaultsTable.load(r)
 			}
 			if !s.audit.load(r) {
 				s.documentTable.load(r)

@@ -13,7 +13,8 @@ import (
 // number until the sender acknowledges the result.
 type sessionTable struct {
 	*stateMachineContext
-	queues *queueTable
+	queues   *queueTable
+	defaults *taskDefaultsTable
 
 	byID          map[uint64]*sessionState
 	dirtySessions map[uint64]struct{}
@@ -25,9 +26,9 @@ type sessionState struct {
 	results map[uint64]Result
 }
 
-func newSessionTable(shared *stateMachineContext, q *queueTable) *sessionTable {
+func newSessionTable(shared *stateMachineContext, q *queueTable, defaults *taskDefaultsTable) *sessionTable {
 	return &sessionTable{
-		stateMachineContext: shared, queues: q,
+		stateMachineContext: shared, queues: q, defaults: defaults,
 		byID: make(map[uint64]*sessionState), dirtySessions: make(map[uint64]struct{}), tasks: make(map[string]struct{}),
 	}
 }
@@ -40,6 +41,9 @@ func (t *sessionTable) load(rec *Session) {
 	ses.Results = nil
 	t.byID[rec.ID] = ses
 	t.queues.slots += ses.capacity()
+	for _, id := range ses.Defaults {
+		t.defaults.holders[id]++
+	}
 }
 
 func (t *sessionTable) addToFlush(f *Flush) {
@@ -103,8 +107,21 @@ func (t *sessionTable) open(o *OpenSession) Result {
 	for _, name := range o.Uses {
 		t.queues.register(name)
 	}
+	if o.Defaults != nil {
+		t.defaults.register(&t.byID[id].Session, o.Defaults)
+	}
 	t.emit(Event{Kind: EventSessionOpened, Session: id})
 	return Result{N: id}
+}
+
+func (t *sessionTable) setDefaults(c *SetDefaults) Result {
+	ses := t.byID[c.Session]
+	if ses == nil || ses.Ended {
+		return Result{Code: CodeNotFound}
+	}
+	t.defaults.register(&ses.Session, c)
+	t.dirtySessions[c.Session] = struct{}{}
+	return Result{}
 }
 
 func (t *sessionTable) stop(e *EndSession) Result {
@@ -123,6 +140,7 @@ func (t *sessionTable) end(e *EndSession) Result {
 		return Result{Code: CodeNotFound}
 	}
 	t.queues.slots -= ses.capacity()
+	t.defaults.release(&ses.Session)
 	delete(t.byID, e.ID)
 	t.dirtySessions[e.ID] = struct{}{}
 	t.emit(Event{Kind: EventSessionEnded, Session: e.ID})

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -22,9 +23,16 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Node     func(Scheduler) *node.Node
 	Settings func(Scheduler) []Setting
 
-	// Task returns the named Task[json.RawMessage, json.RawMessage] and its run
-	// defaults, which are nil unless this node has the handler.
-	Task func(s Scheduler, name string) (task any, defaults *store.Spec)
+	// Task returns a Task[json.RawMessage, json.RawMessage] with the given defaults,
+	// which may be nil. Defaults returns those of a task declared with a []RunOption.
+	Task     func(name string, defaults *store.TaskDefaults) any
+	Defaults func(name string, opts any) (*store.TaskDefaults, error)
+
+	Reconciler func(Scheduler) *reconcile.Reconciler
+
+	// EncodeQueue and DecodeQueue convert to and from the JSON of a scheduler.Queue.
+	EncodeQueue func(store.Queue) ([]byte, error)
+	DecodeQueue func(name string, data []byte) (store.Queue, error)
 
 	// DescribeInput says whether this node's handler of a task rejects input or
 	// ignores some of its fields. The text is empty if it does neither.
@@ -35,7 +43,7 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Replay func(ctx context.Context, recording io.Reader, opts []Option) (Scheduler, []node.ReplayMismatch, error)
 
 	Codec         func(Option) worker.Codec
-	Worker        func([]Option) (node.Config, error) // rejects options that remote workers do not support
+	Worker        func([]Option) (node.Config, *reconcile.WorkerDeclarations, error) // rejects options that remote workers do not support
 	Override      func(TestOverrides) Option
 	Offsite       func(create func() backup.OffsiteUploader) Option
 	BackupKeys    func(crypt.Keys) Option

@@ -85,3 +85,8 @@ const SealedHistory Gate = 3
 // IncrementalBackups lets a periodic backup be an index of parts that it shares with other
 // backups. Before, each was a full copy, and earlier releases can read only those.
 const IncrementalBackups Gate = 3
+
+// TaskDefaults lets nodes and workers register their tasks' defaults, which then apply to
+// runs enqueued by name on any node, and makes a run at-most-once when it is leased to a
+// handler that was declared so. Before, only a node with the handler knew the defaults.
+const TaskDefaults Gate = 3

@@ -25,7 +25,9 @@ func EncodeInputs(ctx context.Context, codec worker.Codec, e *store.Enqueue, max
 			if n.Input, err = worker.Seal(ctx, codec, r, n.Input); err != nil {
 				return err
 			}
-			what = "encoded input"
+			if what = "encoded input"; n.ByName != 0 {
+				n.ByName |= store.OwnIdentity
+			}
 		}
 
 		if len(n.Input) > maxPayload {

@@ -51,6 +51,9 @@ func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue)
 // Submit is like [RunService.Enqueue], but also reports which of the requested
 // runs were skipped or merged into existing ones.
 func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
+	if err := r.ApplyDefaults(ctx, e); err != nil {
+		return store.Result{}, err
+	}
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	trace := r.tel.Traceparent(ctx)
 	if e.AsOf == 0 {

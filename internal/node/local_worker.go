@@ -38,6 +38,8 @@ type localWorker struct {
 	dispatch  *dispatch.Dispatcher
 	client    *session.Client // to a remote leader; nil on a single node
 
+	unregistered *store.SetDefaults // the defaults that the session was opened without, if any
+
 	session uint64
 	pool    *worker.Pool           // nil if the node executes no runs
 	journal *StartedAttemptJournal // nil in memory and on systems without a boot ID
@@ -50,8 +52,15 @@ func (w *localWorker) openSession(ctx context.Context) error {
 	if err := w.releaseUnstarted(ctx); err != nil {
 		return err
 	}
-	var err error
-	if w.session, err = w.replica.raft.OpenSession(ctx, w.sessionRequest()); err != nil || w.journal == nil {
+	open := w.sessionRequest()
+	stores, err := w.replica.canStoreDefaults(ctx)
+	if err != nil {
+		return err
+	}
+	if !stores {
+		w.unregistered, open.Defaults = open.Defaults, nil
+	}
+	if w.session, err = w.replica.raft.OpenSession(ctx, open); err != nil || w.journal == nil {
 		return err
 	}
 	return w.journal.SetSession(w.session)
@@ -78,7 +87,7 @@ func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 }
 
 func (w *localWorker) sessionRequest() store.OpenSession {
-	open := store.OpenSession{Node: w.replica.id, App: w.cfg.App, Gen: w.cfg.Generation}
+	open := store.OpenSession{Node: w.replica.id, App: w.cfg.App, Gen: w.cfg.Generation, Defaults: w.cfg.SetDefaults()}
 	handled := slices.Sorted(maps.Keys(w.cfg.Handlers))
 	enqueued := slices.Clone(w.cfg.Tasks)
 	if w.cfg.hasWorker() {

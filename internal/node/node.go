@@ -72,7 +72,7 @@ func New(cfg Config) (*Node, error) {
 		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), throttle: newThrottle(),
 		waiters: &runWaiters{rescan: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
-	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: AppAuthor(cfg.App, cfg.Generation), clock: cfg.Clock, lifecycle: n.lifecycle}
+	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: AppAuthor(cfg.App, cfg.Generation), clock: cfg.Clock, lifecycle: n.lifecycle, cfg: &n.cfg}
 	n.Replica = replica
 	n.backpressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
 

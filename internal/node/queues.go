@@ -1,7 +1,9 @@
 package node
 
 import (
+	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -31,6 +33,24 @@ func (r *Replica) QueueNames() iter.Seq[string] {
 			}
 		}
 	}
+}
+
+// DeclareQueues stores the queues and tenants that a release of an application declares.
+// It sorts them so that tenants that inherit another's settings (the Like field) are last.
+func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app string, generation uint64) error {
+	slices.SortFunc(all, func(a, b store.Queue) int {
+		return cmp.Or(cmp.Compare(min(len(a.Like), 1), min(len(b.Like), 1)), cmp.Compare(a.Name, b.Name))
+	})
+	for _, q := range all {
+		q.App, q.Gen = app, generation
+		err := r.PutQueue(ctx, q, store.QueueDeclare)
+		if tenant, ok := q.OfTenant(); err != nil && ok {
+			return fmt.Errorf("tenant %q: %w", tenant, err)
+		} else if err != nil {
+			return fmt.Errorf("queue %q: %w", q.Name, err)
+		}
+	}
+	return nil
 }
 
 // DeleteQueue removes a queue's settings, and keeps its runs and its pause. A queue

@@ -13,6 +13,7 @@ import (
 type Registry struct {
 	Handlers      map[string]worker.Handler             // by task
 	Batched       map[string]bool                       // tasks whose handlers process runs in batches
+	Defaults      map[string]*store.TaskDefaults        // of locally handled tasks
 	HandlerQueues []string                              // queues of locally handled tasks
 	Middleware    []Middleware                          // outermost first
 	Tasks         []string                              // tasks enqueued here that have no local handler

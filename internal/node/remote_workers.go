@@ -33,20 +33,27 @@ func (s *RemoteWorkerService) MaxPayload() int { return s.maxPayload }
 //
 // If two processes use the same worker name, the newer replaces the older. The older
 // gets [ErrReplaced] on reconnecting, so that they do not keep evicting each other.
-func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (uint64, error) {
+//
+// hasDefaults is false if open.Defaults was omitted because some node cannot store it.
+func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (id uint64, hasDefaults bool, _ error) {
 	open.Worker = true
+	if stores, err := s.replica.canStoreDefaults(ctx); err != nil {
+		return 0, false, err
+	} else if !stores {
+		open.Defaults = nil
+	}
 	for {
 		if err := s.replica.Read(Linearizable(ctx)); err != nil {
-			return 0, err
+			return 0, false, err
 		}
 
 		newest, nextID := s.newestSession(open.Node)
 		if newest.ID > last && !newest.Ended {
 			switch {
 			case newest.Process == open.Process:
-				return newest.ID, nil // opened by a request whose response was lost
+				return newest.ID, len(newest.Defaults) > 0, nil // opened by a request whose response was lost
 			case last != 0:
-				return 0, ErrReplaced
+				return 0, false, ErrReplaced
 			}
 		}
 
@@ -54,10 +61,10 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 		open.Below = nextID
 		res, err := s.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
 		if err != nil {
-			return 0, callError(err)
+			return 0, false, callError(err)
 		}
 		if res.Code == store.OK {
-			return res.N, nil
+			return res.N, open.Defaults != nil, nil
 		}
 	}
 }

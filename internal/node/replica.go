@@ -22,6 +22,7 @@ type Replica struct {
 	app        string // default author in the audit log; may be empty
 	clock      clock.Clock
 	lifecycle  *lifecycle
+	cfg        *Config // the node's
 
 	storage Storage
 	waiting waitingAttempts // see [Replica.trackWait]

@@ -120,6 +120,9 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err
 	}
+	if err := r.ApplyDefaults(ctx, e); err != nil { // they can scope the unique key
+		return store.RunID{}, err
+	}
 	specs, err := e.ReadSpecs()
 	if err != nil {
 		return store.RunID{}, err
@@ -127,7 +130,7 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 
 	var finished store.RunID
 	for lookup := ctx; ; lookup = Linearizable(ctx) {
-		id, err := r.findExisting(lookup, specs[0], &e.Runs[0])
+		id, err := r.findExisting(lookup, specs[e.Runs[0].Spec], &e.Runs[0])
 		if errors.Is(err, store.ErrNotFound) {
 			start := *e // the log may still read the previous command
 			start.Runs = slices.Clone(e.Runs)

@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // startupSteps returns the startup stages in dependency order.
@@ -214,6 +212,9 @@ func (n *Node) startLoops(ctx context.Context) error {
 // outcome is unknown.
 func (n *Node) declare(ctx context.Context) error {
 	n.worker.logUnreachableLimits()
+	if err := n.registerDefaults(ctx); err != nil {
+		return err
+	}
 
 	for {
 		err := n.declareOnce(ctx)
@@ -227,29 +228,11 @@ func (n *Node) declare(ctx context.Context) error {
 }
 
 func (n *Node) declareOnce(ctx context.Context) error {
-	if err := n.declareQueues(ctx); err != nil || n.cfg.Declare == nil {
+	queues := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
+	if err := n.Replica.DeclareQueues(ctx, queues, n.cfg.App, n.cfg.Generation); err != nil || n.cfg.Declare == nil {
 		return err
 	}
 	return n.cfg.Declare(ctx)
-}
-
-// declareQueues stores the configured queues and tenants. Tenants that inherit
-// another's settings (the Like field) are stored last.
-func (n *Node) declareQueues(ctx context.Context) error {
-	all := slices.Concat(slices.Collect(maps.Values(n.cfg.Queues)), slices.Collect(maps.Values(n.cfg.Tenants)))
-	slices.SortFunc(all, func(a, b store.Queue) int {
-		return cmp.Or(cmp.Compare(min(len(a.Like), 1), min(len(b.Like), 1)), cmp.Compare(a.Name, b.Name))
-	})
-	for _, q := range all {
-		q.App, q.Gen = n.cfg.App, n.cfg.Generation
-		err := n.Replica.PutQueue(ctx, q, store.QueueDeclare)
-		if tenant, ok := q.OfTenant(); err != nil && ok {
-			return fmt.Errorf("tenant %q: %w", tenant, err)
-		} else if err != nil {
-			return fmt.Errorf("queue %q: %w", q.Name, err)
-		}
-	}
-	return nil
 }
 
 func (n *Node) attachWorker() {

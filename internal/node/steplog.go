@@ -76,6 +76,9 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	if steps, err = s.withInheritance(ctx, steps); err != nil {
 		return false, err
 	}
+	if steps, err = s.withDefaults(ctx, steps); err != nil {
+		return false, err
+	}
 	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
 		return false, callError(err)

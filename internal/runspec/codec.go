@@ -29,8 +29,9 @@ type runOptionCodec struct {
 	apply  func(t, defaults *RunTemplate, value any) error // value is from parse, or nil
 	render func(t *RunTemplate) (value any, present bool)
 
-	equal func(a, b *RunTemplate) bool                  // optional; compares the option without rendering it
-	rule  func(spec *store.Spec, attempts uint32) error // optional; see withRule
+	equal   func(a, b *RunTemplate) bool                  // optional; compares the option without rendering it
+	inherit func(t, defaults *RunTemplate)                // optional; replaces a zero value; see [Inherit]
+	rule    func(spec *store.Spec, attempts uint32) error // optional; see withRule
 }
 
 // withRule adds a conflict check to c, the codec of one run option. For example, the
@@ -53,8 +54,9 @@ func scalarCodec[T comparable](jsonType any, field func(*RunTemplate) *T, parse 
 			*field(t), _ = value.(T)
 			return nil
 		},
-		render: func(t *RunTemplate) (any, bool) { return *field(t), *field(t) != zero },
-		equal:  func(a, b *RunTemplate) bool { return *field(a) == *field(b) },
+		render:  func(t *RunTemplate) (any, bool) { return *field(t), *field(t) != zero },
+		equal:   func(a, b *RunTemplate) bool { return *field(a) == *field(b) },
+		inherit: func(t, defaults *RunTemplate) { *field(t) = cmp.Or(*field(t), *field(defaults)) },
 	}
 }
 

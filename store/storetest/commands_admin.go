@@ -290,6 +290,21 @@ func (g *Generator) openSession() store.Command {
 	}}
 }
 
+// setDefaults generates a command that registers a task's defaults, with a new session
+// or for an open one.
+func (g *Generator) setDefaults() store.Command {
+	spec := g.spec()
+	spec.AtMostOnce = g.oneIn(3)
+	set := &store.SetDefaults{Tasks: []store.TaskDefaults{{Task: spec.Task, Spec: spec.Copy()}}, Started: g.oneIn(2)}
+	if g.oneIn(2) {
+		set.Session = g.pickSession()
+		return store.Command{Kind: store.KindSetDefaults, Defaults: set}
+	}
+	c := g.openSession()
+	c.Open.Defaults, c.Open.Gen = set, uint64(g.rng.IntN(3))
+	return c
+}
+
 func (g *Generator) endSession() store.Command {
 	e := &store.EndSession{ID: uint64(g.rng.IntN(40))} // usually a deleted or ended session
 	if g.oneIn(4) {

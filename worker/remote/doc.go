@@ -13,7 +13,8 @@
 //
 // Workers hold no replicated state, do not vote, and cost the nodes little while
 // idle. Use them when handlers need different hardware or dependencies, or must
-// scale independently. Handlers and workflows behave as they do on a node.
+// scale independently. Handlers and workflows behave as they do on a node. Workers
+// register their tasks' defaults, and can declare schedules and queues; see [NewWorker].
 //
 // # Failures
 //

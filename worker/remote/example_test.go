@@ -141,7 +141,7 @@ func ExampleAuthorize() {
 		return nil
 	}))
 	fmt.Println(len(server.GetServiceInfo()), "services")
-	// Output: 3 services
+	// Output: 4 services
 }
 
 // Use Insecure only on a trusted network.
@@ -153,5 +153,5 @@ func ExampleInsecure() {
 	server := grpc.NewServer()
 	remote.Register(server, s, remote.Insecure())
 	fmt.Println(len(server.GetServiceInfo()), "services")
-	// Output: 3 services
+	// Output: 4 services
 }

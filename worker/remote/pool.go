@@ -229,6 +229,8 @@ const (
 	keyHandlers = "handlers"
 	keyFile     = "file"
 	keyError    = "error"
+	keyReason   = "reason"
+	keyTasks    = "tasks"
 
 	keyAddresses = "addresses"
 )

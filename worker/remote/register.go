@@ -38,6 +38,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 		o(svc)
 	}
 	pb.RegisterWorkersServer(to, workersServer{service: svc})
+	pb.RegisterDeclarationsServer(to, declarationsServer{service: svc})
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 }
@@ -47,15 +48,18 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Declarations service: Declare
 	Worker string   // worker name; "" for a client
-	Tasks  []string // tasks that the worker executes or the request enqueues
+	Tasks  []string // tasks that the worker executes, or that the request enqueues or schedules
 }
 
 // Authorize calls f for each request, for example to check the certificate from
 // [peer.FromContext]. An error rejects the request: a gRPC status is returned as
 // is, and anything else as [codes.PermissionDenied]. Requests in a session are
 // authorized under the name of the worker that opened it. Default: allow all.
+//
+// Permission to Open includes registering the defaults of the worker's tasks. With this
+// option, workers cannot declare schedules or queues unless [AuthorizeDeclarations] is set.
 func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
 	return func(s *service) { s.authorize = f }
 }
@@ -65,12 +69,13 @@ func Authorize(f func(ctx context.Context, a Access) error) ServerOption {
 func Insecure() ServerOption { return func(s *service) { s.insecure = true } }
 
 type service struct {
-	s         *scheduler.Scheduler
-	node      *node.Node
-	authorize func(ctx context.Context, a Access) error // nil allows all
-	insecure  bool
-	tokens    tokenVerifier
-	tails     chan struct{} // semaphore for followed logs
+	s                     *scheduler.Scheduler
+	node                  *node.Node
+	authorize             func(ctx context.Context, a Access) error      // nil allows all
+	authorizeDeclarations func(ctx context.Context, d Declaration) error // nil allows all, unless authorize is set
+	insecure              bool
+	tokens                tokenVerifier
+	tails                 chan struct{} // semaphore for followed logs
 }
 
 // serverTimeout limits a request on the node. It is shorter than the client's timeout,
@@ -91,15 +96,22 @@ func (s *service) checkConn(ctx context.Context) error {
 }
 
 func (s *service) admit(ctx context.Context, worker string, tasks ...string) error {
+	method, _ := grpc.Method(ctx)
+	return s.admitAs(ctx, Access{Method: path.Base(method), Worker: worker, Tasks: tasks})
+}
+
+func (s *service) admitAs(ctx context.Context, a Access) error {
 	if err := s.checkConn(ctx); err != nil {
 		return err
 	}
 	if s.authorize == nil {
 		return nil
 	}
+	return denial(s.authorize(ctx, a))
+}
 
-	method, _ := grpc.Method(ctx)
-	err := s.authorize(ctx, Access{Method: path.Base(method), Worker: worker, Tasks: tasks})
+// denial converts the result of an application's authorization function to a gRPC status.
+func denial(err error) error {
 	if _, ok := status.FromError(err); !ok {
 		err = status.Error(codes.PermissionDenied, err.Error())
 	}
@@ -111,14 +123,19 @@ func (s *service) admit(ctx context.Context, worker string, tasks ...string) err
 // admitWorker returns [scheduler.ErrNotFound] for a node's session as well as for an
 // unknown ID. After that error, the caller must not act on id.
 func (s *service) admitWorker(ctx context.Context, id uint64) (store.Session, error) {
-	if err := s.checkConn(ctx); err != nil {
-		return store.Session{}, err
-	}
-	ses, err := s.node.RemoteWorkers.WorkerSession(ctx, id)
+	ses, err := s.workerSession(ctx, id)
 	if err != nil {
 		return store.Session{}, err
 	}
 	return ses, s.admit(ctx, ses.Node, ses.Tasks...)
+}
+
+// workerSession is like admitWorker, but leaves authorization to the caller.
+func (s *service) workerSession(ctx context.Context, id uint64) (store.Session, error) {
+	if err := s.checkConn(ctx); err != nil {
+		return store.Session{}, err
+	}
+	return s.node.RemoteWorkers.WorkerSession(ctx, id)
 }
 
 // admitHolder authorizes a worker's request and verifies that it holds the lease.

@@ -29,6 +29,10 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 	if err := r.checkConn(ctx); err != nil { // MaxPayload is unknown until the node starts
 		return nil, statusOf(err)
 	}
+	if len(q.Runs) > 0 {
+		res, err := r.enqueueNamed(ctx, q)
+		return res, statusOf(err)
+	}
 	calls, tasks, err := readCalls(q.Calls, r.node.RemoteWorkers.MaxPayload())
 	if err == nil {
 		err = r.admit(ctx, "", tasks...)

@@ -43,11 +43,15 @@ type Worker struct {
 	log      *slog.Logger
 	process  uint64 // random ID that makes Open idempotent
 
+	declarations *pb.DeclareRequest // without a session; nil if there are none
+	pending      string             // why some declarations must be repeated, if they must
+
 	streamLoop, reportLoop, logLoop *stall.RetryLoopMonitor
 	chunksSent                      int // progress of sendLogs, whose calls never overlap
 
 	started       atomic.Bool
 	session       atomic.Uint64
+	lacksDefaults atomic.Uint64                  // the session, if the cluster has not stored its task defaults
 	upgradedIn    atomic.Uint64                  // session in which the cluster was at this build's format level
 	clockOffset   atomic.Int64                   // leader's wall clock minus ours, in ns
 	sessionClient atomic.Pointer[session.Client] // nil before the first session is open
@@ -59,8 +63,17 @@ type Worker struct {
 // [scheduler.WithMiddleware], [scheduler.WithDrainTimeout], [scheduler.WithApp],
 // the logger and the OpenTelemetry providers. All invalid settings, including
 // node-only options, are reported together.
+//
+// With WithApp, it also accepts [scheduler.WithSchedule], [scheduler.WithCron],
+// [scheduler.WithScheduleFile], [scheduler.WithZone], [scheduler.WithQueue] and
+// [scheduler.WithPrune]. [Worker.Run] declares them as a node does when it starts; see
+// also [AuthorizeDeclarations]. Schedule files are read once, by NewWorker.
 func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
-	set, err := root.Worker(opts)
+	set, declared, err := root.Worker(opts)
+	var declarations *pb.DeclareRequest
+	if err == nil {
+		declarations, err = encodeDeclarations(declared)
+	}
 	if set.Codec != nil {
 		err = errors.Join(err, fmt.Errorf("WithCodec does not apply to workers; set Config.Codec: %w", scheduler.ErrInvalid))
 	}
@@ -82,7 +95,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	client := newClient(cfg, nodes)
 	set.Codec = client.recordCodec
 	w := &Worker{
-		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, client: client,
+		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, declarations: declarations, client: client,
 		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
 		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
@@ -138,8 +151,8 @@ func (w *Worker) Client() *Client { return w.client }
 // [scheduler.ErrLeaseLost].
 //
 // Run returns nil if every result was recorded. An error either wraps [ErrReplaced],
-// reports a node's rejection of the worker, or lists stuck handlers and unreported
-// results.
+// reports a node's rejection of the worker or its declarations, or lists stuck handlers
+// and unreported results.
 func (w *Worker) Run(ctx context.Context) (err error) {
 	if w.started.Swap(true) {
 		return fmt.Errorf("remote: worker %q has already run; create another with NewWorker: %w", w.name, scheduler.ErrClosed)
@@ -173,6 +186,8 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	wg.Go(func() { _ = pool.Run(work) }) // drain stops it and returns its error
 	wg.Go(func() { client.Run(work) })
 	wg.Go(func() { w.logs.Run(work) })
+	wg.Go(func() { w.registerDefaults(work) })
+	wg.Go(func() { w.repeatDeclarations(work) })
 	lost := make(chan error, 1)
 	wg.Go(func() { lost <- w.maintainSession(work) })
 
@@ -194,6 +209,10 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	}
 	limits, err := w.open(ctx, 0)
 	if err != nil {
+		return nil, err
+	}
+	if err := w.declare(ctx); err != nil { // before any run, which the queues may limit
+		w.closeSession(context.WithoutCancel(ctx))
 		return nil, err
 	}
 	pool, err := worker.New(w.poolConfig(int(limits.MaxPayload)))
@@ -222,11 +241,16 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 
 // open opens a worker session with the cluster. last is the previous session, or 0.
 func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error) {
+	defaults, err := w.encodeDefaults()
+	if err != nil {
+		return nil, err
+	}
 	res := new(pb.OpenResponse)
 	req := &pb.OpenRequest{
 		Name: w.name, Process: w.process, Last: last, Tasks: slices.Sorted(maps.Keys(w.opts.Handlers)), Slots: uint32(w.opts.Slots),
 		Queues: w.opts.HandlerQueues, App: w.opts.App, Generation: w.opts.Generation, Packs: len(w.opts.Batched) > 0,
 		Patience: int64(w.patience), Level: store.FormatLevel, Labels: make(map[string]string), Resources: make(map[string]uint32),
+		DefaultRecords: defaults,
 	}
 	for _, l := range w.opts.WorkerLabels() {
 		req.Labels[l.Key] = l.Value
@@ -242,6 +266,12 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		_, err := w.client.nodes.invokeWithRetry(openCtx, callTimeout, pb.Workers_Open_FullMethodName, req, res)
 		if err == nil {
 			w.session.Store(res.Session)
+			if res.DefaultsStored {
+				w.lacksDefaults.Store(0)
+			} else {
+				w.lacksDefaults.Store(res.Session)
+				w.warnOfMissingDefaults()
+			}
 			return res, nil
 		}
 		if openCtx == first && first.Err() != nil && ctx.Err() == nil {
@@ -298,11 +328,16 @@ func (w *Worker) drain(ctx context.Context, pool *worker.Pool, open bool) error 
 		return err // the leader expires the session
 	}
 	w.drainLogs(ctx)
+	w.closeSession(ctx)
+	return nil
+}
+
+// closeSession ends a session that holds no leases.
+func (w *Worker) closeSession(ctx context.Context) {
 	last, cancel := context.WithTimeout(ctx, retireTimeout)
 	defer cancel()
 	req := &pb.CloseRequest{Session: w.session.Load()}
 	_, _ = w.client.nodes.invokeWithRetry(last, callTimeout, pb.Workers_Close_FullMethodName, req, new(pb.CloseResponse)) // best effort
-	return nil
 }
 
 // Health returns nil while the worker can receive runs and deliver their results. It

@@ -50,17 +50,24 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	if err != nil {
 		return nil, statusOf(err)
 	}
+	defaults, err := w.readDefaults(q.Defaults, q.DefaultRecords, q.Tasks)
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	if defaults != nil {
+		defaults.Started = q.Last == 0
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
-	id, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
+	id, stored, err := w.node.RemoteWorkers.OpenWorker(ctx, store.OpenSession{
 		Node: q.Name, Process: q.Process, Tasks: q.Tasks, Slots: q.Slots, Packs: q.Packs, Uses: q.Queues, App: q.App, Gen: q.Generation,
-		Patience: q.Patience, Labels: labels, Resources: resources,
+		Patience: q.Patience, Labels: labels, Resources: resources, Defaults: defaults,
 	}, q.Last)
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload())}, nil
+	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload()), DefaultsStored: stored}, nil
 }
 
 func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {

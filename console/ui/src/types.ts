@@ -960,6 +960,7 @@ export type Tally = {
 
 export type Task = {
   attempts?: number;
+  defaults?: Record<string, unknown>;
   failed?: number;
   n: number;
   queue?: string;

@@ -507,6 +507,7 @@ export const zh = {
   'no recent starts': '最近没有开始的运行',
   Observer: '观察者',
   'metadata, such as meta.order:4711': '元数据，如 meta.order:4711',
+  'Task defaults': '任务默认选项',
   'task default': '任务的默认队列',
   'skipped if the previous run is unfinished': '若上一个运行未结束则跳过',
   'current run, {d} so far': '当前运行，已耗时 {d}',

@@ -130,7 +130,8 @@ func (e *errorTrackingReader) Read(b []byte) (int, error) {
 }
 
 // redactSnapshot wraps a state snapshot so that personal data is redacted as it is read.
-// It omits replicated documents and the audit log, but keeps circuit breaker state.
+// It omits replicated documents and the audit log, but keeps circuit breaker state and
+// task defaults.
 func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c := *img
 	rd.redact(&c.Meta)
@@ -139,10 +140,19 @@ func (rd *redactor) redactSnapshot(img *store.Image) *store.Image {
 	c.Segments = redactAll(rd, img.Segments)
 	c.Records = func(yield func(*store.Record) error) error {
 		return img.Records(func(r *store.Record) error {
-			if r.Space != store.KeyBreakerSpace {
-				return nil
+			switch r.Space {
+			case store.KeyBreakerSpace:
+				return yield(&store.Record{Space: r.Space, Key: rd.redactString(r.Key, keepPrefix), Data: r.Data})
+			case store.TaskDefaultsSpace:
+				versions := new(store.TaskVersions)
+				if _, err := versions.UnmarshalMsg(r.Data); err != nil {
+					return err
+				}
+				rd.redact(versions)
+				data, err := versions.MarshalMsg(nil)
+				return errors.Join(err, yield(&store.Record{Space: r.Space, Key: r.Key, Data: data}))
 			}
-			return yield(&store.Record{Space: r.Space, Key: rd.redactString(r.Key, keepPrefix), Data: r.Data})
+			return nil
 		})
 	}
 	c.Schedules = func(yield func([]byte) error) error {

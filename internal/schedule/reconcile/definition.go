@@ -25,6 +25,11 @@ type ScheduleDefinition struct {
 	Timeout      time.Duration       // for a custom trigger; 0 means [triggereval.Timeout]
 	ICSFiles     []ICSFile           // the files that the trigger was built from
 	steps        *WorkflowDefinition // set if this definition specifies steps
+
+	// ByName is nonzero until the task's defaults are applied; see [Config.Complete].
+	ByName store.ByName
+	// rebuild returns the definition with the current defaults of its tasks. It may be nil.
+	rebuild func() (*ScheduleDefinition, error)
 }
 
 // Check validates d on its own, without the scheduler's configuration or state.
@@ -130,6 +135,10 @@ type Config struct {
 	// register none.
 	HasTask func(task string) bool
 	NoTasks bool
+
+	registered func(task string) *store.TaskDefaults // see [node.Replica.TaskDefaults]; may be nil
+	adHoc      bool                                  // see [Config.forAdHoc]
+	ofWorker   bool                                  // a remote worker sent the declarations
 }
 
 // TaskDefaults holds a task's default run options and its input validator.

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -111,13 +112,24 @@ func (b *declaredSchedulesBuilder) add(f *schedfile.File, err error, ics icsFile
 		}
 
 		b.positions[e.ID] = e.At("id")
-		d, err := b.cfg.buildDefinition(&schedulePatch{Schedule: e, ics: ics})
+		d, err := b.cfg.buildEntry(e, ics)
 		if err != nil {
 			b.errs = append(b.errs, err)
 			continue
 		}
 		set.Definitions = append(set.Definitions, d)
 	}
+}
+
+// buildEntry builds the definition of a schedule file's entry, without modifying e.
+func (c *Config) buildEntry(e *schedfile.Schedule, ics icsFileImportFunc) (*ScheduleDefinition, error) {
+	entry := *e
+	entry.Positions = maps.Clone(e.Positions)
+	d, err := c.buildDefinition(&schedulePatch{Schedule: &entry, ics: ics})
+	if err == nil {
+		d.rebuild = func() (*ScheduleDefinition, error) { return c.buildEntry(e, ics) }
+	}
+	return d, err
 }
 
 // An icsFileImportFunc imports an iCalendar file that a schedule refers to.

@@ -132,22 +132,6 @@ func definitionOf(sc *store.Schedule) store.Schedule {
 	}
 }
 
-// taskDefaults returns a task's defaults, or the global ones if it has no local handler.
-func (c *Config) taskDefaults(name string) *TaskDefaults {
-	if name == StepsTask {
-		return &TaskDefaults{Spec: runspec.Default(name), CheckInput: func(input []byte) error {
-			_, err := ReadSteps(input)
-			return err
-		}}
-	}
-	if c.Task != nil {
-		if t := c.Task(name); t != nil {
-			return t
-		}
-	}
-	return &TaskDefaults{Spec: runspec.Default(name), CheckInput: acceptAnyInput}
-}
-
 func acceptAnyInput([]byte) error { return nil }
 
 func (p *schedulePatch) applyTrigger(sc *store.Schedule) error {

@@ -35,6 +35,10 @@ type Plan struct {
 // changing anything. If the node has not started, Plan ignores stored schedules and
 // uses now as the current time. The error lists all problems with the schedule files.
 func (r *Reconciler) Plan(ctx context.Context, proposed *Config, started bool, now int64) (*Plan, error) {
+	if proposed = new(*proposed); started {
+		proposed.registered = r.cfg.registered
+	}
+
 	var files *DeclaredSchedules // nil without files or sources
 	if proposed.File != "" || len(proposed.Sources) > 0 {
 		sources := newCachedSources(proposed.Sources)
@@ -226,6 +230,15 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 		inCode[d.Schedule.ID] = inCode[d.Schedule.ID] || d.At.File == ""
 	}
 
+	defs = slices.Clone(defs)
+	for i, d := range defs {
+		if complete, err := c.Complete(d); err != nil {
+			list[i].errs = append(list[i].errs, err)
+		} else {
+			defs[i] = complete
+		}
+	}
+
 	q := r.node.Triggers.Query(ctx)
 	read := func(st *store.State, list []proposedSchedule, defs []*ScheduleDefinition) {
 		for i, d := range defs {
@@ -235,7 +248,7 @@ func (r *Reconciler) checkDefinitions(ctx context.Context, c *Config, defs []*Sc
 			p.env = r.node.Triggers.Env(st.Calendar, &p.sc, q)
 
 			fromFile := d.At.File != ""
-			if fromFile && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
+			if (fromFile || c.ofWorker) && p.old != nil && p.old.App != "" && p.old.App != d.Schedule.App {
 				p.errs = append(p.errs, fmt.Errorf("already declared by app %q: %w", p.old.App, store.ErrConflict))
 			}
 			if fromFile && inCode[d.Schedule.ID] {

@@ -39,14 +39,15 @@ func (r *Reconciler) undeclaredQueue(c *Config, q *store.Queue) bool {
 	_, declared := c.Queues[q.Name]
 	if tenant, ok := q.OfTenant(); ok {
 		_, declared = c.Tenants[tenant]
+		declared = declared || c.ofWorker // only nodes declare tenants
 	}
 	if declared || !q.FromDeclaration() {
 		return false
 	}
 	if q.App == c.App && q.Gen == c.Generation && q.Gen > 0 {
-		return r.node.Replica.SingleNode() // otherwise another node of this release declares it
+		return r.node.Replica.SingleNode() && !c.ofWorker // otherwise another process of this release declares it
 	}
-	return q.App == "" && c.App != "" || q.App == c.App && q.Gen <= c.Generation
+	return q.App == "" && c.App != "" && !c.ofWorker || q.App == c.App && q.Gen <= c.Generation
 }
 
 // prunableQueues returns the undeclared settings that pruning may remove. A tenant stays
@@ -66,16 +67,7 @@ func (r *Reconciler) prunableQueues(stored []store.Queue) (list []store.Queue) {
 // pruneQueues removes or logs the queue and tenant settings that are no longer declared.
 // While any node runs an older application version, removal waits in the background.
 func (r *Reconciler) pruneQueues(ctx context.Context) error {
-	stored, warnings := r.storedQueues(), 0
-	prunable := r.prunableQueues(stored)
-	for _, q := range stored {
-		if r.undeclaredQueue(r.cfg, &q) && !slices.Contains(prunable, q) && warnings < maxUndeclaredWarnings {
-			warnings++
-			kind, name := describeQueue(&q)
-			r.log.Warn("settings are no longer declared but still apply; remove them with SetQueue, SetTenant or WithPrune", keyKind, kind, keyName, name)
-		}
-	}
-	if len(prunable) == 0 {
+	if !r.reviewQueues() {
 		return nil
 	}
 
@@ -88,6 +80,21 @@ func (r *Reconciler) pruneQueues(ctx context.Context) error {
 		})
 	}
 	return err
+}
+
+// reviewQueues logs the undeclared settings that stay, and reports whether there are
+// others to prune.
+func (r *Reconciler) reviewQueues() bool {
+	stored, warnings := r.storedQueues(), 0
+	prunable := r.prunableQueues(stored)
+	for _, q := range stored {
+		if r.undeclaredQueue(r.cfg, &q) && !slices.Contains(prunable, q) && warnings < maxUndeclaredWarnings {
+			warnings++
+			kind, name := describeQueue(&q)
+			r.log.Warn("settings are no longer declared but still apply; remove them with SetQueue, SetTenant or WithPrune", keyKind, kind, keyName, name)
+		}
+	}
+	return len(prunable) > 0
 }
 
 func (r *Reconciler) pruneQueuesOnce(ctx context.Context) (done bool, _ error) {

@@ -17,6 +17,10 @@ import (
 // Errors include [store.ErrInvalid], [store.ErrConflict] on a version mismatch, and
 // [triggereval.ErrUnavailable].
 func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
+	d, err := r.cfg.forAdHoc().Complete(d)
+	if err != nil {
+		return err
+	}
 	if err := r.checkStepsSupported(ctx, d); err != nil {
 		return err
 	}
@@ -49,8 +53,9 @@ func (r *Reconciler) Put(ctx context.Context, d *ScheduleDefinition) error {
 	}
 
 	// Skipping no-op writes speeds up startup with thousands of schedules. It is
-	// safe only on a single node, whose state cannot be stale.
-	if unchanged && r.node.Replica.SingleNode() {
+	// safe only if the state is not stale: on a single node, or for a worker's
+	// declarations, before which the node has caught up.
+	if unchanged && (r.node.Replica.SingleNode() || r.cfg.ofWorker) {
 		return nil
 	}
 
@@ -148,7 +153,7 @@ func (r *Reconciler) Draft(id string, version uint64, fields []byte) (d *Schedul
 		return nil, nil, store.ErrNotFound
 	}
 
-	if d, err = r.cfg.Change(id, old, fields); err != nil {
+	if d, err = r.cfg.forAdHoc().Change(id, old, fields); err != nil {
 		return nil, old, err
 	}
 	if old != nil {

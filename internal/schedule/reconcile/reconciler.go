@@ -38,6 +38,8 @@ type Reconciler struct {
 
 	sourcesErr atomic.Pointer[error] // why sources are failing
 
+	follower defaultsFollower
+
 	// Owned by Start, and then by watchFiles.
 	sources      []*cachedScheduleFile
 	polledAt     time.Time                                // when the sources were last polled
@@ -49,6 +51,7 @@ type Reconciler struct {
 
 // New returns a Reconciler for the schedules and calendars declared in cfg.
 func New(cfg *Config, n *node.Node) *Reconciler {
+	cfg.registered = n.Replica.TaskDefaults
 	return &Reconciler{cfg: cfg, node: n, log: n.Logger(), sources: newCachedSources(cfg.Sources)}
 }
 
@@ -56,6 +59,7 @@ const (
 	keyScheduleID = "schedule_id"
 	keyVersion    = "version"
 	keyError      = "error"
+	keyWorker     = "worker"
 	keyPath       = "path"
 	keySchedules  = "schedules" // a count
 )
@@ -168,11 +172,15 @@ func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition,
 
 // declare stores a schedule, unless it is unchanged since it was last declared.
 func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
+	d, err := r.cfg.Complete(d)
+	if err != nil {
+		return err
+	}
 	attempt := *d
 	stored := r.stored(d.Schedule.ID)
 	attempt.Schedule, attempt.ICSFiles = d.scheduleToStore(stored), nil
 	attempt.Declared = declarationSum(stored, &attempt.Schedule, d.Canary)
-	err := r.Put(ctx, &attempt)
+	err = r.Put(ctx, &attempt)
 	if attempt.Canary != nil && errors.Is(err, store.ErrNotFound) { // a new schedule has no baseline for a canary
 		attempt.Canary = nil
 		err = r.Put(ctx, &attempt)
@@ -180,6 +188,8 @@ func (r *Reconciler) declare(ctx context.Context, d *ScheduleDefinition) error {
 	if err != nil {
 		return err
 	}
+
+	r.follow(d, attempt.Declared)
 
 	current := r.stored(d.Schedule.ID)
 	switch {

@@ -133,6 +133,12 @@ func (r *Reconciler) declareChanged(ctx context.Context, defs []*ScheduleDefinit
 		}
 	}
 
+	for id := range r.fingerprints {
+		if _, declared := fingerprints[id]; !declared {
+			r.follower.forget(id)
+		}
+	}
+
 	if r.deferred, err = r.declareAll(ctx, changed, &r.filesDeferred); err != nil {
 		return err
 	}
@@ -154,10 +160,13 @@ func (r *Reconciler) rejectFiles(err error) {
 // up front, so that invalid files change nothing. It joins all errors.
 func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) {
 	set, err := r.cfg.ReadFiles(r.cfg.File, r.sources...)
-	errs := []error{err}
-	timeout := triggereval.Timeout
+	return set, schedfile.Join(append([]error{err}, r.validate(ctx, set.Definitions)...)...)
+}
 
-	for _, p := range r.checkDefinitions(ctx, r.cfg, set.Definitions, true) {
+// validate returns the reasons for which storing defs would fail.
+func (r *Reconciler) validate(ctx context.Context, defs []*ScheduleDefinition) (errs []error) {
+	timeout := triggereval.Timeout
+	for _, p := range r.checkDefinitions(ctx, r.cfg, defs, true) {
 		err := r.checkFires(ctx, &p, timeout)
 		switch {
 		case err == nil:
@@ -176,10 +185,13 @@ func (r *Reconciler) readFiles(ctx context.Context) (*DeclaredSchedules, error) 
 			if inner, ok := errors.AsType[*schedfile.Error](err); ok { // use the more precise position
 				at, err = inner.Pos, inner.Err
 			}
-			errs = append(errs, &schedfile.Error{Pos: at, Err: fmt.Errorf("schedule %q: %w", p.sc.ID, err)})
+			if err = fmt.Errorf("schedule %q: %w", p.sc.ID, err); at.File != "" {
+				err = &schedfile.Error{Pos: at, Err: err}
+			}
+			errs = append(errs, err)
 		}
 	}
-	return set, schedfile.Join(errs...)
+	return errs
 }
 
 // onlyRunsDiffer reports whether two schedules are equal apart from the task, options,

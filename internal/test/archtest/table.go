@@ -50,7 +50,7 @@ var Escapement = ImportPolicy{
 		}},
 
 		// Gives other public packages access to the root's internals.
-		{Path: "internal/bridge", May: []string{"internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
+		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
 		{Path: "internal/workflow", May: []string{"internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec"}},
@@ -122,6 +122,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
 			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "worker/remote/remotepb",
+			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse",
 		}},
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
@@ -147,7 +148,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/backup/objstore", May: []string{"internal/backup/crypt", "cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive", "internal/backup/parts"}},
 		{Path: "internal/backup/s3", May: []string{"store", "internal/backup/objstore"}},
 		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
-		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec"}},
+		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec", "worker/remote"}},
 		{Path: "examples/...", May: []string{
 			".", "offsite", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
 			"engine/cron", "dag", "store", "examples/demo/shop", "internal/service",

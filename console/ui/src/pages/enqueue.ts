@@ -27,6 +27,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
   const duplicates = useDuplicateOptions();
   const dispatch = useDispatchOptions();
   const template = useInputTemplate(task.value);
+  const defaults = Object.entries(tasks.find(x => x.task === task.value)?.defaults ?? {});
   const sent = useRef({ request: '', key: '' });
 
   let payload: unknown;
@@ -62,6 +63,7 @@ function Enqueue({ first, close }: { first: string; close: () => void }) {
         h('span.field', input(task, { list: 'tasks', autofocus: !first, spellcheck: false, class: 'mono', placeholder: 'email.send' })),
         h('datalist', { id: 'tasks' }, tasks.map(x => h('option', { key: x.task, value: x.task }))),
       ),
+      defaults.length > 0 && h('small.break', t('Task defaults'), ': ', h('span.mono', defaults.map(([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`).join(', '))),
       h(
         'label.block',
         t('Input'),

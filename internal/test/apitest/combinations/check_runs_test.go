@@ -26,6 +26,9 @@ func (w *world) checkIdentity() {
 			!o.has("Debounce") && o.has("key") && v.Key != o.text("key"):
 			w.violateLocked("identity", "%v has the task %s, queue %s, priority %v and key %q", x, v.Task, v.Queue, v.Priority, v.Key)
 		}
+		if got := v.Options["retain_failed"]; !o.has("retain_failed") && !o.has("Debounce") && w.taskDefaults != (got == defaultRetention.String()) {
+			w.violateLocked("identity", "%v has retain_failed %v (task defaults: %t)", x, got, w.taskDefaults)
+		}
 		for key, want := range meta {
 			if v.Meta[key] != want {
 				w.violateLocked("identity", "%v has the metadata %v, want %v", x, v.Meta, meta)

@@ -58,11 +58,21 @@ func (c *call) bind(tenant string) scheduler.Call {
 
 func (c *call) result() result { return fmt.Append(nil, c.n) }
 
+// defaultRetention is the task default that [world.checkIdentity] looks for.
+const defaultRetention = 1000 * time.Hour
+
 // handlers returns the handlers of a process.
 func (w *world) handlers(p *process) []scheduler.Option {
+	var defaults []scheduler.RunOption
+	if w.taskDefaults {
+		defaults = append(defaults, scheduler.RetainFailed(defaultRetention))
+	}
+	workTask, flowTask, batchTask := scheduler.NewTask[input, result](workTask.Name(), defaults...),
+		scheduler.NewTask[input, result](flowTask.Name(), defaults...), scheduler.NewTask[input, result](batchTask.Name(), defaults...)
+
 	work := scheduler.WithHandler(workTask, func(ctx context.Context, in input) (result, error) { return w.work(ctx, p, in) })
 	if p.release.strict {
-		work = scheduler.WithHandler(scheduler.NewTask[strictInput, result](workTask.Name()),
+		work = scheduler.WithHandler(scheduler.NewTask[strictInput, result](workTask.Name(), defaults...),
 			func(ctx context.Context, in strictInput) (result, error) { return w.work(ctx, p, in.input) })
 	}
 	return []scheduler.Option{

@@ -43,6 +43,10 @@ type world struct {
 	poisoned   chan *process // see [world.requestCrash]
 	schedules  []schedule
 	everStrict bool
+
+	// Half of the seeds have each of these features.
+	taskDefaults   bool // handlers are declared with defaults, which calls get by name
+	workersDeclare bool // remote workers declare the queues too
 }
 
 // A process is one incarnation of a host.
@@ -104,6 +108,7 @@ func newWorld(t *testing.T, seed uint64, p *plan) *world {
 		plan: p, trace: trace{runs: make(map[scheduler.RunID]*run)}, observed: make(map[string]string),
 		t: t, choices: rand.New(rand.NewPCG(seed, 1)), net: sim.NewNetwork(seed, sim.LinkConfig{Latency: time.Millisecond}),
 		disks: make(map[string]*sim.Disk), processes: make([]*process, len(p.hosts)), poisoned: make(chan *process),
+		taskDefaults: seed&1 == 0, workersDeclare: seed&2 == 0,
 	}
 	for _, h := range p.hosts[:p.nodes] {
 		w.disks[h.name] = sim.NewDisk(seed, time.Millisecond, 0)
@@ -222,12 +227,17 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 	return p, opts
 }
 
+func (r *release) queueOptions() (opts []scheduler.Option) {
+	for name, q := range r.queues {
+		opts = append(opts, scheduler.WithQueue(name, q))
+	}
+	return opts
+}
+
 func (w *world) startNode(i int) (err error) {
 	p, opts := w.newProcess(w.hosts[i])
 	declarations := append(w.handlers(p), scheduler.WithTasks(workTask.Name(), batchTask.Name(), flowTask.Name()))
-	for name, q := range w.release.queues {
-		declarations = append(declarations, scheduler.WithQueue(name, q))
-	}
+	declarations = append(declarations, w.release.queueOptions()...)
 	for name, t := range w.release.tenants {
 		declarations = append(declarations, scheduler.WithTenant(name, t))
 	}
@@ -284,6 +294,12 @@ func (w *world) startWorker(i int) error {
 	}
 	if w.codec {
 		cfg.Codec = base64Codec{}
+	}
+	if w.workersDeclare {
+		opts = append(opts, w.release.queueOptions()...)
+	}
+	if w.workersDeclare && w.release.prune {
+		opts = append(opts, scheduler.WithPrune())
 	}
 	worker, err := remote.NewWorker(cfg, append(opts, w.handlers(p)...)...)
 	if err != nil {

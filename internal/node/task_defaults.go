@@ -1,0 +1,244 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// TaskDefaults returns the defaults of runs that name task without its definition, or
+// nil if there are none or the node has not started. They are the ones registered with the
+// cluster. Until it can store them, they are those of this node's handler.
+func (r *Replica) TaskDefaults(task string) *store.TaskDefaults {
+	if _, raft := r.identity(); raft == nil {
+		return nil
+	}
+	d, _ := r.lookUpDefaults(task)
+	return d
+}
+
+// CurrentTaskDefaults is like [Replica.TaskDefaults], but catches up with the leader if
+// the task is unknown, since its first worker may have just connected to another node.
+// It fails unless the node accepts calls.
+func (r *Replica) CurrentTaskDefaults(ctx context.Context, task string) (*store.TaskDefaults, error) {
+	if err := r.lifecycle.Check(); err != nil {
+		return nil, err
+	}
+	return r.currentDefaults(ctx, task)
+}
+
+func (r *Replica) currentDefaults(ctx context.Context, task string) (*store.TaskDefaults, error) {
+	d, known := r.lookUpDefaults(task)
+	if known || r.singleNode {
+		return d, nil
+	}
+	if err := r.AwaitAllWrites(ctx); err != nil {
+		return nil, err
+	}
+	d, _ = r.lookUpDefaults(task)
+	return d, nil
+}
+
+func (r *Replica) lookUpDefaults(task string) (d *store.TaskDefaults, known bool) {
+	_, now := r.Now()
+	r.View(func(st *store.State) {
+		d = st.TaskDefaults(task, now)
+		known = d != nil || st.KnownTask(task)
+	})
+	if d == nil {
+		d = r.cfg.Defaults[task]
+	}
+	return d, known
+}
+
+// ApplyDefaults completes the runs in e that name their task without its definition.
+// It has no effect on the others, or if it is repeated.
+func (r *RunService) ApplyDefaults(ctx context.Context, e *store.Enqueue) error {
+	b := defaultsApplier{replica: r.replica, specs: slices.Clip(e.Specs)}
+	for i := range e.Runs {
+		n := &e.Runs[i]
+		if n.ByName == 0 {
+			continue
+		}
+		d, err := b.apply(ctx, n)
+		if err != nil {
+			return err
+		}
+		if d != nil && e.Signal == nil { // the caller identifies the run that a signal starts
+			runspec.InheritEnqueue(n, d)
+		}
+		n.ByName, e.Specs = 0, b.specs
+	}
+	return nil
+}
+
+// withDefaults is like [RunService.ApplyDefaults] for workflow steps. It returns a copy
+// if any step names its task, since the workflow may send add again.
+func (s workflowStepStore) withDefaults(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
+	if !slices.ContainsFunc(add.Steps, func(n store.NewStep) bool { return n.Run.ByName != 0 }) {
+		return add, nil
+	}
+	add = new(*add)
+	add.Steps = slices.Clone(add.Steps)
+	b := defaultsApplier{replica: s.replica, specs: slices.Clip(add.Specs)}
+	for i := range add.Steps {
+		n := &add.Steps[i]
+		if n.Run.ByName != 0 && n.Step.Kind == store.StepTask {
+			if _, err := b.apply(ctx, &n.Run); err != nil {
+				return nil, fmt.Errorf("step %q: %w", n.Step.Name, err)
+			}
+		}
+		n.Run.ByName = 0
+	}
+	add.Specs = b.specs
+	return add, nil
+}
+
+// A defaultsApplier applies task defaults to the runs of one command.
+type defaultsApplier struct {
+	replica *Replica
+	specs   [][]byte // the command's, followed by the completed ones
+
+	last completedSpec // most commands have only one
+	done map[specRequest]completedSpec
+}
+
+type specRequest struct {
+	index uint32
+	set   store.ByName
+}
+
+type completedSpec struct {
+	of       specRequest
+	index    uint32
+	defaults *store.TaskDefaults // nil if they are empty
+}
+
+// apply completes n's options, key and metadata. It returns the defaults, or nil if
+// they are empty.
+func (b *defaultsApplier) apply(ctx context.Context, n *store.NewRun) (*store.TaskDefaults, error) {
+	if q := (specRequest{n.Spec, n.ByName}); q != b.last.of {
+		if b.last.of.set != 0 {
+			if b.done == nil {
+				b.done = make(map[specRequest]completedSpec)
+			}
+			b.done[b.last.of] = b.last
+		}
+		var found bool
+		if b.last, found = b.done[q]; !found {
+			var err error
+			if b.last, err = b.complete(ctx, q); err != nil {
+				return nil, err
+			}
+		}
+	}
+
+	d := b.last.defaults
+	if d == nil {
+		return nil, nil
+	}
+	n.Spec, n.Meta = b.last.index, runspec.InheritMeta(n.Meta, n.ByName, d)
+	if d.Spec != nil && n.ByName&store.OwnFileFields == 0 {
+		n.Key = cmp.Or(n.Key, d.Spec.Key)
+	}
+	return d, nil
+}
+
+func (b *defaultsApplier) complete(ctx context.Context, q specRequest) (c completedSpec, err error) {
+	c.of = q
+	if uint64(q.index) >= uint64(len(b.specs)) {
+		return c, nil // Apply rejects the run
+	}
+	raw := b.specs[q.index]
+	d, err := b.replica.currentDefaults(ctx, store.SpecTask(raw))
+	if err != nil || d == nil || d.Empty() {
+		return c, err
+	}
+
+	own, err := new(store.Specs).Intern(raw)
+	if err != nil {
+		return c, fmt.Errorf("run options: %v: %w", err, store.ErrInvalid)
+	}
+	spec, err := runspec.Inherit(own, q.set, d)
+	if err != nil {
+		return c, fmt.Errorf("defaults of task %q: %w", d.Task, err)
+	}
+	spec.Key = own.Key // runs with different keys share a spec
+	c.index, c.defaults = uint32(len(b.specs)), d
+	b.specs = append(b.specs, spec.Encode())
+	return c, nil
+}
+
+// SetDefaults returns the command that registers the defaults of c's handlers, or nil if
+// there are none.
+func (c *Config) SetDefaults() *store.SetDefaults {
+	if len(c.Defaults) == 0 {
+		return nil
+	}
+	set := &store.SetDefaults{Started: true}
+	for _, task := range slices.Sorted(maps.Keys(c.Defaults)) {
+		set.Tasks = append(set.Tasks, *c.Defaults[task])
+	}
+	return set
+}
+
+// canStoreDefaults reports whether every node can store task defaults.
+func (r *Replica) canStoreDefaults(ctx context.Context) (bool, error) {
+	err := r.RequireLevel(ctx, format.TaskDefaults.Level(), "")
+	if errors.Is(err, store.ErrFormatLevel) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// SetDefaults registers the task defaults of an open session.
+//
+// Errors: [store.LevelError]; [store.ErrNotFound] if the session has ended.
+func (r *Replica) SetDefaults(ctx context.Context, c *store.SetDefaults) error {
+	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindSetDefaults, Defaults: c})
+	if err != nil {
+		return callError(err)
+	}
+	return ResultError(res)
+}
+
+// upgradePollInterval is how often a node checks whether it can register its defaults.
+const upgradePollInterval = 5 * time.Second
+
+// registerDefaults registers the task defaults that the node's session was opened
+// without. A single node reaches its format level with its first write. A cluster may
+// take until its last node is upgraded, so that case continues in the background.
+func (n *Node) registerDefaults(ctx context.Context) error {
+	set := n.worker.unregistered
+	if set == nil {
+		return nil
+	}
+	set.Session = n.worker.session
+	if format.TaskDefaults.Open(n.Replica) {
+		return n.Replica.SetDefaults(ctx, set)
+	}
+	if n.Replica.singleNode {
+		return nil // it is held at an older level
+	}
+
+	n.Go(func(ctx context.Context) {
+		for clock.Sleep(ctx, upgradePollInterval) {
+			if !format.TaskDefaults.Open(n.Replica) {
+				continue
+			}
+			if err := n.Replica.SetDefaults(ctx, set); err == nil || errors.Is(err, store.ErrNotFound) {
+				return
+			}
+		}
+	})
+	return nil
+}

@@ -1,0 +1,49 @@
+package store
+
+// TaskDefaults holds the options that a task was declared with. They apply to runs
+// that are enqueued or scheduled by name. A value is immutable once it is stored.
+type TaskDefaults struct {
+	Task   string `msg:"t"`
+	Spec   *Spec  `msg:"s,omitempty"` // nil if all its options are the built-in ones
+	Meta   []Pair `msg:"m,omitempty"`
+	Unique string `msg:"u,omitempty"`
+	Clock  Clock  `msg:"k,omitempty"` // with Due, as in [NewRun]
+	Due    int64  `msg:"d,omitempty"`
+
+	// Debounce has no Key if it only supplies MaxDelay to debounced calls.
+	Debounce *Debounce `msg:"db,omitempty"`
+}
+
+// Empty reports whether d sets no option.
+func (d *TaskDefaults) Empty() bool {
+	return d.Spec == nil && len(d.Meta) == 0 && d.Unique == "" && d.Due == 0 && d.Debounce == nil
+}
+
+// SetDefaults registers the defaults of a session's tasks, in place of any that the
+// session registered before. It requires format level 3.
+type SetDefaults struct {
+	Session uint64         `msg:"s,omitempty"` // ignored in an [OpenSession]
+	Tasks   []TaskDefaults `msg:"t"`
+	Started bool           `msg:"f,omitempty"` // the process has just started, rather than reconnected
+}
+
+// TaskDefaultsSpace is the [Record] namespace of task defaults. The record's key is the
+// task's name, and its data is an encoded [TaskVersions].
+const TaskDefaultsSpace = "\x01task-defaults"
+
+// TaskVersions lists the competing definitions of a task, the preferred one first.
+// Only the first can be without a session.
+type TaskVersions struct {
+	All []TaskVersion `msg:"v"`
+}
+
+// A TaskVersion is a task's defaults as one release of an application declares them.
+type TaskVersion struct {
+	ID       uint64       `msg:"i"` // hash of the next three fields; see [Session].Defaults
+	Defaults TaskDefaults `msg:"d"`
+	App      string       `msg:"y,omitempty"`
+	Gen      uint64       `msg:"g,omitempty"`
+
+	Unused bool  `msg:"x,omitempty"` // no session has this version
+	Since  int64 `msg:"e,omitempty"` // ns elapsed at which Unused last changed
+}

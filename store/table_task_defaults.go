@@ -1,0 +1,178 @@
+package store
+
+import (
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/cespare/xxhash/v2"
+	"github.com/tinylib/msgp/msgp"
+)
+
+// taskDefaultsTable selects each task's defaults among those that sessions register.
+//
+// During a deploy, a task has several versions. They are ranked by generation within an
+// application, and otherwise by which one a starting process introduced last. The first
+// applies. It outlives its sessions, until another version has had sessions in its
+// absence for takeoverDelay, as after a rollback. A reconnect or a restart therefore
+// changes nothing.
+type taskDefaultsTable struct {
+	*stateMachineContext
+	byTask  map[string][]TaskVersion // immutable slices; see [TaskVersions]
+	taskOf  map[uint64]string        // by version ID
+	holders map[uint64]int           // number of sessions, by version ID
+}
+
+// takeoverDelay, in ns, is longer than it takes to restart a process or to reconnect.
+const takeoverDelay = int64(time.Minute)
+
+func newTaskDefaultsTable(shared *stateMachineContext) *taskDefaultsTable {
+	return &taskDefaultsTable{
+		stateMachineContext: shared,
+		byTask:              make(map[string][]TaskVersion), taskOf: make(map[uint64]string), holders: make(map[uint64]int),
+	}
+}
+
+func (t *taskDefaultsTable) load(r *Record) error {
+	var versions TaskVersions
+	if _, err := versions.UnmarshalMsg(r.Data); err != nil || len(versions.All) == 0 {
+		return fmt.Errorf("%w: defaults of task %q: %v", ErrFormat, r.Key, err)
+	}
+	t.index(r.Key, versions.All)
+	return nil
+}
+
+// register replaces the versions that ses holds.
+func (t *taskDefaultsTable) register(ses *Session, c *SetDefaults) {
+	ids := make([]uint64, len(c.Tasks))
+	for i, d := range c.Tasks {
+		encoded := msgp.AppendUint64(msgp.AppendString(mustEncode(d.MarshalMsg(nil)), ses.App), ses.Gen)
+		ids[i] = xxhash.Sum64(encoded)
+		if t.holders[ids[i]]++; t.holders[ids[i]] == 1 {
+			t.add(TaskVersion{ID: ids[i], Defaults: d, App: ses.App, Gen: ses.Gen, Since: t.meta.Elapsed}, c.Started)
+		}
+	}
+	t.release(ses)
+	slices.Sort(ids)
+	ses.Defaults = ids
+}
+
+// add ranks a version that has gained its first session.
+func (t *taskDefaultsTable) add(v TaskVersion, started bool) {
+	task := v.Defaults.Task
+	all := slices.Clone(afterTakeover(t.byTask[task], t.meta.Elapsed))
+	if len(all) > 0 && all[0].ID == v.ID {
+		all[0] = v
+		t.store(task, all)
+		return
+	}
+
+	at := len(all)
+	if started {
+		at = 0
+	}
+	for i, other := range all {
+		if other.App == v.App && other.Gen > v.Gen {
+			at = max(at, i+1)
+		}
+	}
+	if older := slices.IndexFunc(all, func(other TaskVersion) bool { return other.App == v.App && other.Gen < v.Gen }); older >= 0 {
+		at = min(at, older)
+	}
+	if at == 0 && len(all) > 0 && all[0].Unused {
+		all = all[1:]
+	}
+	t.store(task, slices.Insert(all, at, v))
+}
+
+// release removes ses from the holders of its versions.
+func (t *taskDefaultsTable) release(ses *Session) {
+	for _, id := range ses.Defaults {
+		if t.holders[id]--; t.holders[id] > 0 {
+			continue
+		}
+		delete(t.holders, id)
+
+		task := t.taskOf[id]
+		all := slices.Clone(afterTakeover(t.byTask[task], t.meta.Elapsed))
+		switch i := slices.IndexFunc(all, func(v TaskVersion) bool { return v.ID == id }); {
+		case i == 0:
+			all[0].Unused, all[0].Since = true, t.meta.Elapsed
+			t.store(task, all)
+		case i > 0:
+			t.store(task, slices.Delete(all, i, i+1))
+		}
+	}
+}
+
+// afterTakeover returns all without its first version, if the second has replaced it by now.
+func afterTakeover(all []TaskVersion, now int64) []TaskVersion {
+	if len(all) > 1 && all[0].Unused && now-max(all[0].Since, all[1].Since) >= takeoverDelay {
+		return all[1:]
+	}
+	return all
+}
+
+func (t *taskDefaultsTable) store(task string, all []TaskVersion) {
+	t.index(task, all)
+	row := taskDefaultsRecord(task, all)
+	t.dirty.Records[row.ID()] = row
+}
+
+func (t *taskDefaultsTable) index(task string, all []TaskVersion) {
+	for _, v := range t.byTask[task] {
+		delete(t.taskOf, v.ID)
+	}
+	for _, v := range all {
+		t.taskOf[v.ID] = task
+	}
+	t.byTask[task] = all
+}
+
+func taskDefaultsRecord(task string, all []TaskVersion) *Record {
+	return &Record{Space: TaskDefaultsSpace, Key: task, Data: mustEncode((&TaskVersions{all}).MarshalMsg(nil))}
+}
+
+func (t *taskDefaultsTable) taskDefaultsRecords() (records []*Record) {
+	for task, all := range t.byTask { // order does not matter
+		records = append(records, taskDefaultsRecord(task, all))
+	}
+	return records
+}
+
+// specFor returns the options with which ses executes a run that has spec. A handler
+// that was declared as at-most-once is never repeated, even for a run that predates the
+// declaration or was created from another definition of the task.
+func (t *taskDefaultsTable) specFor(ses *Session, spec *Spec) *Spec {
+	if spec.AtMostOnce || len(ses.Defaults) == 0 {
+		return spec
+	}
+	all := t.byTask[spec.Task]
+	for i := range all {
+		declared := all[i].Defaults.Spec
+		if declared == nil || !declared.AtMostOnce {
+			continue
+		}
+		// A broadcast's coordinator does not call the handler.
+		if _, holds := slices.BinarySearch(ses.Defaults, all[i].ID); holds && !spec.broadcasts() {
+			spec = spec.Copy()
+			spec.AtMostOnce, spec.Preemptible, spec.Retry.Attempts = true, false, 1
+			return t.specs.internSpec(spec)
+		}
+	}
+	return spec
+}
+
+// TaskDefaults returns a task's registered defaults at the elapsed time now, or nil.
+func (t *taskDefaultsTable) TaskDefaults(task string, now int64) *TaskDefaults {
+	all := afterTakeover(t.byTask[task], max(now, t.meta.Elapsed))
+	if len(all) == 0 {
+		return nil
+	}
+	return &all[0].Defaults
+}
+
+// TasksWithDefaults yields the tasks that have registered defaults, in no order.
+func (t *taskDefaultsTable) TasksWithDefaults() iter.Seq[string] { return maps.Keys(t.byTask) }

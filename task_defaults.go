@@ -1,0 +1,65 @@
+package scheduler
+
+import (
+	"bytes"
+	"encoding/json"
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// byName returns the flags with which the node completes s from the task's registered
+// defaults, or zero if s comes from a full definition of the task.
+func (s *runSettings) byName() store.ByName {
+	if s.own&store.Inherits == 0 {
+		return 0
+	}
+	return s.own
+}
+
+// asDefaults converts the settings of a task to the form in which they are registered.
+func (s *runSettings) asDefaults() *store.TaskDefaults {
+	d := &store.TaskDefaults{Task: s.spec.Task, Meta: s.meta, Unique: s.unique}
+	if builtIn := runspec.Default(d.Task); !bytes.Equal(s.spec.Encode(), builtIn.Encode()) {
+		d.Spec = s.spec.Copy()
+	}
+	if clock, due := s.due(); due != 0 {
+		d.Clock, d.Due = clock, due
+	}
+	if s.debounce != nil || s.debounceMax > 0 {
+		d.Debounce = &store.Debounce{MaxDelay: int64(s.debounceMax)}
+		if s.debounce != nil {
+			d.Debounce.Key, d.Debounce.Delay = s.debounce.Key, s.debounce.Delay
+		}
+	}
+	return d
+}
+
+// taskWithDefaults returns the definition of a task that has the defaults d, which may be nil.
+func taskWithDefaults(name string, d *store.TaskDefaults) Task[json.RawMessage, json.RawMessage] {
+	s := newSettings(name)
+	if d != nil {
+		s.spec, s.meta, s.unique = *runspec.TemplateOf(d).Spec, d.Meta, d.Unique
+		if d.Clock == store.Wall {
+			s.at = time.Unix(0, d.Due)
+		} else {
+			s.delay = time.Duration(d.Due)
+		}
+		if b := d.Debounce; b != nil {
+			if s.debounceMax = time.Duration(b.MaxDelay); b.Key != "" {
+				s.debounce = &store.Debounce{Key: b.Key, Delay: b.Delay}
+			}
+		}
+		s.check(s.checkDebounce(s.debounce))
+	}
+	s.encode()
+	return Task[json.RawMessage, json.RawMessage]{name, s}
+}
+
+// defaultsOf returns the defaults of a task that is declared with opts.
+func defaultsOf(name string, opts []RunOption) (*store.TaskDefaults, error) {
+	s := newSettings(name)
+	s.apply(opts)
+	return s.asDefaults(), s.err
+}

@@ -1,0 +1,169 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"go.opentelemetry.io/otel/propagation"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
+	"github.com/escapement-go/scheduler/internal/textparse"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// enqueueNamed serves an enqueue request from a client without Go's task definitions.
+func (r runsServer) enqueueNamed(ctx context.Context, q *pb.EnqueueRequest) (*pb.EnqueueResponse, error) {
+	if len(q.Calls) > 0 {
+		return nil, fmt.Errorf("an enqueue request must not have both calls and runs: %w", scheduler.ErrInvalid)
+	}
+	var tasks []string
+	for _, run := range q.Runs {
+		tasks = append(tasks, run.Task)
+	}
+	if err := r.admit(ctx, "", slices.Compact(slices.Sorted(slices.Values(tasks)))...); err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	calls := make([]scheduler.Call, len(q.Runs))
+	for i, run := range q.Runs {
+		var err error
+		if calls[i], err = r.callOf(ctx, run); err != nil {
+			return nil, fmt.Errorf("enqueue %q: %w", run.Task, err)
+		}
+	}
+	results, err := r.s.EnqueueEach(propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent}), calls)
+	if err != nil {
+		return nil, err
+	}
+
+	out := new(pb.EnqueueResponse)
+	for i, res := range results {
+		out.Runs = append(out.Runs, res.ID[:])
+		if res.Outcome != scheduler.EnqueueCreated {
+			out.Existing = append(out.Existing, &pb.ExistingRun{Call: uint32(i), Run: res.ID[:], Merged: res.Outcome == scheduler.EnqueueMerged})
+		}
+	}
+	return out, nil
+}
+
+func (r runsServer) callOf(ctx context.Context, run *pb.NamedRun) (scheduler.Call, error) {
+	opts, err := parseRunOptions(run.Options)
+	switch {
+	case err != nil:
+		return scheduler.Call{}, err
+	case run.Task == scheduler.StepsTask: // its steps would escape authorization
+		return scheduler.Call{}, fmt.Errorf("the task is reserved for schedules: %w", scheduler.ErrInvalid)
+	case len(run.Id) != 0 && len(run.Id) != len(scheduler.RunID{}):
+		return scheduler.Call{}, fmt.Errorf("run ID has %d bytes, want 16: %w", len(run.Id), scheduler.ErrInvalid)
+	case run.At != 0 && run.Delay != 0:
+		return scheduler.Call{}, fmt.Errorf("only one of delay and at may be set: %w", scheduler.ErrInvalid)
+	}
+
+	add := func(isSet bool, o scheduler.RunOption) {
+		if isSet {
+			opts = append(opts, o)
+		}
+	}
+	add(len(run.Id) > 0, scheduler.WithID(scheduler.RunID(runID(run.Id))))
+	add(run.Delay != 0, scheduler.In(time.Duration(run.Delay)))
+	add(run.At != 0, scheduler.At(time.Unix(0, run.At)))
+	add(run.Unique != "", scheduler.Unique(run.Unique))
+
+	defaults, err := r.node.Replica.CurrentTaskDefaults(ctx, run.Task)
+	if err != nil {
+		return scheduler.Call{}, err
+	}
+	input := json.RawMessage("null")
+	if len(run.Input) > 0 {
+		input = run.Input
+	}
+	return root.Task(run.Task, defaults).(scheduler.Task[json.RawMessage, json.RawMessage]).With(input, opts...), nil
+}
+
+// parseRunOptions parses a JSON object of run options; see OpenRequest.defaults.
+func parseRunOptions(text string) (opts []scheduler.RunOption, err error) {
+	var fields map[string]json.RawMessage
+	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &fields); err != nil {
+		return nil, fmt.Errorf("options must be a JSON object: %v: %w", err, scheduler.ErrInvalid)
+	}
+
+	values := make(runspec.OptionValues)
+	for _, name := range slices.Sorted(maps.Keys(fields)) {
+		var more []scheduler.RunOption
+		i := slices.IndexFunc(runspec.AllFields, func(f runspec.RunOptionField) bool { return f.Name == name })
+		switch {
+		case string(fields[name]) == "null":
+		case i >= 0:
+			values[name], err = schedfile.ParseOption(runspec.AllFields[i], fields[name])
+		default:
+			more, err = parsePlacement(name, fields[name])
+		}
+		if err != nil {
+			return nil, fmt.Errorf("option %.64q: %v: %w", name, err, scheduler.ErrInvalid)
+		}
+		opts = append(opts, more...)
+	}
+
+	if len(values) > 0 {
+		opts = append(opts, root.RunOption(values).(scheduler.RunOption))
+	}
+	// These options also reject reserved names.
+	if queue, _ := values["queue"].(string); queue != "" {
+		opts = append(opts, scheduler.InQueue(queue))
+	}
+	if tenant, _ := values["tenant"].(string); tenant != "" {
+		opts = append(opts, scheduler.ForTenant(tenant))
+	}
+	return opts, nil
+}
+
+// parsePlacement parses one of the run options that schedule files lack.
+func parsePlacement(name string, data []byte) (opts []scheduler.RunOption, err error) {
+	switch name {
+	case "requires":
+		var labels map[string][]string
+		if json.Unmarshal(data, &labels) != nil {
+			return nil, errors.New(`want an object such as {"zone": ["eu", "us"]}`)
+		}
+		for label, values := range labels {
+			opts = append(opts, scheduler.Requires(label, values...))
+		}
+	case "uses":
+		var amounts map[string]int
+		if json.Unmarshal(data, &amounts) != nil {
+			return nil, errors.New(`want an object such as {"gpu": 1}`)
+		}
+		for resource, n := range amounts {
+			opts = append(opts, scheduler.Uses(resource, n))
+		}
+	case "preemptible":
+		var on bool
+		if json.Unmarshal(data, &on) != nil {
+			return nil, errors.New("value must be true or false")
+		}
+		if on {
+			opts = append(opts, scheduler.Preemptible())
+		}
+	case "start_within":
+		var text string
+		if json.Unmarshal(data, &text) != nil {
+			return nil, errors.New(`want a duration such as "10s"`)
+		}
+		var d time.Duration
+		d, err = textparse.Duration(text)
+		opts = append(opts, scheduler.StartWithin(d))
+	default:
+		return nil, errors.New("unknown option")
+	}
+	return opts, err
+}

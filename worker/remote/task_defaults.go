@@ -1,0 +1,141 @@
+package remote
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+// declareInterval is how often a worker repeats a declaration that has to wait.
+const declareInterval = 10 * time.Second
+
+// encodeDefaults returns the value of OpenRequest.default_records.
+func (w *Worker) encodeDefaults() ([]byte, error) {
+	return store.EncodeCommand(store.Command{Kind: store.KindSetDefaults, Defaults: w.opts.SetDefaults()})
+}
+
+// registerDefaults stores the task defaults of each session that was opened before the
+// cluster could store them, until ctx is done.
+func (w *Worker) registerDefaults(ctx context.Context) {
+	records, _ := w.encodeDefaults() // open has reported any error
+	for id := w.lacksDefaults.Load(); id != 0 && clock.Sleep(ctx, declareInterval); id = w.lacksDefaults.Load() {
+		req := &pb.SetDefaultsRequest{Session: id, DefaultRecords: records}
+		if _, err := w.client.nodes.invoke(ctx, callTimeout, pb.Declarations_SetDefaults_FullMethodName, req, new(pb.SetDefaultsResponse)); err == nil {
+			w.lacksDefaults.CompareAndSwap(id, 0)
+		}
+	}
+}
+
+// warnOfMissingDefaults logs the tasks whose defaults the cluster cannot store yet.
+func (w *Worker) warnOfMissingDefaults() {
+	var tasks []string
+	for _, d := range w.opts.SetDefaults().Tasks {
+		if !d.Empty() {
+			tasks = append(tasks, d.Task)
+		}
+	}
+	if len(tasks) > 0 {
+		w.log.Warn("the cluster cannot store task defaults until all nodes are upgraded; runs enqueued by name, as over HTTP, lack them meanwhile",
+			keyWorker, w.name, keyTasks, tasks)
+	}
+}
+
+type declarationsServer struct {
+	pb.UnimplementedDeclarationsServer
+	*service
+}
+
+func (s declarationsServer) SetDefaults(ctx context.Context, q *pb.SetDefaultsRequest) (*pb.SetDefaultsResponse, error) {
+	ses, err := s.workerSession(ctx, q.Session)
+	if err == nil {
+		err = s.admitAs(ctx, Access{Method: "Open", Worker: ses.Node, Tasks: ses.Tasks})
+	}
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	set, err := s.readDefaults(q.Defaults, q.DefaultRecords, ses.Tasks)
+	if err == nil && set != nil {
+		ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+		defer cancel()
+		set.Session = q.Session
+		err = s.node.Replica.SetDefaults(ctx, set)
+	}
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return new(pb.SetDefaultsResponse), nil
+}
+
+// readDefaults decodes and validates the defaults that a worker sends in either form. They
+// must belong to the tasks that it handles. It returns nil if there are none.
+func (s *service) readDefaults(asJSON map[string]string, records []byte, handled []string) (*store.SetDefaults, error) {
+	set := new(store.SetDefaults)
+	if len(records) > 0 {
+		entry, err := store.DecodeBatch(records)
+		if err == nil && (len(entry.Commands) != 1 || entry.Commands[0].Defaults == nil) {
+			err = errors.New("want exactly one command that sets defaults")
+		}
+		if err != nil {
+			return nil, fmt.Errorf("decode task defaults: %w: %w", scheduler.ErrInvalid, err)
+		}
+		set.Tasks = entry.Commands[0].Defaults.Tasks
+	}
+	for _, task := range slices.Sorted(maps.Keys(asJSON)) {
+		opts, err := parseRunOptions(asJSON[task])
+		var d *store.TaskDefaults
+		if err == nil {
+			d, err = root.Defaults(task, opts)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("defaults of task %q: %w", task, err)
+		}
+		set.Tasks = append(set.Tasks, *d)
+	}
+
+	undefined := make(map[string]bool, len(handled))
+	for _, task := range handled {
+		undefined[task] = true
+	}
+	for i := range set.Tasks {
+		d := &set.Tasks[i]
+		if !undefined[d.Task] {
+			return nil, fmt.Errorf("defaults of task %q: the worker does not handle it, or sent them twice: %w", d.Task, scheduler.ErrInvalid)
+		}
+		if err := checkDefaults(d, s.node.RemoteWorkers.MaxPayload()); err != nil {
+			return nil, fmt.Errorf("defaults of task %q: %w", d.Task, err)
+		}
+		delete(undefined, d.Task)
+	}
+	if len(set.Tasks) == 0 {
+		return nil, nil
+	}
+	return set, nil
+}
+
+func checkDefaults(d *store.TaskDefaults, maxPayload int) error {
+	spec := runspec.TemplateOf(d).Spec
+	if _, err := readSpecs([][]byte{spec.Encode()}); err != nil {
+		return err
+	}
+	run := &store.NewRun{Key: spec.Key, Unique: d.Unique}
+	if b := d.Debounce; b != nil && b.Key != "" {
+		run.Debounce = b
+	}
+
+	switch {
+	case spec.Task != d.Task, d.Clock > store.Wall, d.Due < 0, d.Debounce != nil && min(d.Debounce.Delay, d.Debounce.MaxDelay) < 0:
+		return fmt.Errorf("malformed record: %w", scheduler.ErrInvalid)
+	case runspec.BroadcastPolicy(spec) != "":
+		return fmt.Errorf("broadcast is an option of a run, not a default: %w", scheduler.ErrInvalid)
+	}
+	return errors.Join(checkKeys(run), runspec.CheckPayload(nil, d.Meta, maxPayload))
+}
