@@ -136,7 +136,7 @@ func (t Task[In, Out]) From(ctx context.Context, name string, in Future[In], opt
 
 // resultRefPrefix prefixes an input that refers to the result of another run, whose
 // ID follows.
-const resultRefPrefix = `{"$result":"`
+const resultRefPrefix = workflow.ResultRefPrefix
 
 // from returns a copy of c whose input is the result of the workflow step id. It
 // also adds that step to the dependencies in o.

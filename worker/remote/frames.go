@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -127,7 +128,19 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 	timeout, _ := r.Timeout()
 	a := &pb.Assignment{
 		Run: r.ID[:], Fence: r.Fence, Due: g.Due, Task: r.Spec.Task, Input: r.Input, Attempt: r.Attempt, Timeout: max(timeout, 0),
-		ScheduledAt: r.Due,
+		ScheduledAt: r.Due, IdempotencyKey: r.ID[:], Exclusive: r.Spec.Exclusive, AtMostOnce: r.Spec.AtMostOnce,
+	}
+	if r.Step != nil && !r.Step.First.IsZero() {
+		a.IdempotencyKey = r.Step.First[:]
+	}
+	if source, ok := workflow.InputSource(r); ok {
+		a.InputFrom = source[:]
+	}
+	for _, use := range r.Spec.Uses {
+		if a.Uses == nil {
+			a.Uses = make(map[string]uint32, len(r.Spec.Uses))
+		}
+		a.Uses[use.Name] = use.N
 	}
 	if m := r.More; m != nil {
 		a.Schedule, a.Traceparent, a.Checkpoint = m.Schedule, m.Trace, m.Checkpoint
