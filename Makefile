@@ -99,6 +99,10 @@ modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if ins
 schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and EXAMPLES per route (needs Python)
 	@scripts/schemathesis/run.sh --seed $(or $(SEED),1) --max-examples $(or $(EXAMPLES),15)
 
+.PHONY: python
+python: ## lint, install and test the Python package, and run the worker conformance suite (needs Python)
+	@scripts/python-check.sh
+
 .PHONY: examples
 examples: ## build and run every example program
 	@scripts/examples.sh

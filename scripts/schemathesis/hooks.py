@@ -2,6 +2,7 @@
 
 import json
 import random
+from typing import Any
 
 import schemathesis
 from schemathesis import (
@@ -39,7 +40,7 @@ def map_body(ctx: HookContext, body: object) -> object:
 
 @schemathesis.check
 def no_unexpected_server_error(
-    _ctx: CheckContext, response: Response, _case: Case
+    _ctx: CheckContext, response: Response, _case: Case[Any]
 ) -> None:
     """Fail on any 5xx except backpressure.
 

@@ -173,6 +173,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/s3test", May: []string{"internal/test/harness", "internal/test/prereq", "internal/test/thorough"}},
 		{Path: "internal/test/releasedata"},
 		{Path: "internal/test/soak"},
+		{Path: "internal/test/conformance"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/apitest/...", May: []string{
 			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",

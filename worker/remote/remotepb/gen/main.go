@@ -1,5 +1,5 @@
-// Command gen generates Go code from workers.proto. It uses protocompile and the
-// plugins pinned in its module, so protoc is not required.
+// Command gen generates Go and Python code from workers.proto. It uses protocompile
+// and the plugins pinned in its module, so protoc is not required.
 package main
 
 import (
@@ -52,7 +52,7 @@ func run() error {
 			return fmt.Errorf("%s: %w", plugin, err)
 		}
 	}
-	return nil
+	return generatePython()
 }
 
 func generate(plugin string, request []byte) error {

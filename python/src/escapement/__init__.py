@@ -1,0 +1,30 @@
+"""Worker and client for the Escapement job scheduler."""
+
+from ._client import Client
+from ._errors import (
+    DuplicateError,
+    Error,
+    OutcomeUnknownError,
+    PermanentError,
+    RunError,
+    Stopped,
+)
+from ._execution import Execution, current
+from ._options import RunOptions
+from ._payload import Codec
+from ._worker import Worker
+
+__all__ = [
+    "Client",
+    "Codec",
+    "DuplicateError",
+    "Error",
+    "Execution",
+    "OutcomeUnknownError",
+    "PermanentError",
+    "RunError",
+    "RunOptions",
+    "Stopped",
+    "Worker",
+    "current",
+]

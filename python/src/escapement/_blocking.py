@@ -1,0 +1,82 @@
+"""Clocks, and blocking calls that can be abandoned."""
+
+import asyncio
+import concurrent.futures
+import contextvars
+import sys
+import threading
+import time
+from collections.abc import Callable
+from typing import TypeVar
+
+T = TypeVar("T")
+
+Check = Callable[[], None]
+"""Called periodically during a blocking call, which it abandons by raising."""
+
+POLL = 0.05
+"""Seconds between the calls of a Check."""
+
+
+def now() -> float:
+    """Return monotonic seconds. On Linux, they include time spent suspended."""
+    if sys.platform == "linux":
+        return time.clock_gettime(time.CLOCK_BOOTTIME)
+    return time.monotonic()
+
+
+def sleep(seconds: float, check: Check) -> None:
+    end = now() + seconds
+    check()
+    while (left := end - now()) > 0:
+        time.sleep(min(left, POLL))
+        check()
+
+
+def until(seconds: float | None, check: Check) -> Check:
+    """Extend check to raise TimeoutError after seconds, unless that is None."""
+    start = now()
+
+    def extended() -> None:
+        check()
+        if seconds is not None and now() - start > seconds:
+            raise TimeoutError(f"timed out after {seconds:g} s")
+
+    return extended
+
+
+def spawn(name: str, target: Callable[[], object]) -> threading.Thread:
+    """Start a daemon thread, so that a stuck handler cannot keep the process alive."""
+    thread = threading.Thread(target=target, name=f"escapement-{name}", daemon=True)
+    thread.start()
+    return thread
+
+
+def in_thread(call: Callable[[], T]) -> "asyncio.Future[T]":
+    """Run call on its own thread. Long waits would exhaust the loop's executor."""
+    future: concurrent.futures.Future[T] = concurrent.futures.Future()
+    future.set_running_or_notify_cancel()
+    context = contextvars.copy_context()
+
+    def run() -> None:
+        try:
+            future.set_result(context.run(call))
+        except BaseException as error:
+            future.set_exception(error)
+
+    spawn("call", run)
+    return asyncio.wrap_future(future)
+
+
+async def cancelable(call: Callable[[Check], T]) -> T:
+    """Await a blocking call, and abandon it if the awaiting task is canceled."""
+    abandoned = threading.Event()
+
+    def check() -> None:
+        if abandoned.is_set():
+            raise asyncio.CancelledError
+
+    try:
+        return await in_thread(lambda: call(check))
+    finally:
+        abandoned.set()

@@ -1,0 +1,178 @@
+"""Buffering and upload of run logs."""
+
+from __future__ import annotations
+
+import collections
+import logging
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+from . import _pb as pb
+from ._blocking import Check
+from ._connection import Backoff, Connection, logger
+from ._errors import Error
+
+# Sizes in bytes.
+_MAX_LINE = 16 << 10
+_MAX_CHUNK = 64 << 10
+_MAX_BATCH = 512 << 10
+_MAX_BUFFERED = 8 << 20
+_LINE_OVERHEAD = 48
+
+_INTERVAL = 0.25
+
+
+class _Chunk:
+    """Consecutive lines of one attempt. It must not change once it has been sent."""
+
+    def __init__(self, speech: pb.Speech) -> None:
+        self.speech = speech
+        self.size = 0
+        self.sent = False
+        self.stored = threading.Event()
+
+
+class LogSender:
+    """Uploads the logs of all attempts. Handlers never wait for it."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self.wake = threading.Event()
+
+        self.lock = threading.Lock()  # also guards every RunLog
+        self.chunks: collections.deque[_Chunk] = collections.deque()
+        self.buffered = 0
+
+    def run(self, session: Callable[[], int], check: Check) -> None:
+        """Upload until check raises."""
+        backoff = Backoff("uploading logs")
+        while True:
+            check()
+            if not (batch := self.take()):
+                self.wake.wait(_INTERVAL)
+                self.wake.clear()
+                continue
+            request = pb.SayRequest(session=session(), speeches=[c.speech for c in batch])
+            try:
+                self._connection.call("Workers/Say", request, pb.SayResponse, check)
+            except Error as error:
+                if error.code in ("overloaded", "resource_exhausted", "unauthenticated"):
+                    backoff.wait(error, check)
+                    continue
+                check()
+                logger.warning("node rejected run logs: %s", error)
+            backoff.reset()
+            self.discard(batch)
+
+    def take(self) -> list[_Chunk]:
+        """Return the oldest chunks, which stay buffered until they are discarded."""
+        batch, size = [], 0
+        with self.lock:
+            for chunk in self.chunks:
+                if (size := size + chunk.size) > _MAX_BATCH:
+                    break
+                chunk.sent = True
+                batch.append(chunk)
+        return batch
+
+    def discard(self, batch: list[_Chunk]) -> None:
+        with self.lock:
+            for chunk in batch:
+                self.chunks.popleft()
+                self.buffered -= chunk.size
+                chunk.stored.set()
+
+    def flush(self, timeout: float) -> None:
+        """Wait until everything logged so far is stored, or for timeout seconds."""
+        with self.lock:
+            last = self.chunks[-1] if self.chunks else None
+        if last:
+            self.wake.set()
+            last.stored.wait(timeout)
+
+
+class RunLog:
+    """The log of one attempt. Lines are dropped while the sender's buffer is full."""
+
+    def __init__(self, sender: LogSender, assignment: pb.Assignment) -> None:
+        self._sender, self._assignment = sender, assignment
+        self._chunk: _Chunk | None = None
+        self._number = self._offset = 0
+        self._dropping = False
+
+    def write(self, level: int, text: str) -> None:
+        """Append text at a level of the logging module."""
+        level = 8 if level >= logging.ERROR else 4 if level >= logging.WARNING else 0
+        with self._sender.lock:
+            for part in _split(text):
+                self._number += 1
+                if self._sender.buffered + len(part) + _LINE_OVERHEAD > _MAX_BUFFERED:
+                    self._dropping, self._chunk = True, None  # the skipped numbers become a gap
+                else:
+                    self._append("log", level, part)
+
+    def close(self) -> None:
+        """Give the upload a second, so that a finished run's log is complete."""
+        with self._sender.lock:
+            if self._dropping:
+                self._append("gap", 0, b"the log buffer overflowed")
+        if self._number:
+            self._sender.flush(1)
+
+    def _append(self, source: str, level: int, text: bytes) -> None:
+        size, chunk, a = len(text) + _LINE_OVERHEAD, self._chunk, self._assignment
+        if chunk is None or chunk.sent or chunk.size + size > _MAX_CHUNK:
+            speech = pb.Speech(run=a.run, fence=a.fence, attempt=a.attempt, offset=self._offset)
+            chunk = self._chunk = _Chunk(speech)
+            self._sender.chunks.append(chunk)
+        chunk.speech.lines.append(
+            pb.Line(
+                number=self._number,
+                time=time.time_ns(),
+                source=source,
+                level=level,
+                text=text.decode(),
+            )
+        )
+        chunk.size += size
+        self._offset += size
+        self._sender.buffered += size
+        self._dropping = False
+
+
+def _split(text: str) -> Iterator[bytes]:
+    """Yield text as valid UTF-8, in parts that fit a line."""
+    data, start = text.encode(errors="backslashreplace"), 0
+    while len(data) - start > _MAX_LINE:
+        end = start + _MAX_LINE
+        while data[end] & 0xC0 == 0x80:  # inside a character
+            end -= 1
+        yield data[start:end]
+        start = end
+    yield data[start:]
+
+
+class RunLogger(logging.Logger):
+    """Writes INFO and above to a run's log, and passes records on to "escapement.run"."""
+
+    _process = logging.getLogger("escapement.run")
+    _formatter = logging.Formatter()
+
+    def __init__(self, log: RunLog, attributes: dict[str, object]) -> None:
+        super().__init__(self._process.name)
+        self._run_log, self._attributes = log, attributes
+
+    def isEnabledFor(self, level: int) -> bool:
+        return level >= logging.INFO or self._process.isEnabledFor(level)
+
+    def handle(self, record: logging.LogRecord) -> None:
+        vars(record).update(self._attributes)
+        if record.levelno >= logging.INFO:
+            try:
+                text = self._formatter.format(record)
+            except Exception:  # a faulty logging call must not fail the run
+                text = f"cannot format log message {record.msg!r}"
+            self._run_log.write(record.levelno, text)
+        if self._process.isEnabledFor(record.levelno):
+            self._process.handle(record)

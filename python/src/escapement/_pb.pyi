@@ -1,0 +1,398 @@
+# Code generated from workers.proto by go generate. DO NOT EDIT.
+
+import builtins as _b
+from collections import abc as _abc
+
+from google.protobuf.message import Message as _Message
+
+class OpenRequest(_Message):
+    name: _b.str
+    tasks: _abc.MutableSequence[_b.str]
+    slots: _b.int
+    process: _b.int
+    last: _b.int
+    patience: _b.int
+    app: _b.str
+    generation: _b.int
+    queues: _abc.MutableSequence[_b.str]
+    level: _b.int
+    labels: _abc.Mapping[_b.str, _b.str]
+    resources: _abc.Mapping[_b.str, _b.int]
+    packs: _b.bool
+    defaults: _abc.Mapping[_b.str, _b.str]
+    default_records: _b.bytes
+    def __init__(self, *, name: _b.str = ..., tasks: _abc.Iterable[_b.str] = ..., slots: _b.int = ..., process: _b.int = ..., last: _b.int = ..., patience: _b.int = ..., app: _b.str = ..., generation: _b.int = ..., queues: _abc.Iterable[_b.str] = ..., level: _b.int = ..., labels: _abc.Mapping[_b.str, _b.str] = ..., resources: _abc.Mapping[_b.str, _b.int] = ..., packs: _b.bool = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ...) -> None: ...
+
+class OpenResponse(_Message):
+    session: _b.int
+    max_payload: _b.int
+    defaults_stored: _b.bool
+    def __init__(self, *, session: _b.int = ..., max_payload: _b.int = ..., defaults_stored: _b.bool = ...) -> None: ...
+
+class SetDefaultsRequest(_Message):
+    session: _b.int
+    defaults: _abc.Mapping[_b.str, _b.str]
+    default_records: _b.bytes
+    def __init__(self, *, session: _b.int = ..., defaults: _abc.Mapping[_b.str, _b.str] = ..., default_records: _b.bytes = ...) -> None: ...
+
+class SetDefaultsResponse(_Message):
+    def __init__(self) -> None: ...
+
+class DeclareRequest(_Message):
+    session: _b.int
+    files: _abc.MutableSequence[ScheduleFile]
+    schedules: _abc.MutableSequence[ScheduleRecord]
+    queues: _abc.Mapping[_b.str, _b.str]
+    prune: _b.bool
+    zone: _b.str
+    def __init__(self, *, session: _b.int = ..., files: _abc.Iterable[ScheduleFile] = ..., schedules: _abc.Iterable[ScheduleRecord] = ..., queues: _abc.Mapping[_b.str, _b.str] = ..., prune: _b.bool = ..., zone: _b.str = ...) -> None: ...
+
+class ScheduleFile(_Message):
+    name: _b.str
+    data: _b.bytes
+    def __init__(self, *, name: _b.str = ..., data: _b.bytes = ...) -> None: ...
+
+class ScheduleRecord(_Message):
+    command: _b.bytes
+    by_name: _b.int
+    def __init__(self, *, command: _b.bytes = ..., by_name: _b.int = ...) -> None: ...
+
+class DeclareResponse(_Message):
+    warnings: _abc.MutableSequence[_b.str]
+    pending: _b.str
+    def __init__(self, *, warnings: _abc.Iterable[_b.str] = ..., pending: _b.str = ...) -> None: ...
+
+class FromWorker(_Message):
+    attach: Attach
+    credit: Credit
+    ping: Ping
+    retire: Retire
+    def __init__(self, *, attach: Attach = ..., credit: Credit = ..., ping: Ping = ..., retire: Retire = ...) -> None: ...
+
+class FromLeader(_Message):
+    attached: Attached
+    refused: Refused
+    assign: Assign
+    cancel: Cancel
+    pong: Pong
+    retired: Retired
+    fragment: Fragment
+    def __init__(self, *, attached: Attached = ..., refused: Refused = ..., assign: Assign = ..., cancel: Cancel = ..., pong: Pong = ..., retired: Retired = ..., fragment: Fragment = ...) -> None: ...
+
+class Fragment(_Message):
+    data: _b.bytes
+    last: _b.bool
+    def __init__(self, *, data: _b.bytes = ..., last: _b.bool = ...) -> None: ...
+
+class Attach(_Message):
+    session: _b.int
+    term: _b.int
+    credit: Credit
+    held: _abc.MutableSequence[Lease]
+    records: _b.bool
+    fragments: _b.bool
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., fragments: _b.bool = ...) -> None: ...
+
+class Credit(_Message):
+    any: _b.int
+    critical: _b.int
+    slots: _b.int
+    def __init__(self, *, any: _b.int = ..., critical: _b.int = ..., slots: _b.int = ...) -> None: ...
+
+class Ping(_Message):
+    sent: _b.int
+    wall: _b.int
+    said: _abc.MutableSequence[Said]
+    pause: _b.int
+    health: _b.int
+    def __init__(self, *, sent: _b.int = ..., wall: _b.int = ..., said: _abc.Iterable[Said] = ..., pause: _b.int = ..., health: _b.int = ...) -> None: ...
+
+class Said(_Message):
+    fence: _b.int
+    progress: _b.float
+    note: _b.str
+    def __init__(self, *, fence: _b.int = ..., progress: _b.float = ..., note: _b.str = ...) -> None: ...
+
+class Retire(_Message):
+    def __init__(self) -> None: ...
+
+class Attached(_Message):
+    term: _b.int
+    ended: _abc.MutableSequence[Ended]
+    def __init__(self, *, term: _b.int = ..., ended: _abc.Iterable[Ended] = ...) -> None: ...
+
+class Refused(_Message):
+    UNKNOWN: _b.int
+    NOT_LEADING: _b.int
+    NO_SESSION: _b.int
+    ENDED: _b.int
+    why: _b.int
+    def __init__(self, *, why: _b.int = ...) -> None: ...
+
+class Assign(_Message):
+    at: _b.int
+    runs: _abc.MutableSequence[Assignment]
+    records: _b.bytes
+    def __init__(self, *, at: _b.int = ..., runs: _abc.Iterable[Assignment] = ..., records: _b.bytes = ...) -> None: ...
+
+class Assignment(_Message):
+    run: _b.bytes
+    fence: _b.int
+    due: _b.int
+    task: _b.str
+    input: _b.bytes
+    attempt: _b.int
+    timeout: _b.int
+    schedule: _b.str
+    scheduled_at: _b.int
+    traceparent: _b.str
+    checkpoint: _b.bytes
+    meta: _abc.Mapping[_b.str, _b.str]
+    uses: _abc.Mapping[_b.str, _b.int]
+    idempotency_key: _b.bytes
+    exclusive: _b.bool
+    at_most_once: _b.bool
+    input_from: _b.bytes
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., due: _b.int = ..., task: _b.str = ..., input: _b.bytes = ..., attempt: _b.int = ..., timeout: _b.int = ..., schedule: _b.str = ..., scheduled_at: _b.int = ..., traceparent: _b.str = ..., checkpoint: _b.bytes = ..., meta: _abc.Mapping[_b.str, _b.str] = ..., uses: _abc.Mapping[_b.str, _b.int] = ..., idempotency_key: _b.bytes = ..., exclusive: _b.bool = ..., at_most_once: _b.bool = ..., input_from: _b.bytes = ...) -> None: ...
+
+class Cancel(_Message):
+    ended: _abc.MutableSequence[Ended]
+    def __init__(self, *, ended: _abc.Iterable[Ended] = ...) -> None: ...
+
+class Pong(_Message):
+    sent: _b.int
+    sent_wall: _b.int
+    got: _b.int
+    got_wall: _b.int
+    at: _b.int
+    def __init__(self, *, sent: _b.int = ..., sent_wall: _b.int = ..., got: _b.int = ..., got_wall: _b.int = ..., at: _b.int = ...) -> None: ...
+
+class Retired(_Message):
+    def __init__(self) -> None: ...
+
+class Lease(_Message):
+    run: _b.bytes
+    fence: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ...) -> None: ...
+
+class Ended(_Message):
+    UNKNOWN: _b.int
+    LOST: _b.int
+    CANCELED: _b.int
+    TIMED_OUT: _b.int
+    PREEMPTED: _b.int
+    run: _b.bytes
+    fence: _b.int
+    why: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., why: _b.int = ...) -> None: ...
+
+class Report(_Message):
+    UNKNOWN: _b.int
+    SUCCEEDED: _b.int
+    FAILED: _b.int
+    PERMANENT: _b.int
+    RETRY_AFTER: _b.int
+    SNOOZED: _b.int
+    RELEASED: _b.int
+    INTERRUPTED: _b.int
+    CANCELED: _b.int
+    UNREADABLE: _b.int
+    WAITS: _b.int
+    MISFIT: _b.int
+    run: _b.bytes
+    fence: _b.int
+    outcome: _b.int
+    started: _b.int
+    finished: _b.int
+    result: _b.bytes
+    error: _b.str
+    panicked: _b.bool
+    delay: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., outcome: _b.int = ..., started: _b.int = ..., finished: _b.int = ..., result: _b.bytes = ..., error: _b.str = ..., panicked: _b.bool = ..., delay: _b.int = ...) -> None: ...
+
+class ReportRequest(_Message):
+    session: _b.int
+    reports: _abc.MutableSequence[Report]
+    records: _b.bytes
+    def __init__(self, *, session: _b.int = ..., reports: _abc.Iterable[Report] = ..., records: _b.bytes = ...) -> None: ...
+
+class ReportResponse(_Message):
+    late: _abc.MutableSequence[_b.int]
+    def __init__(self, *, late: _abc.Iterable[_b.int] = ...) -> None: ...
+
+class CheckpointRequest(_Message):
+    session: _b.int
+    run: _b.bytes
+    fence: _b.int
+    data: _b.bytes
+    def __init__(self, *, session: _b.int = ..., run: _b.bytes = ..., fence: _b.int = ..., data: _b.bytes = ...) -> None: ...
+
+class CheckpointResponse(_Message):
+    def __init__(self) -> None: ...
+
+class SayRequest(_Message):
+    session: _b.int
+    speeches: _abc.MutableSequence[Speech]
+    def __init__(self, *, session: _b.int = ..., speeches: _abc.Iterable[Speech] = ...) -> None: ...
+
+class Speech(_Message):
+    run: _b.bytes
+    fence: _b.int
+    attempt: _b.int
+    offset: _b.int
+    lines: _abc.MutableSequence[Line]
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., attempt: _b.int = ..., offset: _b.int = ..., lines: _abc.Iterable[Line] = ...) -> None: ...
+
+class Line(_Message):
+    number: _b.int
+    time: _b.int
+    source: _b.str
+    level: _b.int
+    text: _b.str
+    def __init__(self, *, number: _b.int = ..., time: _b.int = ..., source: _b.str = ..., level: _b.int = ..., text: _b.str = ...) -> None: ...
+
+class SayResponse(_Message):
+    def __init__(self) -> None: ...
+
+class WaitRequest(_Message):
+    session: _b.int
+    run: _b.bytes
+    fence: _b.int
+    queue: _b.str
+    back: _b.bool
+    def __init__(self, *, session: _b.int = ..., run: _b.bytes = ..., fence: _b.int = ..., queue: _b.str = ..., back: _b.bool = ...) -> None: ...
+
+class WaitResponse(_Message):
+    again: _b.bool
+    def __init__(self, *, again: _b.bool = ...) -> None: ...
+
+class StepsRequest(_Message):
+    session: _b.int
+    run: _b.bytes
+    fence: _b.int
+    add: _b.bytes
+    get: _b.bytes
+    cancel: _b.bytes
+    live: _b.int
+    level: _b.bool
+    broadcast_targets: _b.bool
+    inherited: _b.str
+    def __init__(self, *, session: _b.int = ..., run: _b.bytes = ..., fence: _b.int = ..., add: _b.bytes = ..., get: _b.bytes = ..., cancel: _b.bytes = ..., live: _b.int = ..., level: _b.bool = ..., broadcast_targets: _b.bool = ..., inherited: _b.str = ...) -> None: ...
+
+class StepsResponse(_Message):
+    record: _b.bytes
+    missed: _b.bool
+    live: _abc.MutableSequence[_b.bytes]
+    last: _b.int
+    level: _b.int
+    broadcast_targets: _b.bytes
+    def __init__(self, *, record: _b.bytes = ..., missed: _b.bool = ..., live: _abc.Iterable[_b.bytes] = ..., last: _b.int = ..., level: _b.int = ..., broadcast_targets: _b.bytes = ...) -> None: ...
+
+class CloseRequest(_Message):
+    session: _b.int
+    def __init__(self, *, session: _b.int = ...) -> None: ...
+
+class CloseResponse(_Message):
+    def __init__(self) -> None: ...
+
+class EnqueueRequest(_Message):
+    calls: _b.bytes
+    traceparent: _b.str
+    runs: _abc.MutableSequence[NamedRun]
+    def __init__(self, *, calls: _b.bytes = ..., traceparent: _b.str = ..., runs: _abc.Iterable[NamedRun] = ...) -> None: ...
+
+class NamedRun(_Message):
+    id: _b.bytes
+    task: _b.str
+    input: _b.bytes
+    options: _b.str
+    delay: _b.int
+    at: _b.int
+    unique: _b.str
+    def __init__(self, *, id: _b.bytes = ..., task: _b.str = ..., input: _b.bytes = ..., options: _b.str = ..., delay: _b.int = ..., at: _b.int = ..., unique: _b.str = ...) -> None: ...
+
+class EnqueueResponse(_Message):
+    existing: _abc.MutableSequence[ExistingRun]
+    runs: _abc.MutableSequence[_b.bytes]
+    def __init__(self, *, existing: _abc.Iterable[ExistingRun] = ..., runs: _abc.Iterable[_b.bytes] = ...) -> None: ...
+
+class RunRequest(_Message):
+    run: _b.bytes
+    waiter: _b.bytes
+    waiter_fence: _b.int
+    def __init__(self, *, run: _b.bytes = ..., waiter: _b.bytes = ..., waiter_fence: _b.int = ...) -> None: ...
+
+class RunResponse(_Message):
+    run: _b.bytes
+    def __init__(self, *, run: _b.bytes = ...) -> None: ...
+
+class ListRequest(_Message):
+    filter: _b.bytes
+    def __init__(self, *, filter: _b.bytes = ...) -> None: ...
+
+class ListResponse(_Message):
+    runs: _abc.MutableSequence[_b.bytes]
+    more: _b.bool
+    def __init__(self, *, runs: _abc.Iterable[_b.bytes] = ..., more: _b.bool = ...) -> None: ...
+
+class CancelResponse(_Message):
+    def __init__(self) -> None: ...
+
+class SignalRequest(_Message):
+    run: _b.bytes
+    name: _b.str
+    value: _b.bytes
+    extended: ExtendedSignal
+    def __init__(self, *, run: _b.bytes = ..., name: _b.str = ..., value: _b.bytes = ..., extended: ExtendedSignal = ...) -> None: ...
+
+class ExtendedSignal(_Message):
+    name: _b.str
+    key: _b.str
+    start: _b.bytes
+    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., start: _b.bytes = ...) -> None: ...
+
+class SignalResponse(_Message):
+    run: _b.bytes
+    again: _b.bool
+    def __init__(self, *, run: _b.bytes = ..., again: _b.bool = ...) -> None: ...
+
+class LogsRequest(_Message):
+    run: _b.bytes
+    attempt: _b.int
+    last: _b.int
+    follow: _b.bool
+    def __init__(self, *, run: _b.bytes = ..., attempt: _b.int = ..., last: _b.int = ..., follow: _b.bool = ...) -> None: ...
+
+class LogsResponse(_Message):
+    speeches: _abc.MutableSequence[Speech]
+    def __init__(self, *, speeches: _abc.Iterable[Speech] = ...) -> None: ...
+
+class Fault(_Message):
+    name: _b.str
+    key: _b.str
+    run: _b.bytes
+    what: _b.str
+    retry_after: _b.int
+    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., run: _b.bytes = ..., what: _b.str = ..., retry_after: _b.int = ...) -> None: ...
+
+class ExistingRun(_Message):
+    call: _b.int
+    run: _b.bytes
+    merged: _b.bool
+    def __init__(self, *, call: _b.int = ..., run: _b.bytes = ..., merged: _b.bool = ...) -> None: ...
+
+class RescheduleRequest(_Message):
+    command: _b.bytes
+    def __init__(self, *, command: _b.bytes = ...) -> None: ...
+
+class RescheduleResponse(_Message):
+    def __init__(self) -> None: ...
+
+class Status(_Message):
+    details: _abc.MutableSequence[StatusDetail]
+    def __init__(self, *, details: _abc.Iterable[StatusDetail] = ...) -> None: ...
+
+class StatusDetail(_Message):
+    type_url: _b.str
+    value: _b.bytes
+    def __init__(self, *, type_url: _b.str = ..., value: _b.bytes = ...) -> None: ...

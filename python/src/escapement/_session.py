@@ -1,0 +1,221 @@
+"""The worker's session and its stream to the leader."""
+
+from __future__ import annotations
+
+import contextlib
+import queue
+import threading
+import time
+from typing import Any
+
+import grpc
+
+from . import _pb as pb
+from ._attempt import Reason
+from ._blocking import POLL, Check, now, sleep, spawn
+from ._connection import MAX_MESSAGE, Backoff, Connection, error_of, logger
+from ._errors import Error
+from ._executor import Executor
+from ._pool import Closed, Pool
+
+# In seconds.
+_PING_INTERVAL = 1.0
+_STREAM_TIMEOUT = 3.0
+_DEFAULTS_INTERVAL = 10.0
+
+
+class _Stream:
+    """One Work call."""
+
+    def __init__(self, connection: Connection, attach: pb.Attach) -> None:
+        self._outgoing: queue.SimpleQueue[bytes | None] = queue.SimpleQueue()
+        self._fragments = bytearray()
+        self.opened = self.heard = now()
+        self.attached = self.retiring = False
+        self.credit, self.next_ping = attach.credit, 0.0
+        self.send(pb.FromWorker(attach=attach))
+        self.node, call = connection.work(iter(self._outgoing.get, None))
+        self._call: Any = call
+
+    def send(self, message: pb.FromWorker) -> None:
+        self._outgoing.put(message.SerializeToString())
+
+    def receive(self) -> pb.FromLeader:
+        """Return the next whole message."""
+        while True:
+            try:
+                message = pb.FromLeader.FromString(next(self._call))
+            except StopIteration:
+                raise Error("the node closed the stream", "unavailable") from None
+            except grpc.RpcError as failure:
+                if now() - self.heard > _STREAM_TIMEOUT:
+                    raise Error("the node is not responding", "unavailable") from None
+                raise error_of(failure) from None
+            self.heard = now()
+            if not message.HasField("fragment"):
+                return message
+            self._fragments += message.fragment.data
+            if len(self._fragments) > MAX_MESSAGE:
+                raise Error(f"fragmented message exceeds {MAX_MESSAGE} bytes", "internal")
+            if message.fragment.last:
+                data, self._fragments = bytes(self._fragments), bytearray()
+                return pb.FromLeader.FromString(data)
+
+    def close(self) -> None:
+        self._call.cancel()
+        self._outgoing.put(None)
+
+
+class Session:
+    """Keeps a pool connected to the leader, following the rules in workers.proto."""
+
+    def __init__(
+        self, connection: Connection, request: pb.OpenRequest, pool: Pool, executor: Executor
+    ) -> None:
+        self._connection, self._request = connection, request
+        self._pool, self._executor = pool, executor
+        self.id = 0
+        self.failure: Error | None = None
+        """Set if the cluster refused a new session, which stops the worker."""
+        self.retired = threading.Event()
+        self._retiring = False
+        self._closed = threading.Event()
+        self._term = 0
+        self._stream: _Stream | None = None
+        self._threads: list[threading.Thread] = []
+
+    def open(self, check: Check) -> None:
+        """Open a session, in place of the previous one."""
+        self._request.last = self.id
+        backoff = Backoff("opening a session")
+        while True:
+            try:
+                opened = self._connection.call(
+                    "Workers/Open", self._request, pb.OpenResponse, check
+                )
+                break
+            except Error as error:
+                if error.code not in ("overloaded", "resource_exhausted"):
+                    raise
+                backoff.wait(error, check)
+        self.id, self._executor.max_payload = opened.session, opened.max_payload
+        if not opened.defaults_stored:
+            logger.warning("task defaults do not apply until every node is upgraded")
+            spawn("defaults", lambda: self._store_defaults(opened.session))
+
+    def start(self) -> None:
+        self._threads = [spawn("session", self._maintain), spawn("heartbeat", self._heartbeat)]
+
+    def retire(self) -> None:
+        """Ask the leader to stop assigning runs. It confirms by setting retired."""
+        self._retiring = True
+
+    def disconnect(self) -> None:
+        self._closed.set()
+        for thread in self._threads:
+            thread.join()
+
+    def check(self) -> None:
+        if self._closed.is_set():
+            raise Closed
+
+    def _store_defaults(self, session: int) -> None:
+        request = pb.SetDefaultsRequest(session=session, defaults=self._request.defaults)
+        with contextlib.suppress(Closed):
+            while not self._closed.wait(_DEFAULTS_INTERVAL) and self.id == session:
+                with contextlib.suppress(Error):
+                    method = "Declarations/SetDefaults"
+                    self._connection.call(method, request, pb.SetDefaultsResponse, self.check)
+                    return
+
+    def _maintain(self) -> None:
+        backoff = Backoff("connecting to the leader")
+        try:
+            while True:
+                try:
+                    self._serve(backoff)
+                except Closed:
+                    raise
+                except Exception as error:
+                    backoff.wait(error, self.check)
+                    continue
+                self._pool.stop_all(Reason.LEASE_LOST)
+                sleep(POLL, self.check)
+                self.open(self.check)
+        except Closed:
+            pass
+        except Exception as error:
+            self.failure = error if isinstance(error, Error) else Error(repr(error))
+
+    def _serve(self, backoff: Backoff) -> None:
+        """Serve one stream. Return if the session has ended, and raise otherwise."""
+        attach = pb.Attach(
+            session=self.id,
+            term=self._term,
+            credit=self._pool.credit(),
+            held=self._pool.leases(),
+            fragments=True,
+        )
+        stream = self._stream = _Stream(self._connection, attach)
+        try:
+            self.check()  # the heartbeat may have exited without seeing this stream
+            while not (message := stream.receive()).HasField("refused"):
+                self._handle(stream, message)
+                backoff.reset()
+            if message.refused.why not in (pb.Refused.NO_SESSION, pb.Refused.ENDED):
+                raise Error("the cluster has no leader", "no_leader")
+        except Error:
+            self.check()
+            self._connection.fail_over(stream.node)
+            raise
+        finally:
+            self._stream = None
+            stream.close()
+
+    def _handle(self, stream: _Stream, message: pb.FromLeader) -> None:
+        frame = message.WhichOneof("frame")
+        if frame == "attached":
+            if message.attached.term < self._term:
+                raise Error("the node follows a deposed leader", "no_leader")
+            self._term = message.attached.term
+            self._pool.revoke(message.attached.ended)  # before starts are allowed again
+            self._pool.renew(stream.opened)
+            stream.attached = True
+            logger.info("worker %s connected to the leader", self._request.name)
+        elif frame == "assign":
+            self._pool.assign(self.id, message.assign)
+        elif frame == "cancel":
+            self._pool.revoke(message.cancel.ended)
+        elif frame == "pong":
+            pong = message.pong
+            self._pool.renew(pong.sent / 1e9)
+            if now() - pong.sent / 1e9 < _STREAM_TIMEOUT:  # a delayed pong would skew the clock
+                outbound = pong.got_wall - pong.sent_wall
+                inbound = pong.got_wall + pong.at - pong.got - time.time_ns()
+                self._executor.clock_offset = (outbound + inbound) // 2
+        elif frame == "retired":
+            self.retired.set()
+
+    def _heartbeat(self) -> None:
+        while not self._closed.wait(POLL):
+            self._pool.tick()
+            if stream := self._stream:
+                self._update(stream)
+        if stream := self._stream:
+            stream.close()
+
+    def _update(self, stream: _Stream) -> None:
+        if now() - stream.heard > _STREAM_TIMEOUT:
+            stream.close()
+            return
+        if not stream.attached:
+            return
+        if now() >= stream.next_ping:
+            stream.next_ping = now() + _PING_INTERVAL
+            stream.send(pb.FromWorker(ping=pb.Ping(sent=int(now() * 1e9), wall=time.time_ns())))
+        if (credit := self._pool.credit()) != stream.credit:
+            stream.credit = credit
+            stream.send(pb.FromWorker(credit=credit))
+        if self._retiring and not stream.retiring:
+            stream.retiring = True
+            stream.send(pb.FromWorker(retire=pb.Retire()))

@@ -1,0 +1,284 @@
+"""Task registration, startup and shutdown."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import inspect
+import json
+import os
+import secrets
+import signal
+import socket
+import sys
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, TypeVar
+
+import grpc
+
+from . import _options
+from . import _pb as pb
+from ._attempt import Reason
+from ._blocking import POLL, in_thread, spawn, until
+from ._connection import Connection, logger
+from ._errors import Error
+from ._execution import GRACE
+from ._executor import Executor, Handler
+from ._logs import LogSender
+from ._options import Duration, RunOptions
+from ._payload import Codec
+from ._pool import Closed, Pool
+from ._session import Session
+
+if TYPE_CHECKING:
+    from typing_extensions import Unpack
+
+H = TypeVar("H", bound=Handler)
+
+_EXCHANGE_TIMEOUT = 2.0  # seconds for each exchange with the leader during shutdown
+
+
+class Worker:
+    """Executes runs for a cluster. Register handlers with task, then call run.
+
+    Args:
+        addresses: The gRPC address of one or more nodes, as "host:port".
+        token: The nodes' worker token.
+        tls: From grpc.ssl_channel_credentials. Without it, only local nodes accept calls.
+        codec: The application's payload codec, if it has one.
+        name: Identifies the worker across restarts. Of two processes with one name, the
+            newer wins. Default: the hostname with a random suffix.
+        concurrency: How many handlers run at once.
+        labels: Labels that runs can require.
+        resources: The amounts of resources, such as GPUs, that runs can use.
+        patience: How long a disconnected worker keeps its runs, from 10 s to 24 h.
+        drain_timeout: How long handlers may continue at shutdown before they are stopped.
+        app: The application's name.
+        generation: The application's release. The highest one's task defaults apply.
+    """
+
+    def __init__(
+        self,
+        addresses: str | Sequence[str],
+        *,
+        token: str | None = None,
+        tls: grpc.ChannelCredentials | None = None,
+        codec: Codec | None = None,
+        name: str | None = None,
+        concurrency: int = 8,
+        labels: Mapping[str, str] | None = None,
+        resources: Mapping[str, int] | None = None,
+        patience: Duration = 10,
+        drain_timeout: Duration = 5,
+        app: str = "",
+        generation: int = 0,
+    ) -> None:
+        self._connection = Connection(addresses, token, tls)
+        self._codec = codec
+        self._name = name or f"{socket.gethostname()}-{secrets.token_hex(4)}"
+        self._concurrency = _positive("concurrency", concurrency)
+        self._labels = dict(labels or {})
+        if not all(isinstance(value, str) for value in self._labels.values()):
+            raise TypeError(f"label values must be strings, got {labels!r}")
+        self._resources = {r: _positive(f"resource {r}", n) for r, n in (resources or {}).items()}
+        self._patience = _options.seconds("patience", patience)
+        if not 10 <= self._patience <= 24 * 3600:
+            raise ValueError(f"patience must be between 10 s and 24 h, got {patience!r}")
+        self._drain_timeout = _options.seconds("drain_timeout", drain_timeout)
+        self._app, self._generation = app, generation
+
+        self._handlers: dict[str, Handler] = {}
+        self._defaults: dict[str, str] = {}
+        self._started = False
+        self._stopping = False  # not an Event, whose lock a signal handler must not take
+
+    @property
+    def name(self) -> str:
+        return self._name
+
+    def task(self, name: str, /, **defaults: Unpack[RunOptions]) -> Callable[[H], H]:
+        """Return a decorator that registers a sync or async function as a task's handler.
+
+        The handler takes the run's decoded JSON input and returns its result. The
+        defaults apply to runs that are enqueued or scheduled by name.
+        """
+        if not isinstance(name, str):
+            raise TypeError('task requires a name, as in @worker.task("image.resize")')
+        encoded = _options.encode(defaults)
+
+        def register(handler: H) -> H:
+            if self._started:
+                raise RuntimeError(f"task {name!r} was registered after the worker started")
+            if name in self._handlers:
+                raise ValueError(f"task {name!r} already has a handler")
+            _check_handler(name, handler)
+            self._handlers[name], self._defaults[name] = handler, encoded
+            return handler
+
+        return register
+
+    def run(self) -> None:
+        """Execute runs until stop is called, then shut down gracefully.
+
+        On the main thread, SIGTERM and SIGINT also stop the worker; a second signal ends
+        the process at once. While no node is reachable, run keeps trying.
+
+        Raises:
+            Error: The cluster rejected the worker; another process took its name (code
+                "replaced"); or attempts were left running or unreported ("not_drained").
+        """
+        self._start()
+        loop = asyncio.new_event_loop()
+
+        def run_loop() -> None:
+            asyncio.set_event_loop(loop)
+            loop.run_forever()
+            loop.close()
+
+        spawn("asyncio", run_loop)
+        try:
+            with self._stopped_by_signals():
+                self._run(loop)
+        finally:
+            loop.call_soon_threadsafe(loop.stop)
+
+    async def run_async(self) -> None:
+        """Like run, but async handlers share the caller's event loop.
+
+        It does not handle signals. Canceling it shuts the worker down gracefully.
+        """
+        self._start()
+        loop = asyncio.get_running_loop()
+        running = in_thread(lambda: self._run(loop))
+        try:
+            await asyncio.shield(running)
+        except asyncio.CancelledError:
+            self.stop()
+            await running
+            raise
+
+    def stop(self) -> None:
+        """Begin a graceful shutdown. It is safe in any thread and in signal handlers."""
+        self._stopping = True
+
+    def _start(self) -> None:
+        if self._started:
+            raise RuntimeError("a worker can run only once")
+        if not self._handlers:
+            raise RuntimeError("the worker has no handlers; register one with @worker.task")
+        self._started = True
+
+    def _run(self, loop: asyncio.AbstractEventLoop) -> None:
+        logs = LogSender(self._connection)
+        executor = Executor(self._handlers, self._connection, logs, self._codec, loop)
+        pool = Pool(executor, self._concurrency, self._resources, self._patience)
+        session = Session(self._connection, self._open_request(), pool, executor)
+
+        def check() -> None:
+            if self._stopping:
+                raise Closed
+
+        def upload_logs() -> None:
+            with contextlib.suppress(Closed):
+                logs.run(lambda: session.id, session.check)
+
+        with contextlib.ExitStack() as stack, contextlib.suppress(Closed):
+            stack.callback(self._connection.close)
+            stack.callback(session.disconnect)
+            session.open(check)
+            session.start()
+            spawn("logs", upload_logs)
+            try:
+                while not self._stopping and not session.failure:
+                    time.sleep(POLL)
+            finally:
+                self._drain(session, pool, logs)
+
+    def _open_request(self) -> pb.OpenRequest:
+        queues = {json.loads(options).get("queue") for options in self._defaults.values()}
+        return pb.OpenRequest(
+            name=self._name,
+            process=secrets.randbits(64) | 1,
+            tasks=sorted(self._handlers),
+            defaults=self._defaults,
+            queues=sorted(queue for queue in queues if queue),
+            slots=self._concurrency,
+            labels=self._labels,
+            resources=self._resources,
+            patience=round(self._patience * 1e9),
+            app=self._app,
+            generation=self._generation,
+        )
+
+    def _drain(self, session: Session, pool: Pool, logs: LogSender) -> None:
+        """Finish or return every run. Heartbeats continue, so that none is reassigned."""
+        logger.info("worker %s stopping", self._name)
+        pool.drain()
+        session.retire()
+        if not session.failure:
+            session.retired.wait(_EXCHANGE_TIMEOUT)
+
+        pool.wait_for_handlers(self._drain_timeout)
+        pool.stop_all(Reason.SHUTDOWN)
+        pool.wait_for_handlers(GRACE)
+        pool.wait_for_reports(GRACE)
+        retired, left = session.retired.is_set(), pool.close()
+        logs.flush(_EXCHANGE_TIMEOUT)
+        session.disconnect()
+
+        if session.failure:
+            raise Error(f"worker {self._name}: {session.failure}", session.failure.code)
+        if left:
+            raise Error(f"worker {self._name} did not drain: {'; '.join(left)}", "not_drained")
+        if retired:
+            with contextlib.suppress(Error, TimeoutError):  # the leader expires the session
+                check = until(_EXCHANGE_TIMEOUT, lambda: None)
+                request = pb.CloseRequest(session=session.id)
+                self._connection.call("Workers/Close", request, pb.CloseResponse, check)
+
+    @contextlib.contextmanager
+    def _stopped_by_signals(self) -> Iterator[None]:
+        if threading.current_thread() is not threading.main_thread():
+            yield
+            return
+        signaled = False
+
+        def handle(number: int, _frame: object) -> None:
+            nonlocal signaled
+            if signaled:
+                signal.signal(number, signal.SIG_DFL)
+                signal.raise_signal(number)
+            signaled = True
+            self.stop()
+
+        def restore() -> None:
+            while previous:
+                number, handler = previous.popitem()
+                signal.signal(number, signal.SIG_DFL if handler is None else handler)
+
+        previous = {s: signal.signal(s, handle) for s in (signal.SIGINT, signal.SIGTERM)}
+        if sys.platform != "win32":  # a handler's forked children must not ignore SIGTERM
+            os.register_at_fork(after_in_child=restore)
+        try:
+            yield
+        finally:
+            restore()
+
+
+def _positive(name: str, value: int) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or not 0 < value < 1 << 31:
+        raise ValueError(f"{name} must be a positive integer, got {value!r}")
+    return value
+
+
+def _check_handler(task: str, handler: Callable[..., Any]) -> None:
+    if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+        raise TypeError(f"the handler of task {task!r} must not be a generator")
+    try:
+        inspect.signature(handler, follow_wrapped=False).bind(None)
+    except ValueError:  # some built-in functions have no signature
+        pass
+    except TypeError:
+        raise TypeError(f"the handler of task {task!r} must take one argument, the input") from None

@@ -1,0 +1,122 @@
+"""A scripted node, for faults that a real one cannot be made to produce on demand."""
+
+import concurrent.futures
+import queue
+import threading
+
+import grpc
+import pytest
+
+import escapement
+from escapement import _pb as pb
+
+HANG = 120  # seconds
+MESSAGES = {"Await": "Run"}  # methods whose messages have another name
+
+
+class Stream:
+    """The node's end of a Work call. It answers pings and retirement."""
+
+    def __init__(self, attach):
+        self.attach = attach
+        self.outgoing = queue.SimpleQueue()
+
+    def send(self, **frame):
+        self.outgoing.put(pb.FromLeader(**frame))
+
+    def assign(self, fence, task="task", **fields):
+        run = pb.Assignment(run=bytes([fence]) * 16, fence=fence, task=task, attempt=1, **fields)
+        self.send(assign=pb.Assign(runs=[run]))
+
+    def read(self, requests):
+        try:
+            for message in requests:
+                if message.HasField("ping"):
+                    self.send(pong=pb.Pong(sent=message.ping.sent))
+                elif message.HasField("retire"):
+                    self.send(retired=pb.Retired())
+        except grpc.RpcError:
+            pass
+        self.outgoing.put(None)
+
+
+class Node(grpc.GenericRpcHandler):
+    def __init__(self):
+        self.term = 1
+        self.requests = {
+            name: queue.SimpleQueue() for name in ("Open", "Work", "Report", "Enqueue", "Close")
+        }
+        self.faults = {name: [] for name in self.requests}
+        """By method: the (status code, fault name) with which the next calls fail."""
+        self._sessions = 0
+        self.server = grpc.server(concurrent.futures.ThreadPoolExecutor(8), handlers=[self])
+        self.address = f"127.0.0.1:{self.server.add_insecure_port('127.0.0.1:0')}"
+        self.server.start()
+
+    def next(self, method):
+        """Return the next request of a method, or the next Stream."""
+        return self.requests[method].get(timeout=HANG)
+
+    def report(self):
+        return self.next("Report").reports[0]
+
+    def service(self, details):
+        method = details.method.rpartition("/")[2]
+        if method == "Work":
+            return grpc.stream_stream_rpc_method_handler(self._work, pb.FromWorker.FromString)
+        return grpc.unary_unary_rpc_method_handler(
+            lambda request, context: self._answer(method, request, context).SerializeToString(),
+            getattr(pb, f"{MESSAGES.get(method, method)}Request").FromString,
+        )
+
+    def _answer(self, method, request, context):
+        if method in self.requests:
+            fault = self.faults[method].pop(0) if self.faults[method] else None
+            self.requests[method].put(request)
+            if fault:
+                code, name = fault
+                detail = pb.StatusDetail(
+                    type_url="type.googleapis.com/escapement.v1.Fault",
+                    value=pb.Fault(name=name).SerializeToString(),
+                )
+                status = pb.Status(details=[detail]).SerializeToString()
+                context.set_trailing_metadata([("grpc-status-details-bin", status)])
+                context.abort(code, name)
+        if method == "Open":
+            self._sessions += 1
+            return pb.OpenResponse(session=self._sessions, max_payload=1000, defaults_stored=True)
+        if method == "Enqueue":
+            return pb.EnqueueResponse(runs=[run.id for run in request.runs])
+        return getattr(pb, f"{MESSAGES.get(method, method)}Response")()
+
+    def _work(self, requests, _context):
+        stream = Stream(next(requests).attach)
+        stream.send(attached=pb.Attached(term=self.term))
+        self.requests["Work"].put(stream)
+        threading.Thread(target=stream.read, args=[requests], daemon=True).start()
+        for message in iter(stream.outgoing.get, None):
+            yield message.SerializeToString()
+
+
+@pytest.fixture
+def node():
+    node = Node()
+    yield node
+    node.server.stop(None).wait()
+
+
+@pytest.fixture
+def serve(node):
+    """Start a worker whose task "task" has the handler, and return the future of its run."""
+    workers = []
+    with concurrent.futures.ThreadPoolExecutor() as threads:
+
+        def serve(handler, **options):
+            worker = escapement.Worker(node.address, patience=3600, **options)
+            worker.task("task")(handler)
+            workers.append(worker)
+            return threads.submit(worker.run)
+
+        yield serve
+        for worker in workers:
+            worker.stop()

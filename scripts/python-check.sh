@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# Lints the Python sources, installs the package in python/ as users do, and runs its
+# unit tests and the conformance suite. Arguments are passed to "go test". Requires
+# Python 3.11 or later with the venv module; the first run installs tools under .cache.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+cache=$PWD/.cache/python
+venv=$cache/venv
+export PYTHONPYCACHEPREFIX=$cache/pycache RUFF_CACHE_DIR=$cache/ruff MYPY_CACHE_DIR=$cache/mypy
+export PIP_QUIET=1 PIP_DISABLE_PIP_VERSION_CHECK=1
+export no_grpc_proxy=127.0.0.1
+unset PYTHONDONTWRITEBYTECODE # the tests start many interpreters
+
+pip_install() { "$venv/bin/pip" install --no-compile "$@"; }
+
+# The oldest grpcio has no wheels for later versions of Python.
+floors_installable() { python3 -c 'import sys; sys.exit(sys.version_info >= (3, 12))'; }
+
+inputs=$(cat python/pyproject.toml python/requirements-dev.txt scripts/schemathesis/requirements.txt | cksum)
+if [ "$(cat "$cache/installed" 2>/dev/null)" != "$inputs" ]; then
+  rm -rf "$cache"
+  python3 -m venv "$venv"
+  pip_install -r python/requirements-dev.txt
+  if floors_installable; then
+    mapfile -t floors < <(sed -n 's/^dependencies = //p' python/pyproject.toml | grep -o '[a-z]*>=[0-9.]*' | sed 's/>=/==/')
+    pip_install --target "$cache/oldest" "${floors[@]}"
+  fi
+  echo "$inputs" >"$cache/installed"
+fi
+
+echo 'lint'
+typed=(python/src examples/remote/worker.py scripts/schemathesis/hooks.py)
+tests=(python/tests internal/test/conformance/testdata)
+"$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}"
+"$venv/bin/ruff" format --config python/pyproject.toml --diff python examples/remote "${tests[@]}"
+"$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
+
+echo 'install HEAD from a Git URL'
+rm -rf "$cache/git" "$cache/wheel"
+pip_install --no-deps --target "$cache/git" "git+file://$PWD@$(git rev-parse HEAD)#subdirectory=python"
+PYTHONPATH=$cache/git "$venv/bin/python" -c 'import escapement, sys; assert escapement.__file__.startswith(sys.argv[1])' "$cache/git"
+
+echo 'install the working tree from a wheel'
+"$venv/bin/pip" wheel --no-deps --no-build-isolation --wheel-dir "$cache/wheel" ./python
+pip_install --no-deps --force-reinstall "$cache"/wheel/*.whl
+
+echo 'test with the newest dependencies'
+pytest=(env PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 "$venv/bin/python" -m pytest -q -p no:cacheprovider python/tests)
+"${pytest[@]}"
+if floors_installable; then
+  echo 'test with the oldest dependencies'
+  PYTHONPATH=$cache/oldest "${pytest[@]}"
+else
+  echo 'skip the oldest dependencies, which need Python 3.11'
+fi
+
+echo 'conformance'
+ESCAPEMENT_PYTHON=$venv/bin/python "${GO:-go}" test -count 1 -parallel 12 ./internal/test/conformance "$@"
