@@ -18,15 +18,15 @@
 //     the held leases in every Attach. Ignore an Assignment whose run and fence are held or
 //     were recently reported: the leader resends assignments.
 //  3. Terms. Send the highest Attached.term in Attach, and close a stream with a lower one.
-//  4. Silence. Measure it from when the worker sent the last Attach or Ping that was answered,
+//  4. Silence. Measure it from when the worker sent the last acknowledged Attach or Ping,
 //     on a monotonic clock that includes suspension. Apply Attached.ended before counting that
-//     answer. After half of OpenRequest.patience, start no handler; report due runs as
+//     Attach. After half of OpenRequest.patience, start no handler; report due runs as
 //     RELEASED. After 70%, stop the handlers of exclusive runs and report INTERRUPTED. Other
 //     handlers continue. Send pings from a thread that handlers cannot block.
 //  5. Stopping. The worker enforces Assignment.timeout. Report an attempt only after its
-//     handler has returned, even if it was told to stop: the next attempt, or the next run
+//     handler has returned, even after a request to stop: the next attempt, or the next run
 //     with its key, may start as soon as the report is recorded. Until then the handler also
-//     keeps its slot and resources, so lower Credit if its lease has ended.
+//     keeps its slot and resources, so lower Credit if its lease was revoked.
 //  6. Reports. Repeat a Report, unchanged, until it succeeds. If it fails with
 //     INVALID_ARGUMENT because of its result, report PERMANENT instead. RELEASED and UNREADABLE
 //     promise that the handler was never called; even an at-most-once run is assigned again.
