@@ -166,9 +166,7 @@ func WithDiskReserve(bytes int64) Option {
 // Linux, macOS and FreeBSD, only while 256 MiB remain free). Beyond that the
 // archive has a gap, which Health reports, and a new backup starts immediately.
 //
-// To restore, stop all nodes and move their data directories away. Call [RestoreAt]
-// with an empty directory and one node's ID, and start that node. Then start the
-// others with empty directories; they join automatically.
+// To restore, see [RestoreAt].
 func WithBackups(dir string, every time.Duration, keep int) Option {
 	return optionFunc(func(c *schedulerConfig) {
 		switch {

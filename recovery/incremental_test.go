@@ -1,10 +1,12 @@
 package recovery_test
 
 import (
+	"archive/zip"
 	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -21,6 +23,7 @@ import (
 	"github.com/escapement-go/scheduler/encryption"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/recovery"
 )
@@ -363,4 +366,33 @@ func TestIncrementalBackup_IsDeletedWithItsHistory(t *testing.T) {
 		apitest.WantErr(t, "old history", apitest.ErrOf(os.Stat(filepath.Dir(old))), fs.ErrNotExist)
 		s.wantAll(s.restore(s.backups))
 	})
+}
+
+// The fixture must not be regenerated once format level 3 is released.
+func TestIncrementalBackup_MatchesGolden(t *testing.T) {
+	const fixture = "testdata/incremental3.zip"
+	if *golden.Update {
+		withSite(t, func(t *testing.T, s *site) {
+			s.start()
+			s.work(3, 2)
+			path, index := s.newest()
+			dir := t.TempDir()
+			noError(t, os.CopyFS(filepath.Join(dir, index.Dir), os.DirFS(filepath.Join(filepath.Dir(path), index.Dir))))
+			noError(t, os.Link(path, filepath.Join(dir, "golden.backup")))
+
+			var zipped bytes.Buffer
+			w := zip.NewWriter(&zipped)
+			noError(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close(), os.MkdirAll("testdata", 0o755), os.WriteFile(fixture, zipped.Bytes(), 0o644)))
+		})
+	}
+
+	zipped, err := zip.OpenReader(fixture)
+	noError(t, err)
+	defer zipped.Close()
+	dir := t.TempDir()
+	noError(t, os.CopyFS(dir, zipped))
+	report, err := recovery.Verify(t.Context(), filepath.Join(dir, "golden.backup"), recovery.Options{})
+	if noError(t, err); report.FinishedRuns != 3 || report.UnfinishedRuns != 2 {
+		t.Errorf("got %+v, want 3 finished and 2 unfinished runs", report)
+	}
 }
