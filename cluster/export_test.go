@@ -23,8 +23,20 @@ func OpenLog(dir string) (LogStore, error) { return openLog(dir, nil) }
 // Raft returns the running Raft instance.
 func (n *Node) Raft() *raft.Raft { return n.inst.Load().raft }
 
-// Snapshots returns the node's snapshot store.
-func (n *Node) Snapshots() raft.SnapshotStore { return n.snapshots }
+// Snapshots returns the node's snapshot store, whose snapshots can be read without the transport.
+func (n *Node) Snapshots() raft.SnapshotStore { return preparedSnapshots{n.snapshots} }
+
+type preparedSnapshots struct{ *snapshotStore }
+
+func (s preparedSnapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+	meta, body, err := s.snapshotStore.Open(id)
+	if outgoing, ok := body.(*outgoingSnapshot); ok {
+		if err = outgoing.prepare("", new(raft.InstallSnapshotRequest)); err != nil {
+			_ = body.Close()
+		}
+	}
+	return meta, body, err
+}
 
 // CanSkipDecode reports whether a leader would apply b without decoding it.
 func CanSkipDecode(b *store.Batch) bool { return canSkipDecode(b) }

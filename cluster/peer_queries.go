@@ -141,6 +141,9 @@ func (c *Setup) serveQueries(conn net.Conn) {
 }
 
 func (c *Setup) handleQuery(query []byte) ([]byte, error) {
+	if string(query) == historySummaryQuery {
+		return historySummary(c.Storage)
+	}
 	if c.OnAsk == nil {
 		return nil, errors.New("node cannot serve queries from other nodes: Setup.OnAsk is nil")
 	}

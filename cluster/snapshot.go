@@ -53,22 +53,19 @@ func snapshotMeta(index, term uint64, config []byte) (*raft.SnapshotMeta, error)
 	}, nil
 }
 
-// Open implements [raft.SnapshotStore]. The snapshot may be newer than the one that
-// List reported. The returned metadata describes the snapshot actually opened.
+// Open implements [raft.SnapshotStore]. The body of the node's own snapshot is an
+// [outgoingSnapshot], which only the transport can read.
 func (s *snapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if id == incomingID {
 		return s.openIncoming()
 	}
 
-	f, err := newTempFile(s.node.cfg.Dir)
+	at := s.node.flusher.position()
+	meta, err := snapshotMeta(at.index, at.term, at.config)
 	if err != nil {
 		return nil, nil, err
 	}
-	meta, err := s.copyTo(f)
-	if err != nil {
-		return nil, nil, errors.Join(err, f.Close())
-	}
-	return meta, f, nil
+	return meta, &outgoingSnapshot{node: s.node, meta: meta}, nil
 }
 
 // openIncoming opens the snapshot received from the leader. Each snapshot can be
@@ -87,27 +84,6 @@ func (s *snapshotStore) openIncoming() (*raft.SnapshotMeta, io.ReadCloser, error
 		return nil, nil, fmt.Errorf("open received snapshot: %w", err)
 	}
 	return meta, tempFile{f}, nil
-}
-
-// copyTo writes a snapshot of the node's [Storage] to f, then seeks to the start of f.
-func (s *snapshotStore) copyTo(f tempFile) (*raft.SnapshotMeta, error) {
-	s.node.flusher.snapshotMu.RLock()
-	defer s.node.flusher.snapshotMu.RUnlock()
-
-	at, config, err := s.node.cfg.Storage.Backup(f)
-	if err != nil {
-		s.node.Repair(s.node.ctx, err) // Raft retries
-		return nil, fmt.Errorf("snapshot storage: %w", err)
-	}
-	meta, err := snapshotMeta(at.Index, at.Term, config)
-	if err != nil {
-		return nil, err
-	}
-
-	if meta.Size, err = f.Seek(0, io.SeekEnd); err == nil {
-		_, err = f.Seek(0, io.SeekStart)
-	}
-	return meta, err
 }
 
 func (s *snapshotStore) Create(version raft.SnapshotVersion, index, term uint64, c raft.Configuration, at uint64, _ raft.Transport) (raft.SnapshotSink, error) {

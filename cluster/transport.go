@@ -21,6 +21,7 @@ import (
 //   - It holds entries for an unreachable peer until a heartbeat succeeds, avoiding
 //     Raft's backoff of up to 10 s.
 //   - It sizes the requests to a lagging follower by bytes (catch_up.go).
+//   - It fits a snapshot to its follower (snapshot_outgoing.go).
 //   - It drops stale snapshots (inbound.go) and implausible terms (terms.go).
 //
 // It must implement RequestPreVote, or Raft disables pre-votes.
@@ -150,6 +151,11 @@ func (t *raftTransport) setReachable(id raft.ServerID, reached bool) {
 }
 
 func (t *raftTransport) InstallSnapshot(id raft.ServerID, to raft.ServerAddress, args *raft.InstallSnapshotRequest, resp *raft.InstallSnapshotResponse, data io.Reader) error {
+	if snapshot, ok := data.(*outgoingSnapshot); ok {
+		if err := snapshot.prepare(string(id), args); err != nil {
+			return err
+		}
+	}
 	if t.logUnavailable() {
 		return errRPCNotSent
 	}

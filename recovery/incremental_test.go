@@ -40,7 +40,7 @@ type site struct {
 
 func withSite(t *testing.T, test func(t *testing.T, s *site)) {
 	t.Helper()
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	synctest.Test(t, func(t *testing.T) { test(t, &site{t: t, dir: t.TempDir(), backups: t.TempDir()}) })
 }
 
@@ -323,7 +323,7 @@ func TestIncrementalBackup_RestoresWithoutLostHistoryFile(t *testing.T) {
 		apitest.WantEqual(t, "pending runs", apitest.Live(t, restored), 5)
 		lost := slices.DeleteFunc(slices.Clone(s.finished), func(id scheduler.RunID) bool { return apitest.ErrOf(restored.Get(t.Context(), id)) == nil })
 		if len(lost) == 0 || len(lost) == len(s.finished) {
-			t.Errorf("%d of %d runs are unreadable, want those of one file", len(lost), len(s.finished))
+			t.Errorf("%d of %d runs are unreadable, want one file's runs", len(lost), len(s.finished))
 		}
 	})
 }

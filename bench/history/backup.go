@@ -14,7 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/bench/internal/program"
 )
 
-// periodicBackup measures what a backup writes after a few runs were added to a large history.
+// periodicBackup measures the bytes that a backup writes after a few runs were added to a large history.
 func periodicBackup(ctx context.Context, p *program.BenchmarkConfig, dir string) error {
 	total := *finished
 	if total == 0 {
@@ -54,7 +54,7 @@ func periodicBackup(ctx context.Context, p *program.BenchmarkConfig, dir string)
 	return err
 }
 
-// addAndSettle finishes runs, and waits until the node has sealed what is due.
+// addAndSettle finishes runs, and waits until the node has finished sealing.
 func addAndSettle(ctx context.Context, p *program.BenchmarkConfig, data string, from, runs int) error {
 	return program.NodeIn(ctx, data, func(s *scheduler.Scheduler) error {
 		if err := program.EnqueueN(ctx, s, runs, func(i int) scheduler.Call { return work.With(order{from + i, text(230)}) }); err != nil {
@@ -72,8 +72,8 @@ func addAndSettle(ctx context.Context, p *program.BenchmarkConfig, data string, 
 	}, handler)
 }
 
-// backUpOnce runs the node until it has written a periodic backup. It returns how long that
-// took, and the size of a self-contained one.
+// backUpOnce runs the node until it has written a periodic backup. It returns the elapsed
+// time, and the size of a self-contained one.
 func backUpOnce(ctx context.Context, data, backups string) (took time.Duration, whole byteCounter, _ error) {
 	// A backup is due at startup if the last one is older than the interval.
 	earlier, _ := filepath.Glob(backups + "/*/*.backup") // the pattern is valid

@@ -27,7 +27,7 @@ type PartStore interface {
 }
 
 // readPart returns a part's verified data.
-// Errors: [store.ErrCorrupt], also if it is missing; [crypt.ErrKey]; those of from.
+// Errors: [store.ErrCorrupt] for a corrupt or missing part; [crypt.ErrKey]; I/O errors.
 func readPart(ctx context.Context, from PartStore, keys crypt.Keys, p parts.Part) ([]byte, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func HistoryFilesOf(names []string, indexes ...*parts.Index) *parts.Index {
 // PartChecks returns the checks for [RunChecks] of the incremental backup with the given name.
 // It skips the parts whose paths are in seen, and adds the others. Pass the newest backups first.
 //
-// A running node may prune the backup meanwhile, so a failed check calls exists, which must
+// A running node may prune the backup concurrently, so a failed check calls exists, which must
 // then return [fs.ErrNotExist].
 func PartChecks(ctx context.Context, from PartStore, keys crypt.Keys, name string, index *parts.Index, seen map[string]bool, exists func() error) (checks []func() error) {
 	describe := func(err error) error {

@@ -26,14 +26,11 @@ import (
 // node could not start from the snapshot, so that an unusable backup never displaces a
 // good one. Corrupt history rows and files are copied unchanged, and missing files are omitted.
 func (s *Store) Backup(w io.Writer) (store.Meta, []byte, error) {
-	h, err := s.backup(w)
-	if err != nil {
-		return store.Meta{}, nil, fmt.Errorf("write snapshot: %w", err)
-	}
-	return h.meta, h.config, nil
+	return s.BackupFor(w, nil)
 }
 
-func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
+// backup omits the files of the segments whose digests are in held.
+func (s *Store) backup(w io.Writer, held map[uint64]bool) (header *databaseHeader, err error) {
 	running := s.backups.begin()
 	defer s.backups.end(running)
 	if err := s.checkOpen(); err != nil {
@@ -51,12 +48,13 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 	c.file.db.NoSync, c.file.db.NoGrowSync = true, true // the file is discarded after a crash
 
 	var size int64
-	var files []*sealedFile
+	var files, omitted []*sealedFile
 	err = s.longView(func(tx *bbolt.Tx, h *databaseHeader) (err error) {
 		header = h
 		if files, err = allSealed(tx, h); err != nil {
 			return err
 		}
+		files, omitted = omitHeld(tx, h, files, held)
 		s.pin(running, files)
 
 		if err := c.copyAll(tx, h); err != nil {
@@ -74,10 +72,10 @@ func (s *Store) backup(w io.Writer) (header *databaseHeader, err error) {
 		return nil, err
 	}
 	database := io.NewSectionReader(c.file.f, 0, size)
-	if len(files) == 0 {
+	if len(files)+len(omitted) == 0 {
 		return header, writeDatabaseOnly(w, database)
 	}
-	return header, s.writeWithFiles(w, database, files)
+	return header, s.writeWithFiles(w, database, files, omitted)
 }
 
 // pin declares that a running backup reads no sealed files but these.
@@ -125,7 +123,18 @@ func (s *Store) replace(r io.Reader) error {
 		return err
 	}
 	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
-	if err := s.files.load(r, temp, s.files.receive); err != nil {
+	omitted := make(map[sealedID]bool)
+	err = s.files.load(r, temp, func(f *sealedFile, content io.Reader) error {
+		if f.size == 0 {
+			omitted[f.id] = true
+			return nil
+		}
+		return s.files.receive(f, content)
+	})
+	if err == nil && len(omitted) > 0 {
+		err = s.keepOwnHistory(temp.Name(), omitted)
+	}
+	if err != nil {
 		return err
 	}
 
@@ -155,7 +164,7 @@ func (s *Store) replace(r io.Reader) error {
 	}
 	s.file, s.header, s.err, s.needsReopen = f, head, nil, false
 	s.tallies = runCountsCache{} // transaction IDs have changed
-	err = disk.SyncDir(s.dir)
+	err = syncDir(s.dir)
 	s.needsReopen = err != nil // which syncs it again
 	return err
 }
@@ -169,7 +178,7 @@ func (d *sealedDir) load(backup io.Reader, temp *os.File, receive receiveFunc) e
 	case incremental:
 		return d.loadParts(r, temp, receive)
 	}
-	return errors.Join(readWhole(r, temp, receive), temp.Sync(), temp.Close())
+	return errors.Join(readWhole(r, temp, receive), syncFile(temp), temp.Close())
 }
 
 // canRenameOpenFiles reports whether the OS can rename open files. Tests change it.

@@ -89,7 +89,7 @@ func (s *Store) backupParts(w parts.Writer, running *runningBackup) (header *dat
 }
 
 // addPart adds a sealed file to a backup. It is read only if w lacks it, so an earlier intact
-// copy stands in for a corrupt file.
+// copy is used instead of a corrupt file.
 func (d *sealedDir) addPart(w parts.Writer, f *sealedFile) error {
 	part := appendWriter{filePart}
 	_ = binary.Write(&part, binary.LittleEndian, headerOf(f)) // it cannot fail

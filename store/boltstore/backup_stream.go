@@ -24,6 +24,7 @@ import (
 //     sealed files.
 //  2. filesMagic, the database's length and the database. Then each sealed file: its hour,
 //     serial number, length and hash, and its content. All integers are 8 bytes, little endian.
+//     A length of zero marks a file that [Store.BackupFor] omitted.
 //  3. The index of an incremental backup; see package parts.
 const (
 	trailerMagic = "escapement copy"
@@ -52,7 +53,7 @@ func writeDatabaseOnly(w io.Writer, database io.Reader) error {
 }
 
 // writeWithFiles writes a backup of a database and the sealed files that it lists.
-func (s *Store) writeWithFiles(w io.Writer, database *io.SectionReader, files []*sealedFile) error {
+func (s *Store) writeWithFiles(w io.Writer, database *io.SectionReader, files, omitted []*sealedFile) error {
 	return writeBackup(w, withFilesVersion, func(w io.Writer) error {
 		head := binary.LittleEndian.AppendUint64([]byte(filesMagic), uint64(database.Size()))
 		_, err := io.Copy(w, io.MultiReader(bytes.NewReader(head), database))
@@ -60,6 +61,9 @@ func (s *Store) writeWithFiles(w io.Writer, database *io.SectionReader, files []
 			if err = s.checkOpen(); err == nil {
 				err = s.files.send(w, files[i])
 			}
+		}
+		for _, f := range omitted {
+			err = cmp.Or(err, binary.Write(w, binary.LittleEndian, headerOf(&sealedFile{id: f.id})))
 		}
 		return err
 	})
@@ -111,7 +115,7 @@ func (d *sealedDir) receive(f *sealedFile, content io.Reader) error {
 
 	hash := xxhash.New()
 	_, err = io.Copy(io.MultiWriter(temp, hash), content)
-	if err := errors.Join(err, temp.Sync(), temp.Close()); err != nil {
+	if err := errors.Join(err, syncFile(temp), temp.Close()); err != nil {
 		return err
 	}
 	if _, err := os.Stat(d.path(f.id)); err == nil && hash.Sum64() != f.hash {

@@ -7,7 +7,6 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
@@ -133,7 +132,7 @@ func (s *Store) installCopy(c *databaseCopy, source *databaseFile) (installed bo
 
 	// A power loss could bring back the old file until the directory is synced, so
 	// no commit may succeed before that. Reopening syncs it too.
-	err = disk.SyncDir(s.dir)
+	err = syncDir(s.dir)
 	s.needsReopen = err != nil
 	return true, err
 }

@@ -149,3 +149,16 @@ func Decompress(file []byte) (all []byte) {
 	}
 	return all
 }
+
+// OnSync makes every store call f before it syncs a file or directory.
+func OnSync(tb testing.TB, f func(path string)) {
+	tb.Helper()
+	onSync = f
+	tb.Cleanup(func() { onSync = nil })
+}
+
+// Sweep deletes the sealed files that are not listed.
+func (s *Store) Sweep() error {
+	_, err := s.sweep()
+	return err
+}

@@ -157,7 +157,7 @@ func (w *stateWriteTransaction) deleteSealedBlocks(path string, f *sealedFile, v
 			case now != nil && bytes.Equal(now.body, r.body) && bytes.Equal(now.spec, r.spec):
 				moved = append(moved, runChange{id: (*store.RunID)(r.id)})
 			default:
-				outdated = append(outdated, r.id)
+				outdated, f.digest = append(outdated, r.id), f.digest-r.digest()
 			}
 		}
 	}
@@ -231,7 +231,7 @@ func (d *sealedDir) install(temp string, id sealedID) error {
 	if err := os.Rename(temp, d.path(id)); err != nil {
 		return err
 	}
-	return errors.Join(disk.SyncDir(d.dir()), disk.SyncDir(d.dataDir))
+	return errors.Join(syncDir(d.dir()), syncDir(d.dataDir))
 }
 
 // needsRewrite reports whether f has enough tombstones to justify a rewrite, or any
@@ -347,5 +347,5 @@ func (s *Store) sweep() (pinned bool, _ error) {
 		err = errors.Join(err, os.Remove(path))
 		s.reportStep()
 	}
-	return len(unlisted) < all, errors.Join(err, disk.SyncDir(s.files.dir()))
+	return len(unlisted) < all, errors.Join(err, syncDir(s.files.dir()))
 }

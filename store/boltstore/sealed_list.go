@@ -42,6 +42,7 @@ type sealedFile struct {
 	tableOffset uint64
 	stored      uint64 // runs in the file
 	runs        uint64 // those without a tombstone; too high if tombstones were added while it was unreadable
+	digest      uint64 // sum of the digests of those runs; likewise inexact
 	steps       uint64 // stored runs that are steps
 	states      store.States
 	first, last store.RunID
@@ -60,7 +61,7 @@ func (f *sealedFile) segment() store.SegmentKey {
 }
 
 func (f *sealedFile) append(b []byte) []byte {
-	for _, n := range [...]uint64{f.size, f.hash, f.tableOffset, f.stored, f.runs, f.steps, uint64(f.states)} {
+	for _, n := range [...]uint64{f.size, f.hash, f.tableOffset, f.stored, f.runs, f.digest, f.steps, uint64(f.states)} {
 		b = binary.AppendUvarint(b, n)
 	}
 	return append(append(append(b, f.first[:]...), f.last[:]...), f.tombstones...)
@@ -76,7 +77,7 @@ func decodeSealedFile(key, row []byte) (*sealedFile, error) {
 	r := fieldReader{rest: body}
 	f := &sealedFile{
 		size: r.uvarint(), hash: r.uvarint(), tableOffset: r.uvarint(),
-		stored: r.uvarint(), runs: r.uvarint(), steps: r.uvarint(), states: store.States(r.uvarint()),
+		stored: r.uvarint(), runs: r.uvarint(), digest: r.uvarint(), steps: r.uvarint(), states: store.States(r.uvarint()),
 	}
 	copy(f.first[:], r.take(uint64(idSize)))
 	copy(f.last[:], r.take(uint64(idSize)))
@@ -302,7 +303,7 @@ func (d *sealedDir) superseded(f *sealedFile, changes []runChange, mayExist func
 			unreadable = err != nil
 		}
 		if found != nil {
-			next.runs--
+			next.runs, next.digest = next.runs-1, next.digest-found.digest()
 		}
 		if found != nil || unreadable && mayExist(c) {
 			ids = append(ids, id)

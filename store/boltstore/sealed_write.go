@@ -126,6 +126,7 @@ func (w *sealedWriter) index(path string, r *encodedRun) error {
 	w.file.states |= frame.states
 	w.file.last = store.RunID(r.id)
 	w.file.stored++
+	w.file.digest += r.digest()
 	if isStep {
 		w.file.steps++
 	}
@@ -188,7 +189,7 @@ func (w *sealedWriter) finish() error {
 		return err
 	}
 	w.file.hash, w.file.runs = w.hash.Sum64(), w.file.stored
-	return errors.Join(w.temp.Sync(), w.temp.Close())
+	return errors.Join(syncFile(w.temp), w.temp.Close())
 }
 
 // discard deletes the temporary file, unless it has been renamed.

@@ -81,7 +81,7 @@ func (s *Store) open() error {
 	}
 
 	// The rename that put this file in place may not be durable yet.
-	if err := disk.SyncDir(s.dir); err != nil {
+	if err := syncDir(s.dir); err != nil {
 		return errors.Join(err, f.close(false))
 	}
 

@@ -21,8 +21,8 @@ import (
 //
 //   - A part that no snapshot lists is deleted only by its uploader, or once the uploader's
 //     stream is superseded or gone.
-//   - An upload reuses only its own stream's parts, and those of snapshots that stay retained
-//     while it runs.
+//   - An upload reuses only its own stream's parts, and the parts of snapshots that stay
+//     retained while it runs.
 //
 // If a part of the newest snapshot disappears anyway, the leader takes another snapshot.
 

@@ -22,7 +22,7 @@ import (
 // withSmallParts is like withBucket, but nodes seal and split a few kilobytes.
 func withSmallParts(t *testing.T, test func(t *testing.T, b *memBucket)) {
 	t.Helper()
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
 	synctest.Test(t, func(t *testing.T) { test(t, &memBucket{t: t, objects: make(map[string][]byte)}) })
 }
 

@@ -134,3 +134,38 @@ func TestSealedHistory_SurvivesRecovery(t *testing.T) {
 		wantSealedRuns(t, apitest.Start(t, scheduler.WithDataDir(recovered)), ids)
 	})
 }
+
+func TestSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
+	restore := threshold.Shrink(func(n int) int { return n - 1 })
+	defer restore()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Hour - 30*time.Second)
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return []scheduler.Option{echoHandler} })
+		first := finishAndSeal(t, c.Nodes[c.Leader()], 5*time.Second)
+		follower := map[bool]string{true: "b", false: "a"}[c.Leader() == "a"]
+		c.Stop(follower)
+		own := historyFiles(c.Dirs[follower])
+
+		// In the next hour, a purge discards the log that the follower needs.
+		time.Sleep(30 * time.Second)
+		leader := c.Nodes[c.Leader()]
+		second := finishAndSeal(t, leader, 5*time.Second)
+		apitest.WantErr(t, "Purge", leader.Purge(t.Context()), scheduler.ErrOutcomeUnknown)
+		c.Nodes[follower] = c.Start(follower)
+		time.Sleep(30 * time.Second)
+
+		names := func(id string) (list []string) {
+			for _, path := range historyFiles(c.Dirs[id]) {
+				list = append(list, filepath.Base(path))
+			}
+			return list
+		}
+		files, leaders := historyFiles(c.Dirs[follower]), names(c.Leader())
+		if len(own) == 0 || len(files) <= len(own) || !slices.Equal(files[:len(own)], own) || !slices.Contains(leaders, filepath.Base(files[len(own)])) {
+			t.Errorf("the follower has %v, want its own %v and the second hour's of %v", files, own, leaders)
+		}
+		for _, id := range append(first, second...) {
+			apitest.WantState(t, c.Nodes[follower], id, scheduler.Succeeded)
+		}
+	})
+}
