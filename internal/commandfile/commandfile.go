@@ -6,20 +6,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/escapement-go/scheduler/internal/schedule/yamllimit"
 	"github.com/escapement-go/scheduler/internal/textparse"
-)
-
-// Limits of a file, besides those of [yamllimit.Checker].
-const (
-	maxEntries = 2_000_000 // list items and fields
-	maxFields  = 1_000     // of one mapping
 )
 
 // A File is the content of a commands file.
@@ -34,10 +27,10 @@ type Command struct {
 	Task Text `yaml:"task"`
 
 	// Defaults for the task's runs.
-	Queue      Text   `yaml:"queue,omitempty"`
-	Timeout    Text   `yaml:"timeout,omitempty"`
-	Attempts   uint32 `yaml:"attempts,omitempty"`
-	AtMostOnce bool   `yaml:"at_most_once,omitempty"`
+	Queue      Text  `yaml:"queue,omitempty"`
+	Timeout    Text  `yaml:"timeout,omitempty"`
+	Attempts   Count `yaml:"attempts,omitempty"`
+	AtMostOnce bool  `yaml:"at_most_once,omitempty"`
 
 	Params  map[Text]Text   `yaml:"params,omitempty"` // regular expressions, or "word"
 	Secrets map[Text]Secret `yaml:"secrets,omitempty"`
@@ -61,9 +54,9 @@ type Program struct {
 	Stdin       bool          `yaml:"stdin,omitempty"`
 	Env         map[Text]Text `yaml:"env,omitempty"`
 	Grace       Text          `yaml:"grace,omitempty"`
-	Memory      int64         `yaml:"memory_bytes,omitempty"`
+	Memory      Count         `yaml:"memory_bytes,omitempty"`
 	CPU         float64       `yaml:"cpu,omitempty"`
-	Processes   int           `yaml:"processes,omitempty"`
+	Processes   Count         `yaml:"processes,omitempty"`
 }
 
 // A Container is the container that a [Command] runs in.
@@ -105,6 +98,20 @@ func (t Text) MarshalYAML() (any, error) {
 	return &yaml.Node{Kind: yaml.ScalarNode, Style: yaml.DoubleQuotedStyle, Tag: "!!str", Value: string(t)}, nil
 }
 
+// A Count is a positive decimal integer, or 0 if its field is absent. The decoder's own
+// integers would accept 1.5 as 1, and 010 as 8.
+type Count int64
+
+// UnmarshalYAML implements [yaml.Unmarshaler].
+func (c *Count) UnmarshalYAML(n *yaml.Node) error {
+	value, err := strconv.ParseInt(n.Value, 10, 64)
+	if err != nil || value < 1 {
+		return fmt.Errorf("line %d: want a whole number of at least 1, got %.64q", n.Line, n.Value)
+	}
+	*c = Count(value)
+	return nil
+}
+
 // Marshal returns f in YAML.
 func (f *File) Marshal() ([]byte, error) {
 	var out bytes.Buffer
@@ -116,13 +123,38 @@ func (f *File) Marshal() ([]byte, error) {
 
 var (
 	unknownField = regexp.MustCompile(`field (.*) not found in type .*`)
-	wrongType    = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
+	wrongType    = regexp.MustCompile(`(?s)^(line \d+): cannot unmarshal !!(.*) into (\S+)$`)
 )
+
+// rewordTypeError replaces the Go types in one of the decoder's messages.
+func rewordTypeError(reason string) string {
+	m := wrongType.FindStringSubmatch(reason)
+	if m == nil {
+		return unknownField.ReplaceAllString(reason, `unknown field "$1"`)
+	}
+
+	want := "fields such as name: value"
+	switch goType := m[3]; {
+	case strings.HasPrefix(goType, "[]"):
+		want = "a list"
+	case goType == "bool":
+		want = "true or false"
+	case goType == "float64":
+		want = "a number"
+	case goType == "commandfile.Text":
+		want = "text, in quotes if it starts with [ or {"
+	}
+	return fmt.Sprintf("%s: unexpected %s; want %s", m[1], m[2], want)
+}
 
 // Parse reads a commands file from UTF-8 text in YAML or JSON. It rejects unknown fields.
 // Errors name the line.
 func Parse(text []byte) (*File, error) {
 	if err := textparse.CheckCodeFence(text); err != nil {
+		return nil, err
+	}
+	text, err := toYAML(text)
+	if err != nil {
 		return nil, err
 	}
 	doc, err := parseDocument(text)
@@ -136,8 +168,7 @@ func Parse(text []byte) (*File, error) {
 	dec.KnownFields(true)
 	if err := dec.Decode(&f); err != nil {
 		if e, ok := errors.AsType[*yaml.TypeError](err); ok {
-			reason := wrongType.ReplaceAllString(unknownField.ReplaceAllString(e.Errors[0], `unknown field "$1"`), "unexpected $1")
-			return nil, errors.New(textparse.AddYAMLHints(text, reason))
+			return nil, errors.New(textparse.AddYAMLHints(text, rewordTypeError(e.Errors[0])))
 		}
 		return nil, err
 	}
@@ -150,44 +181,4 @@ func Parse(text []byte) (*File, error) {
 		f.Commands[i].line = entries.Commands[i].Line
 	}
 	return &f, nil
-}
-
-func parseDocument(text []byte) (*yaml.Node, error) {
-	if yamllimit.CountEntries(text, false) > maxEntries {
-		return nil, fmt.Errorf("more than %d list items and fields", maxEntries)
-	}
-	var doc, extra yaml.Node
-	dec := yaml.NewDecoder(bytes.NewReader(text))
-	switch err := dec.Decode(&doc); {
-	case errors.Is(err, io.EOF):
-		return nil, errors.New("the file is empty")
-	case err != nil:
-		return nil, errors.New(textparse.AddYAMLHints(text, strings.TrimPrefix(err.Error(), "yaml: ")))
-	}
-	if err := dec.Decode(&extra); !errors.Is(err, io.EOF) {
-		return nil, errors.New("only one YAML document is allowed")
-	}
-
-	limits := yamllimit.Checker{MaxFields: maxFields}
-	if at, err := limits.Check(&doc); err != nil {
-		return nil, fmt.Errorf("line %d: %w", at.Line, err)
-	}
-	return &doc, checkValues(&doc)
-}
-
-// checkValues rejects the values that the decoder would silently drop or change: a null,
-// such as the argument ~, and a custom tag, such as the ! that starts a shell command.
-func checkValues(n *yaml.Node) error {
-	switch {
-	case n.Tag == "!!null":
-		return fmt.Errorf("line %d: missing value; put text such as ~ or null in quotes", n.Line)
-	case n.Style&yaml.TaggedStyle != 0 && !strings.HasPrefix(n.Tag, "!!"):
-		return fmt.Errorf("line %d: the YAML tag %.64q is not supported; put the value in quotes", n.Line, n.Tag)
-	}
-	for _, child := range n.Content {
-		if err := checkValues(child); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -88,6 +88,13 @@ func TestParse_RejectsMistakes(t *testing.T) {
 		"{task: a, path: ls, args: [~]}":               "line 2: missing value",
 		"{task: a, shell: !ls x}":                      `line 2: the YAML tag "!ls"`,
 		"{task: a, shell: ls, shell: rm}":              `"shell" already defined`,
+		"{task: ü,\r\n shell: ! grep x}":               "line 3: YAML drops a leading !",
+		"{task: a, shell: ls, attempts: 0}":            `line 2: want a whole number of at least 1, got "0"`,
+		"{task: a, shell: ls, attempts: 1.5}":          "want a whole number",
+		"{task: a, shell: ls, attempts: 4294967297}":   "attempts must be at most",
+		"{task: a, shell: ls, memory_bytes: 512M}":     "want a whole number",
+		"{task: a, path: ls, args: -l}":                "want a list",
+		"{task: a, shell: ls, login: maybe}":           "want true or false",
 		"{shell: ls}":                                  "task is required",
 		"{task: a}":                                    `line 2: task "a": one of shell, path`,
 		"{task: a, shell: ls, args: [b]}":              "shell cannot be combined with args",
@@ -104,8 +111,31 @@ func TestParse_RejectsMistakes(t *testing.T) {
 	}
 }
 
+func TestParse_ReadsJSON(t *testing.T) {
+	f, err := commandfile.Parse([]byte(`{"commands": [{"task": "a", "shell": "! \/bin\/echo \ud83d\ude00", "attempts": "010", "timeout": "none"}]}`))
+	apitest.NoError(t, err)
+	apitest.WantEqual(t, "shell", f.Commands[0].Shell, "! /bin/echo 😀")
+	apitest.WantEqual(t, "attempts", f.Commands[0].Attempts, 10)
+	_, err = f.Options(os.Getenv)
+	apitest.NoError(t, err)
+
+	// As YAML, the comment would become part of the second argument.
+	_, err = commandfile.Parse([]byte("{\"commands\": [{\"task\": \"a\", \"path\": \"rm\",\n\"args\": [\"-i\", // ask first\n\"x\"]}]}"))
+	if err == nil || !strings.Contains(err.Error(), "line 2: invalid JSON") {
+		t.Errorf("comment: got %v, want invalid JSON in line 2", err)
+	}
+}
+
+func TestCheckSecrets_ReportsRequiredOnes(t *testing.T) {
+	f, err := commandfile.Parse([]byte("commands:\n  - {task: a, shell: ls, secrets: {A: {env: SET}, B: {env: UNSET}, C: {env: UNSET, optional: true}}}"))
+	apitest.NoError(t, err)
+	got := f.CheckSecrets(func(name string) string { return map[string]string{"SET": "x"}[name] })
+	apitest.WantEqual(t, "errors", fmt.Sprint(got), `[line 2: task "a": secret B: UNSET is not set]`)
+}
+
 func FuzzParse_SurvivesRoundTrip(f *testing.F) {
 	f.Add("commands:\n  - {task: a, shell: \"\\tb\\nc\", env: {'null': '', '<<': '1e3'}}\n  - {task: 'true', container: {image: x}, args: ['~', '-']}")
+	f.Add(`{"commands": [{"task": "a", "shell": "! \/x", "attempts": 3}]}`)
 	f.Fuzz(func(t *testing.T, text string) {
 		first, err := commandfile.Parse([]byte(strings.ToValidUTF8(text, "")))
 		if err != nil || strings.Contains(text, "binary") { // the tag !!binary can produce invalid UTF-8

@@ -5,11 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
 	"net/netip"
 	"os"
 	"os/user"
 	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +34,19 @@ func (f *File) Options(getenv func(string) string) ([]scheduler.Option, error) {
 		}
 	}
 	return opts, errors.Join(errs...)
+}
+
+// CheckSecrets returns an error for each required secret that cannot be read now. The
+// runs of its task fail until it can.
+func (f *File) CheckSecrets(getenv func(string) string) (errs []error) {
+	for _, c := range f.Commands {
+		for _, name := range slices.Sorted(maps.Keys(c.Secrets)) {
+			if _, err := c.Secrets[name].read(getenv); err != nil && !c.Secrets[name].Optional {
+				errs = append(errs, fmt.Errorf("line %d: task %q: secret %s: %w", c.line, c.Task, name, err))
+			}
+		}
+	}
+	return errs
 }
 
 // A converter turns one command into an option, and collects the errors.
@@ -68,16 +84,25 @@ func (c *converter) defaults() (opts []scheduler.RunOption) {
 	if c.Queue != "" {
 		opts = append(opts, scheduler.InQueue(string(c.Queue)))
 	}
-	if c.Timeout != "" {
+	switch c.Timeout {
+	case "":
+	case "none": // as in a schedule file
+		opts = append(opts, scheduler.Timeout(scheduler.NoTimeout))
+	default:
 		opts = append(opts, scheduler.Timeout(c.duration("timeout", c.Timeout)))
 	}
 	if c.Attempts > 0 {
-		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: c.Attempts}))
+		opts = append(opts, scheduler.Retry(scheduler.Backoff{Attempts: uint32(c.small("attempts", c.Attempts))}))
 	}
 	if c.AtMostOnce {
 		opts = append(opts, scheduler.AtMostOnce())
 	}
 	return opts
+}
+
+func (c *converter) small(field string, n Count) int {
+	c.require(n <= math.MaxInt32, "%s must be at most %d, got %d", field, math.MaxInt32, n)
+	return int(n)
 }
 
 func (c *converter) duration(field string, text Text) time.Duration {
@@ -90,7 +115,7 @@ func (c *converter) program() exec.Program {
 	p := exec.Program{
 		Path: string(c.Path), Args: stringList(c.Args), LiteralArgs: c.LiteralArgs, Dir: string(c.Dir), User: string(c.User), Stdin: c.Stdin,
 		Env: stringMap(c.Env), Params: c.params(), Secrets: c.secrets(),
-		Limits: exec.Limits{Memory: c.Memory, CPU: c.CPU, Processes: c.Processes},
+		Limits: exec.Limits{Memory: int64(c.Memory), CPU: c.CPU, Processes: c.small("processes", c.Processes)},
 	}
 	if c.Grace != "" {
 		p.Grace = c.duration("grace", c.Grace)

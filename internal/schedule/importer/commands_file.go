@@ -14,7 +14,7 @@ func (im *Importer) CommandsFile() ([]byte, error) {
 			Task: commandfile.Text(job.Task), AtMostOnce: job.AtMostOnce, Secrets: make(map[commandfile.Text]commandfile.Secret),
 			Program: commandfile.Program{
 				Path: commandfile.Text(p.path), Dir: commandfile.Text(p.dir), User: commandfile.Text(p.user), Stdin: job.Input != nil,
-				Env: make(map[commandfile.Text]commandfile.Text), Grace: commandfile.Text(formatSeconds(p.graceSeconds)), Memory: p.memory, CPU: p.cpu,
+				Env: make(map[commandfile.Text]commandfile.Text), Grace: commandfile.Text(formatSeconds(p.graceSeconds)), Memory: commandfile.Count(p.memory), CPU: p.cpu,
 			},
 		}
 		if job.AtMostOnce {

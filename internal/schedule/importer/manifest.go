@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -110,10 +109,7 @@ type securityContext struct {
 	Other        unknownFields `yaml:",inline"`
 }
 
-var (
-	goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
-	jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
-)
+var goTypeName = regexp.MustCompile(`cannot unmarshal !!(.*) into .*`)
 
 func (im *Importer) addManifests(ctx context.Context, name, text string) error {
 	if helmLine.MatchString(text) {
@@ -124,7 +120,7 @@ func (im *Importer) addManifests(ctx context.Context, name, text string) error {
 		return fmt.Errorf("%s: more than %d list items and fields; import the file in several parts", name, maxEntries)
 	}
 	if isJSON {
-		text = jsonString.ReplaceAllStringFunc(text, requoteForYAML)
+		text = textparse.JSONAsYAML(text)
 	}
 
 	limits := yamllimit.Checker{MaxFields: maxFields}
@@ -156,14 +152,6 @@ func syntaxError(name, text string, err error) error {
 		return fmt.Errorf("%s: %.80s suggests that %w (%s)", name, found, errTemplate, reason)
 	}
 	return fmt.Errorf("%s: invalid YAML or JSON: %s", name, reason)
-}
-
-// requoteForYAML converts a valid JSON string literal to a YAML one. The YAML
-// library rejects some JSON escapes, such as \/ and surrogate pairs.
-func requoteForYAML(literal string) string {
-	var value string
-	_ = json.Unmarshal([]byte(literal), &value) // the literal is valid
-	return strconv.Quote(value)
 }
 
 // addObjects imports Kubernetes CronJobs, even from lists. Other objects get a note.
