@@ -24,6 +24,9 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	if os.Getenv(mainVar) != "" {
+		main()
+	}
 	offset := os.Getenv("CLOCK_OFFSET")
 	if offset == "" {
 		testmain.Run(m)

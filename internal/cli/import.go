@@ -28,7 +28,7 @@ func (a *app) importCommand() *cobra.Command {
 	cmd := newCommand("import FILE...", "Convert crontabs or Kubernetes CronJobs to schedules and commands", func(ctx context.Context, paths []string) error {
 		return a.importFiles(ctx, paths, opts)
 	})
-	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
+	cmd.Example = "  crontab -l | escapement import - --zone Europe/Berlin --user \"$USER\"\n  kubectl get cronjobs -o yaml | escapement import - --output jobs --package jobs"
 
 	flags := cmd.Flags()
 	flags.StringVarP(&opts.dir, "output", "o", ".", "`directory` for the three files, which must not exist yet")

@@ -17,6 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/service"
 )
 
+const keyError = "error" // in the log
+
 // serveVariables are the settings that serve has besides those of every service.
 var serveVariables = []service.Variable{
 	{Name: "COMMANDS", Usage: "`file` that declares shell, container and HTTP tasks; read at startup"},
@@ -65,16 +67,19 @@ at each start.`
 }
 
 func (a *app) serve(ctx context.Context, cfg *service.Config, commandsPath string) error {
-	handlers, err := a.loadCommands(commandsPath)
-	if err != nil {
-		return err
-	}
-
 	// A terminal gets text, and a log collector gets JSON.
 	logOptions := &slog.HandlerOptions{Level: cfg.LogLevel}
 	log := slog.New(slog.NewJSONHandler(a.Stderr, logOptions))
 	if !a.json && a.IsTerminal(a.Stderr) {
 		log = slog.New(slog.NewTextHandler(a.Stderr, logOptions))
+	}
+
+	handlers, err := a.loadCommands(commandsPath, log)
+	if err != nil {
+		return err
+	}
+	if cfg.Worker && len(handlers) == 0 {
+		return exitErrorf(exitUsage, "a worker needs a commands file with at least one task; pass --commands")
 	}
 
 	var generated string
@@ -89,7 +94,7 @@ func (a *app) serve(ctx context.Context, cfg *service.Config, commandsPath strin
 	}})
 }
 
-func (a *app) loadCommands(path string) ([]scheduler.Option, error) {
+func (a *app) loadCommands(path string, log *slog.Logger) ([]scheduler.Option, error) {
 	if path == "" {
 		return nil, nil
 	}
@@ -104,6 +109,10 @@ func (a *app) loadCommands(path string) ([]scheduler.Option, error) {
 	opts, err := file.Options(a.Getenv)
 	if err != nil {
 		return nil, exitErrorf(exitUsage, "%s: %w", path, err)
+	}
+	// This is not fatal: the file may appear later, or only workers may have the secret.
+	for _, err := range file.CheckSecrets(a.Getenv) {
+		log.Warn("secret is unavailable, so runs of its task fail in this process", keyError, err)
 	}
 	return opts, nil
 }

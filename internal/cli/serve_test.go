@@ -96,3 +96,10 @@ func TestServe_RejectsInvalidSettings(t *testing.T) {
 		}
 	}
 }
+
+func TestServe_WorkerNeedsCommands(t *testing.T) {
+	code, out := runCLI(t.Context(), map[string]string{"WORKER_TOKEN": "token"}, "", "serve", "--mode", "worker", "--nodes", "127.0.0.1:1")
+	if code != 2 || !strings.Contains(out, "pass --commands") {
+		t.Errorf("got exit code %d and %q, want 2 and the flag", code, out)
+	}
+}

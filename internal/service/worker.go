@@ -13,6 +13,9 @@ import (
 )
 
 func (app *App) runWorker(ctx context.Context, cfg *Config, mux *http.ServeMux, opts []scheduler.Option) error {
+	if cfg.schedules != "" {
+		app.Logger.Warn("a worker ignores its schedule file; give it to the nodes")
+	}
 	conn := remote.Config{Addresses: cfg.grpc.nodes, Token: cfg.grpc.token}
 	if cfg.grpc.caFile != "" {
 		creds, err := credentials.NewClientTLSFromFile(cfg.grpc.caFile, "")

@@ -36,7 +36,7 @@ func findUser(name string) (*syscall.Credential, error) {
 	own := os.Geteuid()
 	if name == "" {
 		if own == 0 {
-			return nil, fmt.Errorf("running as root requires an explicit Program.User: %w", scheduler.ErrInvalid)
+			return nil, fmt.Errorf("running as root requires an explicit Program.User, or the field \"user\" in a commands file: %w", scheduler.ErrInvalid)
 		}
 		return nil, nil
 	}
