@@ -1,0 +1,2 @@
+schedules:
+  - {id: hello, task: hello, cron: "*/5 * * * *"}
