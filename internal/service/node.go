@@ -32,7 +32,9 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 	mux.Handle("GET /readyz", s.ReadinessHandler())
 	mux.Handle("GET /livez", s.LivenessHandler())
 	access := cfg.Console
-	access.Title = app.Name
+	if app.Name != "escapement" { // the console already shows that name
+		access.Title = app.Name
+	}
 	mux.Handle("/", console.New(s, access))
 	if cfg.autoscalerToken != "" { // grants access to this route only
 		api := console.New(s, console.Config{Path: "/autoscaler", Token: cfg.autoscalerToken, ReadOnly: true})
