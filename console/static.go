@@ -90,6 +90,7 @@ func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
+	compress := strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") && !mayBeCompressed(w)
 	h := w.Header()
 	h.Set("Content-Type", mime.TypeByExtension(path.Ext(name)))
 	h.Set("Vary", "Accept-Encoding")
@@ -104,11 +105,20 @@ func (rt *router) serveUI(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	data := asset.plain
-	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
+	if compress {
 		h.Set("Content-Encoding", "gzip")
 		data = asset.gzipped
 	}
 	_, _ = w.Write(data)
+}
+
+// mayBeCompressed reports whether middleware may compress what is written to w. Some,
+// such as that of echo v4, would compress a compressed asset again. It announces itself
+// in the headers, unless a buffering writer in between has headers of its own.
+func mayBeCompressed(w http.ResponseWriter) bool {
+	_, buffered := w.(bufferedWriter)
+	vary := strings.Join(w.Header().Values("Vary"), ",")
+	return buffered || w.Header().Get("Content-Encoding") != "" || strings.Contains(strings.ToLower(vary), "accept-encoding")
 }
 
 func renderIndex(mount string) []byte {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"unicode/utf8"
 
 	"github.com/gin-gonic/gin"
 	"github.com/go-chi/chi/v5"
@@ -88,6 +89,12 @@ var applications = map[string]application{
 		e := echo4.New()
 		e.Pre(middleware4.RemoveTrailingSlash())
 		e.Use(middleware4.TimeoutWithConfig(middleware4.TimeoutConfig{Timeout: timeout}), middleware4.Gzip()) //nolint:staticcheck // deprecated, but in use
+		mountEcho4(e, s, access)
+		return e
+	},
+	"echo v4 with Timeout inside Gzip": func(s *scheduler.Scheduler) http.Handler {
+		e := echo4.New()
+		e.Use(middleware4.Gzip(), middleware4.TimeoutWithConfig(middleware4.TimeoutConfig{Timeout: timeout})) //nolint:staticcheck // deprecated, but in use
 		mountEcho4(e, s, access)
 		return e
 	},
@@ -214,8 +221,8 @@ func TestConsole_WorksUnderRouters(t *testing.T) {
 				if found == nil {
 					t.Fatalf("GET %s: no script under %s:\n%s", path, mount, page)
 				}
-				if _, header := w.get(found[1]); !strings.Contains(header.Get("Content-Type"), "javascript") {
-					t.Errorf("GET %s: Content-Type is %s", found[1], header.Get("Content-Type"))
+				if code, header := w.get(found[1]); !strings.Contains(header.Get("Content-Type"), "javascript") || !utf8.ValidString(code) {
+					t.Errorf("GET %s: got %s that starts with %.20q", found[1], header.Get("Content-Type"), code)
 				}
 			}
 
