@@ -13,10 +13,10 @@ const apiPrefix = "/api/v1/"
 // splitMount splits a request path into the public mount path, which ends in a
 // slash, and the rest, which starts with one.
 //
-// Unless it is configured, the mount path is what [http.StripPrefix] removed, followed
-// by what the router's pattern matched. It is never guessed from the path alone. That
-// would make each route reachable under any prefix, and so bypass path-based rules
-// in a proxy or middleware.
+// Unless it is configured, the mount path is the prefix that [http.StripPrefix]
+// removed, followed by the segments that the router's pattern matched. It is never
+// guessed from the path alone. That would make each route reachable under any prefix,
+// and so bypass path-based rules in a proxy or middleware.
 func (rt *router) splitMount(r *http.Request) (mount, rest string) {
 	path := "/" + strings.TrimPrefix(r.URL.Path, "/")
 	if configured := rt.config.Path; configured != "" {

@@ -35,7 +35,7 @@ func (q *apiRequest) buffered() bool {
 	return ok
 }
 
-// maxWait returns how long a response may wait for new data, and still end before
+// maxWait returns the longest wait for new data that still lets a response end before
 // the request's deadline makes the application's middleware report a timeout.
 func (q *apiRequest) maxWait() time.Duration {
 	deadline, _ := q.ctx().Deadline() // always set, if only centuries ahead

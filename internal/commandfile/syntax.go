@@ -65,7 +65,7 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 // null, such as the argument ~, and a custom tag, such as the ! that negates a shell
 // command. The parser keeps no trace of a bare !, so the checker follows the text.
 type valueChecker struct {
-	text         string // what follows the position
+	text         string // from the current position on
 	line, column int
 }
 
