@@ -96,13 +96,20 @@ func matchPattern(pattern, path string) string {
 }
 
 // notFound reports an unknown API route. If the path has a prefix that the console
-// does not expect, the likely cause is a router that does not report the mount path.
+// does not expect, the client's URL or the mount path is wrong. That response is plain
+// text, since a client would take a 404 problem document for a missing resource.
 func notFound(w http.ResponseWriter, r *http.Request) {
 	err := fmt.Errorf("%w: %s %s", errNoRoute, r.Method, r.URL.Path)
-	if !strings.HasPrefix(r.URL.Path, apiPrefix) {
-		err = fmt.Errorf("%w; the API is under %sapi/v1/; if the console is mounted at another path, set Path in console.Config", err, mountPath(r))
+	if strings.HasPrefix(r.URL.Path, apiPrefix) {
+		toProblem(err).write(w)
+		return
 	}
-	toProblem(err).write(w)
+	err = fmt.Errorf("%w; the API is under %sapi/v1/; if the console is mounted at another path, set Path in console.Config", err, mountPath(r))
+	if strings.HasPrefix(r.URL.Path, "/api/") { // possibly another version of the API
+		toProblem(err).write(w)
+		return
+	}
+	http.Error(w, err.Error(), http.StatusNotFound)
 }
 
 // escapedSuffix returns the end of the URL-escaped path raw whose unescaped form
