@@ -20,7 +20,8 @@ func TestRun_Succeeds(t *testing.T) {
 		f.startNode()
 		f.startWorker(workerConfig{})
 		for _, in := range []any{
-			nil, "", false, "naïve <猫> 🐈\x00", "$codec:plain text", map[string]any{"$result": "plain data", "list": []any{1.5, nil}},
+			nil, "", false, "naïve <猫> 🐈\x00", "$codec:plain text",
+			map[string]any{"$result": "plain data", "list": []any{1.5, nil}},
 			strings.Repeat("large ", 40_000), // arrives in fragments
 		} {
 			apitest.WantEqual(f.T, "result", result(f, apitest.Enqueue(f.T, f.s, echo, in)), in)
