@@ -142,6 +142,7 @@ const (
 	QueueDeclare           // like QueueConfig, if it differs from the last declaration, which must be Declared if that is set
 	QueueShut              // only Shut, the circuit breaker state
 	QueueKeyShut           // like QueueShut, for the key whose [KeyID.Name] is in Name; level 2
+	QueueDelete            // removes the settings, and the queue unless it is in use or Known is set; level 3
 )
 
 // Enqueue atomically adds runs. Runs refer to encoded options ([Spec.Encode]) by

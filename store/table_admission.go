@@ -265,7 +265,12 @@ func (t *runTable) StepNeedsAdmission(parent RunID, spec *Spec) bool {
 // putQueue changes a queue and brings the admission of runs up to date.
 func (s *State) putQueue(q *Queue, part QueuePart) Result {
 	controlled := s.queueTable.peek(q.Name).ControlsAdmission()
-	res := s.queueTable.put(q, part)
+	var res Result
+	if part == QueueDelete && format.QueueDeletion.Open(s) {
+		res = s.deleteQueue(q)
+	} else {
+		res = s.queueTable.put(q, part)
+	}
 	s.admission.rebuildIfStale(s.ScanRuns())
 	if now := s.queueTable.peek(q.Name); !controlled && now.ControlsAdmission() && now.waiting+now.leased > 0 && format.NewLimitExemptsSteps.Open(s) {
 		s.exemptPendingSteps()

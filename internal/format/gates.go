@@ -27,6 +27,10 @@ const UndecodableKeepsOrder Gate = 3
 // concurrent change. Before, the field was ignored.
 const ConditionalQueueDeclaration Gate = 3
 
+// QueueDeletion adds the command that deletes a queue's settings, and the queue itself if
+// nothing uses it. Before, settings could only be replaced.
+const QueueDeletion Gate = 3
+
 // NewLimitExemptsSteps exempts the pending steps of a queue's runs from Ordered,
 // MaxActive and KeyMaxActive when the queue first gets one of those settings. Before,
 // such steps stayed subject to them while their workflows held permits, and could deadlock.

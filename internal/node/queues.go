@@ -3,6 +3,7 @@ package node
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -58,29 +59,10 @@ func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app stri
 //
 // Errors: [store.ErrNotFound] if it does not exist.
 func (n *Node) DeleteQueue(ctx context.Context, name string) error {
-	ctx, err := n.Replica.CatchUp(ctx)
-	if err != nil {
-		return err
+	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.HandlerQueues, name)}
+	err := n.Replica.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueDelete})
+	if errors.Is(err, store.ErrNotFound) && n.Replica.HasQueue(name) { // it had runs recently, and has no settings
+		return nil
 	}
-	var q store.QueueStats
-	n.Replica.View(func(st *store.State) { q = st.Queue(name) })
-	if !QueueExists(&q) {
-		return store.ErrNotFound
-	}
-
-	// A declaration is remembered, so that a restart does not apply it again.
-	part := store.QueueAll
-	if q.Paused || q.Declared != 0 || q.Waiting+q.Leased > 0 || slices.Contains(n.cfg.HandlerQueues, name) || n.scheduleUses(name) {
-		part = store.QueueConfig
-	}
-	return n.Replica.PutQueue(ctx, store.NewQueue(name), part)
-}
-
-func (n *Node) scheduleUses(queue string) bool {
-	for ref := range cluster.Walk(n.Replica.raft, (*store.State).Schedules) {
-		if ref.Schedule().Spec.Queue == queue {
-			return true
-		}
-	}
-	return false
+	return err
 }

@@ -280,6 +280,9 @@ func (g *Generator) putQueue(s *store.State) store.Command {
 	if g.oneIn(30) {
 		q.Name = ""
 	}
+	if s.AtLevel(store.Level3) && g.oneIn(8) {
+		return store.Command{Kind: store.KindPutQueue, Queue: &store.Queue{Name: q.Name}, QueuePart: store.QueueDelete}
+	}
 	return store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueuePart(g.rng.IntN(5))}
 }
 
