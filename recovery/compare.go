@@ -29,12 +29,20 @@ func (b *dataDirBuilder) refuse(sentinel error, problem, remedy string) error {
 	return &explainedError{problem + "; " + remedy + ", or pass --force to proceed anyway", sentinel}
 }
 
-// checkStopped fails if a running cluster is writing one of the selected histories.
+// checkStopped fails if a running cluster is writing one of the selected histories, or if
+// one ends with a handover.
 func (b *dataDirBuilder) checkStopped(ctx context.Context, source backup.RestoreSource, selected func(*backup.RestoreTimeline) bool, remedy string) error {
 	if b.dryRun {
 		return nil
 	}
 	b.opts.progress("checking that the cluster has stopped", 0, 0)
+	histories, err := source.Histories(ctx)
+	if err != nil {
+		return err
+	}
+	if i := slices.IndexFunc(histories, func(h backup.RestoreTimeline) bool { return h.Current && h.HandedOver() && selected(&h) }); i >= 0 {
+		return b.refuse(store.ErrConflict, node.DescribeHandover(source, &histories[i]), "use that node's data or backups")
+	}
 	active, err := backup.ActiveTimeline(ctx, source, clock.System, selected)
 	if active == nil {
 		return err

@@ -52,6 +52,8 @@ var mistakes = map[string]string{
 	"recover_lagging_survivor":   "Two of three nodes lost",
 	"restore_after_wrong_clock":  "Every disk lost",
 	"start_staging_copy":         "Every disk lost",
+	"start_empty_after_handover": "Deploy a single node",
+	"restore_after_handover":     "Deploy a single node",
 	"reboot_after_handover":      "Deploy a single node",
 }
 
@@ -95,7 +97,7 @@ func TestRunbook_Drills(t *testing.T) {
 			runDrill(t, bin, drill, append(env, "S3_URL="+s3test.WithPrefix(url, prefix), "AWS_ACCESS_KEY_ID="+s3test.AccessKey, "AWS_SECRET_ACCESS_KEY="+s3test.SecretKey)...)
 		}
 		t.Run("lose_every_disk_encrypted", func(t *testing.T) { run(t, "lose_every_disk", "encrypted", encrypted) })
-		for _, drill := range []string{"lose_every_disk", "recover_outdated_directory", "recover_lagging_survivor", "restore_after_wrong_clock", "start_staging_copy"} {
+		for _, drill := range []string{"lose_every_disk", "recover_outdated_directory", "recover_lagging_survivor", "restore_after_wrong_clock", "start_staging_copy", "start_empty_after_handover"} {
 			t.Run(drill, func(t *testing.T) { run(t, drill, drill) })
 		}
 	})

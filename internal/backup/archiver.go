@@ -57,6 +57,7 @@ type logArchiver struct {
 	diverged atomic.Pointer[error] // set if this node must not write to the archive
 
 	synced, beatAt time.Time // for heartbeats; owned by run
+	handedOver     atomic.Bool
 
 	verifiedAt    time.Time // owned by the backup goroutine, like badSegment
 	badSegment    string    // path of the segment that failed verification

@@ -21,6 +21,8 @@ type Heartbeat struct {
 
 	Running bool `json:"running,omitzero"` // more heartbeats follow, unless the node crashes
 	Final   bool `json:"final,omitzero"`   // the whole cluster stopped, and the backups are complete
+
+	HandedOver bool `json:"handed_over,omitzero"` // the node left, and its cluster continued on another
 }
 
 // HeartbeatInterval is the time between heartbeats.
@@ -125,6 +127,14 @@ func CheckReaches(t time.Time, index uint64, end time.Time, heartbeats []Heartbe
 func UnreachedError(t, end time.Time) error {
 	return fmt.Errorf("cannot restore to %s, because changes after %s were not backed up; restore to that time instead: %w",
 		t.UTC().Format(time.RFC3339), end.UTC().Format(time.RFC3339Nano), store.ErrNotFound)
+}
+
+// HandedOver reports whether h ends where its writer handed the cluster over to a node
+// that does not write here. The cluster then has changes that h lacks.
+func (h *RestoreTimeline) HandedOver() bool {
+	return slices.ContainsFunc(h.Heartbeats, func(last Heartbeat) bool {
+		return last.HandedOver && !slices.ContainsFunc(h.Heartbeats, func(b Heartbeat) bool { return !b.HandedOver && b.Index >= last.Index })
+	})
 }
 
 // Nodes returns the sorted IDs of the nodes that wrote h's heartbeats.

@@ -31,6 +31,9 @@ func (a *logArchiver) beat(started time.Time, archiveErr error, running bool) er
 
 	h := NewHeartbeat(log, a.clock.Now())
 	h.Synced, h.Running, h.Final = a.synced, running, !running && current && IsOnlyMember(log)
+	if a.handedOver.Load() {
+		h.Running, h.Final, h.HandedOver = false, false, true
+	}
 	err := writeHeartbeat(clusterDir(a.replica, a.backupDir), &h)
 	if err == nil {
 		a.beatAt = time.Now()
@@ -38,8 +41,12 @@ func (a *logArchiver) beat(started time.Time, archiveErr error, running bool) er
 	return err
 }
 
+// MarkHandedOver makes the last heartbeat record that the node has left its cluster.
+func (s *Service) MarkHandedOver() { s.archiver.handedOver.Store(true) }
+
 // writeHeartbeat overwrites the file in place, padded to a size that is constant for the
-// node. It is not synced, since a stale heartbeat only makes a restore more cautious.
+// node. Only a handover is synced, since any other stale heartbeat only makes a restore
+// more cautious.
 func writeHeartbeat(dir string, h *Heartbeat) error {
 	data, err := json.Marshal(h)
 	if err != nil {
@@ -50,7 +57,9 @@ func writeHeartbeat(dir string, h *Heartbeat) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
+	if _, err = f.Write(data); err == nil && h.HandedOver {
+		err = f.Sync()
+	}
 	return errors.Join(err, f.Close())
 }
 

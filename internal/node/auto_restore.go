@@ -81,7 +81,8 @@ func (n *Node) awaitQuietBackups(ctx context.Context) error {
 }
 
 // newestBackups returns the location whose backups include those of the other, or nil
-// if both are empty. Errors: [store.ErrInvalid] if neither does.
+// if both are empty. Errors: [store.ErrInvalid] if neither does; [store.ErrConflict] if
+// they end with a handover.
 func (n *Node) newestBackups(ctx context.Context) (newest backup.RestoreSource, err error) {
 	var best *backup.RestoreTimeline
 	for _, source := range n.cfg.backupSources() {
@@ -100,6 +101,9 @@ func (n *Node) newestBackups(ctx context.Context) (newest backup.RestoreSource, 
 			return nil, fmt.Errorf("automatic restore: %s has backups of cluster %s, but %s has those of cluster %s; choose one with `escapement restore`: %w",
 				newest, best.Cluster, source, histories[0].Cluster, store.ErrInvalid)
 		}
+	}
+	if best != nil && best.HandedOver() {
+		return nil, fmt.Errorf("automatic restore: %s; %s: %w", DescribeHandover(newest, best), rejoinRemedy, store.ErrConflict)
 	}
 	return newest, nil
 }

@@ -134,6 +134,8 @@ func (n *Node) setup() cluster.Setup {
 	}
 	if n.cfg.AutoRestore && n.cfg.Dir != "" {
 		setup.BeforeBootstrap = n.beforeBootstrap
+	} else if n.cfg.mayHaveHandedOver() {
+		setup.BeforeBootstrap = n.checkNoSuccessor
 	}
 	if n.Replica.singleNode {
 		setup.TrailingBytes = trailingBytes // there are no followers to catch up

@@ -108,7 +108,45 @@ reboot_after_handover() {
 
   ssh a 'systemctl restart escapement && eventually test -s status'
   grep 'empty data directory and with Join' a/service.log
-  restart a DATA_DIR=rejoined CLUSTER_JOIN="$(raft_address b)"
+  restart a DATA_DIR=rejoined
   seed
   check a b
+}
+
+# hand_over SETTING_OF_A SETTING_OF_B replaces node a, and then loses its CLUSTER_JOIN.
+hand_over() {
+  provision_member a CLUSTER_HANDOVER=true "$1"
+  provision_member b CLUSTER_HANDOVER=true "$2"
+  restart a
+  seed
+  eventually has_runs 5 "$BACKUPS"
+  procedure
+  configure a CLUSTER_JOIN=
+}
+
+# start_fails TEXT [NAME=value...] expects node a to exit with the text in its log.
+start_fails() {
+  configure a "${@:2}"
+  ssh a 'rm service.log && systemctl restart escapement && eventually test -s status'
+  grep "$1.*set Join" a/service.log
+}
+
+start_empty_after_handover() {
+  hand_over "$BACKUP_SETTING" "$BACKUP_SETTING"
+  start_fails 'another node' DATA_DIR=empty
+  [ "$(escapement backups list "$BACKUPS" --json | grep -c '"current"')" = 1 ] || fail "a second cluster wrote backups"
+  restart a CLUSTER_JOIN="$(raft_address b)"
+  check a b
+}
+
+# Each host has its own backup directory, so the old one is outdated but quiet.
+restore_after_handover() {
+  hand_over "$BACKUP_SETTING" "BACKUP_DIR=$WORK/b/backups"
+  refused handover offline a restore "$BACKUPS" restored --node a
+  refused handover offline a recover data recovered --yes
+  start_fails 'handed over' DATA_DIR=empty
+  start_fails handover DATA_DIR=automatic RESTORE_IF_EMPTY=true
+  offline a restore "$BACKUPS" forced --node a --force
+  has_runs 5 a/forced
+  check b
 }
