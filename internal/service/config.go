@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/console"
 )
@@ -29,6 +30,7 @@ type Config struct {
 	autoscalerToken string
 	schedules       string
 	tasks           []string
+	retention       scheduler.Retention
 	webhooks        []console.Webhook
 	cluster         cluster.Config
 	backup          backupConfig
@@ -69,10 +71,12 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 		autoscalerToken: env.get("AUTOSCALER_TOKEN"),
 		schedules:       env.get("SCHEDULES"),
 		tasks:           splitList(env.get("TASKS")),
+		retention:       loadRetention(env),
 		Console: console.Config{
 			Password:    env.get("CONSOLE_PASSWORD"),
 			Token:       env.get("CONSOLE_TOKEN"),
 			AllowBackup: env.flag("CONSOLE_ALLOW_BACKUP"),
+			AllowDelete: env.flag("CONSOLE_ALLOW_DELETE"),
 		},
 		cluster: cluster.Config{
 			Bind:          env.get("CLUSTER_ADDR"),
@@ -124,6 +128,18 @@ func LoadConfig(getenv func(string) string) (*Config, error) {
 	env.requiredBy("WORKER_TOKEN", "GRPC_ADDR", "NODES")
 	env.requiredBy("GRPC_TLS_CERT", "GRPC_TLS_KEY")
 	return cfg, errors.Join(env.errs...)
+}
+
+// loadRetention returns the default limits of the history, with the configured ages. It
+// returns the zero value if neither is set.
+func loadRetention(env *envReader) scheduler.Retention {
+	if env.get("RETENTION") == "" && env.get("RETENTION_FAILED") == "" {
+		return scheduler.Retention{}
+	}
+	return scheduler.Retention{
+		MaxAge: env.duration("RETENTION", 7*24*time.Hour), FailedMaxAge: env.duration("RETENTION_FAILED", 0),
+		MaxRuns: 10_000_000, MaxTicks: 20_000_000, MaxBytes: 8 << 30,
+	}
 }
 
 func parseLevel(text string) (level slog.Level, err error) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestLoadConfig_ReportsAllErrors(t *testing.T) {
@@ -18,6 +19,13 @@ func TestLoadConfig_ReportsAllErrors(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("error does not name %s: %v", name, err)
 		}
+	}
+}
+
+func TestLoadConfig_RetentionKeepsOtherLimits(t *testing.T) {
+	cfg, err := LoadConfig(func(name string) string { return map[string]string{"RETENTION_FAILED": "720h"}[name] })
+	if r := cfg.retention; err != nil || r.MaxAge != 168*time.Hour || r.FailedMaxAge != 720*time.Hour || r.MaxRuns == 0 || r.MaxBytes == 0 {
+		t.Errorf("got %+v, %v", r, err)
 	}
 }
 

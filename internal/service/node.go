@@ -55,6 +55,9 @@ func (app *App) runNode(ctx context.Context, cfg *Config, mux *http.ServeMux, op
 
 func (app *App) nodeOptions(cfg *Config) []scheduler.Option {
 	opts := []scheduler.Option{scheduler.WithDataDir(cfg.dataDir)}
+	if cfg.retention != (scheduler.Retention{}) {
+		opts = append(opts, scheduler.WithRetention(cfg.retention))
+	}
 	if cfg.schedules != "" {
 		opts = append(opts, scheduler.WithScheduleFile(cfg.schedules))
 	}

@@ -17,6 +17,7 @@ import (
 func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	addr := harness.FreeAddress()
 	env := map[string]string{"HTTP_ADDR": addr, "DATA_DIR": t.TempDir(), "CONSOLE_TOKEN": "admin", "AUTOSCALER_TOKEN": "keda", "TASKS": "echo"}
+	env["CONSOLE_ALLOW_DELETE"] = "true"
 	env["DRAIN_TIMEOUT"] = apitest.HangTimeout.String()
 	cfg, err := LoadConfig(func(name string) string { return env[name] })
 	if err != nil {
@@ -64,6 +65,7 @@ func TestNode_ServesRequestsWhileDraining(t *testing.T) {
 	expect(http.StatusOK, "GET", "/metrics", "", "")
 	expect(http.StatusOK, "GET", "/autoscaler/api/v1/demand", "keda", "")
 	expect(http.StatusUnauthorized, "GET", "/autoscaler/api/v1/runs", "keda", "")
+	expect(http.StatusNoContent, "POST", "/api/v1/purge", "admin", "")
 	expect(http.StatusCreated, "POST", "/api/v1/runs", "admin", `{"task": "block", "input": 1}`)
 	<-started
 
