@@ -17,6 +17,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/escapement-go/scheduler"
 )
 
 // Env is the process environment of a command.
@@ -56,6 +58,9 @@ func Run(ctx context.Context, args []string, env Env) int {
 		return 0
 	}
 	for line := range strings.SplitSeq("Error: "+strings.TrimSpace(err.Error()), "\n") {
+		if errors.Is(err, scheduler.ErrInvalid) { // the exit code says so
+			line = strings.TrimSuffix(line, ": "+scheduler.ErrInvalid.Error())
+		}
 		a.notef("%s", strings.ReplaceAll(line, "\t", "  "))
 	}
 	switch {

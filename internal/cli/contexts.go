@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -63,9 +64,16 @@ func (f *contextFile) decode(data []byte) error {
 	if err != nil || len(bytes.TrimSpace(data)) == 0 {
 		return err
 	}
+	if err := textparse.CheckCodeFence(data); err != nil {
+		return err
+	}
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields() // saving would drop them
 	if err := dec.Decode(f); err != nil {
+		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+			line := 1 + bytes.Count(data[:max(syntax.Offset-1, 0)], []byte("\n"))
+			return fmt.Errorf("line %d: %w; JSON allows no comments or trailing commas", line, err)
+		}
 		return err
 	}
 	if _, err := dec.Token(); !errors.Is(err, io.EOF) {

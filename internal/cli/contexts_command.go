@@ -49,6 +49,9 @@ func (a *app) listContexts(context.Context, []string) error {
 	if err != nil {
 		return err
 	}
+	if _, ok := f.Contexts[f.Current]; !ok && f.Current != "" {
+		a.notef("Warning: the current context, %q, does not exist. Select one with `escapement context use`.", f.Current)
+	}
 	type row struct {
 		Name    string `json:"name"`
 		Current bool   `json:"current,omitempty"`

@@ -208,6 +208,15 @@ func TestContexts_SelectURLAndCredentials(t *testing.T) {
 		sh.run("health --context prod", 2)
 
 		config := filepath.Join(home, ".config", "escapement", "config.json")
+		for text, want := range map[string]struct {
+			code    int
+			message string
+		}{"{\n\"current\": \"prod\",\n}": {2, `line 3: .*trailing comma`}, `{"current": "Prod"}`: {0, `"Prod", does not exist`}} {
+			if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+				sh.Fatal(err)
+			}
+			sh.run("context list", want.code, want.message)
+		}
 		for _, text := range []string{`{"context": {}}`, `{} {}`, `{`} {
 			if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 				sh.Fatal(err)
