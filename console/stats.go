@@ -19,6 +19,7 @@ type statsHTTPHandler struct {
 
 	causeCache cacheMap[string, []Cause] // by filter
 	taskCounts cachedValue[[]Count]
+	taskQueues cachedValue[[]Count]
 	forecast   cachedValue[[]scheduler.Count]
 }
 
@@ -94,9 +95,19 @@ func (h *statsHTTPHandler) activity(q *apiRequest, in runActivityQuery) (Pulse, 
 func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 	out := Tasks{Tasks: []Task{}}
 	f := q.scopeMatcher()
-	f.From, f.withDurations = h.now().AddDate(0, 0, -1), true
+	f.From = h.now().AddDate(0, 0, -1)
+	queues, err := cachedIfUnrestricted(q, &h.taskQueues, shortTTL, func(ctx context.Context) ([]Count, error) {
+		return countRuns(ctx, h.sched, f, "task", "queue")
+	})
+	if err != nil {
+		return out, err
+	}
+
+	// Percentiles cannot be merged, so this count spans the queues.
+	timed := f
+	timed.withDurations = true
 	counts, err := cachedIfUnrestricted(q, &h.taskCounts, shortTTL, func(ctx context.Context) ([]Count, error) {
-		return countRuns(ctx, h.sched, f, "task", "queue", "state")
+		return countRuns(ctx, h.sched, timed, "task", "state")
 	})
 	if err != nil {
 		return out, err
@@ -110,11 +121,12 @@ func (h *statsHTTPHandler) tasks(q *apiRequest, _ noContent) (Tasks, error) {
 		return byName[name]
 	}
 
+	for _, c := range queues {
+		task(c.Task).Queues = append(task(c.Task).Queues, c.Queue)
+	}
 	for _, c := range counts {
 		t := task(c.Task)
-		if t.N += c.N; !slices.Contains(t.Queues, c.Queue) {
-			t.Queues = append(t.Queues, c.Queue)
-		}
+		t.N += c.N
 		switch c.State {
 		case "failed":
 			t.Failed += c.N
