@@ -451,8 +451,9 @@ type Demand struct {
 	Held    int           `json:"held"`            // due runs blocked by a limit or pause, which more workers would not start
 	Oldest  time.Duration `json:"oldest,omitzero"` // wait time of the oldest due run
 
-	// Work estimates the total execution time of due runs from recent durations. It
-	// excludes runs blocked by a rate limit, key limit or pause.
+	// Work estimates the total execution time of due runs from recent durations,
+	// or from the age of the running attempts if that is greater. It excludes runs
+	// blocked by a rate limit, key limit or pause.
 	Work time.Duration `json:"work,omitzero"`
 }
 
@@ -467,8 +468,8 @@ func (d Demand) MarshalJSON() ([]byte, error) {
 }
 
 // Slots returns the total concurrency, including current runs, needed to start all
-// ready runs within the given time. Until a run has finished, there is no estimate of
-// the work, so it asks for twice the current concurrency unless a limit is reached.
+// ready runs within the given time. If there is no estimate of the work yet, it
+// asks for twice the current concurrency unless a limit is reached.
 func (d Demand) Slots(within time.Duration) int {
 	if within <= 0 || d.Ready == 0 {
 		return d.Running

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -20,8 +21,8 @@ type nodeAvailabilityTracker struct {
 	log *slog.Logger
 
 	mu          sync.Mutex
-	reason      string    // "" if available
-	nextWarning time.Time // earliest time of the next warning
+	reason      *health.Text // nil if available
+	nextWarning time.Time    // earliest time of the next warning
 }
 
 const (
@@ -32,19 +33,21 @@ const (
 
 // set records why the node is unavailable and reports whether the reason changed.
 // It logs a warning once the node has been unavailable for warnAfter.
-func (t *nodeAvailabilityTracker) set(reason string, warnAfter time.Duration) (updated bool) {
+func (t *nodeAvailabilityTracker) set(reason health.Text, warnAfter time.Duration) (updated bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
 	now := time.Now()
-	if t.reason == "" {
+	if t.reason == nil {
 		t.nextWarning = now.Add(warnAfter)
 	}
-	updated, t.reason = t.reason != reason, reason
+	if updated = t.reason == nil || t.reason.English != reason.English; updated {
+		t.reason = &reason
+	}
 
 	if !now.Before(t.nextWarning) {
 		t.nextWarning = now.Add(waitWarnInterval)
-		t.log.Warn("node is unavailable", keyReason, reason)
+		t.log.Warn("node is unavailable", keyReason, reason.English)
 	}
 	return updated
 }
@@ -52,10 +55,11 @@ func (t *nodeAvailabilityTracker) set(reason string, warnAfter time.Duration) (u
 func (t *nodeAvailabilityTracker) clear() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.reason = ""
+	t.reason = nil
 }
 
-func (t *nodeAvailabilityTracker) current() string {
+// current returns the reason, which is read-only, or nil.
+func (t *nodeAvailabilityTracker) current() *health.Text {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.reason
@@ -72,7 +76,7 @@ func (e *dialError) Unwrap() error { return e.err }
 
 // describeUnreachable formats a dial error, as in "b at 10.0.0.2:7400: connection
 // refused". id may be empty.
-func describeUnreachable(id string, err error) string {
+func describeUnreachable(id string, err error) health.Text {
 	var address string
 	if dial, ok := errors.AsType[*dialError](err); ok {
 		address, err = dial.address, dial.err
@@ -88,10 +92,14 @@ func describeUnreachable(id string, err error) string {
 	if id != "" && address != "" {
 		name += " at "
 	}
-	return name + address + ": " + err.Error()
+	return health.Plain(name + address + ": " + err.Error())
 }
 
-func describeReachable(reachable, needed int, missing []string) string {
-	slices.Sort(missing)
-	return strings.Join(append([]string{fmt.Sprintf(message.NodesReachable, reachable, needed)}, missing...), "; ")
+func describeReachable(reachable, needed int, missing []health.Text) health.Text {
+	return health.Join(slices.Insert(sortTexts(missing), 0, health.Detail(message.NodesReachable, reachable, needed))...)
+}
+
+func sortTexts(texts []health.Text) []health.Text {
+	slices.SortFunc(texts, func(a, b health.Text) int { return strings.Compare(a.English, b.English) })
+	return texts
 }

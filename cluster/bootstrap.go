@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -129,7 +130,7 @@ func (b *bootstrapper) discover(ctx context.Context) (initial []store.NodeRecord
 		switch {
 		case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrOtherCluster):
 			return nil, err
-		case waitReason == "":
+		case waitReason.English == "":
 			return initial, nil
 		case n.availability.set(waitReason, waitWarnDelay):
 			n.changes.Send()
@@ -175,14 +176,14 @@ func (b *bootstrapper) dialAll(ctx context.Context, peers []Peer) (results <-cha
 
 type discoveryResult struct {
 	empty       []store.NodeRecord // nodes without data, including this one
-	unreachable []string
-	rejected    []string // members that did not admit this node, with reasons
+	unreachable []health.Text
+	rejected    []health.Text // members that did not admit this node, with reasons
 }
 
 // pollPeers contacts every configured peer once, to create or join a cluster. If
 // this node should create the cluster, initial lists its members. If the node must
 // poll again, waitReason explains why. If it has joined, all results are zero.
-func (b *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waitReason string, err error) {
+func (b *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecord, waitReason health.Text, err error) {
 	n := b.node
 	peers := slices.DeleteFunc(slices.Clone(n.cfg.Cluster.Peers), func(p Peer) bool { return p.ID == n.cfg.ID })
 	for _, address := range n.cfg.Cluster.Join {
@@ -213,25 +214,25 @@ func (b *bootstrapper) pollPeers(ctx context.Context) (initial []store.NodeRecor
 		}
 		_ = result.conn.Close()
 		if joined {
-			return nil, "", nil
+			return nil, health.Text{}, nil
 		}
 		found.rejected = append(found.rejected, describeUnreachable(result.resp.From, &dialError{result.peer.Address, errors.New(reason)}))
 	}
 	if err != nil {
-		return nil, err.Error(), err
+		return nil, health.Plain(err.Error()), err
 	}
 
-	if waitReason = b.describeBlocker(&found); waitReason != "" {
+	if waitReason = b.describeBlocker(&found); waitReason.English != "" {
 		return nil, waitReason, nil
 	}
-	return found.empty, "", nil
+	return found.empty, health.Text{}, nil
 }
 
-// describeBlocker explains why the node cannot bootstrap, or returns "" if it can.
-func (b *bootstrapper) describeBlocker(found *discoveryResult) string {
+// describeBlocker explains why the node cannot bootstrap, or returns no text if it can.
+func (b *bootstrapper) describeBlocker(found *discoveryResult) health.Text {
 	cfg := b.node.cfg.Cluster
-	slices.Sort(found.unreachable)
-	slices.Sort(found.rejected)
+	sortTexts(found.unreachable)
+	sortTexts(found.rejected)
 	lowest := ""
 	if len(cfg.Peers) > 0 {
 		lowest = slices.MinFunc(cfg.Peers, func(a, b Peer) int { return strings.Compare(a.ID, b.ID) }).ID
@@ -239,17 +240,17 @@ func (b *bootstrapper) describeBlocker(found *discoveryResult) string {
 
 	switch {
 	case len(found.rejected) > 0:
-		return fmt.Sprintf(message.AwaitingAdmission, strings.Join(append(found.rejected, found.unreachable...), "; "))
+		return health.Detail(message.AwaitingAdmission, health.Join(append(found.rejected, found.unreachable...)...))
 	case len(cfg.Join) > 0 && len(found.unreachable) > 0:
-		return fmt.Sprintf(message.AwaitingMember, strings.Join(found.unreachable, "; "))
+		return health.Detail(message.AwaitingMember, health.Join(found.unreachable...))
 	case len(cfg.Join) > 0:
-		return message.AwaitingCluster
+		return health.Plain(message.AwaitingCluster)
 	case len(found.unreachable) > 0:
-		return fmt.Sprintf(message.AwaitingPeers, describeReachable(len(found.empty), len(cfg.Peers), found.unreachable))
+		return health.Detail(message.AwaitingPeers, describeReachable(len(found.empty), len(cfg.Peers), found.unreachable))
 	case lowest != b.node.cfg.ID:
-		return fmt.Sprintf(message.AwaitingBootstrap, lowest)
+		return health.Detail(message.AwaitingBootstrap, lowest)
 	}
-	return ""
+	return health.Text{}
 }
 
 // requestJoin asks the leader to add this node to the cluster. conn and resp are a

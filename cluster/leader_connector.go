@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -51,7 +51,7 @@ func (c *leaderConnector) run() {
 		conn, err := n.conns.dial(n.ctx, leader, streamCalls)
 		if err != nil {
 			c.leaderHint.Store(nil)
-			c.recordResult(err, nodeUnavailableReason{"unable to reach the leader, " + describeUnreachable(leader, err), waitWarnDelay})
+			c.recordResult(err, nodeUnavailableReason{health.Detail(message.LeaderUnreachable, describeUnreachable(leader, err)), waitWarnDelay})
 			_ = awaitChange(n.ctx, changed) // the loop checks for shutdown
 			continue
 		}
@@ -128,7 +128,7 @@ func (c *leaderConnector) forwardTo(leaderConn *peerConn) {
 // A nodeUnavailableReason describes why a node is unavailable and how long to wait before
 // logging a warning. The zero value means that the node is available.
 type nodeUnavailableReason struct {
-	reason    string
+	reason    health.Text
 	warnAfter time.Duration
 }
 
@@ -141,7 +141,7 @@ func (c *leaderConnector) recordResult(err error, unavailable nodeUnavailableRea
 	case errors.Is(err, ErrDuplicateID), errors.Is(err, ErrNotMember):
 		n.stepDown(n.haltState.halt(err))
 	case errors.Is(err, ErrNotLeader), n.stopping(): // transient
-	case unavailable.reason == "":
+	case unavailable.reason.English == "":
 		n.availability.clear()
 	default:
 		n.availability.set(unavailable.reason, unavailable.warnAfter)
@@ -252,31 +252,31 @@ func (c *leaderConnector) queryPeer(ctx context.Context, id string, addresses []
 // are reachable. failures maps the ID of each unreachable node to its error.
 func (c *leaderConnector) explainNoLeader(failures map[string]error) nodeUnavailableReason {
 	voters := c.latestVoters()
-	missing, lost := make(map[string]string), 0
+	missing, lost := make(map[string]health.Text), 0
 	for id, err := range failures {
 		missing[id] = describeUnreachable(id, err)
 		if voters[id] && errors.Is(err, errPeerLostData) {
-			missing[id] = fmt.Sprintf(message.PeerLostData, id)
+			missing[id] = health.Detail(message.PeerLostData, id)
 			lost++
 		}
 	}
 	if len(voters) == 0 { // just joined, or the log is closed
-		reason := strings.Join(append([]string{message.AwaitingLeaderContact}, slices.Sorted(maps.Values(missing))...), "; ")
-		return nodeUnavailableReason{reason, electionWarnDelay}
+		parts := slices.Insert(sortTexts(slices.Collect(maps.Values(missing))), 0, health.Plain(message.AwaitingLeaderContact))
+		return nodeUnavailableReason{health.Join(parts...), electionWarnDelay}
 	}
 
-	maps.DeleteFunc(missing, func(id, _ string) bool { return !voters[id] })
+	maps.DeleteFunc(missing, func(id string, _ health.Text) bool { return !voters[id] })
 	reachableVoters := len(voters) - len(missing)
 	reachable := describeReachable(reachableVoters, len(voters), slices.Collect(maps.Values(missing)))
 	if 2*reachableVoters > len(voters) {
-		return nodeUnavailableReason{fmt.Sprintf(message.AwaitingElection, reachable), electionWarnDelay}
+		return nodeUnavailableReason{health.Detail(message.AwaitingElection, reachable), electionWarnDelay}
 	}
 
-	remedy := message.QuorumRemedy
+	remedy := health.Plain(message.QuorumRemedy)
 	if 2*lost >= len(voters) {
-		remedy = message.QuorumUnrecoverable
+		remedy = health.Plain(message.QuorumUnrecoverable)
 	}
-	return nodeUnavailableReason{fmt.Sprintf(message.AwaitingQuorum, reachable) + "; " + remedy, waitWarnDelay}
+	return nodeUnavailableReason{health.Join(health.Detail(message.AwaitingQuorum, reachable), remedy), waitWarnDelay}
 }
 
 // latestVoters returns the voters of the latest configuration, committed or not,

@@ -175,8 +175,8 @@ func (n *Node) noLeaderError(ctxErr error) error {
 	if fault := n.health.fault(); fault != nil {
 		reason = "this node cannot lead and has not found another leader"
 		ctxErr = n.withDiskFault(ctxErr)
-	} else if waits := n.availability.current(); waits != "" {
-		reason = waits
+	} else if waits := n.availability.current(); waits != nil {
+		reason = waits.English
 	} else if inst := n.inst.Load(); inst != nil {
 		reason = fmt.Sprintf("no leader was elected in Raft term %d", inst.raft.CurrentTerm())
 		if _, id := inst.raft.LeaderWithID(); id != "" {

@@ -2,9 +2,11 @@ package cluster
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 )
 
@@ -46,7 +48,11 @@ type Status struct {
 	Waits     string // why the node is unavailable, such as a missing quorum, or ""
 	Skewed    bool   // clock skew was detected while leading
 	Parked    error  // why the node stopped permanently, or nil
+
+	WaitsText fmt.Stringer // Waits with the structure that translations need, or nil
 }
+
+var awaitingPromotion = health.Plain(message.AwaitingPromotion)
 
 // Status returns the node's status. The fields are not read atomically.
 func (n *Node) Status() Status {
@@ -57,9 +63,12 @@ func (n *Node) Status() Status {
 	s.Waiting, s.InFlight = n.batcher.queueLengths()
 	s.LeaderID, _ = n.leader()
 	if !n.Leading() {
-		s.Waits = n.availability.current()
-		if s.Waits == "" && s.LeaderID != "" && s.LeaderID != s.ID && !n.stopping() && n.awaitsPromotion() {
-			s.Waits = message.AwaitingPromotion
+		waits := n.availability.current()
+		if waits == nil && s.LeaderID != "" && s.LeaderID != s.ID && !n.stopping() && n.awaitsPromotion() {
+			waits = &awaitingPromotion
+		}
+		if waits != nil {
+			s.Waits, s.WaitsText = waits.English, waits
 		}
 	}
 	if fault := n.health.fault(); fault != nil { // avoid a typed nil

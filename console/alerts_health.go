@@ -33,8 +33,8 @@ func newHealthAlert(node string, p health.Problem) Need {
 		Kind: "health", Level: "warn", Title: "Node " + node + " reports a problem", Text: p.Reason,
 		Values: NeedAbout{Node: node, Problem: p.Kind, Subject: p.Subject},
 	}
-	if p.Message != "" {
-		n.Message = &NeedMessage{ID: p.Message, Args: p.Args, Advice: p.Advice}
+	if p.Text.English != "" {
+		n.Message = new(newNeedMessage(p.Text))
 	}
 
 	run := p.Run
@@ -60,7 +60,23 @@ func newHealthAlert(node string, p health.Problem) Need {
 func (n *Need) problem() health.Problem {
 	p := health.Problem{Kind: n.Values.Problem, Subject: n.Values.Subject, Reason: n.Text}
 	if n.Message != nil {
-		p.Args = n.Message.Args
+		p.Text = n.Message.healthText()
 	}
 	return p
+}
+
+func newNeedMessage(t health.Text) NeedMessage {
+	m := NeedMessage{Text: t.English, ID: t.ID}
+	for _, part := range t.Parts {
+		m.Parts = append(m.Parts, newNeedMessage(part))
+	}
+	return m
+}
+
+func (m *NeedMessage) healthText() health.Text {
+	t := health.Text{English: m.Text, ID: m.ID}
+	for _, part := range m.Parts {
+		t.Parts = append(t.Parts, part.healthText())
+	}
+	return t
 }

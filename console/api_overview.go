@@ -33,12 +33,12 @@ type Need struct {
 	Message *NeedMessage `json:"message,omitempty"` // for health alerts; not sent to webhooks
 }
 
-// A NeedMessage holds the parts of an alert's Text, from which the console builds a
-// translation. Unlike the kind of a problem, they may change between releases.
+// A NeedMessage is the structure of an alert's Text, from which the console builds a
+// translation. Unlike the kind of a problem, it may change between releases.
 type NeedMessage struct {
-	ID     string   `json:"id"`
-	Args   []string `json:"args,omitempty"`
-	Advice string   `json:"advice,omitempty"` // English text that follows the message
+	Text  string        `json:"text"`            // in English
+	ID    string        `json:"id,omitempty"`    // omitted for literal text and for lists
+	Parts []NeedMessage `json:"parts,omitempty"` // the message's arguments, or the list's items
 }
 
 // NeedAbout holds the details of an alert ([Need]), such as the affected task or queue.

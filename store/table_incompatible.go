@@ -63,7 +63,7 @@ func (t *runTable) countIncompatible(r *Run, reason Outcome, delta int) {
 	u := t.undecodable[r.Spec.Task]
 	u.Task, u.Runs = r.Spec.Task, u.Runs+delta
 	if delta > 0 {
-		u.Error = r.More.Error
+		u.Error, u.Run = r.More.Error, r.ID
 	}
 	if t.undecodable[u.Task] = u; u.Runs == 0 {
 		delete(t.undecodable, u.Task)
@@ -87,6 +87,7 @@ type Unread struct {
 	Task  string
 	Runs  int
 	Error string // the latest error, or an arbitrary one after a restart
+	Run   RunID  // the run that had Error; it may have left the pending state since
 }
 
 // Unread reports pending runs whose input a worker failed to decode. It yields one

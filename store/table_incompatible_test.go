@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -36,7 +37,7 @@ func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 			for r := range s.Misfits() {
 				ids = append(ids, r.ID)
 			}
-			if diff := cmp.Diff(misfits, ids) + cmp.Diff(unread, slices.Collect(s.Unread())); diff != "" {
+			if diff := cmp.Diff(misfits, ids) + cmp.Diff(unread, slices.Collect(s.Unread()), cmpopts.IgnoreFields(store.Unread{}, "Run")); diff != "" {
 				t.Errorf("%s%s: -want +got\n%s", when, name, diff)
 			}
 		}
@@ -45,6 +46,9 @@ func TestState_ListsRunsWaitingForCompatibleCode(t *testing.T) {
 	m.mustApply(enqueue(mail, store.NewRun{ID: id(1)}, store.NewRun{ID: id(2)}, store.NewRun{ID: id(3)}, store.NewRun{ID: id(4)}))
 	report(store.OutcomeUnreadable, "no number", 1, 2, 3)
 	report(store.OutcomeMisfit, "no such step", 4)
+	if got := slices.Collect(m.s.Unread())[0].Run; got != id(3) {
+		t.Errorf("Run = %v, want the latest, %v", got, id(3))
+	}
 	want("all incompatible", []store.RunID{id(4)}, store.Unread{Task: "mail.send", Runs: 3, Error: "no number"})
 
 	for _, n := range []uint64{1, 4} {

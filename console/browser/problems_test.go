@@ -17,11 +17,12 @@ func TestOverview_ShowsBannerAndTranslatesProblemByKind(t *testing.T) {
 	// A semicolon in an argument defeats the patterns that parse English.
 	task := scheduler.NewTask[undecodable, int]("send")
 	s, address := serve(t, console.Config{}, scheduler.WithHandler(task, func(context.Context, undecodable) (int, error) { return 0, nil }))
-	enqueue(t, s, task, undecodable{})
+	run := enqueue(t, s, task, undecodable{})
 	p := open(t, address)
 	p.visit("")
 	p.waitForText("This console has no authentication")
 	p.waitForText(`No worker can decode the input of task "send"`)
+	p.waitFor(`document.querySelector('.need a[href$="/runs/`+run.ID().String()+`"]')`, "a link to the run")
 
 	eval[any](p, "document.querySelector('button[aria-label=Settings]').click()")
 	p.press("中文")
@@ -29,6 +30,18 @@ func TestOverview_ShowsBannerAndTranslatesProblemByKind(t *testing.T) {
 	p.waitForText("：decode input: first; second; expected")
 	p.visit("cluster")
 	p.waitForText("：decode input: first; second; expected")
+}
+
+func TestOverview_TranslatesNestedMessage(t *testing.T) {
+	task := scheduler.NewJob[int]("render", scheduler.Requires("gpu", "a100"))
+	s, address := serve(t, console.Config{}, scheduler.WithFunc(task, func(context.Context, int) error { return nil }))
+	enqueue(t, s, task, 1)
+	p := open(t, address)
+	p.visit("cluster")
+	p.waitForText("no live worker for this task")
+	eval[any](p, "document.querySelector('button[aria-label=Settings]').click()")
+	p.press("中文")
+	p.waitFor(`/个运行在等待：此任务的在线.*gpu = a100/.test(document.body.innerText)`, "the nested message in Chinese")
 }
 
 func TestQueues_DeletesSettings(t *testing.T) {

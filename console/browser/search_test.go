@@ -53,6 +53,30 @@ func TestRuns_FindsOneAmongMany(t *testing.T) {
 	p.waitForText("100,001")
 }
 
+func TestRuns_FiltersByKeys(t *testing.T) {
+	ship := scheduler.NewJob[int]("parcel.ship", scheduler.In(time.Hour))
+	s, address := serve(t, console.Config{}, scheduler.WithTasks("parcel.ship"))
+	keyed := enqueue(t, s, ship, 1, scheduler.Key("acme, inc")).ID().String()
+	unique := enqueue(t, s, ship, 2, scheduler.Key("acme"), scheduler.Unique("order:7")).ID().String()
+	p := open(t, address)
+	waitForOnly := func(id, chip string) {
+		p.waitFor(fmt.Sprintf(`[...document.querySelectorAll('main .table tbody a.go')].map(a => a.href.slice(-36)).join() === %q &&
+			document.querySelector('.filter-box .chip b')?.textContent === %q`, id, chip), "only the run with "+chip)
+	}
+
+	for _, c := range []struct{ name, value, id string }{{"key", "acme, inc", keyed}, {"unique_key", "order:7", unique}} {
+		p.visit("runs")
+		p.waitFor("document.querySelectorAll('main .table tbody a.go').length === 2", "both runs")
+		eval[any](p, "document.getElementById('filter').focus()")
+		p.typeKeys(c.name + ":" + c.value + "\r")
+		waitForOnly(c.id, c.value)
+
+		p.visit("runs/" + c.id)
+		p.press(c.value)
+		waitForOnly(c.id, c.value)
+	}
+}
+
 // A list with rows never shifts under the user, but an empty one fills in automatically.
 func TestRuns_EmptyListUpdatesLive(t *testing.T) {
 	ship := scheduler.NewJob[string]("parcel.ship", scheduler.Retry(scheduler.Backoff{Attempts: 1}))

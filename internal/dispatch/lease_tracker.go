@@ -111,6 +111,7 @@ func (r *leaseTracker) lostAfter(ses *store.Session) int64 {
 // adopt takes over a lease that an earlier leader granted.
 func (r *leaseTracker) adopt(st *store.State, run *store.Run, elapsed int64) {
 	l := r.take(run)
+	l.spec, l.since = run.Spec, elapsed
 	r.leases[run.ID] = l
 	r.trackPreemptible(run, elapsed)
 	if w := r.workers[run.Session]; w != nil {
@@ -293,7 +294,7 @@ func (r *leaseTracker) leased(st *store.State, e *store.Event) {
 		}
 	}
 	l.countProposed(-1)
-	l.fence = e.Fence
+	l.fence, l.spec, l.since = e.Fence, e.Run.Spec, st.Meta().Elapsed
 	if !reserved || l.probe || l.keyProbe { // otherwise reserve has accounted for it
 		l.syncRates(st)
 	}
@@ -378,6 +379,24 @@ func (r *leaseTracker) recordDuration(run *store.Run) {
 		took = before + (took-before)/10
 	}
 	r.took[run.Spec.Task] = max(took, 1)
+}
+
+// medianAges returns, by task, how long the attempts that hold a slot have been running.
+// That is a lower bound on their duration, and known before any has finished. The median
+// keeps a few stuck attempts from making all runs of the task look slow.
+func (r *leaseTracker) medianAges(elapsed int64) map[string]time.Duration {
+	starts := make(map[string][]int64)
+	for _, l := range r.leases {
+		if l.fence != 0 && l.place == store.PlaceHeld {
+			starts[l.spec.Task] = append(starts[l.spec.Task], l.since)
+		}
+	}
+	ages := make(map[string]time.Duration, len(starts))
+	for task, list := range starts {
+		slices.Sort(list)
+		ages[task] = time.Duration(elapsed - list[len(list)/2])
+	}
+	return ages
 }
 
 // rejected frees the capacity that the leader reserved when it proposed lease command

@@ -175,6 +175,10 @@ type leaseState struct {
 	cost      uint32 // [store.Spec].Cost
 
 	loadedBytes int32 // see maxLoadedBytes
+
+	// Set once the lease is committed, for [leaseTracker.medianAges].
+	spec  *store.Spec
+	since int64 // elapsed ns at which it was granted or adopted
 }
 
 func (l *leaseState) queues() [2]*queueState { return [2]*queueState{l.queue, &l.tenant.queueState} }

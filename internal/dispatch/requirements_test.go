@@ -48,9 +48,9 @@ func TestRequirements_SelectWorker(t *testing.T) {
 	if got, want := w.why(small), "labels: no live worker for this task has the labels or resources that the run requires: kind = a100 or h100"; got != want {
 		t.Errorf("without a machine: got %q, want %q", got, want)
 	}
-	for of, n := range w.d.Unschedulable() {
-		if of.Task != "work" || n != 1 || !strings.HasPrefix(of.Why, "no live worker for this task has the labels or resources that the run requires: kind") {
-			t.Errorf("unschedulable: %d of %+v", n, of)
+	for _, of := range w.d.Unschedulable() {
+		if of.Task != "work" || of.Runs != 1 || !strings.HasPrefix(of.Why.English, "no live worker for this task has the labels or resources that the run requires: kind") {
+			t.Errorf("unschedulable: %+v", of)
 		}
 	}
 

@@ -1,36 +1,44 @@
 package dispatch
 
 import (
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// UnschedulableRuns identifies runs that no live worker can execute.
+// UnschedulableRuns counts a task's runs that no live worker can execute.
 type UnschedulableRuns struct {
 	Task string
-	Why  string // the unmet requirement; "" if the handler is missing
+	Why  health.Text // the unmet requirement
+	Runs int
 }
 
-// Unschedulable counts the due runs that no live worker can execute. It scans
-// every partition of the ready queue, and is empty on a follower.
-func (d *Dispatcher) Unschedulable() map[UnschedulableRuns]int {
+// Unschedulable counts the due runs that no live worker can execute, in no order. It
+// scans every partition of the ready queue, and is empty on a follower.
+func (d *Dispatcher) Unschedulable() []UnschedulableRuns {
 	d.mu.Lock()
 	defer d.unlockQuery()
-	runs := make(map[UnschedulableRuns]int)
+	groups := make(map[[2]string]UnschedulableRuns)
 	for key, l := range d.ready.partitions {
 		if len(l.group.workers) > 0 {
 			continue
 		}
 		gate, why := (&runStartCandidate{at: key, group: l.group}).lacking()
 		if gate == "handler" {
-			why = ""
+			why = health.Plain(message.TaskNoHandler)
 		}
+		id := [2]string{key.task, why.English}
+		runs := groups[id].Runs
 		for c := range l.heaps {
-			runs[UnschedulableRuns{key.task, why}] += len(l.heaps[c].entries)
+			runs += len(l.heaps[c].entries)
 		}
+		groups[id] = UnschedulableRuns{key.task, why, runs}
 	}
-	return runs
+	return slices.Collect(maps.Values(groups))
 }
 
 // ReadyRunStats summarizes a queue's due runs.
@@ -49,7 +57,7 @@ type ReadyRunStats struct {
 }
 
 // Ready summarizes the due runs by queue, or returns nil on a follower. It scans
-// every partition of the ready queue.
+// every partition of the ready queue, and every lease.
 func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	now := d.cfg.now()
 	d.mu.Lock()
@@ -62,6 +70,10 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 	open := make(map[*queueState]*spareCapacity)
 	for _, l := range d.ready.partitions {
 		l.addDemand(now.elapsed, d.limits.slots, open)
+	}
+	var ages map[string]time.Duration
+	if len(d.ready.partitions) > 0 {
+		ages = d.tracker.medianAges(now.elapsed)
 	}
 	for key, l := range d.ready.partitions {
 		r := ready[key.queue]
@@ -85,7 +97,7 @@ func (d *Dispatcher) Ready() map[string]ReadyRunStats {
 		eligible, follow := l.startable(now.elapsed, open)
 		r.Runs += n
 		r.Held += n - eligible
-		r.Work += time.Duration(follow * float64(d.tracker.took[key.task]))
+		r.Work += time.Duration(follow * float64(max(d.tracker.took[key.task], ages[key.task])))
 
 		if waits := time.Duration(now.on(first.clock) - first.due); r.First.IsZero() || waits > r.Oldest {
 			r.First, r.Oldest = first.id, waits

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/threshold"
@@ -213,9 +214,9 @@ func (w *workerState) count(l *leaseState, n int) {
 // lacking explains why no worker can execute the run. It returns the unmet
 // requirement ("handler", "labels" or "resources") and a message for the user. Both
 // are empty if some worker is eligible.
-func (l *runStartCandidate) lacking() (gate, what string) {
+func (l *runStartCandidate) lacking() (gate string, what health.Text) {
 	if len(l.group.workers) > 0 {
-		return "", ""
+		return "", what
 	}
 	n, able, labeled := l.at.requires, 0, []*workerState(nil)
 	if n != nil {
@@ -231,9 +232,9 @@ func (l *runStartCandidate) lacking() (gate, what string) {
 
 	switch {
 	case able == 0:
-		return "handler", fmt.Sprintf(message.NoHandler, l.at.task)
+		return "handler", health.Detail(message.NoHandler, l.at.task)
 	case l.at.queue == store.Locks:
-		return "labels", message.LockRequesterLost
+		return "labels", health.Plain(message.LockRequesterLost)
 	case len(labeled) == 0:
 		return "labels", n.unmatchedReason(l.at.task)
 	}
@@ -243,21 +244,21 @@ func (l *runStartCandidate) lacking() (gate, what string) {
 			limit = max(limit, w.capabilities.Has(u.Name))
 		}
 		if limit < int(u.N) {
-			return "resources", fmt.Sprintf(message.ResourceTooLarge, u.N, u.Name, limit)
+			return "resources", health.Detail(message.ResourceTooLarge, u.N, u.Name, limit)
 		}
 	}
-	return "resources", fmt.Sprintf(message.NoMatchingWorker, useText(n.uses))
+	return "resources", health.Detail(message.NoMatchingWorker, useText(n.uses))
 }
 
-func (n *workerRequirements) unmatchedReason(task string) string {
+func (n *workerRequirements) unmatchedReason(task string) health.Text {
 	if _, pinned := runspec.PinnedSession(n.labels); pinned {
-		return message.ShardWorkerUnreachable
+		return health.Plain(message.ShardWorkerUnreachable)
 	}
 	own := &workerRequirements{labels: runspec.ReplaceLabel(n.labels, runspec.BroadcastLabel)}
 	if len(n.index.eligible(task, own, false)) > 0 {
-		return message.NoBroadcastSupport
+		return health.Plain(message.NoBroadcastSupport)
 	}
-	return fmt.Sprintf(message.NoMatchingWorker, labelText(own.labels))
+	return health.Detail(message.NoMatchingWorker, labelText(own.labels))
 }
 
 // lacks returns a function that reports whether a run has no eligible worker for the
@@ -274,7 +275,7 @@ func lacks(gate string) func(*runStartCandidate) bool {
 
 func lackingReason(l *runStartCandidate) string {
 	_, what := l.lacking()
-	return what
+	return what.English
 }
 
 // needsResources reports whether the run would find a free worker if it did not

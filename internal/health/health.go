@@ -3,13 +3,11 @@
 // that identity, so the English text can be reworded.
 //
 // To report a new problem, add its text to package message, define its kind in
-// kinds.go, and call [Definition.New].
+// kinds.go, and call [Definition.New]. Pass a nested message as a [Detail].
 package health
 
 import (
 	"cmp"
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -21,10 +19,7 @@ type Problem struct {
 	Severity Severity `json:"severity"`
 	Reason   string   `json:"reason"` // the English text
 
-	// The parts of Reason, for translation.
-	Message string   `json:"message,omitempty"` // the ID of the Definition
-	Args    []string `json:"args,omitempty"`    // the formatted arguments
-	Advice  string   `json:"advice,omitempty"`  // a message that follows the main one
+	Text Text `json:"structure,omitzero"` // Reason, for translation
 
 	Run string `json:"run,omitempty"` // the ID of an affected run, if one is known
 }
@@ -81,19 +76,15 @@ func (d *Definition) Kind() string {
 // New returns a problem whose text is d's format applied to args. The subject must
 // stay the same while the problem lasts, and may be empty if the resource is [Self].
 func (d *Definition) New(subject string, args ...any) Problem {
-	return Problem{
-		Kind: d.Kind(), Subject: subject, Severity: d.severity, Reason: fmt.Sprintf(d.format, args...),
-		Message: d.id, Args: formatArgs(d.format, args),
-	}
+	text := newText(d.id, d.format, args)
+	return Problem{Kind: d.Kind(), Subject: subject, Severity: d.severity, Reason: text.English, Text: text}
 }
 
-// With returns p with a further message, which takes no arguments, after its text.
+// With returns p with a further message of detailIDs, which takes no arguments, after
+// its text.
 func (p Problem) With(advice string) Problem {
-	p.Reason += "; " + advice
-	if p.Advice != "" {
-		advice = p.Advice + "; " + advice
-	}
-	p.Advice = advice
+	p.Text = Join(p.Text, Plain(advice))
+	p.Reason = p.Text.English
 	return p
 }
 
@@ -140,26 +131,4 @@ func Summarize(problems []Problem, more *Definition) []Problem {
 		problems = append(problems[:limit], more.New(variant, n))
 	}
 	return problems
-}
-
-// formatVerb matches a printf verb, and captures its argument index and the rest.
-var formatVerb = regexp.MustCompile(`%(?:\[(\d)\])?((?:\.\d)?[a-z%])`)
-
-// formatArgs formats each argument with its verb in format.
-func formatArgs(format string, args []any) []string {
-	if len(args) == 0 {
-		return nil
-	}
-	formatted := make([]string, len(args))
-	i := 0
-	for _, verb := range formatVerb.FindAllStringSubmatch(format, -1) {
-		if verb[1] != "" {
-			i = int(verb[1][0] - '1')
-		}
-		if verb[2] != "%" && i < len(args) {
-			formatted[i] = fmt.Sprintf("%"+verb[2], args[i])
-			i++
-		}
-	}
-	return formatted
 }

@@ -3,10 +3,15 @@ package health
 import (
 	"fmt"
 	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/escapement-go/scheduler/internal/message"
 )
 
 // The sentences are those of the last release without kinds. Do not update them.
@@ -88,14 +93,45 @@ func TestKey_DependsOnlyOnKindAndSubject(t *testing.T) {
 	}
 }
 
-func TestNew_KeepsFormattedArguments(t *testing.T) {
-	got := TaskUnschedulable.New("pay", 3, "pay", "a; b").With("c").With("d")
+func TestNew_KeepsStructure(t *testing.T) {
+	got := TaskUnschedulable.New("pay", 3, "pay", Detail(message.NoMatchingWorker, "a; b")).With(message.QuorumAtRisk)
+
+	why := Text{fmt.Sprintf(message.NoMatchingWorker, "a; b"), "detail/no_matching_worker", []Text{{English: "a; b"}}}
+	main := Text{`task "pay" cannot run (3 pending): ` + why.English, "task_unschedulable", []Text{{English: "3"}, {English: `"pay"`}, why}}
+	reason := main.English + "; " + message.QuorumAtRisk
 	want := Problem{
-		Kind: "task_unschedulable", Subject: "pay", Severity: Warning, Reason: `task "pay" cannot run (3 pending): a; b; c; d`,
-		Message: "task_unschedulable", Args: []string{"3", `"pay"`, "a; b"}, Advice: "c; d",
+		Kind: "task_unschedulable", Subject: "pay", Severity: Warning, Reason: reason,
+		Text: Text{English: reason, Parts: []Text{main, {English: message.QuorumAtRisk, ID: "detail/quorum_at_risk"}}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+// A message without an ID would silently stay in English.
+func TestDetail_EveryNestedMessageHasAnID(t *testing.T) {
+	kinds, err := os.ReadFile("kinds.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	use := regexp.MustCompile(`(?:health\.Detail\(|health\.Plain\(|\.With\(|setStep\(|\t\{)(message\.\w+)`)
+	found := 0
+	for _, dir := range []string{"../../cluster", "../node", "../dispatch", "../backup"} {
+		files, _ := filepath.Glob(dir + "/*.go")
+		for _, file := range slices.DeleteFunc(files, func(f string) bool { return strings.HasSuffix(f, "_test.go") }) {
+			source, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, m := range use.FindAllStringSubmatch(string(source), -1) {
+				if found++; !strings.Contains(string(kinds), m[1]+":") {
+					t.Errorf("%s nests %s, which detailIDs lacks", file, m[1])
+				}
+			}
+		}
+	}
+	if found == 0 {
+		t.Error("found no nested message")
 	}
 }
 

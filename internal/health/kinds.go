@@ -112,3 +112,48 @@ var (
 	MoreUnschedulableTasks = define("omitted/task_unschedulable", Warning, Self, message.MoreUnschedulableTasks)
 	MoreStuckHandlers      = define("omitted/handler_stuck", Warning, Self, message.MoreStuckHandlers)
 )
+
+// detailIDs lists the messages that are nested in problems or follow them. Nodes send
+// these IDs to each other, so keep an ID when its message is reworded.
+var detailIDs = map[string]string{
+	message.OpeningDataDir:       "detail/opening_data_dir",
+	message.OpeningLog:           "detail/opening_log",
+	message.JoiningCluster:       "detail/joining_cluster",
+	message.OpeningSession:       "detail/opening_session",
+	message.StartingWorkers:      "detail/starting_workers",
+	message.Declaring:            "detail/declaring",
+	message.RestoringBackup:      "detail/restoring_backup",
+	message.AwaitingQuietBackups: "detail/awaiting_quiet_backups",
+
+	message.AwaitingLeaderContact: "detail/awaiting_leader_contact",
+	message.AwaitingQuorum:        "detail/awaiting_quorum",
+	message.AwaitingElection:      "detail/awaiting_election",
+	message.AwaitingAdmission:     "detail/awaiting_admission",
+	message.AwaitingMember:        "detail/awaiting_member",
+	message.AwaitingCluster:       "detail/awaiting_cluster",
+	message.AwaitingPeers:         "detail/awaiting_peers",
+	message.AwaitingBootstrap:     "detail/awaiting_bootstrap",
+	message.AwaitingPromotion:     "detail/awaiting_promotion",
+	message.LeaderUnreachable:     "detail/leader_unreachable",
+	message.NodesReachable:        "detail/nodes_reachable",
+	message.PeerLostData:          "detail/peer_lost_data",
+	message.QuorumAtRisk:          "detail/quorum_at_risk",
+	message.QuorumRemedy:          "detail/quorum_remedy",
+	message.QuorumUnrecoverable:   "detail/quorum_unrecoverable",
+
+	message.LogLatency:         "detail/log_latency",
+	message.MemoryUsed:         "detail/memory_used",
+	message.DiskSpaceLow:       "detail/disk_space_low",
+	message.VerifyBackups:      "detail/verify_backups",
+	message.ArchiveNeedsBackup: "detail/archive_needs_backup",
+
+	message.TriggerUnresponsive:    "detail/trigger_unresponsive",
+	message.NoLeaderSession:        "detail/no_leader_session",
+	message.TaskNoHandler:          "detail/task_no_handler",
+	message.NoHandler:              "detail/no_handler",
+	message.NoMatchingWorker:       "detail/no_matching_worker",
+	message.ResourceTooLarge:       "detail/resource_too_large",
+	message.LockRequesterLost:      "detail/lock_requester_lost",
+	message.ShardWorkerUnreachable: "detail/shard_worker_unreachable",
+	message.NoBroadcastSupport:     "detail/no_broadcast_support",
+}

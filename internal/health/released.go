@@ -88,8 +88,8 @@ func (p Problem) releasedKey() (key string, ok bool) {
 		template, ok = releasedKeys[p.Kind+" "+p.Subject]
 	}
 	var pairs []string
-	for i, arg := range p.Args {
-		pairs = append(pairs, "{"+strconv.Itoa(i)+"}", arg)
+	for i, arg := range p.Text.arguments() {
+		pairs = append(pairs, "{"+strconv.Itoa(i)+"}", arg.English)
 	}
 	return firstWords.FindString(strings.NewReplacer(pairs...).Replace(template)), ok
 }

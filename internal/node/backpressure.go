@@ -52,7 +52,7 @@ func (l overloadLevel) String() string { return [...]string{"", "yellow", "red"}
 type overloadSample struct {
 	level      overloadLevel
 	resource   string
-	reason     string
+	reason     health.Text
 	retryAfter time.Duration   // estimated time to recover
 	overShare  map[string]bool // tenant queues with over twice their share of pending runs
 }
@@ -60,7 +60,7 @@ type overloadSample struct {
 type overloadMetric struct {
 	value, yellow, red float64
 	resource           string // the subject of its health problem
-	reason             string
+	reason             health.Text
 	retryAfter         time.Duration
 }
 
@@ -94,10 +94,10 @@ const (
 func (c *backpressureController) metrics() []overloadMetric {
 	latency := c.replica.raft.Strain()
 	all := []overloadMetric{{
-		latency.Seconds(), 1, 10, health.LogLatency, fmt.Sprintf(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
+		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
-		all = append(all, overloadMetric{used, 0.7, 0.85, health.Memory, fmt.Sprintf(message.MemoryUsed, 100*used), recoveryDelay})
+		all = append(all, overloadMetric{used, 0.7, 0.85, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
 	}
 	if disk := c.disk.metric(); disk != nil {
 		all = append(all, *disk)

@@ -8,19 +8,19 @@ import (
 
 // A green metric near its threshold must not mask a yellow one.
 func TestBackpressure_UsesHighestLevel(t *testing.T) {
-	log := overloadMetric{value: 3, yellow: 1, red: 10, reason: "the log"}
-	memory := overloadMetric{value: 0.6, yellow: 0.7, red: 0.85, reason: "memory"}
-	full := overloadMetric{value: 0.9, yellow: 0.7, red: 0.85, reason: "full memory"}
+	log := overloadMetric{value: 3, yellow: 1, red: 10, resource: "the log"}
+	memory := overloadMetric{value: 0.6, yellow: 0.7, red: 0.85, resource: "memory"}
+	full := overloadMetric{value: 0.9, yellow: 0.7, red: 0.85, resource: "full memory"}
 	for _, test := range []struct {
 		all  []overloadMetric
 		want string
 	}{
-		{[]overloadMetric{log, memory}, log.reason},
-		{[]overloadMetric{memory, log}, log.reason},
-		{[]overloadMetric{log, full}, full.reason},
+		{[]overloadMetric{log, memory}, log.resource},
+		{[]overloadMetric{memory, log}, log.resource},
+		{[]overloadMetric{log, full}, full.resource},
 	} {
-		if got := worstMetric(test.all); got.reason != test.want {
-			t.Errorf("worstMetric(%v) = %q, want %q", test.all, got.reason, test.want)
+		if got := worstMetric(test.all); got.resource != test.want {
+			t.Errorf("worstMetric(%v) = %q, want %q", test.all, got.resource, test.want)
 		}
 	}
 }

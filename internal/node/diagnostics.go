@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"log/slog"
@@ -12,7 +11,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -32,7 +30,7 @@ type dispatchInspector interface {
 	Repairs() dispatch.RepairStatus
 	StalledQueues() []dispatch.StalledQueue
 	StalledSchedules() []dispatch.StalledSchedule
-	Unschedulable() map[dispatch.UnschedulableRuns]int
+	Unschedulable() []dispatch.UnschedulableRuns
 }
 
 // describeStalls describes the schedules, queues and runs that cannot make progress. Some
@@ -53,7 +51,9 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 		incompatible = append(incompatible, health.StepsIncompatible.New(run.ID.String(), run.ID, FirstLine(lastError(run))))
 	}
 	for u := range cluster.Walk(d.replica.raft, (*store.State).Unread) {
-		undecodable = append(undecodable, health.InputUndecodable.New(u.Task, u.Runs, u.Task, FirstLine(u.Error)))
+		p := health.InputUndecodable.New(u.Task, u.Runs, u.Task, FirstLine(u.Error))
+		p.Run = u.Run.String()
+		undecodable = append(undecodable, p)
 	}
 	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
 		if q.TrippedKeys > 0 {
@@ -106,8 +106,8 @@ func (d *diagnosticsCollector) describeBlockedTicks() (problems []health.Problem
 // describeUnschedulable describes pending runs that no live worker can execute. It returns
 // nil on a follower.
 func (d *diagnosticsCollector) describeUnschedulable() (problems []health.Problem) {
-	for group, runs := range d.dispatch.Unschedulable() {
-		problems = append(problems, health.TaskUnschedulable.New(group.Task, runs, group.Task, cmp.Or(group.Why, message.TaskNoHandler)))
+	for _, group := range d.dispatch.Unschedulable() {
+		problems = append(problems, health.TaskUnschedulable.New(group.Task, group.Runs, group.Task, group.Why))
 	}
 	return health.Summarize(problems, health.MoreUnschedulableTasks)
 }

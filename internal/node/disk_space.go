@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"sync"
 	"sync/atomic"
 
@@ -69,7 +68,7 @@ func (d *diskMonitor) metric() *overloadMetric {
 	}
 	return &overloadMetric{
 		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
-		resource: health.DiskSpace, reason: fmt.Sprintf(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
+		resource: health.DiskSpace, reason: health.Detail(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
 	}
 }
 

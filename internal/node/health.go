@@ -121,8 +121,8 @@ func blockingProblems(st cluster.Status) (problems []health.Problem) {
 	} else if st.LeaderID == "" { // a disk failure reopens Raft, which implies no leader
 		problems = append(problems, health.NoLeader.New(""))
 	}
-	if st.Waits != "" {
-		problems = append(problems, health.NodeWaiting.New("", st.Waits))
+	if waits, ok := st.WaitsText.(*health.Text); ok {
+		problems = append(problems, health.NodeWaiting.New("", *waits))
 	}
 	if st.Skewed {
 		problems = append(problems, health.ClockSkewed.New(""))
@@ -174,11 +174,15 @@ func (n *Node) lifecycleHealth() (h Health, available bool) {
 	case idle:
 		h.Problems = []health.Problem{health.NodeNotStarted.New("")}
 	case starting:
-		h.Role, h.Problems = "starting", []health.Problem{health.NodeStarting.New("", step)}
+		reason := health.Plain(step)
 		if raft != nil {
 			st := raft.Status()
-			h.Node, h.Leader, h.Applied, h.Problems = st.ID, st.LeaderID, st.Applied, []health.Problem{health.NodeStarting.New("", cmp.Or(st.Waits, step))}
+			h.Node, h.Leader, h.Applied = st.ID, st.LeaderID, st.Applied
+			if waits, ok := st.WaitsText.(*health.Text); ok {
+				reason = *waits
+			}
 		}
+		h.Role, h.Problems = "starting", []health.Problem{health.NodeStarting.New("", reason)}
 	case running:
 	case stopping:
 		h.Problems = []health.Problem{health.NodeShuttingDown.New("")}

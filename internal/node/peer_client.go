@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
@@ -144,14 +145,14 @@ func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 func stallReason(d *dispatch.Dispatcher, id string) string {
 	for _, u := range d.StalledSchedules() {
 		if u.Schedule == id {
-			return describeStall(u)
+			return describeStall(u).English
 		}
 	}
 	return ""
 }
 
-func describeStall(u dispatch.StalledSchedule) string {
-	return fmt.Sprintf(message.TriggerUnresponsive, u.Trigger, u.For.Round(time.Second), u.Err)
+func describeStall(u dispatch.StalledSchedule) health.Text {
+	return health.Detail(message.TriggerUnresponsive, u.Trigger, u.For.Round(time.Second), u.Err)
 }
 
 // StallReason explains why a schedule is waiting for its custom trigger. It returns

@@ -1,11 +1,11 @@
 package node
 
 import (
-	"fmt"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/stall"
 )
 
@@ -21,7 +21,7 @@ func (w *localWorker) describeStalls(st cluster.Status) (problems []health.Probl
 		return problems
 	}
 	if since := w.client.DisconnectedSince(); !since.IsZero() && time.Since(since) >= stall.Timeout {
-		problems = append(problems, health.WorkerStalled.New("", fmt.Sprintf("no session with the leader for %v", time.Since(since).Round(time.Second))))
+		problems = append(problems, health.WorkerStalled.New("", health.Detail(message.NoLeaderSession, time.Since(since).Round(time.Second))))
 	}
 	return problems
 }

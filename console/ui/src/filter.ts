@@ -14,6 +14,8 @@ export const filterKeys: Record<string, Key> = {
   tenant: 'Tenant',
   worker: 'Worker',
   schedule: 'Schedule',
+  key: 'Concurrency key',
+  unique_key: 'Unique key',
   cause: 'Cause',
   parent: 'Parent run',
   from: 'Created since',
@@ -44,6 +46,9 @@ export function withValue(query: URLSearchParams, key: string, value: string): U
 
 export const values = (query: URLSearchParams, key: string) => query.getAll(key).flatMap(v => v.split(',')).filter(Boolean);
 
+// The values of these filters are not lists, and may contain commas.
+const single = ['key', 'unique_key', 'text'];
+
 const time = (text: string) => {
   const at = ms(text);
   if (!at) return text;
@@ -58,7 +63,7 @@ export function chips(query: URLSearchParams, causes: Cause[] = []): { keys: str
   if (from && until) list.push({ keys: ['from', 'to'], name: t('Created between'), text: `${time(from)} – ${time(until)}` });
   for (const k of new Set(query.keys())) {
     if (!isKey(k) || (from && until && (k === 'from' || k === 'to'))) continue;
-    list.push({ keys: [k], name: keyWord(k), text: valueText(k, values(query, k), causes) });
+    list.push({ keys: [k], name: keyWord(k), text: valueText(k, single.includes(k) ? query.getAll(k) : values(query, k), causes) });
   }
   return list;
 }

@@ -44,21 +44,25 @@ function translateMessage(text: string, candidates: readonly Pattern[]): string 
   return undefined;
 }
 
-// translateProblem returns the Chinese for a health problem, or undefined if only a
-// later release defines it.
-export function translateProblem({ id, args, advice }: NeedMessage): string | undefined {
+// translateProblem returns the Chinese for a health problem or a part of one. A message
+// that only a later release defines stays in English.
+export function translateProblem({ text, id, parts = [] }: NeedMessage): string {
+  if (!id) return parts.length > 0 ? parts.map(translateProblem).join('；') : translateStored(text);
   const message = problemMessages[id];
-  if (!message) return undefined;
-  const text = fill(message, name => args?.[name.charCodeAt(0) - 'a'.charCodeAt(0)]);
-  return advice ? `${text}；${translate(advice)}` : text;
+  if (!message) return text;
+  return messagesZh[message].replace(/\{(\w)\}/g, (_, name: string) => {
+    const part = parts[name.toLowerCase().charCodeAt(0) - 'a'.charCodeAt(0)];
+    return part ? translateProblem(part) : '';
+  });
 }
+
+// translateStored leaves user text unchanged, unless the scheduler itself stored it as a run's error.
+const translateStored = (text: string): string => (text.length <= maxLength ? translateMessage(text, storedPatterns) : undefined) ?? text;
 
 // fill returns the Chinese of a message with its arguments, which are named a, b and so on.
 function fill(id: MessageID, argument: (name: string) => string | undefined): string {
   return messagesZh[id].replace(/\{(\w)\}/g, (_, name: string) => {
     const value = argument(name.toLowerCase()) ?? '';
-    if (name !== name.toLowerCase()) return translate(value);
-    // Other arguments are user text, unless the scheduler itself stored them as a run's error.
-    return (value.length <= maxLength ? translateMessage(value, storedPatterns) : undefined) ?? value;
+    return name === name.toLowerCase() ? translateStored(value) : translate(value);
   });
 }

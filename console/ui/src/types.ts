@@ -456,9 +456,9 @@ export type NeedAbout = {
 };
 
 export type NeedMessage = {
-  advice?: string;
-  args?: Array<string>;
-  id: string;
+  id?: string;
+  parts?: Array<NeedMessage>;
+  text: string;
 };
 
 export type NextTick = {

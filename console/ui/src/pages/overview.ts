@@ -111,7 +111,7 @@ function steps(x: Need): [text: Key, href: string][] {
   if (v.cause || x.kind === 'no_worker') list.push(['View runs', runsOf(x)]);
   else if (v.run && x.kind === 'person') list.push(['Review', v.task ? to('workflows', v.task, v.run) : to('runs', v.run)]);
   else if (v.run) list.push(['View run', to('runs', v.run)]);
-  else if (x.kind === 'health' && v.task) list.push(['View runs', to('runs', v.problem === 'input_undecodable' ? { task: v.task, state: 'scheduled' } : { task: v.task })]);
+  else if (x.kind === 'health' && v.task) list.push(['View runs', to('runs', { task: v.task })]);
   if (v.schedule) list.push(['View history', to('schedules', v.schedule)]);
   if (x.kind === 'queue' || (x.kind === 'health' && v.queue)) list.push(['View queue', to('queues')]);
   if (x.kind === 'proposal') list.push(['Review', to('advisor')]);

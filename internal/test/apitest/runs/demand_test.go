@@ -2,6 +2,7 @@ package runs_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -49,20 +50,46 @@ func TestDemand(t *testing.T) {
 	})
 }
 
-func TestDemand_DoublesUntilFirstRunFinishes(t *testing.T) {
+func TestDemand_GrowsBeforeFirstRunFinishes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		long := scheduler.NewTask[int, int]("long")
 		handle, release := apitest.Blocker()
 		defer close(release)
 		s := apitest.Start(t, scheduler.WithConcurrency(32), scheduler.WithHandler(long, handle))
 		apitest.NoError(t, apitest.ErrOf(long.EnqueueMany(t.Context(), s, make([]int, 200))))
-		time.Sleep(10 * time.Second)
+
+		for _, want := range []int{32 + 56, 32 + 112, 200, 200} { // 168 runs of at least 20 s, 40 s and so on
+			time.Sleep(20 * time.Second)
+			all, err := s.Demand(t.Context())
+			apitest.NoError(t, err)
+			if d := all[0]; d.Running != 32 || d.Slots(time.Minute) != want {
+				t.Errorf("got %+v and %d slots, want 32 running and %d slots", d, d.Slots(time.Minute), want)
+			}
+		}
+	})
+}
+
+func TestDemand_IgnoresOneStuckAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		job := scheduler.NewJob[time.Duration]("sleep")
+		s := apitest.Start(t, scheduler.WithConcurrency(4), scheduler.WithFunc(job, func(ctx context.Context, d time.Duration) error {
+			select {
+			case <-time.After(d):
+			case <-ctx.Done():
+			}
+			return nil
+		}))
+		apitest.Enqueue(t, s, job, 10*time.Minute)
+		time.Sleep(5 * time.Minute)
+		apitest.NoError(t, apitest.ErrOf(job.EnqueueMany(t.Context(), s, slices.Repeat([]time.Duration{time.Second}, 100))))
+		time.Sleep(2500 * time.Millisecond)
 
 		all, err := s.Demand(t.Context())
 		apitest.NoError(t, err)
-		if d := all[0]; d.Running != 32 || d.Slots(time.Minute) != 64 {
-			t.Errorf("got %+v and %d slots, want 32 running and 64 slots", d, d.Slots(time.Minute))
+		if d := all[0]; d.Ready == 0 || d.Work != time.Duration(d.Ready)*time.Second {
+			t.Errorf("got %+v, want a second of work for each ready run", d)
 		}
+		time.Sleep(5 * time.Minute)
 	})
 }
 
