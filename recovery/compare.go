@@ -36,12 +36,14 @@ func (b *dataDirBuilder) checkStopped(ctx context.Context, source backup.Restore
 		return nil
 	}
 	b.opts.progress("checking that the cluster has stopped", 0, 0)
-	histories, err := source.Histories(ctx)
-	if err != nil {
-		return err
-	}
-	if i := slices.IndexFunc(histories, func(h backup.RestoreTimeline) bool { return h.Current && h.HandedOver() && selected(&h) }); i >= 0 {
-		return b.refuse(store.ErrConflict, node.DescribeHandover(source, &histories[i]), "use that node's data or backups")
+	if _, local := source.(backup.DirSource); local { // only the leader writes off-site
+		histories, err := source.Histories(ctx)
+		if err != nil {
+			return err
+		}
+		if i := slices.IndexFunc(histories, func(h backup.RestoreTimeline) bool { return h.Current && h.HandedOver() && selected(&h) }); i >= 0 {
+			return b.refuse(store.ErrConflict, node.DescribeHandover(source, &histories[i]), "use that node's data or backups")
+		}
 	}
 	active, err := backup.ActiveTimeline(ctx, source, clock.System, selected)
 	if active == nil {
