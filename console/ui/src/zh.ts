@@ -460,8 +460,7 @@ export const zh = {
   'The longest wait is {d}.': '最长等待 {d}。',
   'Run canceled': '运行已取消',
   'Schedule created.': '计划已创建。',
-  'The request was rejected with status {status} before it reached the console. If the application has CSRF middleware, exempt {path} from it; the console has its own protection.':
-    '请求在到达控制台之前被拒绝（状态码 {status}）。如果应用使用了 CSRF 中间件，请将 {path} 排除在外；控制台自带 CSRF 防护。',
+  'The request was rejected with status {status} before it reached the console. If the application has CSRF middleware, exempt {path} from it; the console has its own protection.': '请求在到达控制台之前被拒绝（状态码 {status}）。如果应用使用了 CSRF 中间件，请将 {path} 排除在外；控制台自带 CSRF 防护。',
   'Cannot reach the scheduler. Check your connection and try again.': '无法连接调度器，请检查连接后重试。',
   'Searched back to {at} so far.': '目前已搜索至 {at}。',
   'Tick backfilled': '已回填此触发',
