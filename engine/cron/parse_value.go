@@ -19,7 +19,7 @@ func parseDigits(s string) (n int, digits bool) {
 		if c < '0' || c > '9' {
 			return 0, false
 		}
-		n = min(n*10+int(c-'0'), 1e9)
+		n = int(min(int64(n)*10+int64(c-'0'), 1e9)) // int may have 32 bits
 	}
 	return n, s != ""
 }
