@@ -22,6 +22,7 @@ type logDirectory interface {
 	Open(name string) (fileHandle, error)
 	// Rename replaces the target if it exists.
 	Rename(from, to string) error
+	// Remove deletes a file, even an open one, whose handles keep working.
 	Remove(name string) error
 	// Sync makes directory entries durable.
 	Sync() error
@@ -78,7 +79,7 @@ func (d osDirectory) List() ([]string, error) {
 }
 
 func (d osDirectory) open(name string, flags int) (fileHandle, error) {
-	f, err := os.OpenFile(d.path(name), os.O_RDWR|flags, 0o600)
+	f, err := disk.OpenRemovable(d.path(name), os.O_RDWR|flags)
 	if err != nil {
 		return nil, fmt.Errorf("open file: %w", err)
 	}

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"syscall"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/disk"
 )
 
 // A segmentPreallocator creates segment files in the background, before appends need
@@ -81,7 +81,7 @@ func (p *segmentPreallocator) run() {
 			return
 		case req := <-p.requests:
 			s, err := p.create(req.size)
-			for errors.Is(err, syscall.ENOSPC) && req.size > req.minSize {
+			for disk.IsFull(err) && req.size > req.minSize {
 				req.size = max(roundUp(req.size/4, pageSize), req.minSize)
 				s, err = p.create(req.size)
 			}

@@ -1,4 +1,5 @@
-// Package disk lists and syncs directories, and locks and validates bbolt files.
+// Package disk hides how operating systems differ in opening, locking and syncing
+// files, and validates bbolt files.
 //
 // A corrupt page can crash bbolt in ways that recover cannot catch, so call [Lock]
 // and [CheckBolt] before opening a database.

@@ -19,6 +19,12 @@ type boltFile struct {
 	f  *os.File // owned by db
 }
 
+// abandon unlocks and closes the file without calling bbolt, and leaks its mapping.
+func (b *boltFile) abandon() {
+	_ = disk.Unlock(b.f)
+	_ = b.f.Close()
+}
+
 var linesBucket = []byte("lines")
 
 type boltTable struct{ *bbolt.Bucket }
@@ -107,6 +113,10 @@ func (s *Store) openLocked() error {
 		return nil
 	}
 
+	// After a panic, bbolt leaves the file open, and Windows could not rename it.
+	if errors.Is(err, errCorrupt) && opened.f != nil {
+		opened.abandon()
+	}
 	if errors.Is(err, berrors.ErrInvalid) || errors.Is(err, berrors.ErrChecksum) || errors.Is(err, berrors.ErrVersionMismatch) {
 		err = fmt.Errorf("%w: %w", errCorrupt, err)
 	}
@@ -134,8 +144,7 @@ func (s *Store) closeOnErrorLocked(err error) error {
 		return nil
 	}
 	if errors.Is(err, errCorrupt) {
-		_ = disk.Unlock(s.file.f)
-		_ = s.file.f.Close()
+		s.file.abandon()
 	} else {
 		_ = s.file.db.Close()
 	}

@@ -165,6 +165,10 @@ func createFile(path string) (*databaseFile, error) {
 		return nil, err
 	}
 
+	// Windows cannot remove the second name once the file is open, and it would keep
+	// deleted data on the disk after a compaction.
+	_ = os.Remove(temp.Name())
+
 	if err := disk.SyncDir(dir); err != nil {
 		return nil, err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -57,7 +58,7 @@ func (d *sealedDir) path(id sealedID) string {
 
 // open opens a file. An error that may pass, such as a lack of descriptors, is not corruption.
 func (d *sealedDir) open(f *sealedFile) (*os.File, error) {
-	file, err := os.Open(d.path(f.id))
+	file, err := disk.OpenRemovable(d.path(f.id), os.O_RDONLY)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, d.corrupt(f, "file is missing")
