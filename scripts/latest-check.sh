@@ -9,35 +9,35 @@ cd "$(dirname "$0")/.."
 
 GO=${GO:-go}
 
-# Later versions of armon/go-metrics declare another module path.
-held=(github.com/armon/go-metrics@v0.4.1 "$@")
+# Later versions of armon/go-metrics declare another module path. raft-boltdb 2.3.1
+# imports a package that hashicorp/go-metrics 0.7 removed, and Raft 1.8 requires 0.7.
+held=(github.com/armon/go-metrics@v0.4.1 github.com/hashicorp/go-metrics@v0.6.1 github.com/hashicorp/raft@v1.7.3 "$@")
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 git ls-files -z --cached --others --exclude-standard | tar --null --ignore-failed-read -T - -c | tar -x -C "$work"
 
-# Prints the module's requirements, except the root module, as "path version" lines.
-requirements() {
-  "$GO" mod edit -print | awk '/^\t/ && $1 != "github.com/escapement-go/scheduler" {print $1, $2}'
-}
-
-# Usage: check MODULE_DIR PACKAGE...
-check() {
-  local before path query hold queries=()
-  cd "$work/$1"
-  shift
-
-  before=$(requirements)
-  while read -r path _; do
+# Usage: upgrade direct|indirect
+upgrade() {
+  local path query hold queries=()
+  for path in $("$GO" mod edit -print | awk -v kind="$1" '/^\t/ && ($NF == "indirect") == (kind == "indirect") {print $1}'); do
+    [ "$path" != github.com/escapement-go/scheduler ] || continue
     query=$path@upgrade
     for hold in "${held[@]}"; do
       [ "${hold%@*}" != "$path" ] || query=$hold
     done
     queries+=("$query")
-  done <<<"$before"
+  done
   "$GO" get "${queries[@]}"
   "$GO" mod tidy
+}
 
+# Usage: check MODULE_DIR PACKAGE...
+check() {
+  cd "$work/$1"
+  shift
+  upgrade direct # first, since it drops indirect requirements that cannot be upgraded
+  upgrade indirect
   "$GO" build ./...
   "$GO" test "$@"
 }
