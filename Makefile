@@ -224,6 +224,12 @@ cross: ## compile the public modules for PLATFORMS
 		$(GO) -C $$m build -gcflags 'all=-N -l -dwarf=false' $$packages; \
 	done; done
 
+TEST_PLATFORMS ?= linux/386 linux/arm64
+
+.PHONY: platforms
+platforms: ## run the platform-dependent tests, or all of PACKAGES, on TEST_PLATFORMS (needs qemu-user)
+	@scripts/platforms.sh $(TEST_PLATFORMS)
+
 # Deployment files (docs/deployment.md)
 
 .PHONY: alerts-check

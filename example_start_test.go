@@ -104,7 +104,8 @@ func ExampleScheduler_At() {
 		log.Fatal(err)
 	}
 
-	before := time.Now()
+	time.Sleep(100 * time.Millisecond) // some clocks cannot tell closer events apart
+	before := time.Now().Add(-50 * time.Millisecond)
 	if err := s.DeleteSchedule(ctx, "digest"); err != nil { // an accidental deletion
 		log.Fatal(err)
 	}

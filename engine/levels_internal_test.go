@@ -8,7 +8,7 @@ import (
 // The work per Pop must be bounded.
 func TestWheel_Advance(t *testing.T) {
 	t.Run("a full slot is emptied ahead of time in small steps", func(t *testing.T) {
-		const n, slot = 20_000, 500 * tickNanos // level 1, then level 0
+		const n, slot = 20_000, int64(500 * tickNanos) // level 1, then level 0
 		w := New[uint64](0)
 		for i := range int64(n) {
 			w.Set(slot+i, 0)

@@ -125,7 +125,7 @@ func examples(tb testing.TB) (all [][]byte) {
 	at := time.Date(2026, 3, 1, 12, 0, 0, 5, time.UTC)
 	in := invoice{Number: -7, Customer: "Zoë 王芳", Email: "a@b.c", Amount: 1249.95, Currency: "EUR", Paid: true, Note: &note, hidden: 1, Skipped: 2}
 	for _, v := range []any{
-		"", "plain", "line\nbreak", `"quoted"`, "<b>&amp;</b>", "日本語", "\u2028", "\xff", 0, -1, 300, 1.5, 1e30, math.MaxUint32, true, false, nil,
+		"", "plain", "line\nbreak", `"quoted"`, "<b>&amp;</b>", "日本語", "\u2028", "\xff", 0, -1, 300, 1.5, 1e30, uint32(math.MaxUint32), true, false, nil,
 		in,
 		invoice{},
 		[]invoice{in, {}},

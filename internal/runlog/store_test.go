@@ -179,7 +179,12 @@ func TestStore_PrunesDeletedRuns(t *testing.T) {
 }
 
 func TestStore_Reopens(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "logs.db")
+	dir, err := os.MkdirTemp("", "runlog") //nolint:usetesting // Windows cannot remove the corrupt file, which stays mapped
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	path := filepath.Join(dir, "logs.db")
 	s := runlog.NewStore(path, quiet)
 	want(t, readLog(t, s, runlog.Query{Run: run(1)}))
 	if _, err := os.Stat(path); !os.IsNotExist(err) {

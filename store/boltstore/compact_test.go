@@ -217,7 +217,7 @@ func TestPurge_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
 		m.checkKilled()
 	})
 	noError(t, m.s.Purge(t.Context()))
-	if steps < 10 {
+	if steps < 10 && boltstore.MapsAhead() { // otherwise there are fewer commits to catch up with
 		t.Errorf("only %d steps", steps)
 	}
 	m.advance(10)

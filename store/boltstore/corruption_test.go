@@ -10,6 +10,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"runtime"
 	"testing"
 
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -230,6 +231,9 @@ func TestOpen_RejectsNonDatabase(t *testing.T) {
 
 // Reading the truncated pages of the mapping faults.
 func TestStore_SurvivesTruncationWhileOpen(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot truncate a mapped file")
+	}
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	ids := populate(t, s, 5, 200, func(uint64) {})

@@ -127,12 +127,17 @@ func Migrate(path string, batchBytes int, progress func()) error {
 	return (&migration{batchBytes: batchBytes, progress: progress}).replace(f, path)
 }
 
+// MapsAhead reports whether the mapping is larger than the file. If not, a commit that
+// grows the file waits for all read transactions.
+func MapsAhead() bool { return mapSizes()[0] > 0 }
+
 // OnStep makes the store call f between the steps of its maintenance. canCommit is false
 // during the steps that block commits.
 func (s *Store) OnStep(f func(canCommit bool)) {
 	s.onStep = func() {
 		free := s.writeMu.TryLock()
 		if free {
+			free = MapsAhead() || s.file.db.Stats().OpenTxN == 0
 			s.writeMu.Unlock()
 		}
 		f(free)

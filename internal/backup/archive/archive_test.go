@@ -78,6 +78,7 @@ func (w *fixture) beginAs(to *archive.Writer, origin *store.Origin) {
 	if err := frames.WriteLive(&live, img); err != nil {
 		w.tb.Fatal(err)
 	}
+	w.tb.Cleanup(func() { _ = to.Close() }) // Windows cannot remove an open file
 	if err := to.Begin(time.Unix(0, img.Meta.Wall), img.Meta, &live); err != nil {
 		w.tb.Fatal(err)
 	}

@@ -2,9 +2,11 @@ package archive_test
 
 import (
 	"bytes"
+	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
@@ -133,12 +135,36 @@ func results(t *testing.T, st *store.State, e store.Entry) (codes []string) {
 	return codes
 }
 
+// modifyContent flips a bit of a gzip file's content. Flipping one of the file itself may
+// leave the content unchanged.
+func modifyContent(t *testing.T, file []byte) []byte {
+	t.Helper()
+	r, err := gzip.NewReader(bytes.NewReader(file))
+	if err != nil {
+		t.Fatal(err)
+	}
+	content, err := io.ReadAll(r)
+	if err != nil {
+		t.Fatal(err)
+	}
+	content[len(content)/2] ^= 1
+
+	var modified bytes.Buffer
+	w := gzip.NewWriter(&modified)
+	if _, err := w.Write(content); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return modified.Bytes()
+}
+
 func TestReadRecording_RejectsInvalidInput(t *testing.T) {
 	w := newFixture(t, 1)
 	w.run(20)
 	whole := record(t, w, 30, 40)
-	changed := bytes.Clone(whole)
-	changed[len(changed)/2] ^= 1
+	changed := modifyContent(t, whole)
 	badBlock := bytes.Clone(whole)
 	badBlock[10] |= 0b110 // a reserved block type, right after the gzip header
 	for what, data := range map[string][]byte{"nothing": nil, "text": []byte("escapement"), "truncated": whole[:len(whole)-20], "modified": changed, "invalid compression": badBlock} {
