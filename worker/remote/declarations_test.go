@@ -125,6 +125,8 @@ func TestDeclarations_RollingDeploy(t *testing.T) {
 		apitest.WantEqual(t, "input", string(storedSchedules(w.s)["kept"].Input), `"changed"`)
 		apitest.WantEqual(t, "limits", []uint32{storedQueue(w.s, "q").Limit, storedQueue(w.s, "gone").Limit}, []uint32{2, 1})
 		apitest.WantEqual(t, "warnings of the old worker", logs.CountLines("newer release"), 1)
+		apitest.WantEqual(t, "warnings about schedules that it lacks", logs.CountLines("stays active"), 1)
+		apitest.WantEqual(t, "warnings that name the added schedule", logs.CountLines("=added"), 1)
 
 		apitest.NoError(t, old.stop())
 		time.Sleep(time.Minute)
