@@ -192,15 +192,19 @@ func shrink(ctx context.Context, p *program.BenchmarkConfig, dir string) error {
 		runs = program.Pick(p, 300_000, 1000)
 	}
 	fmt.Printf("\na backlog of %d runs of 4 KiB\n", runs)
+	var probes latenessProbe
 
 	return program.NodeIn(ctx, dir, func(s *scheduler.Scheduler) error {
 		peak, err := drainAndExpire(ctx, s, dir, runs)
 		if err != nil {
 			return err
 		}
-		if err := program.Pause(ctx, program.Pick(p, 2*time.Minute, 0)); err != nil {
+		late, err := probes.run(ctx, s, program.Pick(p, 2*time.Minute, 0))
+		if err != nil {
 			return err
 		}
+		fmt.Printf("start lateness while the files shrink: %v\n", spread.Of(late))
+
 		var backup byteCounter
 		if err := s.Backup(ctx, &backup); err != nil {
 			return err
@@ -208,7 +212,7 @@ func shrink(ctx context.Context, p *program.BenchmarkConfig, dir string) error {
 		size := diskUsage(dir)
 		fmt.Printf("peak %d MB; two minutes after it expired %d MB (%.2f of the peak); backup %d MB\n", peak/1e6, size/1e6, float64(size)/float64(peak), backup/1e6)
 		return nil
-	}, handler, scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{}), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Second}))
+	}, handler, scheduler.WithFunc(probe, probes.handle), scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{}), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Second}))
 }
 
 func drainAndExpire(ctx context.Context, s *scheduler.Scheduler, dir string, runs int) (peak int64, _ error) {
