@@ -10,6 +10,7 @@ package textparse
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"regexp"
@@ -161,6 +162,18 @@ func AddYAMLHints(text []byte, msg string) string {
 		msg += "; " + hint
 	}
 	return msg
+}
+
+var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
+
+// JSONAsYAML rewrites valid JSON so that the YAML library, which rejects escapes such
+// as \/ and surrogate pairs, can read it. Line numbers are preserved.
+func JSONAsYAML(text string) string {
+	return jsonString.ReplaceAllStringFunc(text, func(literal string) string {
+		var value string
+		_ = json.Unmarshal([]byte(literal), &value) // the literal is valid
+		return strconv.Quote(value)
+	})
 }
 
 // timestamp captures the date, hour and minute, seconds, UTC designator, offset
