@@ -74,16 +74,19 @@ test: ## test the public modules
 	$(GO) -C ai test ./...
 
 # These packages start no goroutines and are slow under the race detector.
-RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/test/archtest
+RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
 
 # These long scenarios take minutes under the race detector, so CI runs them only
 # without it. RACE_SKIP= includes them.
 RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges|Reschedule)|Findings_Detect.*|Propose_SimulatesNewestTicks|Reject_SuppressesRepeatProposal|Failures_Correlate.*|Evaluation)$$
 
+# CI clears this to stay within its time limit, and so omits the slow tests.
+RACE_THOROUGH ?= once
+
 .PHONY: race
 race: ## run the tests under the race detector
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=once $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=once $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed
