@@ -2,6 +2,7 @@ package dispatch_test
 
 import (
 	"context"
+	"fmt"
 	"math"
 	"sync"
 	"testing"
@@ -404,6 +405,30 @@ func TestDispatcher_RejectedLeaseWakesLoop(t *testing.T) {
 }
 
 var _ dispatch.Worker = (*fakeWorker)(nil)
+
+// Avoiding only the last worker would alternate between the two oldest.
+func TestDispatcher_OffersUndecodableInputToEveryWorker(t *testing.T) {
+	w := newFixture(t, 10)
+	w.enqueue(spec(), 0)
+	w.complete(w.take()[0], store.OutcomeUnreadable)
+
+	others := []*fakeWorker{{}, {}, {}}
+	var sessions []uint64
+	for i, other := range others {
+		opened := w.batch(store.Command{Kind: store.KindOpenSession, Open: &store.OpenSession{Node: fmt.Sprint("other", i), Tasks: []string{"work"}}})
+		w.d.Attach(opened[0].N, other, []string{"work"}, 1)
+		w.d.SetCapacity(opened[0].N, 10, 0)
+		sessions = append(sessions, opened[0].N)
+	}
+	for i, other := range others {
+		w.pass(time.Hour)
+		if len(other.grants) != 1 {
+			t.Fatalf("retry %d: the next worker got %d runs, want 1", i+1, len(other.grants))
+		}
+		w.session = sessions[i]
+		w.complete(other.grants[0], store.OutcomeUnreadable)
+	}
+}
 
 func TestDispatcher_AvoidsWorkerThatCannotDecodeInput(t *testing.T) {
 	w := newFixture(t, 10)

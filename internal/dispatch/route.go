@@ -51,6 +51,10 @@ func (l *runStartCandidate) prefers(w, other *workerState) bool {
 	}
 
 	switch q := l.queue; {
+	case l.avoidSession != 0:
+		// Only some workers may have compatible code, so try them all in turn. The
+		// subtraction wraps around, which orders them cyclically after the last one tried.
+		return uint32(w.session)-l.avoidSession-1 < uint32(other.session)-l.avoidSession-1
 	case q.Routing == store.RouteInTurn, q.Routing == store.RouteWeighted:
 		return q.turn(w) < q.turn(other)
 	case q.Routing == store.RouteByKey && l.key != nil:

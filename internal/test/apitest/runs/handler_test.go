@@ -263,9 +263,11 @@ func TestHandler_UndecodableInputIsRetried(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			ctx, cancel := context.WithTimeout(t.Context(), 4*time.Minute) // two retries
+			defer cancel()
 			for _, id := range ids {
-				if r, err := w.Nodes["a"].Await(t.Context(), id); err != nil || r.State != scheduler.Succeeded {
-					t.Fatalf("got %+v, %v; want succeeded", r, err)
+				if r, err := w.Nodes["a"].Await(ctx, id); err != nil || r.State != scheduler.Succeeded {
+					t.Errorf("got %+v, %v; want succeeded", r, err)
 				}
 			}
 		})
