@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net"
 	"os"
 	"os/exec"
@@ -85,6 +86,12 @@ func (f *fixture) startNode(opts ...scheduler.Option) {
 func (f *fixture) serve(s *scheduler.Scheduler, address string, server *grpc.Server, opts ...remote.ServerOption) (stop func()) {
 	f.Helper()
 	listener, err := new(net.ListenConfig).Listen(f.Context(), "tcp", address)
+
+	// A worker that another test has forked holds our previous listener until it calls exec.
+	for deadline := time.Now().Add(time.Minute); errors.Is(err, syscall.EADDRINUSE) && time.Now().Before(deadline); {
+		time.Sleep(10 * time.Millisecond)
+		listener, err = new(net.ListenConfig).Listen(f.Context(), "tcp", address)
+	}
 	apitest.NoError(f.T, err)
 	remote.Register(server, s, opts...)
 

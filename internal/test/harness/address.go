@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"runtime"
 	"sync"
+	"syscall"
 )
 
 // FreeAddress returns an unused loopback address outside the ephemeral port range.
@@ -18,16 +20,25 @@ func FreeAddress() string {
 		if err != nil {
 			continue
 		}
-		ln, err := net.Listen("tcp", address) //nolint:noctx // as above
-		if err != nil {
+		if !canListen(address) {
 			_ = claim.Close()
 			continue
 		}
 		reservations.Store(address, claim)
-		if ln.Close() == nil {
-			return address
-		}
+		return address
 	}
+}
+
+// canListen reports whether the TCP address is free.
+func canListen(address string) bool {
+	// A child process that is forked now would inherit the socket, and keep the port
+	// busy until it calls exec. On other systems, package net may take this lock itself.
+	if runtime.GOOS == "linux" {
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
+	ln, err := net.Listen("tcp", address) //nolint:noctx // does not block
+	return err == nil && ln.Close() == nil
 }
 
 // reservations holds the UDP sockets with which [FreeAddress] reserves ports, so that
