@@ -83,10 +83,15 @@ RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges|Reschedule)|Findings_Detect.
 # CI clears this to stay within its time limit, and so omits the slow tests.
 RACE_THOROUGH ?= once
 
+# Go 1.26 gives all timers of a synctest bubble one race detector context, and can
+# crash if two threads fire them at once. One thread avoids that. Races are still
+# found, since the detector tracks synchronization rather than timing.
+RACE := -race -cpu 1
+
 .PHONY: race
 race: ## run the tests under the race detector
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) test -race -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
-	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) -C ai test -race -skip '$(RACE_SKIP)' .
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) test $(RACE) -skip '$(RACE_SKIP)' $$($(GO) list ./... | grep -vxF $(RACELESS:%=-e github.com/escapement-go/scheduler/%))
+	CGO_ENABLED=1 ESCAPEMENT_THOROUGH=$(RACE_THOROUGH) $(GO) -C ai test $(RACE) -skip '$(RACE_SKIP)' .
 
 .PHONY: modules
 modules: ## test the other modules, with Chromium, PostgreSQL and MariaDB if installed

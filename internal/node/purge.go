@@ -65,8 +65,10 @@ func (p *purger) noteEvents(events []store.Event) {
 }
 
 func (p *purger) run(ctx context.Context) {
-	timer := time.NewTimer(0)
+	timer := time.NewTimer(purgeRetryDelay)
+	timer.Stop()
 	defer timer.Stop()
+	chansync.Notify(p.wakeup) // a purge may be pending from before the start
 	for {
 		select {
 		case <-ctx.Done():
