@@ -47,6 +47,7 @@
 //     [Except], [Overlap], [CatchUp], [Scheduler.Schedule], [Scheduler.Backfill]
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
+//   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
 //
 // To control where and when it runs:
 //

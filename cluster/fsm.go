@@ -102,7 +102,7 @@ func canSkipDecode(b *store.Batch) bool {
 		}
 		switch b.Commands[i].Kind {
 		case store.KindEnqueue, store.KindLease, store.KindComplete, store.KindEndLease,
-			store.KindCheckpoint, store.KindExpire, store.KindTick, store.KindYield, store.KindAddSteps:
+			store.KindCheckpoint, store.KindExpire, store.KindTick, store.KindYield, store.KindAddSteps, store.KindAppendItems:
 		default:
 			return false
 		}

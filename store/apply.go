@@ -97,6 +97,8 @@ func (s *State) execute(c *Command) Result {
 		return s.attempts.endLease(c.EndLease)
 	case KindCheckpoint:
 		return s.attempts.checkpoint(c.Checkpoint)
+	case KindAppendItems:
+		return s.appendItems(c.Append)
 	case KindCancel:
 		return s.finalizer.cancelRun(c.Run, c.By)
 	case KindRetryNow:

@@ -85,6 +85,7 @@ func (h *attemptCommandHandler) leaseRun(session uint64, id RunID) Code {
 	if format.TaskDefaults.Open(h) && !r.hasSteps() { // a workflow must be able to finish
 		n.Spec = h.sessions.defaults.specFor(&h.sessions.byID[session].Session, r.Spec)
 	}
+	h.runs.streams.lease(&n)
 	h.runs.replace(r, &n)
 	h.emit(Event{Kind: EventLeased, Run: &n, Session: session, Fence: n.Fence})
 	return OK

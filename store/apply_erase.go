@@ -9,11 +9,8 @@ import (
 // AsDeleted describes r, a finished run that is stored in the given segment, for a
 // [DeleteRuns] command.
 func (r *Run) AsDeleted(at SegmentKey) DeletedRun {
-	d := DeletedRun{ID: r.ID, Part: at.Part, Bytes: r.storedSize(), IsStep: r.Step != nil}
-	if st := r.Steps(); st != nil {
-		d.Steps, d.Signaled = st.Added, true
-	}
-	d.Signaled = d.Signaled || r.Step != nil && r.Step.Kind == StepSignal
+	d := DeletedRun{ID: r.ID, Part: at.Part, Bytes: r.storedSize(), Steps: r.stepRows(), IsStep: r.Step != nil}
+	d.Signaled = r.Steps() != nil || r.Step != nil && r.Step.Kind == StepSignal
 	return d
 }
 

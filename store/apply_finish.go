@@ -209,6 +209,7 @@ func (f *runFinalizer) finalize(r, n *Run, outcome Outcome) {
 	if n.More != nil && n.More.Schedule != "" {
 		f.scheduleHandler.setFailureStreak(n)
 	}
+	f.runs.streams.finish(n)
 	next := f.buildSuccessor(n)
 	seg := f.history.addRun(n, f.runs.retentionOf(n))
 	f.runs.archive(r, n, seg)

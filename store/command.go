@@ -78,6 +78,7 @@ const (
 	KindDeleteRuns
 	KindPurge
 	KindSetDefaults
+	KindAppendItems
 	kindEnd
 )
 
@@ -128,6 +129,7 @@ type Command struct {
 	DeleteRuns *DeleteRuns     `msg:"dr,omitempty"`
 	Purge      *Purge          `msg:"pg,omitempty"`
 	Defaults   *SetDefaults    `msg:"td,omitempty"`
+	Append     *AppendItems    `msg:"ai,omitempty"`
 }
 
 // QueuePart selects the queue fields that a command sets, so that concurrent
@@ -510,7 +512,7 @@ type DeletedRun struct {
 	ID       RunID
 	Part     uint32 // of its segment
 	Bytes    int64
-	Steps    uint32 // [Steps].Added
+	Steps    uint32 // [Steps].Added, plus the pages of its streams
 	IsStep   bool
 	Signaled bool // it may have received signals
 }
@@ -587,7 +589,8 @@ func (c *Command) hasBody() bool {
 		KindPutQueue: c.Queue != nil, KindPrune: c.Prune != nil, KindSetCluster: c.Cluster != nil, KindPutRecord: c.Record != nil,
 		KindOpenSession: c.Open != nil, KindEndSession: c.End != nil, KindStopSession: c.End != nil,
 		KindDeleteRuns: c.DeleteRuns != nil, KindPurge: c.Purge != nil, KindSetDefaults: c.Defaults != nil,
-		KindRefused: c.Refused != nil && c.By != nil,
+		KindAppendItems: c.Append != nil,
+		KindRefused:     c.Refused != nil && c.By != nil,
 	}
 	return c.Kind < kindEnd && has[c.Kind]
 }

@@ -406,8 +406,8 @@ func (z *Checkpoint) Msgsize() (s int) {
 func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(38)
-	var zb0001Mask uint64 /* 38 bits */
+	zb0001Len := uint32(39)
+	var zb0001Mask uint64 /* 39 bits */
 	_ = zb0001Mask
 	if z.Session == 0 {
 		zb0001Len--
@@ -556,6 +556,10 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Defaults == nil {
 		zb0001Len--
 		zb0001Mask |= 0x2000000000
+	}
+	if z.Append == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1173,6 +1177,19 @@ func (z *Command) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Defaults.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Defaults")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x4000000000) == 0 { // if not omitted
+			// string "ai"
+			o = append(o, 0xa2, 0x61, 0x69)
+			if z.Append == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Append.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Append")
 					return
 				}
 			}
@@ -2229,6 +2246,23 @@ func (z *Command) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "ai":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Append = nil
+			} else {
+				if z.Append == nil {
+					z.Append = new(AppendItems)
+				}
+				bts, err = z.Append.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Append")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2450,6 +2484,12 @@ func (z *Command) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Defaults.Msgsize()
+	}
+	s += 3
+	if z.Append == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Append.Msgsize()
 	}
 	return
 }

@@ -83,6 +83,7 @@ var features = append([]versionGatedFeature{
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
+	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},
 	{"purging deleted data", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindPurge }},
 	{"registering task defaults", format.TaskDefaults.Level(), func(c *Command) bool {

@@ -188,6 +188,7 @@ func (s *State) TakeFlush() *Flush {
 	f.Meta = s.meta
 	s.sessionTable.addToFlush(f)
 	s.historySegmentTable.addToFlush(f)
+	s.streams.addToFlush(f)
 	s.runTable.recent.addToFlush(f)
 
 	s.queueTable.evictIdle()

@@ -27,6 +27,10 @@ func format3Records() map[string]record {
 	run.Step.More = run.Step.More.Clone()
 	run.Step.More.Order = 9
 
+	more.Streams = &store.Streams{
+		List:  []store.Stream{{Name: "tokens", Since: 1, Length: 2, Pages: []uint32{1}, Tail: []byte{3}, Source: []byte{4}}},
+		Bytes: 5, Fence: 6, Seq: 7, Position: 8, Epoch: 9,
+	}
 	more.EndedWithParent = true
 	more.Steps.StrictSteps, more.Steps.EndBy = true, 6
 	run.Spec = run.Spec.Copy()
@@ -58,6 +62,9 @@ func format3Records() map[string]record {
 		}},
 		store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: 1}},
 		store.Command{Kind: store.KindSetDefaults, Defaults: setDefaults},
+		store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Session: 1, Appends: []store.Append{
+			{Run: id, Fence: 2, Seq: 3, Position: 4, Items: []store.StreamItem{{Stream: "tokens", Step: "s", Value: []byte("5")}}},
+		}}},
 	)
 	records["task-versions"] = &store.TaskVersions{All: []store.TaskVersion{{ID: 1, Defaults: defaults, App: "shop", Gen: 2, Unused: true, Since: 3}}}
 	records["task-session"] = &store.Session{ID: 1, Defaults: []uint64{2}}

@@ -163,6 +163,7 @@ type RunMore struct {
 
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
+	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]
 }
 
 // Effects specifies whether the side effects of an at-most-once run's last started
@@ -324,6 +325,11 @@ func (r *Run) storedSize() int64 {
 	}
 	if p := r.Published(); p != nil {
 		n += len(p.Value)
+	}
+	if st := r.Streams(); st != nil {
+		for i := range st.List {
+			n += 32 + len(st.List[i].Name) + len(st.List[i].Tail)
+		}
 	}
 	if r.Step != nil {
 		n += 48 + len(r.Step.Name) + len(RunID{})*len(r.Step.Needs)

@@ -940,8 +940,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(32)
-	var zb0001Mask uint32 /* 32 bits */
+	zb0001Len := uint32(33)
+	var zb0001Mask uint64 /* 33 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1070,6 +1070,10 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1270,6 +1274,19 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				o, err = z.Steps.MarshalMsg(o)
 				if err != nil {
 					err = msgp.WrapError(err, "Steps")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+			// string "sm"
+			o = append(o, 0xa2, 0x73, 0x6d)
+			if z.Streams == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Streams.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Streams")
 					return
 				}
 			}
@@ -1551,6 +1568,23 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "sm":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Streams = nil
+			} else {
+				if z.Streams == nil {
+					z.Streams = new(Streams)
+				}
+				bts, err = z.Streams.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Streams")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1590,6 +1624,12 @@ func (z *RunMore) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Steps.Msgsize()
+	}
+	s += 3
+	if z.Streams == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Streams.Msgsize()
 	}
 	return
 }

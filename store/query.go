@@ -118,7 +118,7 @@ func (q *Query) matchesRecord(r *Run) bool {
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
 		q.Key != "" && r.Key != q.Key ||
 		q.Unique != "" && more.Unique != q.Unique ||
-		!q.Parent.IsZero() && !r.isStepOf(q.Parent) ||
+		!q.Parent.IsZero() && (!r.isStepOf(q.Parent) || r.isStreamPage()) ||
 		len(q.Workers) > 0 && !q.matchesWorker(r.Worker, more.Attempts) ||
 		q.Took > 0 && r.Took() < q.Took ||
 		q.FinishedSince != 0 && !q.finishedSince(r) ||

@@ -39,7 +39,7 @@ type Result struct {
 	Each []Code `msg:"e,omitempty"`
 
 	// Runs holds one ID per call of an Enqueue, or is nil if every call created a run.
-	// See [Result.Existing].
+	// See [Result.Existing]. [AppendItems] also sets it.
 	Runs []RunID `msg:"rs,omitempty"`
 }
 

@@ -59,6 +59,7 @@ func (n *neededSteps) hash() uint64 { return n.sum | 1 }
 // findNeededSteps fills in the elements of byHour.
 func (s *State) findNeededSteps(byHour map[uint32]*neededSteps) {
 	s.stepIndex.stepsToRetain(byHour)
+	s.streams.pagesToRetain(byHour)
 	for hour, needed := range byHour { // order does not matter
 		for _, seg := range s.ofHour(hour) {
 			w := seg.Workflows

@@ -67,10 +67,10 @@ func (t *documentTable) load(r *Record) {
 }
 
 // sortedRecords returns every [Record], sorted by ID. Unlike s.Records, it includes
-// those that hold the audit log, circuit breaker state and task defaults.
+// those that hold the audit log, circuit breaker state, task defaults and streams.
 func (s *State) sortedRecords() []*Record {
 	all := slices.AppendSeq(slices.Concat(s.audit.rows[:]...), s.Records())
-	all = slices.Concat(all, s.keyBreakerRecords(), s.taskDefaultsRecords())
+	all = slices.Concat(all, s.keyBreakerRecords(), s.taskDefaultsRecords(), s.streams.records())
 	slices.SortFunc(all, func(a, b *Record) int { return cmp.Compare(a.ID(), b.ID()) })
 	return all
 }

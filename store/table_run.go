@@ -11,8 +11,9 @@ import (
 // change a run, modify a copy and publish it with [runTable.replace].
 type runTable struct {
 	*stateMachineContext
-	queues *queueTable
-	recent *recentRunIDs
+	queues  *queueTable
+	recent  *recentRunIDs
+	streams *streamTable
 
 	// Look runs up with LiveRun. When a packed run changes, its new version goes
 	// into decoded and shadows the packed one.
@@ -36,7 +37,7 @@ type runTable struct {
 
 func newRunTable(shared *stateMachineContext, q *queueTable) *runTable {
 	return &runTable{
-		stateMachineContext: shared, queues: q, recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
+		stateMachineContext: shared, queues: q, streams: newStreamTable(shared), recent: &recentRunIDs{stateMachineContext: shared}, decoded: make(map[RunID]*Run), incompatible: make(map[RunID]struct{}), undecodable: make(map[string]Unread),
 		failurePaused: make(map[RunID]struct{}), successors: make(map[chainid.Tag]RunID), admission: activeRunLimiter{queues: q, keys: newConcurrencyKeyIndex()},
 	}
 }

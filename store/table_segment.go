@@ -135,8 +135,8 @@ func (t *historySegmentTable) addRun(r *Run, retention segmentRetention) Segment
 	case r.Step != nil:
 		seg.Steps++
 		seg.StepBytes += bytes
-	case r.hasSteps() && t.outlivesSteps(seg):
-		seg.Workflows = seg.Workflows.with(r.ID, r.Steps().Added)
+	case r.stepRows() > 0 && t.outlivesSteps(seg):
+		seg.Workflows = seg.Workflows.with(r.ID, r.stepRows())
 	}
 	return seg.Key()
 }

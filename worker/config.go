@@ -39,6 +39,11 @@ type Config struct {
 	// Checkpoint commits a checkpoint, or returns [ErrLeaseLost] for a stale lease.
 	// It may be called concurrently.
 	Checkpoint func(ctx context.Context, c store.Checkpoint) error
+	// Append, if set, commits stream items, and returns the codes of [store.AppendItems],
+	// or nil if all are OK. Without appends, it only checks that the cluster supports
+	// streams. Errors are retried, except for [ErrLeaseLost], [store.ErrInvalid] and
+	// [store.ErrPayloadTooLarge]. It must return when ctx is done.
+	Append func(ctx context.Context, appends []store.Append) ([]store.Code, error)
 
 	// Yield, if set, stops counting a run against its concurrency limits while its
 	// handler waits. Once back is closed, it blocks until the limits admit the run

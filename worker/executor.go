@@ -245,6 +245,7 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 // is exiting, the caller passes a nil g and finish returns nil.
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
 	x.closeLog()
+	err = x.closeStreams(err)
 	now := p.now()
 	rep := x.conclude(result, err, now)
 	if f := p.cfg.Observer.Finished; f != nil {

@@ -43,7 +43,8 @@ type Pool struct {
 	writes       context.Context //nolint:containedctx // for Report and Checkpoint; canceled on close
 	cancelWrites context.CancelCauseFunc
 
-	yields sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
+	yields  sync.WaitGroup // calls of Config.Yield; none is added once the pool is closed
+	streams streamSender   // has its own lock
 
 	mu      sync.Mutex // guards the fields below
 	state   poolState
@@ -101,6 +102,7 @@ func New(cfg Config) (*Pool, error) {
 		cfg: &p.cfg, now: p.now, forgetLocked: p.forgetLocked, committedLocked: p.committedLocked,
 		wake: make(chan struct{}, 1), done: make(chan struct{}), mu: &p.mu,
 	}
+	p.streams = streamSender{cfg: &p.cfg, wake: make(chan struct{}, 1), writers: make(map[*Execution]*streamWriter)}
 	p.resources = newUnits(cfg.Has)
 	p.running.init()
 	p.prefetch.slots = cfg.Slots
@@ -155,6 +157,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	var own sync.WaitGroup
 	own.Go(p.timerLoop)                         // ends with p.closed
 	own.Go(func() { p.reporter.run(p.writes) }) // ends with p.closed
+	own.Go(func() { p.streams.run(p.writes) })  // ends with p.closed
 	select {
 	case <-ctx.Done():
 		_ = p.Drain(ctx) // the same error as below

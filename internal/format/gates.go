@@ -94,3 +94,6 @@ const IncrementalBackups Gate = 3
 // runs enqueued by name on any node, and makes a run at-most-once when it is leased to a
 // handler that was declared so. Before, only a node with the handler knew the defaults.
 const TaskDefaults Gate = 3
+
+// Streams adds the command with which attempts append items to the streams of their runs.
+const Streams Gate = 3

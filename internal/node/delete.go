@@ -104,7 +104,7 @@ func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*dele
 	return p, nil
 }
 
-// rowsToDelete returns a finished run followed by its steps, at any depth.
+// rowsToDelete returns a finished run followed by its stream pages and its steps, at any depth.
 func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []store.DeletedRun, _ error) {
 	run, err := r.Find(id)
 	switch {
@@ -124,7 +124,13 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 		if stored == nil {
 			return nil, errOutdated
 		}
-		if rows = append(rows, stored.AsDeleted(at)); stored.Steps() == nil {
+		rows = append(rows, stored.AsDeleted(at))
+		for _, page := range stored.StreamPages() {
+			if r.mayExist(page) { // retention may have pruned it
+				pending = append(pending, page)
+			}
+		}
+		if stored.Steps() == nil {
 			continue
 		}
 

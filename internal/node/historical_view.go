@@ -139,6 +139,7 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	view.snapshots.runCtx = view.runCtx
 	view.Triggers.evaluator.Start(ctx)
 	view.waiters.close() // unfinished runs never finish here
+	view.Runs.streamWaiters.close()
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,

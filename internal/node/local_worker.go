@@ -116,6 +116,9 @@ func (w *localWorker) open(ctx context.Context) error {
 		}
 	}
 	cfg.Checkpoint = w.replica.Checkpoint
+	cfg.Append = func(ctx context.Context, appends []store.Append) ([]store.Code, error) {
+		return w.replica.AppendItems(ctx, w.session, appends)
+	}
 	reporting := w.stalls.Loop("reporting results")
 	cfg.Report = func(ctx context.Context, reports []store.Report) error {
 		return reporting.Try(func() error {

@@ -28,6 +28,8 @@ type RunService struct {
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
+
+	streamWaiters runWaiters // also woken by appends
 }
 
 // Get returns a run, after catching up as [Replica.Read] does. Errors:

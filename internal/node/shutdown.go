@@ -100,6 +100,7 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 		n.alarm.Close()
 	}
 	n.waiters.close()
+	n.Runs.streamWaiters.close()
 	return err
 }
 

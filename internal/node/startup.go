@@ -100,20 +100,25 @@ func (n *Node) setup() cluster.Setup {
 		ID:  n.Replica.id,
 		Dir: n.cfg.Dir,
 
-		OpenLog:   n.cfg.OpenLog,
-		Storage:   n.Replica.storage,
-		Eviction:  n.cfg.eviction(n.Replica.storage),
-		MaxLevel:  n.cfg.MaxLevel,
-		Clock:     n.cfg.Clock,
-		Logger:    n.log,
-		Opened:    n.Replica.setRaft,
-		Prepare:   n.dispatch.Prepare,
-		Admit:     n.backpressure.admit,
-		OnApply:   n.onApply,
-		OnLead:    n.onLeadership,
-		OnDrop:    n.dispatch.Dropped,
-		OnAsk:     server.serve,
-		OnReplace: func() { n.waiters.wake(); n.permits.wakeAll(); chansync.Notify(n.purger.wakeup) },
+		OpenLog:  n.cfg.OpenLog,
+		Storage:  n.Replica.storage,
+		Eviction: n.cfg.eviction(n.Replica.storage),
+		MaxLevel: n.cfg.MaxLevel,
+		Clock:    n.cfg.Clock,
+		Logger:   n.log,
+		Opened:   n.Replica.setRaft,
+		Prepare:  n.dispatch.Prepare,
+		Admit:    n.backpressure.admit,
+		OnApply:  n.onApply,
+		OnLead:   n.onLeadership,
+		OnDrop:   n.dispatch.Dropped,
+		OnAsk:    server.serve,
+		OnReplace: func() {
+			n.waiters.wake()
+			n.Runs.streamWaiters.notifyAll()
+			n.permits.wakeAll()
+			chansync.Notify(n.purger.wakeup)
+		},
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
 			Flush: func(rows int, duration time.Duration, err error) {

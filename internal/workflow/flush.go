@@ -173,6 +173,9 @@ func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outd
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
 	}
+	if err := t.attempt.FlushStreams(ctx); err != nil { // a replay does not repeat a stored step's items
+		return false, err
+	}
 	for resends := 0; ; resends++ {
 		outdated, err = t.log.Add(ctx, add)
 		if !errors.Is(err, cluster.ErrOutcomeUnknown) || resends == maxResends || ctx.Err() != nil {

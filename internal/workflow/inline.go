@@ -54,7 +54,7 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 		if err := t.markConcurrentLocked(logCtx); err != nil {
 			return err
 		}
-		n.Run.ID, scope = found.id, t.scopes.enter(ctx)
+		n.Run.ID, scope = found.id, t.scopes.enter(ctx, name)
 		t.outcomes.listReceived(&n.Step)
 		t.executing++
 		return nil

@@ -21,6 +21,7 @@ type workflowWaitSequencer struct {
 
 // An inlineStepScope represents one call of a function passed to [StepTracker.Inline].
 type inlineStepScope struct {
+	name   string // of the step
 	parent *inlineStepScope
 	// positions counts the waits made during the call. A replay skips the call,
 	// so it adds these counts to [workflowWaitSequencer] to number later waits.
@@ -29,8 +30,8 @@ type inlineStepScope struct {
 
 type stepScopeContextKey struct{}
 
-func (s *workflowWaitSequencer) enter(ctx context.Context) *inlineStepScope {
-	scope := &inlineStepScope{parent: s.current(ctx)}
+func (s *workflowWaitSequencer) enter(ctx context.Context, name string) *inlineStepScope {
+	scope := &inlineStepScope{name: name, parent: s.current(ctx)}
 	s.active = append(s.active, scope)
 	return scope
 }

@@ -138,6 +138,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 		found.id = found.previous.ID
 		t.declared[found.id] = n.Step.Name
 		t.batch.addResume(found.previous, n.Step.Needs)
+		t.endStreamReplayLocked()
 	} else {
 		n.Run.ID = found.id
 		if err := t.prepareRerunLocked(ctx, &n, spec, found); err != nil {
@@ -163,6 +164,7 @@ func (t *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 	n.Step.Rerun |= store.RerunRecorded
 	t.outcomes.markListed(&n.Step)
 	t.batch.add(n, spec, t.run.Spec)
+	t.endStreamReplayLocked()
 }
 
 // reserveNameLocked fails if this attempt has already used the step name. Otherwise it

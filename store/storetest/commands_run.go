@@ -282,3 +282,19 @@ func (g *Generator) expire() store.Command {
 	}
 	return store.Command{Kind: store.KindExpire, Expire: e}
 }
+
+// appendItems generates items that are sometimes stale, repeated or large enough for a page.
+func (g *Generator) appendItems(s *store.State) store.Command {
+	id, r := g.pickRunInState(s, store.Running)
+	a := store.Append{Run: id, Seq: s.Meta().Index - g.rng.Uint64N(2), Position: g.rng.Uint64N(3)}
+	for range g.rng.IntN(3) {
+		value := fmt.Appendf(nil, "%*d", pickOf(g.rng, 1, 1, 1, 16<<10), g.rng.IntN(1000))
+		a.Items = append(a.Items, store.StreamItem{Stream: pickOf(g.rng, "a", "b"), Step: pickOf(g.rng, "", "inline"), Value: value})
+	}
+	c := new(store.AppendItems)
+	if r != nil && !g.oneIn(10) {
+		a.Fence, c.Session = r.Fence, r.Session
+	}
+	c.Appends = []store.Append{a}
+	return store.Command{Kind: store.KindAppendItems, Append: c}
+}

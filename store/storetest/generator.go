@@ -206,6 +206,9 @@ func (g *Generator) command(s *store.State) store.Command {
 	if format.Erasure.Open(s) && g.Prune && g.oneIn(30) {
 		return g.deleteOrPurge(s)
 	}
+	if format.Streams.Open(s) && g.oneIn(30) {
+		return g.appendItems(s)
+	}
 	if format.TaskDefaults.Open(s) && g.oneIn(50) {
 		return g.setDefaults()
 	}

@@ -26,6 +26,7 @@ func (w *Worker) poolConfig(maxPayload int) worker.Config {
 
 	cfg := set.Pool(w.tel)
 	cfg.Report, cfg.Checkpoint, cfg.Yield, cfg.Log = w.report, w.checkpoint, w.yield, w.logs
+	cfg.Append = w.appendItems
 	cfg.OnCapacity = func(int) {
 		if client := w.sessionClient.Load(); client != nil {
 			client.NotifyCapacity()

@@ -5,6 +5,33 @@ from collections import abc as _abc
 
 from google.protobuf.message import Message as _Message
 
+class AppendItemsRequest(_Message):
+    session: _b.int
+    command: _b.bytes
+    def __init__(self, *, session: _b.int = ..., command: _b.bytes = ...) -> None: ...
+
+class AppendItemsResponse(_Message):
+    codes: _abc.MutableSequence[_b.int]
+    def __init__(self, *, codes: _abc.Iterable[_b.int] = ...) -> None: ...
+
+class ReadStreamRequest(_Message):
+    run: _b.bytes
+    name: _b.str
+    offset: _b.int
+    def __init__(self, *, run: _b.bytes = ..., name: _b.str = ..., offset: _b.int = ...) -> None: ...
+
+class ReadStreamResponse(_Message):
+    items: _abc.MutableSequence[StreamItem]
+    ended: _b.bool
+    def __init__(self, *, items: _abc.Iterable[StreamItem] = ..., ended: _b.bool = ...) -> None: ...
+
+class StreamItem(_Message):
+    run: _b.bytes
+    step: _b.str
+    attempt: _b.int
+    value: _b.bytes
+    def __init__(self, *, run: _b.bytes = ..., step: _b.str = ..., attempt: _b.int = ..., value: _b.bytes = ...) -> None: ...
+
 class OpenRequest(_Message):
     name: _b.str
     tasks: _abc.MutableSequence[_b.str]

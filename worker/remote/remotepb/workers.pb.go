@@ -110,7 +110,7 @@ func (x Refused_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Refused_Why.Descriptor instead.
 func (Refused_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17, 0}
+	return file_workers_proto_rawDescGZIP(), []int{22, 0}
 }
 
 type Ended_Why int32
@@ -165,7 +165,7 @@ func (x Ended_Why) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Ended_Why.Descriptor instead.
 func (Ended_Why) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24, 0}
+	return file_workers_proto_rawDescGZIP(), []int{29, 0}
 }
 
 type Report_Outcome int32
@@ -241,7 +241,283 @@ func (x Report_Outcome) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Report_Outcome.Descriptor instead.
 func (Report_Outcome) EnumDescriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25, 0}
+	return file_workers_proto_rawDescGZIP(), []int{30, 0}
+}
+
+type AppendItemsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Command       []byte                 `protobuf:"bytes,2,opt,name=command,proto3" json:"command,omitempty"` // a store.AppendItems, encoded by the Go library
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppendItemsRequest) Reset() {
+	*x = AppendItemsRequest{}
+	mi := &file_workers_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppendItemsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppendItemsRequest) ProtoMessage() {}
+
+func (x *AppendItemsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppendItemsRequest.ProtoReflect.Descriptor instead.
+func (*AppendItemsRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *AppendItemsRequest) GetSession() uint64 {
+	if x != nil {
+		return x.Session
+	}
+	return 0
+}
+
+func (x *AppendItemsRequest) GetCommand() []byte {
+	if x != nil {
+		return x.Command
+	}
+	return nil
+}
+
+type AppendItemsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Codes         []uint32               `protobuf:"varint,1,rep,packed,name=codes,proto3" json:"codes,omitempty"` // a store.Code per append; empty if all succeeded
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppendItemsResponse) Reset() {
+	*x = AppendItemsResponse{}
+	mi := &file_workers_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppendItemsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppendItemsResponse) ProtoMessage() {}
+
+func (x *AppendItemsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppendItemsResponse.ProtoReflect.Descriptor instead.
+func (*AppendItemsResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *AppendItemsResponse) GetCodes() []uint32 {
+	if x != nil {
+		return x.Codes
+	}
+	return nil
+}
+
+type ReadStreamRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"` // of the first item to return
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadStreamRequest) Reset() {
+	*x = ReadStreamRequest{}
+	mi := &file_workers_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadStreamRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadStreamRequest) ProtoMessage() {}
+
+func (x *ReadStreamRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadStreamRequest.ProtoReflect.Descriptor instead.
+func (*ReadStreamRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *ReadStreamRequest) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *ReadStreamRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReadStreamRequest) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+type ReadStreamResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Items         []*StreamItem          `protobuf:"bytes,1,rep,name=items,proto3" json:"items,omitempty"`  // consecutive, from the requested offset
+	Ended         bool                   `protobuf:"varint,2,opt,name=ended,proto3" json:"ended,omitempty"` // the run has finished, and no more items follow
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadStreamResponse) Reset() {
+	*x = ReadStreamResponse{}
+	mi := &file_workers_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadStreamResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadStreamResponse) ProtoMessage() {}
+
+func (x *ReadStreamResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadStreamResponse.ProtoReflect.Descriptor instead.
+func (*ReadStreamResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ReadStreamResponse) GetItems() []*StreamItem {
+	if x != nil {
+		return x.Items
+	}
+	return nil
+}
+
+func (x *ReadStreamResponse) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+type StreamItem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`   // the run or step whose handler appended the item
+	Step          string                 `protobuf:"bytes,2,opt,name=step,proto3" json:"step,omitempty"` // empty outside of steps
+	Attempt       uint32                 `protobuf:"varint,3,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Value         []byte                 `protobuf:"bytes,4,opt,name=value,proto3" json:"value,omitempty"` // JSON
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StreamItem) Reset() {
+	*x = StreamItem{}
+	mi := &file_workers_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StreamItem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StreamItem) ProtoMessage() {}
+
+func (x *StreamItem) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StreamItem.ProtoReflect.Descriptor instead.
+func (*StreamItem) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *StreamItem) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *StreamItem) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *StreamItem) GetAttempt() uint32 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
+}
+
+func (x *StreamItem) GetValue() []byte {
+	if x != nil {
+		return x.Value
+	}
+	return nil
 }
 
 type OpenRequest struct {
@@ -291,7 +567,7 @@ type OpenRequest struct {
 
 func (x *OpenRequest) Reset() {
 	*x = OpenRequest{}
-	mi := &file_workers_proto_msgTypes[0]
+	mi := &file_workers_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -303,7 +579,7 @@ func (x *OpenRequest) String() string {
 func (*OpenRequest) ProtoMessage() {}
 
 func (x *OpenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[0]
+	mi := &file_workers_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -316,7 +592,7 @@ func (x *OpenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenRequest.ProtoReflect.Descriptor instead.
 func (*OpenRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{0}
+	return file_workers_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *OpenRequest) GetName() string {
@@ -438,7 +714,7 @@ type OpenResponse struct {
 
 func (x *OpenResponse) Reset() {
 	*x = OpenResponse{}
-	mi := &file_workers_proto_msgTypes[1]
+	mi := &file_workers_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -450,7 +726,7 @@ func (x *OpenResponse) String() string {
 func (*OpenResponse) ProtoMessage() {}
 
 func (x *OpenResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[1]
+	mi := &file_workers_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -463,7 +739,7 @@ func (x *OpenResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenResponse.ProtoReflect.Descriptor instead.
 func (*OpenResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{1}
+	return file_workers_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *OpenResponse) GetSession() uint64 {
@@ -498,7 +774,7 @@ type SetDefaultsRequest struct {
 
 func (x *SetDefaultsRequest) Reset() {
 	*x = SetDefaultsRequest{}
-	mi := &file_workers_proto_msgTypes[2]
+	mi := &file_workers_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -510,7 +786,7 @@ func (x *SetDefaultsRequest) String() string {
 func (*SetDefaultsRequest) ProtoMessage() {}
 
 func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[2]
+	mi := &file_workers_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -523,7 +799,7 @@ func (x *SetDefaultsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsRequest.ProtoReflect.Descriptor instead.
 func (*SetDefaultsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{2}
+	return file_workers_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SetDefaultsRequest) GetSession() uint64 {
@@ -555,7 +831,7 @@ type SetDefaultsResponse struct {
 
 func (x *SetDefaultsResponse) Reset() {
 	*x = SetDefaultsResponse{}
-	mi := &file_workers_proto_msgTypes[3]
+	mi := &file_workers_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -567,7 +843,7 @@ func (x *SetDefaultsResponse) String() string {
 func (*SetDefaultsResponse) ProtoMessage() {}
 
 func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[3]
+	mi := &file_workers_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -580,7 +856,7 @@ func (x *SetDefaultsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDefaultsResponse.ProtoReflect.Descriptor instead.
 func (*SetDefaultsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{3}
+	return file_workers_proto_rawDescGZIP(), []int{8}
 }
 
 // DeclareRequest lists everything that an application declares.
@@ -598,7 +874,7 @@ type DeclareRequest struct {
 
 func (x *DeclareRequest) Reset() {
 	*x = DeclareRequest{}
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -610,7 +886,7 @@ func (x *DeclareRequest) String() string {
 func (*DeclareRequest) ProtoMessage() {}
 
 func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[4]
+	mi := &file_workers_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -623,7 +899,7 @@ func (x *DeclareRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareRequest.ProtoReflect.Descriptor instead.
 func (*DeclareRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{4}
+	return file_workers_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DeclareRequest) GetSession() uint64 {
@@ -680,7 +956,7 @@ type ScheduleFile struct {
 
 func (x *ScheduleFile) Reset() {
 	*x = ScheduleFile{}
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +968,7 @@ func (x *ScheduleFile) String() string {
 func (*ScheduleFile) ProtoMessage() {}
 
 func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[5]
+	mi := &file_workers_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +981,7 @@ func (x *ScheduleFile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleFile.ProtoReflect.Descriptor instead.
 func (*ScheduleFile) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{5}
+	return file_workers_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ScheduleFile) GetName() string {
@@ -732,7 +1008,7 @@ type ScheduleRecord struct {
 
 func (x *ScheduleRecord) Reset() {
 	*x = ScheduleRecord{}
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -744,7 +1020,7 @@ func (x *ScheduleRecord) String() string {
 func (*ScheduleRecord) ProtoMessage() {}
 
 func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[6]
+	mi := &file_workers_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -757,7 +1033,7 @@ func (x *ScheduleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ScheduleRecord.ProtoReflect.Descriptor instead.
 func (*ScheduleRecord) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{6}
+	return file_workers_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ScheduleRecord) GetCommand() []byte {
@@ -784,7 +1060,7 @@ type DeclareResponse struct {
 
 func (x *DeclareResponse) Reset() {
 	*x = DeclareResponse{}
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +1072,7 @@ func (x *DeclareResponse) String() string {
 func (*DeclareResponse) ProtoMessage() {}
 
 func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[7]
+	mi := &file_workers_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +1085,7 @@ func (x *DeclareResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeclareResponse.ProtoReflect.Descriptor instead.
 func (*DeclareResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{7}
+	return file_workers_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *DeclareResponse) GetWarnings() []string {
@@ -841,7 +1117,7 @@ type FromWorker struct {
 
 func (x *FromWorker) Reset() {
 	*x = FromWorker{}
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -853,7 +1129,7 @@ func (x *FromWorker) String() string {
 func (*FromWorker) ProtoMessage() {}
 
 func (x *FromWorker) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[8]
+	mi := &file_workers_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -866,7 +1142,7 @@ func (x *FromWorker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromWorker.ProtoReflect.Descriptor instead.
 func (*FromWorker) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{8}
+	return file_workers_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *FromWorker) GetFrame() isFromWorker_Frame {
@@ -958,7 +1234,7 @@ type FromLeader struct {
 
 func (x *FromLeader) Reset() {
 	*x = FromLeader{}
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -970,7 +1246,7 @@ func (x *FromLeader) String() string {
 func (*FromLeader) ProtoMessage() {}
 
 func (x *FromLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[9]
+	mi := &file_workers_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -983,7 +1259,7 @@ func (x *FromLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FromLeader.ProtoReflect.Descriptor instead.
 func (*FromLeader) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{9}
+	return file_workers_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FromLeader) GetFrame() isFromLeader_Frame {
@@ -1114,7 +1390,7 @@ type Fragment struct {
 
 func (x *Fragment) Reset() {
 	*x = Fragment{}
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1126,7 +1402,7 @@ func (x *Fragment) String() string {
 func (*Fragment) ProtoMessage() {}
 
 func (x *Fragment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[10]
+	mi := &file_workers_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1139,7 +1415,7 @@ func (x *Fragment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fragment.ProtoReflect.Descriptor instead.
 func (*Fragment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{10}
+	return file_workers_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Fragment) GetData() []byte {
@@ -1171,7 +1447,7 @@ type Attach struct {
 
 func (x *Attach) Reset() {
 	*x = Attach{}
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1459,7 @@ func (x *Attach) String() string {
 func (*Attach) ProtoMessage() {}
 
 func (x *Attach) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[11]
+	mi := &file_workers_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1472,7 @@ func (x *Attach) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attach.ProtoReflect.Descriptor instead.
 func (*Attach) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{11}
+	return file_workers_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Attach) GetSession() uint64 {
@@ -1253,7 +1529,7 @@ type Credit struct {
 
 func (x *Credit) Reset() {
 	*x = Credit{}
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1265,7 +1541,7 @@ func (x *Credit) String() string {
 func (*Credit) ProtoMessage() {}
 
 func (x *Credit) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[12]
+	mi := &file_workers_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1278,7 +1554,7 @@ func (x *Credit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Credit.ProtoReflect.Descriptor instead.
 func (*Credit) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{12}
+	return file_workers_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Credit) GetAny() uint32 {
@@ -1315,7 +1591,7 @@ type Ping struct {
 
 func (x *Ping) Reset() {
 	*x = Ping{}
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1327,7 +1603,7 @@ func (x *Ping) String() string {
 func (*Ping) ProtoMessage() {}
 
 func (x *Ping) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[13]
+	mi := &file_workers_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1340,7 +1616,7 @@ func (x *Ping) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ping.ProtoReflect.Descriptor instead.
 func (*Ping) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{13}
+	return file_workers_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Ping) GetSent() int64 {
@@ -1390,7 +1666,7 @@ type Said struct {
 
 func (x *Said) Reset() {
 	*x = Said{}
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1678,7 @@ func (x *Said) String() string {
 func (*Said) ProtoMessage() {}
 
 func (x *Said) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[14]
+	mi := &file_workers_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1691,7 @@ func (x *Said) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Said.ProtoReflect.Descriptor instead.
 func (*Said) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{14}
+	return file_workers_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Said) GetFence() uint64 {
@@ -1448,7 +1724,7 @@ type Retire struct {
 
 func (x *Retire) Reset() {
 	*x = Retire{}
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1460,7 +1736,7 @@ func (x *Retire) String() string {
 func (*Retire) ProtoMessage() {}
 
 func (x *Retire) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[15]
+	mi := &file_workers_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1473,7 +1749,7 @@ func (x *Retire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retire.ProtoReflect.Descriptor instead.
 func (*Retire) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{15}
+	return file_workers_proto_rawDescGZIP(), []int{20}
 }
 
 type Attached struct {
@@ -1486,7 +1762,7 @@ type Attached struct {
 
 func (x *Attached) Reset() {
 	*x = Attached{}
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1498,7 +1774,7 @@ func (x *Attached) String() string {
 func (*Attached) ProtoMessage() {}
 
 func (x *Attached) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[16]
+	mi := &file_workers_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1511,7 +1787,7 @@ func (x *Attached) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Attached.ProtoReflect.Descriptor instead.
 func (*Attached) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{16}
+	return file_workers_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Attached) GetTerm() uint64 {
@@ -1538,7 +1814,7 @@ type Refused struct {
 
 func (x *Refused) Reset() {
 	*x = Refused{}
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1550,7 +1826,7 @@ func (x *Refused) String() string {
 func (*Refused) ProtoMessage() {}
 
 func (x *Refused) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[17]
+	mi := &file_workers_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1563,7 +1839,7 @@ func (x *Refused) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refused.ProtoReflect.Descriptor instead.
 func (*Refused) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{17}
+	return file_workers_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Refused) GetWhy() Refused_Why {
@@ -1584,7 +1860,7 @@ type Assign struct {
 
 func (x *Assign) Reset() {
 	*x = Assign{}
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1872,7 @@ func (x *Assign) String() string {
 func (*Assign) ProtoMessage() {}
 
 func (x *Assign) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[18]
+	mi := &file_workers_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1885,7 @@ func (x *Assign) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assign.ProtoReflect.Descriptor instead.
 func (*Assign) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{18}
+	return file_workers_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Assign) GetAt() int64 {
@@ -1661,7 +1937,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1673,7 +1949,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[19]
+	mi := &file_workers_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1686,7 +1962,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{19}
+	return file_workers_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Assignment) GetRun() []byte {
@@ -1818,7 +2094,7 @@ type Cancel struct {
 
 func (x *Cancel) Reset() {
 	*x = Cancel{}
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +2106,7 @@ func (x *Cancel) String() string {
 func (*Cancel) ProtoMessage() {}
 
 func (x *Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[20]
+	mi := &file_workers_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +2119,7 @@ func (x *Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Cancel.ProtoReflect.Descriptor instead.
 func (*Cancel) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{20}
+	return file_workers_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Cancel) GetEnded() []*Ended {
@@ -1866,7 +2142,7 @@ type Pong struct {
 
 func (x *Pong) Reset() {
 	*x = Pong{}
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1878,7 +2154,7 @@ func (x *Pong) String() string {
 func (*Pong) ProtoMessage() {}
 
 func (x *Pong) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[21]
+	mi := &file_workers_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1891,7 +2167,7 @@ func (x *Pong) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Pong.ProtoReflect.Descriptor instead.
 func (*Pong) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{21}
+	return file_workers_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Pong) GetSent() int64 {
@@ -1938,7 +2214,7 @@ type Retired struct {
 
 func (x *Retired) Reset() {
 	*x = Retired{}
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1950,7 +2226,7 @@ func (x *Retired) String() string {
 func (*Retired) ProtoMessage() {}
 
 func (x *Retired) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[22]
+	mi := &file_workers_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1963,7 +2239,7 @@ func (x *Retired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Retired.ProtoReflect.Descriptor instead.
 func (*Retired) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{22}
+	return file_workers_proto_rawDescGZIP(), []int{27}
 }
 
 type Lease struct {
@@ -1976,7 +2252,7 @@ type Lease struct {
 
 func (x *Lease) Reset() {
 	*x = Lease{}
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1988,7 +2264,7 @@ func (x *Lease) String() string {
 func (*Lease) ProtoMessage() {}
 
 func (x *Lease) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[23]
+	mi := &file_workers_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2001,7 +2277,7 @@ func (x *Lease) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Lease.ProtoReflect.Descriptor instead.
 func (*Lease) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{23}
+	return file_workers_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Lease) GetRun() []byte {
@@ -2029,7 +2305,7 @@ type Ended struct {
 
 func (x *Ended) Reset() {
 	*x = Ended{}
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2041,7 +2317,7 @@ func (x *Ended) String() string {
 func (*Ended) ProtoMessage() {}
 
 func (x *Ended) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[24]
+	mi := &file_workers_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2054,7 +2330,7 @@ func (x *Ended) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Ended.ProtoReflect.Descriptor instead.
 func (*Ended) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{24}
+	return file_workers_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Ended) GetRun() []byte {
@@ -2095,7 +2371,7 @@ type Report struct {
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2383,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[25]
+	mi := &file_workers_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2396,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{25}
+	return file_workers_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Report) GetRun() []byte {
@@ -2197,7 +2473,7 @@ type ReportRequest struct {
 
 func (x *ReportRequest) Reset() {
 	*x = ReportRequest{}
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2209,7 +2485,7 @@ func (x *ReportRequest) String() string {
 func (*ReportRequest) ProtoMessage() {}
 
 func (x *ReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[26]
+	mi := &file_workers_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2222,7 +2498,7 @@ func (x *ReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRequest.ProtoReflect.Descriptor instead.
 func (*ReportRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{26}
+	return file_workers_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReportRequest) GetSession() uint64 {
@@ -2255,7 +2531,7 @@ type ReportResponse struct {
 
 func (x *ReportResponse) Reset() {
 	*x = ReportResponse{}
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2267,7 +2543,7 @@ func (x *ReportResponse) String() string {
 func (*ReportResponse) ProtoMessage() {}
 
 func (x *ReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[27]
+	mi := &file_workers_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2280,7 +2556,7 @@ func (x *ReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportResponse.ProtoReflect.Descriptor instead.
 func (*ReportResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{27}
+	return file_workers_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReportResponse) GetLate() []uint32 {
@@ -2302,7 +2578,7 @@ type CheckpointRequest struct {
 
 func (x *CheckpointRequest) Reset() {
 	*x = CheckpointRequest{}
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2314,7 +2590,7 @@ func (x *CheckpointRequest) String() string {
 func (*CheckpointRequest) ProtoMessage() {}
 
 func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[28]
+	mi := &file_workers_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2327,7 +2603,7 @@ func (x *CheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointRequest.ProtoReflect.Descriptor instead.
 func (*CheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{28}
+	return file_workers_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CheckpointRequest) GetSession() uint64 {
@@ -2366,7 +2642,7 @@ type CheckpointResponse struct {
 
 func (x *CheckpointResponse) Reset() {
 	*x = CheckpointResponse{}
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2654,7 @@ func (x *CheckpointResponse) String() string {
 func (*CheckpointResponse) ProtoMessage() {}
 
 func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[29]
+	mi := &file_workers_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2667,7 @@ func (x *CheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckpointResponse.ProtoReflect.Descriptor instead.
 func (*CheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{29}
+	return file_workers_proto_rawDescGZIP(), []int{34}
 }
 
 type SayRequest struct {
@@ -2404,7 +2680,7 @@ type SayRequest struct {
 
 func (x *SayRequest) Reset() {
 	*x = SayRequest{}
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2692,7 @@ func (x *SayRequest) String() string {
 func (*SayRequest) ProtoMessage() {}
 
 func (x *SayRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[30]
+	mi := &file_workers_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2705,7 @@ func (x *SayRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayRequest.ProtoReflect.Descriptor instead.
 func (*SayRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{30}
+	return file_workers_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *SayRequest) GetSession() uint64 {
@@ -2460,7 +2736,7 @@ type Speech struct {
 
 func (x *Speech) Reset() {
 	*x = Speech{}
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2472,7 +2748,7 @@ func (x *Speech) String() string {
 func (*Speech) ProtoMessage() {}
 
 func (x *Speech) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[31]
+	mi := &file_workers_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2485,7 +2761,7 @@ func (x *Speech) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Speech.ProtoReflect.Descriptor instead.
 func (*Speech) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{31}
+	return file_workers_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Speech) GetRun() []byte {
@@ -2536,7 +2812,7 @@ type Line struct {
 
 func (x *Line) Reset() {
 	*x = Line{}
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2824,7 @@ func (x *Line) String() string {
 func (*Line) ProtoMessage() {}
 
 func (x *Line) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[32]
+	mi := &file_workers_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2561,7 +2837,7 @@ func (x *Line) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Line.ProtoReflect.Descriptor instead.
 func (*Line) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{32}
+	return file_workers_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Line) GetNumber() int64 {
@@ -2607,7 +2883,7 @@ type SayResponse struct {
 
 func (x *SayResponse) Reset() {
 	*x = SayResponse{}
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2619,7 +2895,7 @@ func (x *SayResponse) String() string {
 func (*SayResponse) ProtoMessage() {}
 
 func (x *SayResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[33]
+	mi := &file_workers_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2632,7 +2908,7 @@ func (x *SayResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SayResponse.ProtoReflect.Descriptor instead.
 func (*SayResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{33}
+	return file_workers_proto_rawDescGZIP(), []int{38}
 }
 
 type WaitRequest struct {
@@ -2648,7 +2924,7 @@ type WaitRequest struct {
 
 func (x *WaitRequest) Reset() {
 	*x = WaitRequest{}
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2660,7 +2936,7 @@ func (x *WaitRequest) String() string {
 func (*WaitRequest) ProtoMessage() {}
 
 func (x *WaitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[34]
+	mi := &file_workers_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2673,7 +2949,7 @@ func (x *WaitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitRequest.ProtoReflect.Descriptor instead.
 func (*WaitRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{34}
+	return file_workers_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WaitRequest) GetSession() uint64 {
@@ -2720,7 +2996,7 @@ type WaitResponse struct {
 
 func (x *WaitResponse) Reset() {
 	*x = WaitResponse{}
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2732,7 +3008,7 @@ func (x *WaitResponse) String() string {
 func (*WaitResponse) ProtoMessage() {}
 
 func (x *WaitResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[35]
+	mi := &file_workers_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2745,7 +3021,7 @@ func (x *WaitResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WaitResponse.ProtoReflect.Descriptor instead.
 func (*WaitResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{35}
+	return file_workers_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WaitResponse) GetAgain() bool {
@@ -2778,7 +3054,7 @@ type StepsRequest struct {
 
 func (x *StepsRequest) Reset() {
 	*x = StepsRequest{}
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2790,7 +3066,7 @@ func (x *StepsRequest) String() string {
 func (*StepsRequest) ProtoMessage() {}
 
 func (x *StepsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[36]
+	mi := &file_workers_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2803,7 +3079,7 @@ func (x *StepsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsRequest.ProtoReflect.Descriptor instead.
 func (*StepsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{36}
+	return file_workers_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *StepsRequest) GetSession() uint64 {
@@ -2972,7 +3248,7 @@ type StepsResponse struct {
 
 func (x *StepsResponse) Reset() {
 	*x = StepsResponse{}
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2984,7 +3260,7 @@ func (x *StepsResponse) String() string {
 func (*StepsResponse) ProtoMessage() {}
 
 func (x *StepsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[37]
+	mi := &file_workers_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2997,7 +3273,7 @@ func (x *StepsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepsResponse.ProtoReflect.Descriptor instead.
 func (*StepsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{37}
+	return file_workers_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *StepsResponse) GetRecord() []byte {
@@ -3051,7 +3327,7 @@ type CloseRequest struct {
 
 func (x *CloseRequest) Reset() {
 	*x = CloseRequest{}
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3063,7 +3339,7 @@ func (x *CloseRequest) String() string {
 func (*CloseRequest) ProtoMessage() {}
 
 func (x *CloseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[38]
+	mi := &file_workers_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3076,7 +3352,7 @@ func (x *CloseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseRequest.ProtoReflect.Descriptor instead.
 func (*CloseRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{38}
+	return file_workers_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *CloseRequest) GetSession() uint64 {
@@ -3094,7 +3370,7 @@ type CloseResponse struct {
 
 func (x *CloseResponse) Reset() {
 	*x = CloseResponse{}
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3106,7 +3382,7 @@ func (x *CloseResponse) String() string {
 func (*CloseResponse) ProtoMessage() {}
 
 func (x *CloseResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[39]
+	mi := &file_workers_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3119,7 +3395,7 @@ func (x *CloseResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseResponse.ProtoReflect.Descriptor instead.
 func (*CloseResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{39}
+	return file_workers_proto_rawDescGZIP(), []int{44}
 }
 
 // EnqueueRequest enqueues runs atomically. It is idempotent.
@@ -3137,7 +3413,7 @@ type EnqueueRequest struct {
 
 func (x *EnqueueRequest) Reset() {
 	*x = EnqueueRequest{}
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3149,7 +3425,7 @@ func (x *EnqueueRequest) String() string {
 func (*EnqueueRequest) ProtoMessage() {}
 
 func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[40]
+	mi := &file_workers_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3162,7 +3438,7 @@ func (x *EnqueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueRequest.ProtoReflect.Descriptor instead.
 func (*EnqueueRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{40}
+	return file_workers_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *EnqueueRequest) GetCalls() []byte {
@@ -3202,7 +3478,7 @@ type NamedRun struct {
 
 func (x *NamedRun) Reset() {
 	*x = NamedRun{}
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3214,7 +3490,7 @@ func (x *NamedRun) String() string {
 func (*NamedRun) ProtoMessage() {}
 
 func (x *NamedRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[41]
+	mi := &file_workers_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3227,7 +3503,7 @@ func (x *NamedRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NamedRun.ProtoReflect.Descriptor instead.
 func (*NamedRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{41}
+	return file_workers_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *NamedRun) GetId() []byte {
@@ -3289,7 +3565,7 @@ type EnqueueResponse struct {
 
 func (x *EnqueueResponse) Reset() {
 	*x = EnqueueResponse{}
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3577,7 @@ func (x *EnqueueResponse) String() string {
 func (*EnqueueResponse) ProtoMessage() {}
 
 func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[42]
+	mi := &file_workers_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3590,7 @@ func (x *EnqueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EnqueueResponse.ProtoReflect.Descriptor instead.
 func (*EnqueueResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{42}
+	return file_workers_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *EnqueueResponse) GetExisting() []*ExistingRun {
@@ -3342,7 +3618,7 @@ type RunRequest struct {
 
 func (x *RunRequest) Reset() {
 	*x = RunRequest{}
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3354,7 +3630,7 @@ func (x *RunRequest) String() string {
 func (*RunRequest) ProtoMessage() {}
 
 func (x *RunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[43]
+	mi := &file_workers_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3367,7 +3643,7 @@ func (x *RunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunRequest.ProtoReflect.Descriptor instead.
 func (*RunRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{43}
+	return file_workers_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RunRequest) GetRun() []byte {
@@ -3400,7 +3676,7 @@ type RunResponse struct {
 
 func (x *RunResponse) Reset() {
 	*x = RunResponse{}
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3412,7 +3688,7 @@ func (x *RunResponse) String() string {
 func (*RunResponse) ProtoMessage() {}
 
 func (x *RunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[44]
+	mi := &file_workers_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3425,7 +3701,7 @@ func (x *RunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RunResponse.ProtoReflect.Descriptor instead.
 func (*RunResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{44}
+	return file_workers_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *RunResponse) GetRun() []byte {
@@ -3444,7 +3720,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3456,7 +3732,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[45]
+	mi := &file_workers_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3469,7 +3745,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{45}
+	return file_workers_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -3489,7 +3765,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3777,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[46]
+	mi := &file_workers_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3790,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{46}
+	return file_workers_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -3539,7 +3815,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3551,7 +3827,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[47]
+	mi := &file_workers_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3564,7 +3840,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{47}
+	return file_workers_proto_rawDescGZIP(), []int{52}
 }
 
 type SignalRequest struct {
@@ -3579,7 +3855,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3591,7 +3867,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[48]
+	mi := &file_workers_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3604,7 +3880,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{48}
+	return file_workers_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -3647,7 +3923,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3659,7 +3935,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[49]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3948,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{49}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -3706,7 +3982,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3718,7 +3994,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3731,7 +4007,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -3760,7 +4036,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3772,7 +4048,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3785,7 +4061,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -3826,7 +4102,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3838,7 +4114,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3851,7 +4127,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -3875,7 +4151,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3887,7 +4163,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3900,7 +4176,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Fault) GetName() string {
@@ -3950,7 +4226,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3962,7 +4238,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3975,7 +4251,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -4008,7 +4284,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4020,7 +4296,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4033,7 +4309,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -4051,7 +4327,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4063,7 +4339,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4076,14 +4352,32 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
 
 const file_workers_proto_rawDesc = "" +
 	"\n" +
-	"\rworkers.proto\x12\rescapement.v1\"\xbb\x05\n" +
+	"\rworkers.proto\x12\rescapement.v1\"H\n" +
+	"\x12AppendItemsRequest\x12\x18\n" +
+	"\asession\x18\x01 \x01(\x04R\asession\x12\x18\n" +
+	"\acommand\x18\x02 \x01(\fR\acommand\"+\n" +
+	"\x13AppendItemsResponse\x12\x14\n" +
+	"\x05codes\x18\x01 \x03(\rR\x05codes\"Q\n" +
+	"\x11ReadStreamRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\"[\n" +
+	"\x12ReadStreamResponse\x12/\n" +
+	"\x05items\x18\x01 \x03(\v2\x19.escapement.v1.StreamItemR\x05items\x12\x14\n" +
+	"\x05ended\x18\x02 \x01(\bR\x05ended\"b\n" +
+	"\n" +
+	"StreamItem\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
+	"\x04step\x18\x02 \x01(\tR\x04step\x12\x18\n" +
+	"\aattempt\x18\x03 \x01(\rR\aattempt\x12\x14\n" +
+	"\x05value\x18\x04 \x01(\fR\x05value\"\xbb\x05\n" +
 	"\vOpenRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05tasks\x18\x02 \x03(\tR\x05tasks\x12\x14\n" +
@@ -4425,7 +4719,11 @@ const file_workers_proto_rawDesc = "" +
 	"\n" +
 	"RunUpdates\x12Q\n" +
 	"\n" +
-	"Reschedule\x12 .escapement.v1.RescheduleRequest\x1a!.escapement.v1.RescheduleResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"Reschedule\x12 .escapement.v1.RescheduleRequest\x1a!.escapement.v1.RescheduleResponse2\xb2\x01\n" +
+	"\aStreams\x12T\n" +
+	"\vAppendItems\x12!.escapement.v1.AppendItemsRequest\x1a\".escapement.v1.AppendItemsResponse\x12Q\n" +
+	"\n" +
+	"ReadStream\x12 .escapement.v1.ReadStreamRequest\x1a!.escapement.v1.ReadStreamResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -4440,154 +4738,164 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 64)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
 	(Report_Outcome)(0),         // 2: escapement.v1.Report.Outcome
-	(*OpenRequest)(nil),         // 3: escapement.v1.OpenRequest
-	(*OpenResponse)(nil),        // 4: escapement.v1.OpenResponse
-	(*SetDefaultsRequest)(nil),  // 5: escapement.v1.SetDefaultsRequest
-	(*SetDefaultsResponse)(nil), // 6: escapement.v1.SetDefaultsResponse
-	(*DeclareRequest)(nil),      // 7: escapement.v1.DeclareRequest
-	(*ScheduleFile)(nil),        // 8: escapement.v1.ScheduleFile
-	(*ScheduleRecord)(nil),      // 9: escapement.v1.ScheduleRecord
-	(*DeclareResponse)(nil),     // 10: escapement.v1.DeclareResponse
-	(*FromWorker)(nil),          // 11: escapement.v1.FromWorker
-	(*FromLeader)(nil),          // 12: escapement.v1.FromLeader
-	(*Fragment)(nil),            // 13: escapement.v1.Fragment
-	(*Attach)(nil),              // 14: escapement.v1.Attach
-	(*Credit)(nil),              // 15: escapement.v1.Credit
-	(*Ping)(nil),                // 16: escapement.v1.Ping
-	(*Said)(nil),                // 17: escapement.v1.Said
-	(*Retire)(nil),              // 18: escapement.v1.Retire
-	(*Attached)(nil),            // 19: escapement.v1.Attached
-	(*Refused)(nil),             // 20: escapement.v1.Refused
-	(*Assign)(nil),              // 21: escapement.v1.Assign
-	(*Assignment)(nil),          // 22: escapement.v1.Assignment
-	(*Cancel)(nil),              // 23: escapement.v1.Cancel
-	(*Pong)(nil),                // 24: escapement.v1.Pong
-	(*Retired)(nil),             // 25: escapement.v1.Retired
-	(*Lease)(nil),               // 26: escapement.v1.Lease
-	(*Ended)(nil),               // 27: escapement.v1.Ended
-	(*Report)(nil),              // 28: escapement.v1.Report
-	(*ReportRequest)(nil),       // 29: escapement.v1.ReportRequest
-	(*ReportResponse)(nil),      // 30: escapement.v1.ReportResponse
-	(*CheckpointRequest)(nil),   // 31: escapement.v1.CheckpointRequest
-	(*CheckpointResponse)(nil),  // 32: escapement.v1.CheckpointResponse
-	(*SayRequest)(nil),          // 33: escapement.v1.SayRequest
-	(*Speech)(nil),              // 34: escapement.v1.Speech
-	(*Line)(nil),                // 35: escapement.v1.Line
-	(*SayResponse)(nil),         // 36: escapement.v1.SayResponse
-	(*WaitRequest)(nil),         // 37: escapement.v1.WaitRequest
-	(*WaitResponse)(nil),        // 38: escapement.v1.WaitResponse
-	(*StepsRequest)(nil),        // 39: escapement.v1.StepsRequest
-	(*StepsResponse)(nil),       // 40: escapement.v1.StepsResponse
-	(*CloseRequest)(nil),        // 41: escapement.v1.CloseRequest
-	(*CloseResponse)(nil),       // 42: escapement.v1.CloseResponse
-	(*EnqueueRequest)(nil),      // 43: escapement.v1.EnqueueRequest
-	(*NamedRun)(nil),            // 44: escapement.v1.NamedRun
-	(*EnqueueResponse)(nil),     // 45: escapement.v1.EnqueueResponse
-	(*RunRequest)(nil),          // 46: escapement.v1.RunRequest
-	(*RunResponse)(nil),         // 47: escapement.v1.RunResponse
-	(*ListRequest)(nil),         // 48: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 49: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 50: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 51: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 52: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 53: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),         // 54: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 55: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 56: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 57: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 58: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 59: escapement.v1.RescheduleResponse
-	nil,                         // 60: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 61: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 62: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 63: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 64: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 65: escapement.v1.Assignment.MetaEntry
-	nil,                         // 66: escapement.v1.Assignment.UsesEntry
+	(*AppendItemsRequest)(nil),  // 3: escapement.v1.AppendItemsRequest
+	(*AppendItemsResponse)(nil), // 4: escapement.v1.AppendItemsResponse
+	(*ReadStreamRequest)(nil),   // 5: escapement.v1.ReadStreamRequest
+	(*ReadStreamResponse)(nil),  // 6: escapement.v1.ReadStreamResponse
+	(*StreamItem)(nil),          // 7: escapement.v1.StreamItem
+	(*OpenRequest)(nil),         // 8: escapement.v1.OpenRequest
+	(*OpenResponse)(nil),        // 9: escapement.v1.OpenResponse
+	(*SetDefaultsRequest)(nil),  // 10: escapement.v1.SetDefaultsRequest
+	(*SetDefaultsResponse)(nil), // 11: escapement.v1.SetDefaultsResponse
+	(*DeclareRequest)(nil),      // 12: escapement.v1.DeclareRequest
+	(*ScheduleFile)(nil),        // 13: escapement.v1.ScheduleFile
+	(*ScheduleRecord)(nil),      // 14: escapement.v1.ScheduleRecord
+	(*DeclareResponse)(nil),     // 15: escapement.v1.DeclareResponse
+	(*FromWorker)(nil),          // 16: escapement.v1.FromWorker
+	(*FromLeader)(nil),          // 17: escapement.v1.FromLeader
+	(*Fragment)(nil),            // 18: escapement.v1.Fragment
+	(*Attach)(nil),              // 19: escapement.v1.Attach
+	(*Credit)(nil),              // 20: escapement.v1.Credit
+	(*Ping)(nil),                // 21: escapement.v1.Ping
+	(*Said)(nil),                // 22: escapement.v1.Said
+	(*Retire)(nil),              // 23: escapement.v1.Retire
+	(*Attached)(nil),            // 24: escapement.v1.Attached
+	(*Refused)(nil),             // 25: escapement.v1.Refused
+	(*Assign)(nil),              // 26: escapement.v1.Assign
+	(*Assignment)(nil),          // 27: escapement.v1.Assignment
+	(*Cancel)(nil),              // 28: escapement.v1.Cancel
+	(*Pong)(nil),                // 29: escapement.v1.Pong
+	(*Retired)(nil),             // 30: escapement.v1.Retired
+	(*Lease)(nil),               // 31: escapement.v1.Lease
+	(*Ended)(nil),               // 32: escapement.v1.Ended
+	(*Report)(nil),              // 33: escapement.v1.Report
+	(*ReportRequest)(nil),       // 34: escapement.v1.ReportRequest
+	(*ReportResponse)(nil),      // 35: escapement.v1.ReportResponse
+	(*CheckpointRequest)(nil),   // 36: escapement.v1.CheckpointRequest
+	(*CheckpointResponse)(nil),  // 37: escapement.v1.CheckpointResponse
+	(*SayRequest)(nil),          // 38: escapement.v1.SayRequest
+	(*Speech)(nil),              // 39: escapement.v1.Speech
+	(*Line)(nil),                // 40: escapement.v1.Line
+	(*SayResponse)(nil),         // 41: escapement.v1.SayResponse
+	(*WaitRequest)(nil),         // 42: escapement.v1.WaitRequest
+	(*WaitResponse)(nil),        // 43: escapement.v1.WaitResponse
+	(*StepsRequest)(nil),        // 44: escapement.v1.StepsRequest
+	(*StepsResponse)(nil),       // 45: escapement.v1.StepsResponse
+	(*CloseRequest)(nil),        // 46: escapement.v1.CloseRequest
+	(*CloseResponse)(nil),       // 47: escapement.v1.CloseResponse
+	(*EnqueueRequest)(nil),      // 48: escapement.v1.EnqueueRequest
+	(*NamedRun)(nil),            // 49: escapement.v1.NamedRun
+	(*EnqueueResponse)(nil),     // 50: escapement.v1.EnqueueResponse
+	(*RunRequest)(nil),          // 51: escapement.v1.RunRequest
+	(*RunResponse)(nil),         // 52: escapement.v1.RunResponse
+	(*ListRequest)(nil),         // 53: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 54: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 55: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 56: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 57: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 58: escapement.v1.SignalResponse
+	(*LogsRequest)(nil),         // 59: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 60: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 61: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 62: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 63: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 64: escapement.v1.RescheduleResponse
+	nil,                         // 65: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 66: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 67: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 68: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 69: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 70: escapement.v1.Assignment.MetaEntry
+	nil,                         // 71: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
-	60, // 0: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	61, // 1: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	62, // 2: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	63, // 3: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
-	8,  // 4: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
-	9,  // 5: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	64, // 6: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
-	14, // 7: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
-	15, // 8: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
-	16, // 9: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
-	18, // 10: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
-	19, // 11: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
-	20, // 12: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
-	21, // 13: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
-	23, // 14: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
-	24, // 15: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
-	25, // 16: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
-	13, // 17: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
-	15, // 18: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
-	26, // 19: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
-	17, // 20: escapement.v1.Ping.said:type_name -> escapement.v1.Said
-	27, // 21: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
-	0,  // 22: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
-	22, // 23: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	65, // 24: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	66, // 25: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
-	27, // 26: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
-	1,  // 27: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
-	2,  // 28: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
-	28, // 29: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
-	34, // 30: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
-	35, // 31: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
-	44, // 32: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	57, // 33: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	52, // 34: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	34, // 35: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	3,  // 36: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	11, // 37: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	29, // 38: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	31, // 39: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	33, // 40: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	37, // 41: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	39, // 42: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	41, // 43: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	5,  // 44: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	7,  // 45: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	43, // 46: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	46, // 47: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	46, // 48: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	48, // 49: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	46, // 50: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	51, // 51: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	54, // 52: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	58, // 53: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	4,  // 54: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	12, // 55: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	30, // 56: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	32, // 57: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	36, // 58: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	38, // 59: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	40, // 60: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	42, // 61: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	6,  // 62: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	10, // 63: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	45, // 64: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	47, // 65: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	47, // 66: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	49, // 67: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	50, // 68: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	53, // 69: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	55, // 70: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	59, // 71: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	54, // [54:72] is the sub-list for method output_type
-	36, // [36:54] is the sub-list for method input_type
-	36, // [36:36] is the sub-list for extension type_name
-	36, // [36:36] is the sub-list for extension extendee
-	0,  // [0:36] is the sub-list for field type_name
+	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
+	65, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	66, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	67, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	68, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	13, // 5: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
+	14, // 6: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
+	69, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	19, // 8: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
+	20, // 9: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
+	21, // 10: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
+	23, // 11: escapement.v1.FromWorker.retire:type_name -> escapement.v1.Retire
+	24, // 12: escapement.v1.FromLeader.attached:type_name -> escapement.v1.Attached
+	25, // 13: escapement.v1.FromLeader.refused:type_name -> escapement.v1.Refused
+	26, // 14: escapement.v1.FromLeader.assign:type_name -> escapement.v1.Assign
+	28, // 15: escapement.v1.FromLeader.cancel:type_name -> escapement.v1.Cancel
+	29, // 16: escapement.v1.FromLeader.pong:type_name -> escapement.v1.Pong
+	30, // 17: escapement.v1.FromLeader.retired:type_name -> escapement.v1.Retired
+	18, // 18: escapement.v1.FromLeader.fragment:type_name -> escapement.v1.Fragment
+	20, // 19: escapement.v1.Attach.credit:type_name -> escapement.v1.Credit
+	31, // 20: escapement.v1.Attach.held:type_name -> escapement.v1.Lease
+	22, // 21: escapement.v1.Ping.said:type_name -> escapement.v1.Said
+	32, // 22: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
+	0,  // 23: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
+	27, // 24: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
+	70, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	71, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	32, // 27: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
+	1,  // 28: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
+	2,  // 29: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
+	33, // 30: escapement.v1.ReportRequest.reports:type_name -> escapement.v1.Report
+	39, // 31: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
+	40, // 32: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
+	49, // 33: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
+	62, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	57, // 35: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	39, // 36: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	8,  // 37: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	16, // 38: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	34, // 39: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	36, // 40: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	38, // 41: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	42, // 42: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	44, // 43: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	46, // 44: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	10, // 45: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	12, // 46: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	48, // 47: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	51, // 48: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	51, // 49: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	53, // 50: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	51, // 51: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	56, // 52: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	59, // 53: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	63, // 54: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 55: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 56: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	9,  // 57: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	17, // 58: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	35, // 59: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	37, // 60: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	41, // 61: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	43, // 62: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	45, // 63: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	47, // 64: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	11, // 65: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	15, // 66: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	50, // 67: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	52, // 68: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	52, // 69: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	54, // 70: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	55, // 71: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	58, // 72: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	60, // 73: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	64, // 74: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 75: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 76: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	57, // [57:77] is the sub-list for method output_type
+	37, // [37:57] is the sub-list for method input_type
+	37, // [37:37] is the sub-list for extension type_name
+	37, // [37:37] is the sub-list for extension extendee
+	0,  // [0:37] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -4595,13 +4903,13 @@ func file_workers_proto_init() {
 	if File_workers_proto != nil {
 		return
 	}
-	file_workers_proto_msgTypes[8].OneofWrappers = []any{
+	file_workers_proto_msgTypes[13].OneofWrappers = []any{
 		(*FromWorker_Attach)(nil),
 		(*FromWorker_Credit)(nil),
 		(*FromWorker_Ping)(nil),
 		(*FromWorker_Retire)(nil),
 	}
-	file_workers_proto_msgTypes[9].OneofWrappers = []any{
+	file_workers_proto_msgTypes[14].OneofWrappers = []any{
 		(*FromLeader_Attached)(nil),
 		(*FromLeader_Refused)(nil),
 		(*FromLeader_Assign)(nil),
@@ -4610,7 +4918,7 @@ func file_workers_proto_init() {
 		(*FromLeader_Retired)(nil),
 		(*FromLeader_Fragment)(nil),
 	}
-	file_workers_proto_msgTypes[36].OneofWrappers = []any{
+	file_workers_proto_msgTypes[41].OneofWrappers = []any{
 		(*StepsRequest_Add)(nil),
 		(*StepsRequest_Get)(nil),
 		(*StepsRequest_Await)(nil),
@@ -4626,9 +4934,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   64,
+			NumMessages:   69,
 			NumExtensions: 0,
-			NumServices:   4,
+			NumServices:   5,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

@@ -1056,3 +1056,151 @@ var RunUpdates_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "workers.proto",
 }
+
+const (
+	Streams_AppendItems_FullMethodName = "/escapement.v1.Streams/AppendItems"
+	Streams_ReadStream_FullMethodName  = "/escapement.v1.Streams/ReadStream"
+)
+
+// StreamsClient is the client API for Streams service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// Streams serves the workers that append to the streams of runs, and their readers.
+type StreamsClient interface {
+	// AppendItems commits the items of a session's attempts. It is idempotent.
+	AppendItems(ctx context.Context, in *AppendItemsRequest, opts ...grpc.CallOption) (*AppendItemsResponse, error)
+	// ReadStream returns the next items, or an empty response after 5 s: call again.
+	ReadStream(ctx context.Context, in *ReadStreamRequest, opts ...grpc.CallOption) (*ReadStreamResponse, error)
+}
+
+type streamsClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewStreamsClient(cc grpc.ClientConnInterface) StreamsClient {
+	return &streamsClient{cc}
+}
+
+func (c *streamsClient) AppendItems(ctx context.Context, in *AppendItemsRequest, opts ...grpc.CallOption) (*AppendItemsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AppendItemsResponse)
+	err := c.cc.Invoke(ctx, Streams_AppendItems_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *streamsClient) ReadStream(ctx context.Context, in *ReadStreamRequest, opts ...grpc.CallOption) (*ReadStreamResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReadStreamResponse)
+	err := c.cc.Invoke(ctx, Streams_ReadStream_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// StreamsServer is the server API for Streams service.
+// All implementations must embed UnimplementedStreamsServer
+// for forward compatibility.
+//
+// Streams serves the workers that append to the streams of runs, and their readers.
+type StreamsServer interface {
+	// AppendItems commits the items of a session's attempts. It is idempotent.
+	AppendItems(context.Context, *AppendItemsRequest) (*AppendItemsResponse, error)
+	// ReadStream returns the next items, or an empty response after 5 s: call again.
+	ReadStream(context.Context, *ReadStreamRequest) (*ReadStreamResponse, error)
+	mustEmbedUnimplementedStreamsServer()
+}
+
+// UnimplementedStreamsServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedStreamsServer struct{}
+
+func (UnimplementedStreamsServer) AppendItems(context.Context, *AppendItemsRequest) (*AppendItemsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AppendItems not implemented")
+}
+func (UnimplementedStreamsServer) ReadStream(context.Context, *ReadStreamRequest) (*ReadStreamResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReadStream not implemented")
+}
+func (UnimplementedStreamsServer) mustEmbedUnimplementedStreamsServer() {}
+func (UnimplementedStreamsServer) testEmbeddedByValue()                 {}
+
+// UnsafeStreamsServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to StreamsServer will
+// result in compilation errors.
+type UnsafeStreamsServer interface {
+	mustEmbedUnimplementedStreamsServer()
+}
+
+func RegisterStreamsServer(s grpc.ServiceRegistrar, srv StreamsServer) {
+	// If the following call panics, it indicates UnimplementedStreamsServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&Streams_ServiceDesc, srv)
+}
+
+func _Streams_AppendItems_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AppendItemsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).AppendItems(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_AppendItems_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).AppendItems(ctx, req.(*AppendItemsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Streams_ReadStream_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReadStreamRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(StreamsServer).ReadStream(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Streams_ReadStream_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(StreamsServer).ReadStream(ctx, req.(*ReadStreamRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// Streams_ServiceDesc is the grpc.ServiceDesc for Streams service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var Streams_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.Streams",
+	HandlerType: (*StreamsServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "AppendItems",
+			Handler:    _Streams_AppendItems_Handler,
+		},
+		{
+			MethodName: "ReadStream",
+			Handler:    _Streams_ReadStream_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}

@@ -1,0 +1,73 @@
+package docs_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"strings"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/schedulertest"
+)
+
+var Tokens = scheduler.NewStream[string]("tokens")
+
+var AnswerQuestion = scheduler.NewTask[string, string]("answer-question")
+
+func askModel(context.Context, string) iter.Seq[string] {
+	return strings.SplitAfterSeq("it depends\n", " ")
+}
+
+func answerQuestion(ctx context.Context, question string) (string, error) {
+	var answer strings.Builder
+	for token := range askModel(ctx, question) {
+		if err := Tokens.Append(ctx, token); err != nil {
+			return "", err
+		}
+		answer.WriteString(token)
+	}
+	return answer.String(), nil
+}
+
+func printTokens(ctx context.Context, s *scheduler.Scheduler, run scheduler.Future[string]) error {
+	for item, err := range Tokens.Read(ctx, s, run.ID(), 0) {
+		if err != nil {
+			return err
+		}
+		fmt.Print(item.Value)
+	}
+	return nil
+}
+
+func TestStreams_ReaderDiscardsFailedAttempt(t *testing.T) {
+	flaky := func(ctx context.Context, question string) (string, error) {
+		if scheduler.Current(ctx).Attempt() == 1 {
+			return "", errors.Join(Tokens.Append(ctx, "well, "), errors.New("connection lost"))
+		}
+		return answerQuestion(ctx, question)
+	}
+	schedulertest.Run(t, func(t *testing.T, test *schedulertest.Scheduler) {
+		ctx, s := t.Context(), test.Scheduler
+		run, err := AnswerQuestion.Enqueue(ctx, s, "Is it fast?")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		latest, text := make(map[string]scheduler.StreamItem[string]), make(map[string]string)
+		for item, err := range Tokens.Read(ctx, s, run.ID(), 0) {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if last, ok := latest[item.Step]; ok && (last.Run != item.Run || last.Attempt != item.Attempt) {
+				text[item.Step] = "" // the step started over
+			}
+			latest[item.Step] = item
+			text[item.Step] += item.Value
+		}
+		if err := printTokens(ctx, s, run); err != nil || text[""] != "it depends\n" {
+			t.Errorf("read %q, %v; want the second attempt's answer", text, err)
+		}
+	}, scheduler.WithHandler(AnswerQuestion, flaky))
+}

@@ -1,0 +1,178 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// AppendItems commits stream items for a worker session; see [worker.Config].Append.
+func (r *Replica) AppendItems(ctx context.Context, session uint64, appends []store.Append) ([]store.Code, error) {
+	if len(appends) == 0 {
+		return nil, r.RequireLevel(ctx, format.Streams.Level(), "appending to a stream")
+	}
+	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Session: session, Appends: appends}})
+	return res.Each, callError(err)
+}
+
+// Streams returns a run's streams, and whether the run has finished, without waiting for
+// this node to catch up. Errors: [store.ErrNotFound]; [store.ErrInvalid] for a step.
+func (r *RunService) Streams(id store.RunID) (all []store.Stream, finished bool, err error) {
+	finished, err = r.viewStreams(id, func(list []store.Stream) { all = slices.Clone(list) })
+	return all, finished, err
+}
+
+// viewStreams passes a run's streams to read, which must be quick and not keep the slice.
+func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (finished bool, err error) {
+	for {
+		var run *store.Run
+		r.replica.View(func(st *store.State) {
+			run = st.LiveRun(id)
+			if streams := st.StreamsOf(id); streams != nil {
+				read(streams.List)
+			}
+		})
+		if run == nil {
+			if run, err = r.Find(id); err != nil {
+				return false, err
+			}
+			if !run.State.Final() { // retried in the meantime
+				continue
+			}
+			if st := run.Streams(); st != nil {
+				read(st.List)
+			}
+		}
+
+		if run.Step != nil {
+			return false, fmt.Errorf("run is a step, whose items go to its outermost workflow; read the streams of run %v instead: %w", cmp.Or(run.Step.Root, run.Step.Parent), store.ErrInvalid)
+		}
+		return run.State.Final(), nil
+	}
+}
+
+// A StreamReader follows one stream on this node. It is not safe for concurrent use.
+type StreamReader struct {
+	runs   *RunService
+	run    store.RunID
+	name   string
+	cursor store.StreamCursor
+	items  []store.StoredItem // backs the result of Poll
+}
+
+// OpenStream returns a reader that starts at offset. The stream need not exist yet.
+// Errors: those of [RunService.Streams]; [store.ErrInvalid].
+func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string, offset int64) (*StreamReader, error) {
+	if err := runspec.CheckName("stream name", name); err != nil {
+		return nil, err
+	}
+	if offset < 0 {
+		return nil, fmt.Errorf("offset must not be negative, got %d: %w", offset, store.ErrInvalid)
+	}
+	if err := r.replica.Read(ctx); err != nil {
+		return nil, err
+	}
+
+	// A reader that comes from another node may be ahead of this one.
+	reader := &StreamReader{runs: r, run: id, name: name, cursor: store.StreamCursor{Offset: offset}}
+	stream, finished, err := reader.state()
+	if errors.Is(err, store.ErrNotFound) || finished && offset > int64(stream.Length) {
+		if err = r.replica.AwaitAllWrites(ctx); err == nil {
+			_, _, err = reader.state()
+		}
+	}
+	return reader, err
+}
+
+func (r *StreamReader) state() (stream store.Stream, finished bool, err error) {
+	finished, err = r.runs.viewStreams(r.run, func(list []store.Stream) {
+		if i := slices.IndexFunc(list, func(s store.Stream) bool { return s.Name == r.name }); i >= 0 {
+			stream = list[i]
+		}
+	})
+	return stream, finished, err
+}
+
+// Poll returns the next committed items, at most a page of them, without waiting. They
+// are valid until the next call. ended is true if the run has finished and no more follow.
+func (r *StreamReader) Poll() (items []store.StoredItem, ended bool, err error) {
+	if err := r.runs.replica.CheckReadable(); err != nil {
+		return nil, false, err
+	}
+	stream, finished, err := r.state()
+	if err != nil {
+		return nil, false, err
+	}
+	if r.items, err = r.cursor.Read(r.items[:0], r.run, &stream, r.runs.Find); err != nil {
+		return nil, false, fmt.Errorf("item %d: %w", r.cursor.Offset, StorageError(err))
+	}
+	return r.items, finished && r.cursor.Offset >= int64(stream.Length), nil
+}
+
+// Next is like Poll, but blocks until there are items or the stream has ended.
+func (r *StreamReader) Next(ctx context.Context) (items []store.StoredItem, ended bool, err error) {
+	for ctx.Err() == nil {
+		changed := r.runs.streamWaiters.add(r.run) // subscribe before reading
+		if items, ended, err = r.Poll(); err == nil && len(items) == 0 && !ended {
+			if _, err = r.runs.receive(ctx, changed, nil); err == nil {
+				continue
+			}
+		}
+		r.runs.streamWaiters.remove(r.run, changed)
+		return items, ended, err
+	}
+	return nil, false, context.Cause(ctx)
+}
+
+// All yields the remaining items, until the stream ends or an error is yielded.
+func (r *StreamReader) All(ctx context.Context) iter.Seq2[store.StoredItem, error] {
+	return func(yield func(store.StoredItem, error) bool) {
+		for {
+			items, ended, err := r.Next(ctx)
+			if err != nil {
+				yield(store.StoredItem{}, err)
+				return
+			}
+			for _, item := range items {
+				if !yield(item, nil) {
+					return
+				}
+			}
+			if ended {
+				return
+			}
+		}
+	}
+}
+
+// notifyAppends wakes the waiters of the runs whose streams a log entry has extended.
+func (w *runWaiters) notifyAppends(b *store.Batch, results []store.Result) {
+	if w.count.Load() == 0 {
+		return
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i := range results {
+		if b.Commands[i].Kind == store.KindAppendItems {
+			for _, id := range results[i].Runs {
+				w.sendLocked(id, nil)
+			}
+		}
+	}
+}
+
+// notifyAll wakes every waiter with a nil run.
+func (w *runWaiters) notifyAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for id := range w.byRun {
+		w.sendLocked(id, nil)
+	}
+}

@@ -1,0 +1,183 @@
+package scheduler
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// A Stream is a named, durable list of items that a run produces while it executes, such
+// as the tokens of a model's answer. Each run has its own list. Steps and child workflows
+// append to that of their outermost workflow. The items are deleted with the run.
+//
+// An item is stored as JSON, encoded by [WithCodec] and limited by [WithMaxPayload]. A run
+// has at most 32 streams, with 32 MiB in all. Each item counts as its size plus 32 bytes.
+type Stream[T any] struct{ name string }
+
+// NewStream declares a stream.
+func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
+
+// A StreamItem is an item of a [Stream].
+//
+// The items of a failed attempt stay in the stream. When Run or Attempt differs from that
+// of the same step's previous item, the step was retried.
+type StreamItem[T any] struct {
+	Offset  int64  `json:"offset"`         // position in the stream, from 0 and without gaps
+	Run     RunID  `json:"run"`            // the run or task step whose handler appended it
+	Step    string `json:"step,omitempty"` // name of the innermost step; empty outside of steps
+	Attempt int    `json:"attempt"`        // of Run, from 1
+	Value   T      `json:"value"`
+}
+
+// Name returns the stream's name.
+func (s Stream[T]) Name() string { return s.name }
+
+// Append adds an item. It must be called in a handler, and is safe for concurrent use.
+//
+// Append returns before the item is committed, and blocks only while 256 KiB are waiting.
+// Items are committed in order, and before the attempt's next checkpoint, step or result.
+// If one is rejected, as at the run's size limit, later calls return the reason and the
+// attempt fails. A crash or cancellation may lose the last items; readers never saw those.
+//
+// A replayed workflow skips the calls that it has already made outside of its steps. A
+// retried step, or a retried run without steps, appends its items again.
+//
+// Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
+// [ErrPayloadTooLarge], [ErrLeaseLost], [ErrCanceled], [ErrFormatLevel].
+func (s Stream[T]) Append(ctx context.Context, v T) error {
+	if err := appendItem(ctx, s.name, v); err != nil {
+		return opError(err, "append to stream %q", s.name)
+	}
+	return nil
+}
+
+func appendItem(ctx context.Context, stream string, v any) error {
+	x := worker.Current(ctx)
+	if x == nil {
+		return errNoHandler
+	}
+	var limit int
+	switch host := x.Host().(type) {
+	case *Scheduler:
+		limit = componentsOf(host).cfg.MaxPayload
+	case remoteWorkflowClient:
+		limit = host.MaxPayload()
+	default:
+		return errNoHandler
+	}
+	if err := runspec.CheckName("stream name", stream); err != nil {
+		return err
+	}
+	value, err := json.Marshal(v)
+	if err != nil {
+		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
+	}
+
+	item := store.StreamItem{Stream: stream}
+	add := func(ctx context.Context) (err error) {
+		if item.Value, err = x.Seal(ctx, value); err != nil {
+			return err
+		}
+		if len(item.Value) > limit {
+			return runspec.PayloadTooLarge("item", len(item.Value), limit)
+		}
+		return x.Append(ctx, item)
+	}
+	f, isWorkflow := x.Flow(nil).(*workflowAttempt)
+	if !isWorkflow {
+		return add(ctx)
+	}
+	if item.Step = f.InlineStepName(ctx); item.Step != "" {
+		return add(ctx)
+	}
+
+	// A replay counts the calls, so one must not fail in only some executions.
+	if err := add(context.WithoutCancel(ctx)); err != nil {
+		return f.Check(ctx, err)
+	}
+	return nil
+}
+
+// Read yields a run's items from offset on, and waits for new ones until the run has
+// finished, whatever its outcome. It does not follow [Task.ContinueAsNew]. A stream to
+// which nothing was appended is empty.
+//
+// An error ends the iteration. To resume, on any node, pass the last item's Offset plus
+// one. c must be a [*Scheduler] or a remote client, which fails over by itself.
+//
+// Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
+func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
+	return func(yield func(StreamItem[T], error) bool) {
+		fail := func(err error) { yield(StreamItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
+		reader, ok := c.(StreamReader)
+		if !ok {
+			fail(fmt.Errorf("the client (%T) does not implement StreamReader: %w", c, ErrInvalid))
+			return
+		}
+
+		var owner Run // for the codec
+		for raw, err := range reader.ReadStream(ctx, run, s.name, offset) {
+			if err == nil && owner.ID != run && c.Codec() != nil {
+				owner, err = c.Get(ctx, run)
+			}
+			if err != nil {
+				yield(StreamItem[T]{}, err)
+				return
+			}
+
+			item := StreamItem[T]{Offset: raw.Offset, Run: raw.Run, Step: raw.Step, Attempt: raw.Attempt}
+			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
+			if err != nil {
+				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
+				return
+			}
+			if err := json.Unmarshal(plain, &item.Value); err != nil {
+				fail(fmt.Errorf("decode item %d: %w: %w", raw.Offset, ErrInvalid, err))
+				return
+			}
+			if !yield(item, nil) {
+				return
+			}
+		}
+	}
+}
+
+// A StreamReader is a [Client] that supports [Stream.Read].
+type StreamReader interface {
+	// ReadStream is like [Stream.Read], but yields the values as they are stored, without
+	// applying the codec.
+	ReadStream(ctx context.Context, run RunID, name string, offset int64) iter.Seq2[StreamItem[json.RawMessage], error]
+}
+
+// ReadStream implements [StreamReader].
+func (s *Scheduler) ReadStream(ctx context.Context, run RunID, name string, offset int64) iter.Seq2[StreamItem[json.RawMessage], error] {
+	return func(yield func(StreamItem[json.RawMessage], error) bool) {
+		fail := func(err error) {
+			yield(StreamItem[json.RawMessage]{}, opError(err, "read stream %q of run %v", name, run))
+		}
+		if err := s.checkAndSync(ctx); err != nil {
+			fail(err)
+			return
+		}
+		reader, err := componentsOf(s).node.Runs.OpenStream(ctx, store.RunID(run), name, offset)
+		if err != nil {
+			fail(err)
+			return
+		}
+		for item, err := range reader.All(ctx) {
+			if err != nil {
+				fail(err)
+				return
+			}
+			if !yield(StreamItem[json.RawMessage]{item.Offset, RunID(item.Run), item.Step, int(item.Attempt), bytes.Clone(item.Value)}, nil) {
+				return
+			}
+		}
+	}
+}
