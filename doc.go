@@ -57,7 +57,7 @@
 //
 // To operate the scheduler:
 //
-//   - Queries: [Scheduler.Get], [Scheduler.Runs], [Scheduler.Count],
+//   - Queries: [Scheduler.Get], [Task.Find], [Watch], [Scheduler.Runs], [Scheduler.Count],
 //     [Scheduler.Ticks], [Scheduler.Logs], [Scheduler.Events]
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
 //     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider]

@@ -330,6 +330,7 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 		annotate(&err, format, args...)
 		return err
 	},
+	Lookup:   func(s *Scheduler) bridge.RunLookup[Run] { return localLookup{s} },
 	Replay:   replay,
 	Settings: func(s *Scheduler) []bridge.Setting { return componentsOf(s).cfg.settings() },
 })

@@ -9,7 +9,7 @@ import (
 )
 
 // Publish stores v, as JSON, as the state of the calling handler's run. It replaces
-// the previous value and appears in [Run].Published, the HTTP API and the console.
+// the previous value and appears in [Watch], [Run].Published, the HTTP API and the console.
 // Unlike [Execution.Progress], it stays visible while the handler is suspended, and
 // after the run has finished or is retried.
 //

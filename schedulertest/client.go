@@ -20,6 +20,8 @@ import (
 // It is backed by an in-memory scheduler without workers, so it rejects the same calls
 // with the same errors, and applies [scheduler.Unique] and [scheduler.Debounce].
 type Client struct {
+	lookupProvider
+
 	tb      testing.TB
 	sched   *scheduler.Scheduler
 	anyTask bool // the options name no tasks
@@ -54,7 +56,8 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	})
 
 	anyTask := slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithTasks" && o.Usual })
-	return &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
+	lookup := bridge.ProvideLookup[scheduler.Run](recordedLookup{internals.Lookup(s), s})
+	return &Client{lookupProvider: lookup, tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
 }
 
 // Runs returns the runs that were enqueued, oldest first, with their inputs decoded by

@@ -66,6 +66,8 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
 
+	Lookup func(Scheduler) RunLookup[Run]
+
 	// Error returns the public form of a node error, prefixed with the formatted
 	// operation, or nil if err is nil.
 	Error func(err error, format string, args ...any) error

@@ -24,6 +24,7 @@ func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []stor
 	n.waiters.notify(events)
 	n.Runs.streamWaiters.notify(events)
 	n.Runs.streamWaiters.notifyAppends(b, results)
+	n.Runs.watchers.notifyChanged(events)
 	n.permits.notify(events)
 	n.purger.noteEvents(events)
 

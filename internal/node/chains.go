@@ -18,6 +18,11 @@ func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, er
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
 	}
+	return r.latest(id)
+}
+
+// latest is like [RunService.Latest], but does not wait for this node to catch up.
+func (r *RunService) latest(id store.RunID) (*store.Run, error) {
 	for origin := id; ; {
 		if run := r.liveSuccessor(origin); run != nil {
 			return r.load(run)

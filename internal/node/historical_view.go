@@ -140,6 +140,7 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	view.Triggers.evaluator.Start(ctx)
 	view.waiters.close() // unfinished runs never finish here
 	view.Runs.streamWaiters.close()
+	view.Runs.watchers.close()
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,

@@ -24,6 +24,7 @@ type RunService struct {
 	replica    *Replica
 	peers      *PeerClient
 	waiters    *runWaiters
+	watchers   runWaiters // of published state; see [RunService.NextState]
 	deadlocks  *deadlockDetector
 	retryAfter retryAfterEstimator
 	ids        IDGenerator

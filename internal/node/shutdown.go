@@ -101,6 +101,7 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 	}
 	n.waiters.close()
 	n.Runs.streamWaiters.close()
+	n.Runs.watchers.close()
 	return err
 }
 

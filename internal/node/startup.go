@@ -116,6 +116,7 @@ func (n *Node) setup() cluster.Setup {
 		OnReplace: func() {
 			n.waiters.wake()
 			n.Runs.streamWaiters.notifyAll()
+			n.Runs.watchers.notifyAll()
 			n.permits.wakeAll()
 			chansync.Notify(n.purger.wakeup)
 		},

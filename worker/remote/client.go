@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -33,6 +34,8 @@ import (
 // return [scheduler.ErrOutcomeUnknown], except for a single debounced call. It is safe
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
+	lookupProvider
+
 	nodes       *failoverConn
 	ids         *node.IDGenerator
 	member      *worker.Execution // the run of a batch that calls are made for, or nil
@@ -54,6 +57,7 @@ func NewClient(cfg Config) (*Client, error) {
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
+	c.lookupProvider = bridge.ProvideLookup[scheduler.Run](lookupClient{nodes})
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))
 	}

@@ -42,6 +42,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	pb.RegisterRunsServer(to, runsServer{service: svc})
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 	pb.RegisterStreamsServer(to, streamsServer{service: svc})
+	pb.RegisterRunLookupServer(to, lookupServer{service: svc})
 }
 
 // A ServerOption configures access control for [Register].
@@ -58,6 +59,8 @@ type Access struct {
 // [peer.FromContext]. An error rejects the request: a gRPC status is returned as
 // is, and anything else as [codes.PermissionDenied]. Requests in a session are
 // authorized under the name of the worker that opened it. Default: allow all.
+//
+// [scheduler.Task.Find] is authorized as List, and [scheduler.Watch] as Get.
 //
 // Permission to Open includes registering the defaults of the worker's tasks. With this
 // option, workers cannot declare schedules or queues unless [AuthorizeDeclarations] is set.

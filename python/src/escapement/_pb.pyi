@@ -353,6 +353,28 @@ class RunResponse(_Message):
     run: _b.bytes
     def __init__(self, *, run: _b.bytes = ...) -> None: ...
 
+class FindRequest(_Message):
+    task: _b.str
+    key: _b.str
+    tenant: _b.str
+    def __init__(self, *, task: _b.str = ..., key: _b.str = ..., tenant: _b.str = ...) -> None: ...
+
+class FindResponse(_Message):
+    run: _b.bytes
+    def __init__(self, *, run: _b.bytes = ...) -> None: ...
+
+class WatchRequest(_Message):
+    run: _b.bytes
+    fence: _b.int
+    seq: _b.int
+    def __init__(self, *, run: _b.bytes = ..., fence: _b.int = ..., seq: _b.int = ...) -> None: ...
+
+class WatchResponse(_Message):
+    next: WatchRequest
+    publisher: _b.bytes
+    finished: _b.bool
+    def __init__(self, *, next: WatchRequest = ..., publisher: _b.bytes = ..., finished: _b.bool = ...) -> None: ...
+
 class ListRequest(_Message):
     filter: _b.bytes
     def __init__(self, *, filter: _b.bytes = ...) -> None: ...

@@ -3711,6 +3711,231 @@ func (x *RunResponse) GetRun() []byte {
 	return nil
 }
 
+type FindRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Task          string                 `protobuf:"bytes,1,opt,name=task,proto3" json:"task,omitempty"`
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	Tenant        string                 `protobuf:"bytes,3,opt,name=tenant,proto3" json:"tenant,omitempty"` // only this tenant's runs; empty: any tenant's, unless the key is unique per tenant
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindRequest) Reset() {
+	*x = FindRequest{}
+	mi := &file_workers_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindRequest) ProtoMessage() {}
+
+func (x *FindRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindRequest.ProtoReflect.Descriptor instead.
+func (*FindRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *FindRequest) GetTask() string {
+	if x != nil {
+		return x.Task
+	}
+	return ""
+}
+
+func (x *FindRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *FindRequest) GetTenant() string {
+	if x != nil {
+		return x.Tenant
+	}
+	return ""
+}
+
+type FindResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FindResponse) Reset() {
+	*x = FindResponse{}
+	mi := &file_workers_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FindResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FindResponse) ProtoMessage() {}
+
+func (x *FindResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FindResponse.ProtoReflect.Descriptor instead.
+func (*FindResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *FindResponse) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+// WatchRequest is a position in a run's published state. At first, set only run.
+type WatchRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Fence         uint64                 `protobuf:"varint,2,opt,name=fence,proto3" json:"fence,omitempty"`
+	Seq           uint64                 `protobuf:"varint,3,opt,name=seq,proto3" json:"seq,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchRequest) Reset() {
+	*x = WatchRequest{}
+	mi := &file_workers_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchRequest) ProtoMessage() {}
+
+func (x *WatchRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchRequest.ProtoReflect.Descriptor instead.
+func (*WatchRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *WatchRequest) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *WatchRequest) GetFence() uint64 {
+	if x != nil {
+		return x.Fence
+	}
+	return 0
+}
+
+func (x *WatchRequest) GetSeq() uint64 {
+	if x != nil {
+		return x.Seq
+	}
+	return 0
+}
+
+type WatchResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Next          *WatchRequest          `protobuf:"bytes,1,opt,name=next,proto3" json:"next,omitempty"`           // the request to send next, to any node
+	Publisher     []byte                 `protobuf:"bytes,2,opt,name=publisher,proto3" json:"publisher,omitempty"` // if there is a new value: a run as in RunResponse, with only its identity and "published"
+	Finished      bool                   `protobuf:"varint,3,opt,name=finished,proto3" json:"finished,omitempty"`  // no more values follow
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchResponse) Reset() {
+	*x = WatchResponse{}
+	mi := &file_workers_proto_msgTypes[53]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchResponse) ProtoMessage() {}
+
+func (x *WatchResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[53]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchResponse.ProtoReflect.Descriptor instead.
+func (*WatchResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{53}
+}
+
+func (x *WatchResponse) GetNext() *WatchRequest {
+	if x != nil {
+		return x.Next
+	}
+	return nil
+}
+
+func (x *WatchResponse) GetPublisher() []byte {
+	if x != nil {
+		return x.Publisher
+	}
+	return nil
+}
+
+func (x *WatchResponse) GetFinished() bool {
+	if x != nil {
+		return x.Finished
+	}
+	return false
+}
+
 type ListRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Filter        []byte                 `protobuf:"bytes,1,opt,name=filter,proto3" json:"filter,omitempty"` // JSON of a scheduler.RunFilter
@@ -3720,7 +3945,7 @@ type ListRequest struct {
 
 func (x *ListRequest) Reset() {
 	*x = ListRequest{}
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3732,7 +3957,7 @@ func (x *ListRequest) String() string {
 func (*ListRequest) ProtoMessage() {}
 
 func (x *ListRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[50]
+	mi := &file_workers_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3745,7 +3970,7 @@ func (x *ListRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListRequest.ProtoReflect.Descriptor instead.
 func (*ListRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{50}
+	return file_workers_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListRequest) GetFilter() []byte {
@@ -3765,7 +3990,7 @@ type ListResponse struct {
 
 func (x *ListResponse) Reset() {
 	*x = ListResponse{}
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3777,7 +4002,7 @@ func (x *ListResponse) String() string {
 func (*ListResponse) ProtoMessage() {}
 
 func (x *ListResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[51]
+	mi := &file_workers_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3790,7 +4015,7 @@ func (x *ListResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListResponse.ProtoReflect.Descriptor instead.
 func (*ListResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{51}
+	return file_workers_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListResponse) GetRuns() [][]byte {
@@ -3815,7 +4040,7 @@ type CancelResponse struct {
 
 func (x *CancelResponse) Reset() {
 	*x = CancelResponse{}
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3827,7 +4052,7 @@ func (x *CancelResponse) String() string {
 func (*CancelResponse) ProtoMessage() {}
 
 func (x *CancelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[52]
+	mi := &file_workers_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3840,7 +4065,7 @@ func (x *CancelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelResponse.ProtoReflect.Descriptor instead.
 func (*CancelResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{52}
+	return file_workers_proto_rawDescGZIP(), []int{56}
 }
 
 type SignalRequest struct {
@@ -3855,7 +4080,7 @@ type SignalRequest struct {
 
 func (x *SignalRequest) Reset() {
 	*x = SignalRequest{}
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3867,7 +4092,7 @@ func (x *SignalRequest) String() string {
 func (*SignalRequest) ProtoMessage() {}
 
 func (x *SignalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[53]
+	mi := &file_workers_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3880,7 +4105,7 @@ func (x *SignalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalRequest.ProtoReflect.Descriptor instead.
 func (*SignalRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{53}
+	return file_workers_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SignalRequest) GetRun() []byte {
@@ -3923,7 +4148,7 @@ type ExtendedSignal struct {
 
 func (x *ExtendedSignal) Reset() {
 	*x = ExtendedSignal{}
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3935,7 +4160,7 @@ func (x *ExtendedSignal) String() string {
 func (*ExtendedSignal) ProtoMessage() {}
 
 func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[54]
+	mi := &file_workers_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3948,7 +4173,7 @@ func (x *ExtendedSignal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExtendedSignal.ProtoReflect.Descriptor instead.
 func (*ExtendedSignal) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{54}
+	return file_workers_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ExtendedSignal) GetName() string {
@@ -3982,7 +4207,7 @@ type SignalResponse struct {
 
 func (x *SignalResponse) Reset() {
 	*x = SignalResponse{}
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3994,7 +4219,7 @@ func (x *SignalResponse) String() string {
 func (*SignalResponse) ProtoMessage() {}
 
 func (x *SignalResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[55]
+	mi := &file_workers_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4007,7 +4232,7 @@ func (x *SignalResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignalResponse.ProtoReflect.Descriptor instead.
 func (*SignalResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{55}
+	return file_workers_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SignalResponse) GetRun() []byte {
@@ -4036,7 +4261,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4048,7 +4273,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[56]
+	mi := &file_workers_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4061,7 +4286,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{56}
+	return file_workers_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -4102,7 +4327,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4114,7 +4339,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[57]
+	mi := &file_workers_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4127,7 +4352,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{57}
+	return file_workers_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -4151,7 +4376,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4163,7 +4388,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[58]
+	mi := &file_workers_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4176,7 +4401,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{58}
+	return file_workers_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *Fault) GetName() string {
@@ -4226,7 +4451,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4238,7 +4463,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[59]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4251,7 +4476,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{59}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -4284,7 +4509,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4296,7 +4521,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4309,7 +4534,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -4327,7 +4552,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4339,7 +4564,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4352,7 +4577,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
@@ -4655,7 +4880,21 @@ const file_workers_proto_rawDesc = "" +
 	"\x06waiter\x18\x02 \x01(\fR\x06waiter\x12!\n" +
 	"\fwaiter_fence\x18\x03 \x01(\x04R\vwaiterFence\"\x1f\n" +
 	"\vRunResponse\x12\x10\n" +
-	"\x03run\x18\x01 \x01(\fR\x03run\"%\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\"K\n" +
+	"\vFindRequest\x12\x12\n" +
+	"\x04task\x18\x01 \x01(\tR\x04task\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x12\x16\n" +
+	"\x06tenant\x18\x03 \x01(\tR\x06tenant\" \n" +
+	"\fFindResponse\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\"H\n" +
+	"\fWatchRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x14\n" +
+	"\x05fence\x18\x02 \x01(\x04R\x05fence\x12\x10\n" +
+	"\x03seq\x18\x03 \x01(\x04R\x03seq\"z\n" +
+	"\rWatchResponse\x12/\n" +
+	"\x04next\x18\x01 \x01(\v2\x1b.escapement.v1.WatchRequestR\x04next\x12\x1c\n" +
+	"\tpublisher\x18\x02 \x01(\fR\tpublisher\x12\x1a\n" +
+	"\bfinished\x18\x03 \x01(\bR\bfinished\"%\n" +
 	"\vListRequest\x12\x16\n" +
 	"\x06filter\x18\x01 \x01(\fR\x06filter\"6\n" +
 	"\fListResponse\x12\x12\n" +
@@ -4723,7 +4962,10 @@ const file_workers_proto_rawDesc = "" +
 	"\aStreams\x12T\n" +
 	"\vAppendItems\x12!.escapement.v1.AppendItemsRequest\x1a\".escapement.v1.AppendItemsResponse\x12Q\n" +
 	"\n" +
-	"ReadStream\x12 .escapement.v1.ReadStreamRequest\x1a!.escapement.v1.ReadStreamResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"ReadStream\x12 .escapement.v1.ReadStreamRequest\x1a!.escapement.v1.ReadStreamResponse2\x90\x01\n" +
+	"\tRunLookup\x12?\n" +
+	"\x04Find\x12\x1a.escapement.v1.FindRequest\x1a\x1b.escapement.v1.FindResponse\x12B\n" +
+	"\x05Watch\x12\x1b.escapement.v1.WatchRequest\x1a\x1c.escapement.v1.WatchResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -4738,7 +4980,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 69)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
@@ -4793,35 +5035,39 @@ var file_workers_proto_goTypes = []any{
 	(*EnqueueResponse)(nil),     // 50: escapement.v1.EnqueueResponse
 	(*RunRequest)(nil),          // 51: escapement.v1.RunRequest
 	(*RunResponse)(nil),         // 52: escapement.v1.RunResponse
-	(*ListRequest)(nil),         // 53: escapement.v1.ListRequest
-	(*ListResponse)(nil),        // 54: escapement.v1.ListResponse
-	(*CancelResponse)(nil),      // 55: escapement.v1.CancelResponse
-	(*SignalRequest)(nil),       // 56: escapement.v1.SignalRequest
-	(*ExtendedSignal)(nil),      // 57: escapement.v1.ExtendedSignal
-	(*SignalResponse)(nil),      // 58: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),         // 59: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 60: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 61: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 62: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 63: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 64: escapement.v1.RescheduleResponse
-	nil,                         // 65: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 66: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 67: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 68: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 69: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 70: escapement.v1.Assignment.MetaEntry
-	nil,                         // 71: escapement.v1.Assignment.UsesEntry
+	(*FindRequest)(nil),         // 53: escapement.v1.FindRequest
+	(*FindResponse)(nil),        // 54: escapement.v1.FindResponse
+	(*WatchRequest)(nil),        // 55: escapement.v1.WatchRequest
+	(*WatchResponse)(nil),       // 56: escapement.v1.WatchResponse
+	(*ListRequest)(nil),         // 57: escapement.v1.ListRequest
+	(*ListResponse)(nil),        // 58: escapement.v1.ListResponse
+	(*CancelResponse)(nil),      // 59: escapement.v1.CancelResponse
+	(*SignalRequest)(nil),       // 60: escapement.v1.SignalRequest
+	(*ExtendedSignal)(nil),      // 61: escapement.v1.ExtendedSignal
+	(*SignalResponse)(nil),      // 62: escapement.v1.SignalResponse
+	(*LogsRequest)(nil),         // 63: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 64: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 65: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 66: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 67: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 68: escapement.v1.RescheduleResponse
+	nil,                         // 69: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 70: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 71: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 72: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 73: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 74: escapement.v1.Assignment.MetaEntry
+	nil,                         // 75: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	65, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	66, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	67, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	68, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	69, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	70, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	71, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	72, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
 	13, // 5: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
 	14, // 6: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	69, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	73, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
 	19, // 8: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	20, // 9: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	21, // 10: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -4839,8 +5085,8 @@ var file_workers_proto_depIdxs = []int32{
 	32, // 22: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 23: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	27, // 24: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	70, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	71, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	74, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	75, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
 	32, // 27: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 28: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 29: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
@@ -4848,54 +5094,59 @@ var file_workers_proto_depIdxs = []int32{
 	39, // 31: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
 	40, // 32: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
 	49, // 33: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	62, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
-	57, // 35: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
-	39, // 36: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
-	8,  // 37: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
-	16, // 38: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
-	34, // 39: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
-	36, // 40: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
-	38, // 41: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
-	42, // 42: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
-	44, // 43: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
-	46, // 44: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
-	10, // 45: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
-	12, // 46: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
-	48, // 47: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
-	51, // 48: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
-	51, // 49: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
-	53, // 50: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
-	51, // 51: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
-	56, // 52: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	59, // 53: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	63, // 54: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
-	3,  // 55: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
-	5,  // 56: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
-	9,  // 57: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	17, // 58: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	35, // 59: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	37, // 60: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	41, // 61: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	43, // 62: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	45, // 63: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	47, // 64: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	11, // 65: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	15, // 66: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	50, // 67: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	52, // 68: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	52, // 69: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	54, // 70: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	55, // 71: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	58, // 72: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	60, // 73: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	64, // 74: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 75: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 76: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	57, // [57:77] is the sub-list for method output_type
-	37, // [37:57] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	66, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	55, // 35: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
+	61, // 36: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
+	39, // 37: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
+	8,  // 38: escapement.v1.Workers.Open:input_type -> escapement.v1.OpenRequest
+	16, // 39: escapement.v1.Workers.Work:input_type -> escapement.v1.FromWorker
+	34, // 40: escapement.v1.Workers.Report:input_type -> escapement.v1.ReportRequest
+	36, // 41: escapement.v1.Workers.Checkpoint:input_type -> escapement.v1.CheckpointRequest
+	38, // 42: escapement.v1.Workers.Say:input_type -> escapement.v1.SayRequest
+	42, // 43: escapement.v1.Workers.Wait:input_type -> escapement.v1.WaitRequest
+	44, // 44: escapement.v1.Workers.Steps:input_type -> escapement.v1.StepsRequest
+	46, // 45: escapement.v1.Workers.Close:input_type -> escapement.v1.CloseRequest
+	10, // 46: escapement.v1.Declarations.SetDefaults:input_type -> escapement.v1.SetDefaultsRequest
+	12, // 47: escapement.v1.Declarations.Declare:input_type -> escapement.v1.DeclareRequest
+	48, // 48: escapement.v1.Runs.Enqueue:input_type -> escapement.v1.EnqueueRequest
+	51, // 49: escapement.v1.Runs.Get:input_type -> escapement.v1.RunRequest
+	51, // 50: escapement.v1.Runs.Await:input_type -> escapement.v1.RunRequest
+	57, // 51: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
+	51, // 52: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
+	60, // 53: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
+	63, // 54: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	67, // 55: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	3,  // 56: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
+	5,  // 57: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
+	53, // 58: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
+	55, // 59: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
+	9,  // 60: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	17, // 61: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	35, // 62: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	37, // 63: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	41, // 64: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	43, // 65: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	45, // 66: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	47, // 67: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	11, // 68: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	15, // 69: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	50, // 70: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	52, // 71: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	52, // 72: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	58, // 73: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	59, // 74: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	62, // 75: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	64, // 76: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	68, // 77: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 78: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 79: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	54, // 80: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	56, // 81: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	60, // [60:82] is the sub-list for method output_type
+	38, // [38:60] is the sub-list for method input_type
+	38, // [38:38] is the sub-list for extension type_name
+	38, // [38:38] is the sub-list for extension extendee
+	0,  // [0:38] is the sub-list for field type_name
 }
 
 func init() { file_workers_proto_init() }
@@ -4934,9 +5185,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   69,
+			NumMessages:   73,
 			NumExtensions: 0,
-			NumServices:   5,
+			NumServices:   6,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

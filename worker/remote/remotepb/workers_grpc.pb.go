@@ -1204,3 +1204,155 @@ var Streams_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "workers.proto",
 }
+
+const (
+	RunLookup_Find_FullMethodName  = "/escapement.v1.RunLookup/Find"
+	RunLookup_Watch_FullMethodName = "/escapement.v1.RunLookup/Watch"
+)
+
+// RunLookupClient is the client API for RunLookup service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// RunLookup serves clients that find a run by its unique key and follow its published state.
+type RunLookupClient interface {
+	// Find returns the unfinished run with the key, or else the one that finished last. It
+	// fails with the Fault "not_found" if there is none. It is authorized as List.
+	Find(ctx context.Context, in *FindRequest, opts ...grpc.CallOption) (*FindResponse, error)
+	// Watch returns once the run has published a value, continued as new or finished, and
+	// otherwise after 30 s. It is authorized as Get.
+	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (*WatchResponse, error)
+}
+
+type runLookupClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewRunLookupClient(cc grpc.ClientConnInterface) RunLookupClient {
+	return &runLookupClient{cc}
+}
+
+func (c *runLookupClient) Find(ctx context.Context, in *FindRequest, opts ...grpc.CallOption) (*FindResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FindResponse)
+	err := c.cc.Invoke(ctx, RunLookup_Find_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *runLookupClient) Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (*WatchResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(WatchResponse)
+	err := c.cc.Invoke(ctx, RunLookup_Watch_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// RunLookupServer is the server API for RunLookup service.
+// All implementations must embed UnimplementedRunLookupServer
+// for forward compatibility.
+//
+// RunLookup serves clients that find a run by its unique key and follow its published state.
+type RunLookupServer interface {
+	// Find returns the unfinished run with the key, or else the one that finished last. It
+	// fails with the Fault "not_found" if there is none. It is authorized as List.
+	Find(context.Context, *FindRequest) (*FindResponse, error)
+	// Watch returns once the run has published a value, continued as new or finished, and
+	// otherwise after 30 s. It is authorized as Get.
+	Watch(context.Context, *WatchRequest) (*WatchResponse, error)
+	mustEmbedUnimplementedRunLookupServer()
+}
+
+// UnimplementedRunLookupServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedRunLookupServer struct{}
+
+func (UnimplementedRunLookupServer) Find(context.Context, *FindRequest) (*FindResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Find not implemented")
+}
+func (UnimplementedRunLookupServer) Watch(context.Context, *WatchRequest) (*WatchResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Watch not implemented")
+}
+func (UnimplementedRunLookupServer) mustEmbedUnimplementedRunLookupServer() {}
+func (UnimplementedRunLookupServer) testEmbeddedByValue()                   {}
+
+// UnsafeRunLookupServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to RunLookupServer will
+// result in compilation errors.
+type UnsafeRunLookupServer interface {
+	mustEmbedUnimplementedRunLookupServer()
+}
+
+func RegisterRunLookupServer(s grpc.ServiceRegistrar, srv RunLookupServer) {
+	// If the following call panics, it indicates UnimplementedRunLookupServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&RunLookup_ServiceDesc, srv)
+}
+
+func _RunLookup_Find_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FindRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunLookupServer).Find(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RunLookup_Find_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunLookupServer).Find(ctx, req.(*FindRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _RunLookup_Watch_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(WatchRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(RunLookupServer).Watch(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: RunLookup_Watch_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(RunLookupServer).Watch(ctx, req.(*WatchRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// RunLookup_ServiceDesc is the grpc.ServiceDesc for RunLookup service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var RunLookup_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.RunLookup",
+	HandlerType: (*RunLookupServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Find",
+			Handler:    _RunLookup_Find_Handler,
+		},
+		{
+			MethodName: "Watch",
+			Handler:    _RunLookup_Watch_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}
