@@ -40,7 +40,7 @@
 //     [WithMiddleware], and [Scheduler.Add] to register them after New
 //   - Enqueueing: [Task.Enqueue], [Scheduler.EnqueueMany], [Future.Wait], [In],
 //     [Unique], [Debounce], [Scheduler.Reschedule]
-//   - Failures: [Retry], [Timeout], [Permanent], [AtMostOnce], [WithOnFailed]
+//   - Failures: [Retry], [Timeout], [Permanent], [NewError], [AtMostOnce], [WithOnFailed]
 //   - Inside a handler: [Current], [Execution.IdempotencyKey], [Execution.Progress],
 //     [Execution.Checkpoint], [Execution.Logger]
 //   - Schedules: [WithCron], [WithSchedule], [WithScheduleFile], [Cron], [Every],

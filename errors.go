@@ -199,7 +199,7 @@ func (e *RunError) Error() string {
 // Unwrap returns the cause: [ErrCanceled], [ErrExpired], [ErrSkipped],
 // [ErrWorkerLost], [ErrInterrupted], [ErrTimeout] after a [TotalTimeout], or an
 // error with the handler's message. The cause also matches ErrInterrupted whenever
-// [Run].OutcomeUnknown is set.
+// [Run].OutcomeUnknown is set, and carries the run's typed errors for [ErrorType.Match].
 func (e *RunError) Unwrap() error { return e.Err }
 
 func newRunError(r Run) *RunError {

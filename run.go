@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"time"
 
@@ -208,6 +209,11 @@ type Run struct {
 	Panicked  bool              `json:"panicked,omitzero"` // Error is a panic with its stack
 	Attempts  []Attempt         `json:"attempts,omitempty"`
 
+	// ErrorTypes names the [ErrorType] errors that Error stands for. ErrorPayloads is a
+	// read-only JSON object with their payloads by name, encoded like Result.
+	ErrorTypes    []string        `json:"error_types,omitempty"`
+	ErrorPayloads json.RawMessage `json:"error_payloads,omitempty"`
+
 	// PausedUntil is set while the run is paused by [PauseOnFailure]. It is the time at
 	// which the cleanup starts, unless the run is retried, canceled or Paused.
 	PausedUntil time.Time `json:"paused_until,omitzero"`
@@ -330,6 +336,9 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		v.Due = timeOnClock(store.Elapsed, m.ExpireAt, wall, elapsed)
 	}
 	v.UniqueKey, v.Result, v.Error, v.Panicked = m.Unique, m.Result, cmp.Or(m.Error, v.Error), m.Panicked
+	if m.Typed != nil {
+		v.ErrorTypes, v.ErrorPayloads = slices.Clone(m.Typed.Names), m.Typed.Payloads
+	}
 	v.Meta = metaMap(m.Meta)
 	v.OutcomeUnknown = r.OutcomeUnknown()
 	if d := m.Debounce; d != nil {
@@ -411,15 +420,16 @@ type Codec interface {
 	Decode(ctx context.Context, r Run, data []byte) ([]byte, error)
 }
 
-// WithCodec encodes inputs, results, checkpoints, published state and signals
-// before they are stored or sent. Handlers and [Future.Wait] see decoded values.
+// WithCodec encodes inputs, results, checkpoints, published state, signals and the
+// payloads of typed errors before they are stored or sent. Handlers and [Future.Wait] see
+// decoded values.
 // Storage, backups, queries and the console see the encoded form, a JSON string,
 // which [Run.Plain] decodes and [WithMaxPayload] limits.
 //
 // All nodes, remote workers, clients and outboxes of an application need the same
 // codec. Data written before the codec was added remains readable.
 //
-// The codec does not cover names, tenants, keys, [Meta], errors, progress notes,
+// The codec does not cover names, tenants, keys, [Meta], error messages, progress notes,
 // logs, schedule inputs, documents in package records, or signals sent from the console.
 func WithCodec(c Codec) Option {
 	return optionFunc(func(cfg *schedulerConfig) {
@@ -457,8 +467,8 @@ func (s *Scheduler) Codec() Codec {
 	return componentsOf(s).cfg.codec
 }
 
-// Plain returns r with its input, result and published state decoded by the client's
-// [Codec], if it has one.
+// Plain returns r with its input, result, published state and error payloads decoded by
+// the client's [Codec], if it has one.
 func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	if c == nil {
 		return r, fmt.Errorf("scheduler: decode run %v: %w", r.ID, errNoClient)
@@ -470,6 +480,9 @@ func (r Run) Plain(ctx context.Context, c Client) (Run, error) {
 	published, err := worker.Open(ctx, c.Codec(), r, r.Published)
 	if err != nil {
 		return r, fmt.Errorf("scheduler: decode the value that run %v passed to Publish: %w", r.ID, err)
+	}
+	if r.ErrorPayloads, err = r.plainErrorPayloads(ctx, c); err != nil {
+		return r, err
 	}
 	r.Input, r.Published = input, published
 	return r.withDecodedResult(ctx, c)

@@ -157,7 +157,8 @@ func (c Call) from(id RunID, o *stepSettings) Call {
 //
 // An error from f is recorded too, and a replay gets a copy with the same message.
 // The exception is a handler that returns an error before its next step or wait: its
-// next attempt calls f again. The copy has these limits:
+// next attempt calls f again. [ErrorType.Match] works on the copy as on the original,
+// so use it to branch on failures. For other errors, the copy has these limits:
 //
 //   - [errors.Is] matches the errors that the original wrapped, by type and
 //     message. A custom Is method is called on a copy that has the original's

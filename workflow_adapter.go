@@ -83,9 +83,19 @@ func (f *workflowAttempt) Result(ctx context.Context, step *store.Run) ([]byte, 
 	return run.Result, err
 }
 
-func (*workflowAttempt) Failure(step *store.Run) error { return newRunError(publicFinishedRun(step)) }
-func (*workflowAttempt) ValueSpec() *store.Spec        { return &inlineSettings.spec }
-func (f *workflowAttempt) MaxPayload() int             { return f.maxPayload }
+func (f *workflowAttempt) Failure(ctx context.Context, step *store.Run) (stepErr, err error) {
+	if step.TypedErrors() != nil && f.client.Codec() != nil {
+		endCall := f.BeginCall()
+		defer endCall()
+		var cancel func()
+		ctx, cancel = f.attempt.Lasting(ctx) // the caller's deadline must not change an outcome
+		defer cancel()
+	}
+	return publicFinishedRun(step).failure(ctx, f.client)
+}
+
+func (*workflowAttempt) ValueSpec() *store.Spec { return &inlineSettings.spec }
+func (f *workflowAttempt) MaxPayload() int      { return f.maxPayload }
 
 func (*workflowAttempt) FailureWithCause(step *store.Run, cause error) error {
 	return &RunError{Run: RunID(step.ID), Err: cause}

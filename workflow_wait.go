@@ -112,7 +112,11 @@ func awaitYielding(ctx context.Context, client Client, id RunID) (Run, error) {
 
 func (r Run) outcome(ctx context.Context, c Client) ([]byte, error) {
 	if r.State != Succeeded {
-		return nil, newRunError(r)
+		failure, err := r.failure(ctx, c)
+		if err != nil {
+			failure.Err = fmt.Errorf("%w (%w)", failure.Err, err)
+		}
+		return nil, failure
 	}
 	r, err := r.withDecodedResult(ctx, c)
 	return r.Result, err

@@ -211,7 +211,7 @@ func estimateSize(cmd *store.Command) (int, error) {
 // restoresRecords reports whether cmd brings a finished run or its signals back from
 // Storage, which the state machine cannot read.
 func restoresRecords(cmd *store.Command) bool {
-	return cmd.Run != nil && cmd.Run.Row != nil || cmd.Steps != nil && embedsRecords(cmd.Steps)
+	return cmd.Run != nil && cmd.Run.Row != nil || cmd.Steps != nil && (embedsRecords(cmd.Steps) || cmd.Steps.HasTypedErrors())
 }
 
 // estimateStepsSize estimates the encoded size of workflow steps. Most step fields are
@@ -230,7 +230,7 @@ func estimateStepsSize(a *store.AddSteps) int {
 	}
 	for i := range a.Steps {
 		n := &a.Steps[i]
-		size += len(n.Step.Name) + len(n.Run.Input) + len(n.Result) + len(n.Error) + len(n.Step.Needs)*(len(store.RunID{})+2)
+		size += len(n.Step.Name) + len(n.Run.Input) + len(n.Result) + len(n.Error) + n.Typed.Size() + len(n.Step.Needs)*(len(store.RunID{})+2)
 		for _, p := range n.Run.Meta {
 			size += len(p.Key) + len(p.Value)
 		}

@@ -160,6 +160,7 @@ func withApprover(value json.RawMessage, user string) json.RawMessage {
 func (q *apiRequest) runSummary(r scheduler.Run) Run {
 	row := q.runDetail(r)
 	row.Input, row.Result, row.Published, row.UnreadSignals, row.Attempts = nil, nil, nil, nil, nil
+	row.ErrorPayloads = nil
 	row.Error, _, _ = strings.Cut(row.Error, "\n")
 	return row
 }
@@ -178,6 +179,10 @@ func (q *apiRequest) runDetail(r scheduler.Run) Run {
 	if r.Published != nil { // authorized and redacted like a result
 		r.Input, r.Result = nil, r.Published
 		_, v.Published = q.payloads(&r)
+	}
+	if r.ErrorPayloads != nil { // likewise
+		r.Input, r.Result = nil, r.ErrorPayloads
+		_, v.ErrorPayloads = q.payloads(&r)
 	}
 	v.UnreadSignals = slices.Clone(r.UnreadSignals)
 	for i, signal := range r.UnreadSignals { // redacted like a result

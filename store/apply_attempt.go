@@ -133,6 +133,7 @@ func (h *attemptCommandHandler) applyReport(session uint64, rep *Report) Code {
 			n.More = n.cloneMore()
 			n.More.Result = nilIfEmpty(rep.Result)
 			n.More.Checkpoint, n.More.Progress, n.More.Error, n.More.Panicked = nil, nil, "", false
+			n.More.Typed = nil
 		}
 		h.finalizer.finish(r, &n, rep.Outcome)
 		h.finalizer.cancelIfOrphaned(n.ID) // still live if it has pending steps
@@ -177,11 +178,11 @@ func (h *attemptCommandHandler) fail(r, n *Run, rep *Report, final bool) {
 	n.More = n.cloneMore()
 	h.recordEffects(n, r.effectsOf(rep))
 	if rep.Outcome != OutcomeInterrupted { // an interruption is not the run's error
-		n.More.Error, n.More.Panicked = rep.Error, rep.Panicked
+		n.More.Error, n.More.Panicked, n.More.Typed = rep.Error, rep.Panicked, rep.Typed
 	}
 	if r.Spec.AtMostOnce && rep.Outcome != OutcomeUnreadable { // the handler may have started
 		if final = true; rep.Outcome.abandoned() {
-			n.More.Error = outcomeUnknown
+			n.More.Error, n.More.Typed = outcomeUnknown, nil
 		}
 	}
 	if h.AtLevel(Level2) && rep.Outcome != OutcomeInterrupted && rep.Outcome != OutcomeMisfit {

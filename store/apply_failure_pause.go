@@ -123,7 +123,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 	n.beginRetry(h.meta.Elapsed)
 	h.finalizer.keepChildDeadline(&n, r)
 	st := n.editSteps()
-	st.FailurePause, st.Follow, st.Failed = nil, RunID{}, ""
+	st.FailurePause, st.Follow, st.Failed, st.FailedTyped = nil, RunID{}, "", nil
 	w, requested := *r.Waits(), c.Row.Waits()
 	w.Causes, w.Forced, w.ForcedIn = requested.Causes, requested.Forced, requested.ForcedIn
 	st.Waits = w.cloneForRetry()
@@ -152,7 +152,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 	// The handler declares these again if it still needs them.
 	for _, id := range withdrawn {
 		if step := h.runs.LiveRun(id); step != nil {
-			h.finalizer.skip(step, "it was declared after a failure that is being retried")
+			h.finalizer.skip(step, "it was declared after a failure that is being retried", nil)
 		}
 	}
 	return Result{}

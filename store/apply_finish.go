@@ -94,7 +94,7 @@ func (f *runFinalizer) expire(e *Expire) Result {
 
 		n := r.mutableCopy()
 		n.State = Expired
-		n.More.Error = "expired before it started"
+		n.More.Error, n.More.Typed = "expired before it started", nil
 		switch {
 		// A sleep step's start deadline is its wake-up time.
 		case r.Step != nil && r.Step.Kind == StepSleep:
@@ -143,7 +143,7 @@ func (f *runFinalizer) cancelAs(r *Run, reason string, withParent bool) {
 	}
 	n := r.mutableCopy()
 	n.State = Canceled
-	n.More.Error, n.More.EndedWithParent = reason, withParent
+	n.More.Error, n.More.Typed, n.More.EndedWithParent = reason, nil, withParent
 	f.finish(r, &n, OutcomeCanceled)
 }
 
@@ -168,7 +168,7 @@ func (f *runFinalizer) timeOut(r *Run) {
 	if last, _, _ := strings.Cut(n.More.Error, "\n"); last != "" { // keep the last error for diagnosis
 		message += ": " + last
 	}
-	n.More.Error, n.More.Panicked, n.More.TimedOut = message, false, true
+	n.More.Error, n.More.Typed, n.More.Panicked, n.More.TimedOut = message, nil, false, true
 	f.finish(r, &n, OutcomeTimedOut)
 }
 

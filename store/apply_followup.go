@@ -45,9 +45,9 @@ func (f *runFinalizer) stepFinished(n *Run) {
 		switch r := f.runs.LiveRun(other.run); {
 		case r == nil: // already finished
 		case mustSkip && format.SkipReasonKeepsCause.Open(f):
-			f.skip(r, n.FaultWithCause())
+			f.skip(r, n.FaultWithCause(), n.TypedErrors())
 		case mustSkip:
-			f.skip(r, n.Fault())
+			f.skip(r, n.Fault(), nil)
 		case other.run == n.Step.Parent || r.Step.When == StepNow:
 			f.unblock(r)
 		}
@@ -62,10 +62,11 @@ func (f *runFinalizer) stepFinished(n *Run) {
 	n.Step.node = nil
 }
 
-func (f *runFinalizer) skip(r *Run, reason string) {
+// skip finishes step r without starting it. typed comes from the dependency that failed.
+func (f *runFinalizer) skip(r *Run, reason string, typed *TypedErrors) {
 	n := r.mutableCopy()
 	n.State = Skipped
-	n.More.Error = skippedPrefix + reason
+	n.More.Error, n.More.Typed = skippedPrefix+reason, typed
 	f.finish(r, &n, 0)
 }
 
@@ -161,6 +162,9 @@ func (f *runFinalizer) notifyParent(n *Run) {
 				next.More.Error += "; there may be more"
 			}
 		}
+		if requiredFailed {
+			next.More.Steps.FailedTyped = n.TypedErrors() // the cases above have copied Steps
+		}
 		f.runs.publish(parent, &next, EventSteps)
 	}
 
@@ -186,7 +190,7 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 	// A run that delegated its result succeeds only if its steps do.
 	if st := r.Steps(); st.Ending == Succeeded && !st.Follow.IsZero() && st.Failed != "" {
 		n := r.mutableCopy()
-		n.More.Error = st.Failed
+		n.More.Error, n.More.Typed = st.Failed, st.FailedTyped
 		if f.pauseOnFailure(r, &n, 0) {
 			return
 		}
@@ -206,7 +210,7 @@ func (f *runFinalizer) advanceCleanup(id RunID) {
 		case step.unblocked():
 			return // executing or retrying
 		case step.Step.When == StepUndo && !unsuccessful:
-			f.skip(step, "there is nothing to undo")
+			f.skip(step, "there is nothing to undo", nil)
 		case len(r.Steps().Revoked) > 0:
 			return // a canceled handler is still executing
 		default:

@@ -42,7 +42,7 @@ func (f *runFinalizer) finishInherited(r *Run) {
 	if outcome.Crash != nil {
 		n.More.Attempts = []Attempt{*outcome.Crash}
 	}
-	n.More.Result = nilIfEmpty(outcome.Result)
+	n.More.Result, n.More.Typed = nilIfEmpty(outcome.Result), outcome.Typed
 	if outcome.Signal != nil {
 		n.editSteps().Signals = []Signal{*outcome.Signal}
 	}

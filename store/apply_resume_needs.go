@@ -32,7 +32,7 @@ func (h *workflowStepCommandHandler) blockResumed(run RunID, after *NewStep) {
 		return // the command is a duplicate
 	}
 	if after.Skipped != "" {
-		h.finalizer.skip(r, after.Skipped)
+		h.finalizer.skip(r, after.Skipped, after.Typed)
 		return
 	}
 

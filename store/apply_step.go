@@ -203,7 +203,7 @@ func (h *workflowStepCommandHandler) addStep(n *NewStep, spec *Spec, group *work
 		h.finalizer.releaseKeys(step.Parent)
 	}
 	if n.Skipped != "" {
-		h.finalizer.skip(r, n.Skipped)
+		h.finalizer.skip(r, n.Skipped, n.Typed)
 		return
 	}
 	switch step.Kind {

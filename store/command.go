@@ -270,6 +270,8 @@ type Report struct {
 	// Followed is set, that step has finished and Result is its result.
 	Follow   RunID `msg:"w,omitzero"`
 	Followed bool  `msg:"x,omitempty"`
+
+	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
 }
 
 // EndLease revokes the lease of a lost worker. The attempt counts as a crash, or as

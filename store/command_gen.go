@@ -5217,8 +5217,8 @@ func (z *RearmTick) Msgsize() (s int) {
 func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Started == 0 {
 		zb0001Len--
@@ -5263,6 +5263,10 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Followed == false {
 		zb0001Len--
 		zb0001Mask |= 0x2000
+	}
+	if z.Typed == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -5351,6 +5355,19 @@ func (z *Report) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendBool(o, z.Followed)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "te"
+			o = append(o, 0xa2, 0x74, 0x65)
+			if z.Typed == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Typed.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -5471,6 +5488,23 @@ func (z *Report) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Followed")
 				return
 			}
+		case "te":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Typed = nil
+			} else {
+				if z.Typed == nil {
+					z.Typed = new(TypedErrors)
+				}
+				bts, err = z.Typed.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -5489,7 +5523,12 @@ func (z *Report) Msgsize() (s int) {
 	for za0001 := range z.Awaits {
 		s += z.Awaits[za0001].Msgsize()
 	}
-	s += 3 + msgp.BoolSize + 2 + z.Follow.Msgsize() + 2 + msgp.BoolSize
+	s += 3 + msgp.BoolSize + 2 + z.Follow.Msgsize() + 2 + msgp.BoolSize + 3
+	if z.Typed == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Typed.Msgsize()
+	}
 	return
 }
 

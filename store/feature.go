@@ -82,6 +82,7 @@ var features = append([]versionGatedFeature{
 	{"Queue.KeyBreaker", Level2, func(c *Command) bool {
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
+	{"storing a typed error", format.TypedErrors.Level(), usesTypedErrors},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},

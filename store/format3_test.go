@@ -76,6 +76,11 @@ func format3Records() map[string]record {
 	records["wait-concurrent-update"] = &store.WaitUpdate{Concurrent: true, Misuse: misuse}
 	records["wait-concurrent-step"] = &store.StepMore{FinishedAfter: 2}
 
+	typed := &store.TypedErrors{Names: []string{"declined"}, Payloads: []byte(`{"declined":1}`)}
+	records["typed-run"] = &store.RunMore{Typed: typed, Steps: &store.Steps{FailedTyped: typed}}
+	records["typed-report"] = &store.Report{Run: id, Typed: typed}
+	records["typed-step"] = &store.NewStep{Typed: typed, Step: store.Step{More: &store.StepMore{Inherited: &store.InheritedOutcome{Typed: typed}}}}
+
 	return records
 }
 

@@ -161,9 +161,18 @@ type RunMore struct {
 	Effects  Effects             `msg:"ef,omitempty"` // of an at-most-once run; level 3
 	Progress *CheckpointProgress `msg:"cp,omitempty"` // nil without a checkpoint; level 3
 
+	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
+
 	Attempts []Attempt `msg:"a,omitempty"` // the last attempts that did not succeed, oldest first
 	Steps    *Steps    `msg:"st,omitempty"`
 	Streams  *Streams  `msg:"sm,omitempty"` // level 3; see [Run.Streams]
+}
+
+// TypedErrors holds the errors, declared by the application, that a failure wraps. It is
+// immutable, so runs may share it.
+type TypedErrors struct {
+	Names    []string `msg:"n"`           // sorted
+	Payloads []byte   `msg:"p,omitempty"` // JSON object by name, encoded like a result
 }
 
 // Effects specifies whether the side effects of an at-most-once run's last started
@@ -312,7 +321,7 @@ func (r *Run) lastAttempt() *Attempt {
 func (r *Run) storedSize() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
-		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule)
+		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule) + m.Typed.Size()
 		for i := range m.Attempts {
 			n += 48 + len(m.Attempts[i].Error) + len(m.Attempts[i].Worker)
 		}

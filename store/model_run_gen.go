@@ -940,8 +940,8 @@ func (z *Run) Msgsize() (s int) {
 func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(33)
-	var zb0001Mask uint64 /* 33 bits */
+	zb0001Len := uint32(34)
+	var zb0001Mask uint64 /* 34 bits */
 	_ = zb0001Mask
 	if z.Unique == "" {
 		zb0001Len--
@@ -1063,17 +1063,21 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20000000
 	}
-	if z.Attempts == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40000000
 	}
-	if z.Steps == nil {
+	if z.Attempts == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80000000
 	}
-	if z.Streams == nil {
+	if z.Steps == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000000
+	}
+	if z.Streams == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1254,18 +1258,51 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x40000000) == 0 { // if not omitted
-			// string "a"
-			o = append(o, 0xa1, 0x61)
-			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
-			for za0002 := range z.Attempts {
-				o, err = z.Attempts[za0002].MarshalMsg(o)
-				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0002)
-					return
+			// string "te"
+			o = append(o, 0xa2, 0x74, 0x65)
+			if z.Typed == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				// check for omitted fields
+				zb0002Len := uint32(2)
+				var zb0002Mask uint8 /* 2 bits */
+				_ = zb0002Mask
+				if z.Typed.Payloads == nil {
+					zb0002Len--
+					zb0002Mask |= 0x2
+				}
+				// variable map header, size zb0002Len
+				o = append(o, 0x80|uint8(zb0002Len))
+
+				// skip if no fields are to be emitted
+				if zb0002Len != 0 {
+					// string "n"
+					o = append(o, 0xa1, 0x6e)
+					o = msgp.AppendArrayHeader(o, uint32(len(z.Typed.Names)))
+					for za0002 := range z.Typed.Names {
+						o = msgp.AppendString(o, z.Typed.Names[za0002])
+					}
+					if (zb0002Mask & 0x2) == 0 { // if not omitted
+						// string "p"
+						o = append(o, 0xa1, 0x70)
+						o = msgp.AppendBytes(o, z.Typed.Payloads)
+					}
 				}
 			}
 		}
 		if (zb0001Mask & 0x80000000) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendArrayHeader(o, uint32(len(z.Attempts)))
+			for za0003 := range z.Attempts {
+				o, err = z.Attempts[za0003].MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Attempts", za0003)
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
 			// string "st"
 			o = append(o, 0xa2, 0x73, 0x74)
 			if z.Steps == nil {
@@ -1278,7 +1315,7 @@ func (z *RunMore) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x100000000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000000) == 0 { // if not omitted
 			// string "sm"
 			o = append(o, 0xa2, 0x73, 0x6d)
 			if z.Streams == nil {
@@ -1532,22 +1569,81 @@ func (z *RunMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "te":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Typed = nil
+			} else {
+				if z.Typed == nil {
+					z.Typed = new(TypedErrors)
+				}
+				var zb0004 uint32
+				zb0004, bts, err = msgp.ReadMapHeaderBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+				for zb0004 > 0 {
+					zb0004--
+					field, bts, err = msgp.ReadMapKeyZC(bts)
+					if err != nil {
+						err = msgp.WrapError(err, "Typed")
+						return
+					}
+					switch msgp.UnsafeString(field) {
+					case "n":
+						var zb0005 uint32
+						zb0005, bts, err = msgp.ReadArrayHeaderBytes(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Typed", "Names")
+							return
+						}
+						if cap(z.Typed.Names) >= int(zb0005) {
+							z.Typed.Names = (z.Typed.Names)[:zb0005]
+						} else {
+							z.Typed.Names = make([]string, zb0005)
+						}
+						for za0002 := range z.Typed.Names {
+							z.Typed.Names[za0002], bts, err = msgp.ReadStringBytes(bts)
+							if err != nil {
+								err = msgp.WrapError(err, "Typed", "Names", za0002)
+								return
+							}
+						}
+					case "p":
+						z.Typed.Payloads, bts, err = msgp.ReadBytesBytes(bts, z.Typed.Payloads)
+						if err != nil {
+							err = msgp.WrapError(err, "Typed", "Payloads")
+							return
+						}
+					default:
+						bts, err = msgp.Skip(bts)
+						if err != nil {
+							err = msgp.WrapError(err, "Typed")
+							return
+						}
+					}
+				}
+			}
 		case "a":
-			var zb0004 uint32
-			zb0004, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			var zb0006 uint32
+			zb0006, bts, err = msgp.ReadArrayHeaderBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "Attempts")
 				return
 			}
-			if cap(z.Attempts) >= int(zb0004) {
-				z.Attempts = (z.Attempts)[:zb0004]
+			if cap(z.Attempts) >= int(zb0006) {
+				z.Attempts = (z.Attempts)[:zb0006]
 			} else {
-				z.Attempts = make([]Attempt, zb0004)
+				z.Attempts = make([]Attempt, zb0006)
 			}
-			for za0002 := range z.Attempts {
-				bts, err = z.Attempts[za0002].UnmarshalMsg(bts)
+			for za0003 := range z.Attempts {
+				bts, err = z.Attempts[za0003].UnmarshalMsg(bts)
 				if err != nil {
-					err = msgp.WrapError(err, "Attempts", za0002)
+					err = msgp.WrapError(err, "Attempts", za0003)
 					return
 				}
 			}
@@ -1615,9 +1711,19 @@ func (z *RunMore) Msgsize() (s int) {
 	} else {
 		s += z.Progress.Msgsize()
 	}
+	s += 3
+	if z.Typed == nil {
+		s += msgp.NilSize
+	} else {
+		s += 1 + 2 + msgp.ArrayHeaderSize
+		for za0002 := range z.Typed.Names {
+			s += msgp.StringPrefixSize + len(z.Typed.Names[za0002])
+		}
+		s += 2 + msgp.BytesPrefixSize + len(z.Typed.Payloads)
+	}
 	s += 2 + msgp.ArrayHeaderSize
-	for za0002 := range z.Attempts {
-		s += z.Attempts[za0002].Msgsize()
+	for za0003 := range z.Attempts {
+		s += z.Attempts[za0003].Msgsize()
 	}
 	s += 3
 	if z.Steps == nil {
@@ -1687,5 +1793,101 @@ func (z *RunState) UnmarshalMsg(bts []byte) (o []byte, err error) {
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z RunState) Msgsize() (s int) {
 	s = msgp.Uint8Size
+	return
+}
+
+// MarshalMsg implements msgp.Marshaler
+func (z *TypedErrors) MarshalMsg(b []byte) (o []byte, err error) {
+	o = msgp.Require(b, z.Msgsize())
+	// check for omitted fields
+	zb0001Len := uint32(2)
+	var zb0001Mask uint8 /* 2 bits */
+	_ = zb0001Mask
+	if z.Payloads == nil {
+		zb0001Len--
+		zb0001Mask |= 0x2
+	}
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "n"
+		o = append(o, 0xa1, 0x6e)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.Names)))
+		for za0001 := range z.Names {
+			o = msgp.AppendString(o, z.Names[za0001])
+		}
+		if (zb0001Mask & 0x2) == 0 { // if not omitted
+			// string "p"
+			o = append(o, 0xa1, 0x70)
+			o = msgp.AppendBytes(o, z.Payloads)
+		}
+	}
+	return
+}
+
+// UnmarshalMsg implements msgp.Unmarshaler
+func (z *TypedErrors) UnmarshalMsg(bts []byte) (o []byte, err error) {
+	var field []byte
+	_ = field
+	var zb0001 uint32
+	zb0001, bts, err = msgp.ReadMapHeaderBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err)
+		return
+	}
+	for zb0001 > 0 {
+		zb0001--
+		field, bts, err = msgp.ReadMapKeyZC(bts)
+		if err != nil {
+			err = msgp.WrapError(err)
+			return
+		}
+		switch msgp.UnsafeString(field) {
+		case "n":
+			var zb0002 uint32
+			zb0002, bts, err = msgp.ReadArrayHeaderBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Names")
+				return
+			}
+			if cap(z.Names) >= int(zb0002) {
+				z.Names = (z.Names)[:zb0002]
+			} else {
+				z.Names = make([]string, zb0002)
+			}
+			for za0001 := range z.Names {
+				z.Names[za0001], bts, err = msgp.ReadStringBytes(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Names", za0001)
+					return
+				}
+			}
+		case "p":
+			z.Payloads, bts, err = msgp.ReadBytesBytes(bts, z.Payloads)
+			if err != nil {
+				err = msgp.WrapError(err, "Payloads")
+				return
+			}
+		default:
+			bts, err = msgp.Skip(bts)
+			if err != nil {
+				err = msgp.WrapError(err)
+				return
+			}
+		}
+	}
+	o = bts
+	return
+}
+
+// Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
+func (z *TypedErrors) Msgsize() (s int) {
+	s = 1 + 2 + msgp.ArrayHeaderSize
+	for za0001 := range z.Names {
+		s += msgp.StringPrefixSize + len(z.Names[za0001])
+	}
+	s += 2 + msgp.BytesPrefixSize + len(z.Payloads)
 	return
 }

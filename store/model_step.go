@@ -115,6 +115,7 @@ type Steps struct {
 	EndBy       int64 `msg:"se,omitempty"` // of a strict child workflow: the [RunMore].EndBy that its cleanup lifted
 
 	FailurePause *FailurePause `msg:"fp,omitempty"`
+	FailedTyped  *TypedErrors  `msg:"te,omitempty"` // of the step that Failed describes
 }
 
 // A FailurePause is the state of a workflow that has failed, and waits for a retry
@@ -215,6 +216,8 @@ type NewStep struct {
 	Error  string `msg:"e,omitempty"` // of a StepValue that has failed
 
 	Skipped string `msg:"k,omitempty"` // if a dependency has already failed, the reason for creating the step as skipped
+
+	Typed *TypedErrors `msg:"te,omitempty"` // of that dependency; requires format level 3
 
 	// A step that continues an earlier execution takes these from it. They require
 	// format level 3.

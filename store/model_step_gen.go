@@ -581,8 +581,8 @@ func (z FailurePause) Msgsize() (s int) {
 func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(8)
-	var zb0001Mask uint8 /* 8 bits */
+	zb0001Len := uint32(9)
+	var zb0001Mask uint16 /* 9 bits */
 	_ = zb0001Mask
 	if z.Met == 0 {
 		zb0001Len--
@@ -600,13 +600,17 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x20
 	}
-	if z.Checkpoint == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x40
 	}
-	if z.Answer == nil {
+	if z.Checkpoint == nil {
 		zb0001Len--
 		zb0001Mask |= 0x80
+	}
+	if z.Answer == nil {
+		zb0001Len--
+		zb0001Mask |= 0x100
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -648,11 +652,24 @@ func (z *NewStep) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendString(o, z.Skipped)
 		}
 		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "te"
+			o = append(o, 0xa2, 0x74, 0x65)
+			if z.Typed == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Typed.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
 			// string "c"
 			o = append(o, 0xa1, 0x63)
 			o = msgp.AppendBytes(o, z.Checkpoint)
 		}
-		if (zb0001Mask & 0x80) == 0 { // if not omitted
+		if (zb0001Mask & 0x100) == 0 { // if not omitted
 			// string "a"
 			o = append(o, 0xa1, 0x61)
 			if z.Answer == nil {
@@ -723,6 +740,23 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Skipped")
 				return
 			}
+		case "te":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Typed = nil
+			} else {
+				if z.Typed == nil {
+					z.Typed = new(TypedErrors)
+				}
+				bts, err = z.Typed.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
 		case "c":
 			z.Checkpoint, bts, err = msgp.ReadBytesBytes(bts, z.Checkpoint)
 			if err != nil {
@@ -760,7 +794,13 @@ func (z *NewStep) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *NewStep) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Step.Msgsize() + 2 + msgp.Uint32Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.StringPrefixSize + len(z.Skipped) + 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Step.Msgsize() + 2 + msgp.Uint32Size + 2 + msgp.BytesPrefixSize + len(z.Result) + 2 + msgp.StringPrefixSize + len(z.Error) + 2 + msgp.StringPrefixSize + len(z.Skipped) + 3
+	if z.Typed == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Typed.Msgsize()
+	}
+	s += 2 + msgp.BytesPrefixSize + len(z.Checkpoint) + 2
 	if z.Answer == nil {
 		s += msgp.NilSize
 	} else {
@@ -1657,8 +1697,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(21)
-	var zb0001Mask uint32 /* 21 bits */
+	zb0001Len := uint32(22)
+	var zb0001Mask uint32 /* 22 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -1735,6 +1775,10 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.FailurePause == nil {
 		zb0001Len--
 		zb0001Mask |= 0x100000
+	}
+	if z.FailedTyped == nil {
+		zb0001Len--
+		zb0001Mask |= 0x200000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1937,6 +1981,19 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 						o = append(o, 0xa1, 0x6e)
 						o = msgp.AppendUint32(o, z.FailurePause.FailedSteps)
 					}
+				}
+			}
+		}
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+			// string "te"
+			o = append(o, 0xa2, 0x74, 0x65)
+			if z.FailedTyped == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.FailedTyped.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "FailedTyped")
+					return
 				}
 			}
 		}
@@ -2285,6 +2342,23 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "te":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.FailedTyped = nil
+			} else {
+				if z.FailedTyped == nil {
+					z.FailedTyped = new(TypedErrors)
+				}
+				bts, err = z.FailedTyped.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "FailedTyped")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2336,6 +2410,12 @@ func (z *Steps) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.Int64Size + 2 + msgp.Uint32Size
+	}
+	s += 3
+	if z.FailedTyped == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.FailedTyped.Msgsize()
 	}
 	return
 }

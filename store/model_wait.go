@@ -67,7 +67,7 @@ type WaitUpdate struct {
 	// stopped, because their parent was retried.
 	Resume []RunCommand `msg:"r,omitempty"`
 	// ResumeAfter replaces the dependencies of the children in Resume when the
-	// retry repeats some of them. Only Run.ID, Step.Needs, Met and Skipped apply.
+	// retry repeats some of them. Only Run.ID, Step.Needs, Met, Skipped and Typed apply.
 	ResumeAfter []NewStep `msg:"a,omitempty"`
 
 	Guard   *WaitGuard     `msg:"g,omitempty"`
@@ -200,6 +200,8 @@ type InheritedOutcome struct {
 	Error    string   `msg:"e,omitempty"`
 	TimedOut bool     `msg:"t,omitempty"` // see [RunMore]
 	Crash    *Attempt `msg:"c,omitempty"` // the last attempt, if it lost its worker
+
+	Typed *TypedErrors `msg:"te,omitempty"` // of Error; level 3
 
 	Result []byte  `msg:"v,omitempty"` // if State is Succeeded
 	Signal *Signal `msg:"g,omitempty"` // that a [StepSignal] received; see [Run.Answer]

@@ -203,8 +203,8 @@ func (z *HeldSignal) Msgsize() (s int) {
 func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.Error == "" {
 		zb0001Len--
@@ -218,13 +218,17 @@ func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x8
 	}
-	if z.Result == nil {
+	if z.Typed == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10
 	}
-	if z.Signal == nil {
+	if z.Result == nil {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Signal == nil {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -262,11 +266,24 @@ func (z *InheritedOutcome) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x10) == 0 { // if not omitted
+			// string "te"
+			o = append(o, 0xa2, 0x74, 0x65)
+			if z.Typed == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Typed.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x20) == 0 { // if not omitted
 			// string "v"
 			o = append(o, 0xa1, 0x76)
 			o = msgp.AppendBytes(o, z.Result)
 		}
-		if (zb0001Mask & 0x20) == 0 { // if not omitted
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
 			// string "g"
 			o = append(o, 0xa1, 0x67)
 			if z.Signal == nil {
@@ -336,6 +353,23 @@ func (z *InheritedOutcome) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "te":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Typed = nil
+			} else {
+				if z.Typed == nil {
+					z.Typed = new(TypedErrors)
+				}
+				bts, err = z.Typed.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Typed")
+					return
+				}
+			}
 		case "v":
 			z.Result, bts, err = msgp.ReadBytesBytes(bts, z.Result)
 			if err != nil {
@@ -378,6 +412,12 @@ func (z *InheritedOutcome) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += z.Crash.Msgsize()
+	}
+	s += 3
+	if z.Typed == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Typed.Msgsize()
 	}
 	s += 2 + msgp.BytesPrefixSize + len(z.Result) + 2
 	if z.Signal == nil {

@@ -30,6 +30,13 @@ func unstarted(cause error) store.Outcome {
 // conclude cancels the handler's context and builds the attempt's report. The report's
 // Outcome is 0 if the lease was lost.
 func (x *Execution) conclude(result []byte, err error, now clockReading) store.Report {
+	var typed *store.TypedErrors
+	switch { // the codec needs the context, so this precedes close
+	case x.Left() && x.steps.why != nil:
+		typed, x.steps.why = x.encodeTypedErrors(x.steps.why)
+	case err != nil:
+		typed, err = x.encodeTypedErrors(err)
+	}
 	verdict := x.close(now.at)
 
 	started, received := x.startTime()
@@ -69,7 +76,7 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	}
 
 	if err != nil && rep.Outcome != store.OutcomeSnoozed {
-		rep.Panicked = errors.Is(err, ErrPanic)
+		rep.Panicked, rep.Typed = errors.Is(err, ErrPanic), typed
 		rep.Error = x.errorText(err, verdict, rep.Outcome)
 	}
 	return rep

@@ -113,7 +113,7 @@ func (r *resultReporter) collect(ctx context.Context) []store.Report {
 func batchLen(reports []store.Report) int {
 	size := 0
 	for i := range reports {
-		size += len(reports[i].Result) + len(reports[i].Error)
+		size += len(reports[i].Result) + len(reports[i].Error) + reports[i].Typed.Size()
 		if i == maxBatch || i > 0 && size > maxBatchBytes.Get() {
 			return i
 		}

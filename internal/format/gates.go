@@ -97,3 +97,7 @@ const TaskDefaults Gate = 3
 
 // Streams adds the command with which attempts append items to the streams of their runs.
 const Streams Gate = 3
+
+// TypedErrors stores the names and payloads of declared errors with a failed run, the
+// steps that it skips and the graph that it fails. Before, only the message was stored.
+const TypedErrors Gate = 3

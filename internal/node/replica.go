@@ -5,10 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"slices"
 	"sync"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/suggest"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -276,10 +278,11 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 // reports[i] was rejected because its lease had ended. The slice is nil if all were
 // accepted.
 func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
-	res, err := r.raft.Repeat(ctx, store.Command{
-		Kind:     store.KindComplete,
-		Complete: &store.Complete{Session: session, Reports: reports},
-	})
+	complete := &store.Complete{Session: session, Reports: reports}
+	if err := r.gateTypedErrors(ctx, complete); err != nil {
+		return nil, callError(err)
+	}
+	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: complete})
 	if err != nil || res.Each == nil {
 		return nil, callError(err)
 	}
@@ -288,6 +291,25 @@ func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Re
 		late[i] = code != store.OK
 	}
 	return late, nil
+}
+
+// gateTypedErrors replaces the typed errors in c with a note in the message, if the cluster
+// cannot store them yet. Rejecting the reports would keep their runs leased.
+func (r *Replica) gateTypedErrors(ctx context.Context, c *store.Complete) error {
+	if !c.HasTypedErrors() {
+		return nil
+	}
+	err := r.raft.RequireLevel(ctx, format.TypedErrors.Level(), "storing a typed error")
+	if !errors.Is(err, store.ErrFormatLevel) {
+		return err
+	}
+	c.Reports = slices.Clone(c.Reports) // the caller may send them again
+	for i := range c.Reports {
+		if rep := &c.Reports[i]; rep.Typed != nil {
+			rep.Typed, rep.Error = nil, worker.CutError(fmt.Sprintf("%s (%v)", rep.Error, err))
+		}
+	}
+	return nil
 }
 
 // Checkpoint commits a checkpoint for later attempts. Errors include [worker.ErrLeaseLost].

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -28,6 +29,8 @@ type serializedError struct {
 	Matcher *serializedErrorFields     `json:"matcher,omitempty"`
 
 	Delegates []delegate `json:"delegates,omitempty"`
+
+	Typed typederr.Set `json:"typed,omitempty"` // of the whole tree; only the root has them
 }
 
 // An errorTypeAndMessage identifies an error value across processes.
@@ -48,13 +51,17 @@ var standardTargets = [...]error{
 
 func recordError(err error) *serializedError {
 	budget := maxErrorNodes
-	return recordNode(err, &budget)
+	root := recordNode(err, &budget)
+	root.Typed = typederr.Of(err)
+	return root
 }
 
 func recordNode(err error, budget *int) *serializedError {
 	*budget--
 	if e, ok := err.(*serializedError); ok { //nolint:errorlint // one node at a time
-		return new(*e)
+		r := *e
+		r.Typed = nil
+		return &r
 	}
 
 	r := &serializedError{errorTypeAndMessage: errorKey(err)}
@@ -108,6 +115,9 @@ func plainJSON(v reflect.Value) json.RawMessage {
 }
 
 func (r *serializedError) Error() string { return r.Text }
+
+// TypedErrors implements [typederr.Carrier].
+func (r *serializedError) TypedErrors() typederr.Set { return r.Typed }
 
 func (r *serializedError) Unwrap() []error {
 	errs := make([]error, len(r.Wrapped))

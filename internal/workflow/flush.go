@@ -207,12 +207,13 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 			continue
 		}
 
-		n.Skipped = ""
+		n.Skipped, n.Typed = "", nil
 		met, unmet := make([]store.RunID, 0, len(n.Step.Needs)), []store.RunID(nil)
 		for _, id := range n.Step.Needs {
 			if other := adding[id]; other != nil {
 				if other.Skipped != "" {
 					n.Skipped = t.faultLocked(&store.Run{State: store.Skipped, Step: &other.Step, More: &store.RunMore{Error: other.Skipped}})
+					n.Typed = other.Typed
 				}
 				unmet = append(unmet, id)
 				continue
@@ -229,7 +230,7 @@ func (t *StepTracker) resolveNeedsLocked(ctx context.Context, steps []store.NewS
 				unmet = append(unmet, id)
 				continue
 			case r.State != store.Succeeded:
-				n.Skipped = t.faultLocked(r)
+				n.Skipped, n.Typed = t.faultLocked(r), r.TypedErrors()
 			}
 			met = append(met, id)
 		}

@@ -140,7 +140,7 @@ func (h *stepInheritance) inheritOutcome(ctx context.Context, step *store.Step, 
 	outcome := &store.InheritedOutcome{State: r.State}
 	switch {
 	case r.State != store.Succeeded:
-		outcome.Error, outcome.TimedOut = r.More.Error, r.More.TimedOut
+		outcome.Error, outcome.TimedOut, outcome.Typed = r.More.Error, r.More.TimedOut, r.More.Typed
 		if attempts := r.More.Attempts; len(attempts) > 0 && attempts[len(attempts)-1].Outcome == store.OutcomeCrashed {
 			outcome.Crash = new(attempts[len(attempts)-1])
 		}

@@ -147,9 +147,7 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 		return InlineStepResult{Err: t.abort(ctx, stepErr)}, nil
 	}
 
-	rec := stepFailureRecord{Error: recordError(stepErr), Value: value}
-	n.Error = cmp.Or(rec.Error.Text, "error without a text")
-
+	rec := stepFailureRecord{Value: value}
 	err := t.withLock(ctx, func(logCtx context.Context) (err error) {
 		steps := []stepRef{{id: n.Run.ID}}
 		for _, i := range t.outcomes.wrappedBy(stepErr) {
@@ -160,9 +158,10 @@ func (t *StepTracker) failInline(ctx context.Context, scope *inlineStepScope, n 
 		for _, s := range steps[1:] {
 			rec.Steps = append(rec.Steps, s.id)
 		}
-		if n.Result, err = t.encodeFailure(logCtx, rec); err != nil {
+		if n.Result, stepErr, err = t.recordFailure(logCtx, rec, stepErr); err != nil {
 			return err
 		}
+		n.Error = cmp.Or(errorKey(stepErr).Text, "error without a text")
 
 		t.addInlineLocked(scope, n)
 		t.batch.failedOn.add(goroutineName())

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"strconv"
 
+	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -59,10 +60,21 @@ type stepFailureRecord struct {
 	Steps []store.RunID    `json:"steps,omitempty"` // whose failures the error wraps
 }
 
+// recordFailure encodes rec with the error cause, and returns the error for the handler.
+// That is cause, without its typed errors if they do not fit, so that a replay agrees.
+func (t *StepTracker) recordFailure(ctx context.Context, rec stepFailureRecord, cause error) (data []byte, returned, err error) {
+	rec.Error = recordError(cause)
+	if data, err = t.encodeFailure(ctx, rec); data == nil && err == nil && rec.Error.Typed != nil {
+		return t.recordFailure(ctx, rec, typederr.Drop(cause, store.ErrPayloadTooLarge))
+	}
+	return data, cause, err
+}
+
 // encodeFailure encodes a step's failure, with less detail if it is too large. It
-// returns nil if even the message does not fit.
+// returns nil if even the message and the typed errors do not fit.
 func (t *StepTracker) encodeFailure(ctx context.Context, rec stepFailureRecord) ([]byte, error) {
-	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: &serializedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}}}} {
+	bare := &serializedError{errorTypeAndMessage: errorTypeAndMessage{Text: rec.Error.Text}, Typed: rec.Error.Typed}
+	for _, r := range [...]stepFailureRecord{rec, {Error: rec.Error}, {Error: bare}} {
 		data, err := json.Marshal(r)
 		if err == nil {
 			data, err = t.attempt.Seal(ctx, data)
@@ -123,7 +135,7 @@ func (t *StepTracker) replayFailedWaitLocked(ctx context.Context, scope *inlineS
 // recordFailedWaitLocked buffers the error of a failed wait, so that a replay of the
 // handler gets the same error. subject names what the handler was waiting for.
 func (t *StepTracker) recordFailedWaitLocked(ctx context.Context, scope *inlineStepScope, subject string, cause error) (*returnedStepError, error) {
-	data, err := t.encodeFailure(ctx, stepFailureRecord{Error: recordError(cause)})
+	data, cause, err := t.recordFailure(ctx, stepFailureRecord{}, cause)
 	if err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -62,7 +63,8 @@ func (t *StepTracker) awaitRepeatedNeeds(ctx context.Context, id store.RunID) er
 			return err
 		}
 		if runs[0].State != store.Succeeded {
-			return t.abort(ctx, worker.Permanent(t.host.Failure(runs[0])))
+			stepErr, err := t.host.Failure(ctx, runs[0])
+			return t.abort(ctx, cmp.Or(err, worker.Permanent(stepErr)))
 		}
 	}
 	return nil

@@ -50,8 +50,8 @@ type PublicAPIAdapter interface {
 	// EncodeResult applies the codec, even if the run was canceled.
 	EncodeResult(ctx context.Context, value []byte) ([]byte, error)
 	// Failure returns a new error that describes an unsuccessful step and
-	// unwraps to the reason.
-	Failure(step *store.Run) error
+	// unwraps to the reason. err is set if its typed errors cannot be decoded.
+	Failure(ctx context.Context, step *store.Run) (stepErr, err error)
 	// FailureWithCause is Failure with the given reason.
 	FailureWithCause(step *store.Run, cause error) error
 	// SameInput reports whether an earlier execution of the restarted child workflow

@@ -309,7 +309,9 @@ func (t *StepTracker) observeLocked(ctx context.Context, r *store.Run) (stepErr,
 	if err != nil {
 		return nil, err
 	}
-	stepErr = t.host.Failure(r)
+	if stepErr, err = t.host.Failure(ctx, r); err != nil {
+		return nil, err
+	}
 	t.outcomes.observe(returnedStepError{err: stepErr, text: fmt.Sprintf("step %q: %v", r.Step.Name, errors.Unwrap(stepErr)), steps: steps})
 	return stepErr, nil
 }

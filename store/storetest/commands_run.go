@@ -199,6 +199,9 @@ func (g *Generator) complete(s *store.State) store.Command {
 			rep.Result = []byte(`"done"`)[:6*g.rng.IntN(2)]
 		case rep.Outcome == store.OutcomeFailed:
 			rep.Error, rep.Panicked = "it broke", g.oneIn(3)
+			if format.TypedErrors.Open(s) && rep.Fence%2 == 0 {
+				rep.Typed = &store.TypedErrors{Names: []string{"declined"}, Payloads: []byte(`{"declined":1}`)}
+			}
 		}
 		if g.Steps && r != nil {
 			g.deferToSteps(s, r, &rep)

@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
@@ -51,7 +52,18 @@ func (s *runResultSpool) save(session uint64, reports []store.Report) {
 }
 
 func encodeReports(session uint64, reports []store.Report) ([]byte, error) {
-	return store.EncodeCommand(store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}})
+	c := store.Command{Kind: store.KindComplete, Complete: &store.Complete{Session: session, Reports: reports}}
+	if !c.Complete.HasTypedErrors() {
+		return store.EncodeCommand(c)
+	}
+
+	// Typed errors do not raise the level. An older node must accept the reports without them.
+	untyped := store.Command{Kind: store.KindComplete, Complete: &store.Complete{Reports: slices.Clone(reports)}}
+	for i := range reports {
+		untyped.Complete.Reports[i].Typed = nil
+	}
+	level, _ := untyped.RequiredLevel()
+	return store.EncodeBatch(nil, &store.Batch{Level: level, Commands: []store.Command{c}})
 }
 
 func decodeReports(data []byte) (*store.Complete, error) {

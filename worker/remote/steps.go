@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -306,11 +307,17 @@ func (w workersServer) readSteps(ctx context.Context, q *pb.StepsRequest, data [
 			if n.Step.Kind != store.StepValue {
 				result = outcome.Result
 			}
+			if err := typederr.Check(outcome.Typed, typederr.MaxStoredBytes); err != nil {
+				return nil, err
+			}
 			if outcome.Error = worker.CutError(outcome.Error); outcome.Crash != nil {
 				outcome.Crash.Error = worker.CutError(outcome.Crash.Error)
 			}
 		}
 		if err := errors.Join(runspec.CheckName("step name", n.Step.Name), checkOptionalName("key", n.Run.Key), runspec.CheckPayload(n.Run.Input, n.Run.Meta, w.node.RemoteWorkers.MaxPayload())); err != nil {
+			return nil, err
+		}
+		if err := typederr.Check(n.Typed, typederr.MaxStoredBytes); err != nil {
 			return nil, err
 		}
 		if limit := w.node.RemoteWorkers.MaxPayload(); len(result) > limit {
@@ -367,6 +374,11 @@ func (w workersServer) checkWaits(u *store.WaitUpdate) error {
 	}
 	if len(u.Unread) > 0 {
 		return fmt.Errorf("only a node can add the unread signals of a restarted workflow: %w", scheduler.ErrInvalid)
+	}
+	for i := range u.ResumeAfter {
+		if err := typederr.Check(u.ResumeAfter[i].Typed, typederr.MaxStoredBytes); err != nil {
+			return err
+		}
 	}
 	var values [][]byte
 	if u.Next != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/session"
+	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -213,6 +214,10 @@ func (w workersServer) check(r *store.Report) error {
 	}
 	if len(r.Result) > 0 && !json.Valid(r.Result) {
 		return fmt.Errorf("the result is not JSON: %w", scheduler.ErrInvalid)
+	}
+
+	if err := typederr.Check(r.Typed, w.node.RemoteWorkers.MaxPayload()); err != nil { // the failure itself is valid
+		r.Typed, r.Error = nil, typederr.Drop(errors.New(r.Error), err).Error()
 	}
 
 	// The report is ignored if the run really was canceled. If it is applied, the

@@ -694,6 +694,8 @@ export type Run = {
   debounced_calls?: number;
   due?: string;
   error?: string;
+  error_payloads?: unknown;
+  error_types?: Array<string>;
   failed_attempts?: number;
   failed_cleanup?: Array<FailedCleanup>;
   failed_in_a_row?: number;
@@ -826,6 +828,8 @@ export type Step = {
   debounced_calls?: number;
   due?: string;
   error?: string;
+  error_payloads?: unknown;
+  error_types?: Array<string>;
   failed_attempts?: number;
   failed_cleanup?: Array<FailedCleanup>;
   failed_in_a_row?: number;
