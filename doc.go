@@ -48,6 +48,7 @@
 //   - Workflows: [Task.Step], [Step], [Sleep], [WaitAll], [WaitAny], [NewSignal],
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
+//   - Requests to a workflow: [NewUpdate], [Update.Call], [Request.Reply]
 //
 // To control where and when it runs:
 //

@@ -21,6 +21,7 @@ import (
 //   - a step that was skipped because the failed step was its dependency
 //   - a workflow that returned such an error, or a [WithGraph] run that it failed
 //   - an inline [Step], also on replay
+//   - an [Update.Call] that was rejected with it
 //
 // The payload is stored as JSON, and encoded by [WithCodec]. Until the cluster is at format
 // level 3, a failed run stores only the message, followed by that of [ErrFormatLevel].

@@ -209,7 +209,7 @@ func newRunError(r Run) *RunError {
 		e.Err = ErrWorkerLost
 	case r.State == Canceled:
 		e.Err = ErrCanceled
-	case r.State == Expired && r.Signal != "":
+	case r.State == Expired && (r.Signal != "" || r.Update != ""):
 		e.Err = rewordedError{ErrExpired, r.Error}
 	case r.State == Expired:
 		e.Err = ErrExpired

@@ -190,9 +190,15 @@ type Run struct {
 	// read-only.
 	Published json.RawMessage `json:"published,omitempty"`
 
-	// StepKind is "inline", "signal" or "timer" for those steps, "marker" for one
-	// that records the outcome of a wait or a [Version], and empty otherwise.
+	// StepKind is "inline", "signal", "update", "reply" or "timer" for those steps,
+	// "marker" for one that records the outcome of a wait or a [Version], and empty otherwise.
 	StepKind string `json:"step_kind,omitzero"`
+
+	// Update is the name of the [Update] that the step receives or replies to. If a
+	// reply is Rejected, its Result is an object with the error's "message" and, if it
+	// has typed errors, "error_payloads".
+	Update   string `json:"update,omitzero"`
+	Rejected bool   `json:"rejected,omitzero"`
 
 	UnreadSignals []UnreadSignal `json:"unread_signals,omitempty"`
 	ContinuedAs   RunID          `json:"continued_as,omitzero"` // see [Task.ContinueAsNew]
@@ -301,8 +307,13 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		v.Parent, v.Step, v.StepNumber, v.Needs = RunID(r.Step.Parent), r.Step.Name, int(r.Step.Number), runIDs(r.Step.Needs)
 		v.Undo, v.Finally = r.Step.When == store.StepUndo, r.Step.When == store.StepFinally
 		v.UndoWithParent = r.Step.UndoWithParent
-		v.StepKind = stepKind(r.Step)
-		if r.Step.Kind == store.StepSignal {
+		v.StepKind = stepKind(r)
+		switch reply := r.Step.Reply(); {
+		case reply != nil:
+			v.Update, v.Rejected = reply.Update, reply.Rejected
+		case r.IsUpdateWait():
+			v.Update, _ = store.UpdateName(r.Spec.Task)
+		case r.IsSignalWait():
 			v.Signal = r.Spec.Task
 		}
 	}
@@ -420,7 +431,7 @@ type Codec interface {
 	Decode(ctx context.Context, r Run, data []byte) ([]byte, error)
 }
 
-// WithCodec encodes inputs, results, checkpoints, published state, signals and the
+// WithCodec encodes inputs, results, checkpoints, published state, signals, updates and the
 // payloads of typed errors before they are stored or sent. Handlers and [Future.Wait] see
 // decoded values.
 // Storage, backups, queries and the console see the encoded form, a JSON string,

@@ -303,6 +303,9 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	Reschedule: func(id store.RunID, opts any) (*store.Reschedule, error) {
 		return newReschedule(RunID(id), opts.([]RunOption))
 	},
+	SendRequest: func(ctx context.Context, s *Scheduler, req any) (store.RunID, error) {
+		return s.sendRequest(ctx, req.(SignalRequest))
+	},
 	Task:        func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
 	Defaults:    func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },
 	Reconciler:  func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },

@@ -62,22 +62,27 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 	if err != nil {
 		return Future[T]{err: opError(err, "signal %q", sig.name)}
 	}
-	o := newStepSettings(opts)
-	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape}
-
-	var id store.RunID
-	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
-	if err == nil {
-		decoder := sig.decoder(f.client.Codec())
-		if o.validateAfterReturn {
-			decoder.Guard = store.GuardReplay
-		}
-		id, err = f.DeclareSignal(ctx, n, spec, decoder)
-	}
+	id, err := sig.declare(ctx, f, name, opts)
 	if err != nil {
 		return Future[T]{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
 	}
-	return Future[T]{client: f.client, id: RunID(id)}
+	return Future[T]{client: f.client, id: id}
+}
+
+func (sig Signal[T]) declare(ctx context.Context, f *workflowAttempt, name string, opts []StepOption) (RunID, error) {
+	o := newStepSettings(opts)
+	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape}
+	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
+	if err != nil {
+		return RunID{}, err
+	}
+
+	decoder := sig.decoder(f.client.Codec())
+	if o.validateAfterReturn {
+		decoder.Guard = store.GuardReplay
+	}
+	id, err := f.DeclareSignal(ctx, n, spec, decoder)
+	return RunID(id), err
 }
 
 // ValidateAfterReturn makes [Signal.Receive] fully decode a signal that arrives after
@@ -136,7 +141,7 @@ func (sig Signal[T]) WithKey(key string) Signal[T] {
 // cluster does not support [Signal.WithKey] yet; the common write errors listed in
 // the package documentation.
 func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
-	value, err := sig.encode(ctx, c, v)
+	value, err := marshalSignal(ctx, c, v)
 	if err != nil {
 		return opError(err, "signal %q", sig.name)
 	}
@@ -162,14 +167,14 @@ func (sig Signal[T]) Send(ctx context.Context, c Client, run RunID, v T) error {
 // finished run still holds the key or ID; [ErrFormatLevel]; any error from
 // [Signal.Send] and [Scheduler.Enqueue].
 func (sig Signal[T]) SendOrStart(ctx context.Context, c Client, call Call, v T) (RunID, error) {
-	value, err := sig.encode(ctx, c, v)
+	value, err := marshalSignal(ctx, c, v)
 	if err != nil {
 		return RunID{}, opError(err, "signal %q", sig.name)
 	}
 	return sig.send(ctx, c, SignalRequest{Start: &call, Value: value})
 }
 
-func (sig Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) {
+func marshalSignal[T any](ctx context.Context, c Client, v T) ([]byte, error) {
 	if c == nil {
 		return nil, errNoClient
 	}
@@ -188,9 +193,21 @@ func (sig Signal[T]) encode(ctx context.Context, c Client, v T) ([]byte, error) 
 func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ RunID, err error) {
 	ctx = callerContext(ctx, c)
 	sender, ok := c.(SignalSender)
-	switch {
-	case !ok:
+	if ok {
+		err = req.seal(ctx, c)
+	} else {
 		err = fmt.Errorf("client %T does not implement SignalSender: %w", c, ErrInvalid)
+	}
+	if err != nil {
+		return RunID{}, opError(err, "signal %q", sig.name)
+	}
+	req.Name, req.Key = sig.name, sig.key
+	return sender.SendSignal(ctx, req)
+}
+
+// seal encodes req.Value with the client's codec.
+func (req *SignalRequest) seal(ctx context.Context, c Client) (err error) {
+	switch {
 	case req.Start == nil:
 		req.Value, err = encodeSignal(ctx, c, req.Run, req.Value)
 	case req.Start.err == nil && req.Start.settings != nil: // otherwise SendSignal reports it
@@ -199,11 +216,7 @@ func (sig Signal[T]) send(ctx context.Context, c Client, req SignalRequest) (_ R
 			ID: RunID(set.id), Task: set.spec.Task, Queue: set.spec.Queue, Tenant: set.spec.Tenant, Meta: metaMap(set.meta), UniqueKey: set.unique,
 		}, req.Value)
 	}
-	if err != nil {
-		return RunID{}, opError(err, "signal %q", sig.name)
-	}
-	req.Name, req.Key = sig.name, sig.key
-	return sender.SendSignal(ctx, req)
+	return err
 }
 
 // encodeSignal encodes a signal value with the client's codec. It fetches the
@@ -219,8 +232,8 @@ func encodeSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte
 	return worker.Seal(ctx, c.Codec(), run, value)
 }
 
-// A SignalRequest sends an untyped signal to an existing or new run. Exactly one of
-// Run and Start is set.
+// A SignalRequest sends an untyped signal or update to an existing or new run. Exactly
+// one of Run and Start is set.
 type SignalRequest struct {
 	Run   RunID // see [Signal.Send]
 	Start *Call // see [Signal.SendOrStart]
@@ -258,27 +271,35 @@ func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, e
 }
 
 func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id store.RunID, err error) {
-	if err := s.checkAndSync(ctx); err != nil {
-		return id, err
+	if update, ok := store.UpdateName(req.Name); ok {
+		return id, fmt.Errorf("the name is reserved for update %q, which must be called instead: %w", update, ErrInvalid)
 	}
-	cfg := componentsOf(s).cfg
-	if err := req.validate(cfg.MaxPayload); err != nil {
-		return id, err
-	}
-	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
-	if req.Start == nil {
-		return componentsOf(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
-	}
-
-	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
-	if err == nil {
-		err = node.EncodeInputs(ctx, cfg.Codec, e, cfg.MaxPayload)
-	}
+	start, err := s.prepareSignal(ctx, req)
 	if err != nil {
 		return id, err
 	}
-	e.Signal = &signal
-	return componentsOf(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), e)
+	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
+	if start == nil {
+		return componentsOf(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
+	}
+	start.Signal = &signal
+	return componentsOf(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), start)
+}
+
+// prepareSignal validates req, and returns the command that enqueues req.Start, if set.
+func (s *Scheduler) prepareSignal(ctx context.Context, req *SignalRequest) (*store.Enqueue, error) {
+	if err := s.checkAndSync(ctx); err != nil {
+		return nil, err
+	}
+	cfg := componentsOf(s).cfg
+	if err := req.validate(cfg.MaxPayload); err != nil || req.Start == nil {
+		return nil, err
+	}
+	e, err := newEnqueue(ctx, []Call{*req.Start}, cfg.MaxPayload, false)
+	if err != nil {
+		return nil, err
+	}
+	return e, node.EncodeInputs(ctx, cfg.Codec, e, cfg.MaxPayload)
 }
 
 func (req *SignalRequest) validate(maxPayload int) error {
@@ -318,6 +339,9 @@ type UnreadSignal struct {
 	// Undecodable marks a signal that was set aside and will never be read. A run
 	// retains the last eight.
 	Undecodable bool `json:"undecodable,omitzero"`
+
+	// Update marks a request of the [Update] with this name.
+	Update bool `json:"update,omitzero"`
 }
 
 // maxUnreadValues limits the total bytes of signal values in [Run].UnreadSignals, so
@@ -334,7 +358,8 @@ func unreadSignals(r *store.Run) (list []UnreadSignal) {
 			s.Value = nil
 		}
 		budget -= len(s.Value)
-		list = append(list, UnreadSignal{s.Name, s.Value, s.By, timeFromNanos(s.At), i >= len(r.Steps().Signals)})
+		name, update := store.UpdateName(s.Name)
+		list = append(list, UnreadSignal{name, s.Value, s.By, timeFromNanos(s.At), i >= len(r.Steps().Signals), update})
 	}
 	return list
 }

@@ -348,8 +348,12 @@ func (s *Scheduler) checkAndSync(ctx context.Context) error {
 	return workflow.Sync(ctx)
 }
 
-func stepKind(s *store.Step) string {
-	switch {
+func stepKind(r *store.Run) string {
+	switch s := r.Step; {
+	case s.Reply() != nil:
+		return "reply"
+	case r.IsUpdateWait():
+		return "update"
 	case s.Marker:
 		return "marker"
 	case s.Kind == store.StepValue:

@@ -1,7 +1,9 @@
 package schedulertest
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -34,6 +36,7 @@ type Client struct {
 var (
 	_ scheduler.Client       = (*Client)(nil)
 	_ scheduler.SignalSender = (*Client)(nil)
+	_ scheduler.UpdateSender = (*Client)(nil)
 )
 
 // NewClient returns a client that is closed when the test ends.
@@ -155,6 +158,21 @@ func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (s
 		c.record(id)
 	}
 	return id, err
+}
+
+// SendUpdate implements [scheduler.UpdateSender]. It adds the request to a recorded run's
+// UnreadSignals, and returns [scheduler.ErrInvalid] instead of waiting forever for a reply.
+func (c *Client) SendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
+	if req.Start != nil {
+		c.declareTasks(ctx, *req.Start)
+	}
+	req.Key = cmp.Or(req.Key, rand.Text())
+	id, err := internals.SendRequest(ctx, c.sched, req)
+	if recipient = scheduler.RunID(id); err != nil {
+		return recipient, reply, err
+	}
+	c.record(recipient)
+	return recipient, reply, fmt.Errorf("schedulertest: wait for the reply to update %q: a Client executes nothing; use schedulertest.Run: %w", req.Name, scheduler.ErrInvalid)
 }
 
 // Codec returns the codec from the options, or nil.

@@ -27,6 +27,9 @@ func (h *workflowStepCommandHandler) signal(c *SendSignal, author *Author) Resul
 		message.By = author.Name
 	}
 	message.Key, message.Direct = "", r.IsSignalWait() && h.AtLevel(Level2)
+	if message.Request != 0 {
+		return h.request(r, message)
+	}
 	if c.Signal.Key == "" {
 		return h.deliver(r, message)
 	}
@@ -209,6 +212,9 @@ func (r *Run) Answer() *Signal {
 // HasReceived reports whether the run remembers accepting a signal with the
 // same name and idempotency key.
 func (r *Run) HasReceived(message *Signal) bool {
+	if message.Request != 0 {
+		return r.Waits().Requests.accepted(message.Request)
+	}
 	return message.Key != "" && slices.Contains(r.Waits().SignalKeys, message.keyHash())
 }
 
@@ -216,6 +222,7 @@ func (s *Signal) keyHash() uint64 { return xxhash.Sum64String(s.Name + "\x00" + 
 
 func (w *Waits) reject(message Signal) {
 	w.Rejected = appendLatest(w.Rejected, message, maxRejectedSignals)
+	w.Requests = w.Requests.withOutcome(ClosedRequest{ID: message.Request, Undecodable: true})
 }
 
 func appendLatest[T any](list []T, v T, limit int) []T {

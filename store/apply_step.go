@@ -50,6 +50,7 @@ func (h *workflowStepCommandHandler) add(a *AddSteps) Result {
 		st.updateWaits(&WaitUpdate{Handled: a.Waits.Handled, Causes: r.Waits().Causes, Unread: a.Waits.Unread})
 	}
 	st.Added += uint32(len(a.Steps))
+	st.recordReplies(a.Steps)
 	group, nodes := h.stepIndex.ensure(r.ID), make([]stepGraphNode, len(a.Steps))
 	if r.State.Final() {
 		h.amendFinished(&n, a)
@@ -101,7 +102,7 @@ func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "the ID of a step has the time of its run"}
 		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Run.Debounce != nil || n.Step.When != StepNow && n.Step.Kind != StepTask:
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
-		case !n.Step.validInheritance(), !n.validContinuation():
+		case !n.Step.validInheritance(), !n.validContinuation(), !n.validReply():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !h.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}

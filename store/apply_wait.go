@@ -229,11 +229,11 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 		ID: w.Next.Run, Spec: n.Spec, Input: w.Next.Input, Key: n.Key, Clock: Elapsed, Due: f.meta.Elapsed, Created: f.meta.Wall,
 		More: &RunMore{Unique: n.More.Unique, Meta: n.More.Meta, Error: w.Next.Canceled, Steps: &Steps{
 			Signals: st.Signals, Paused: st.Paused,
-			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys},
+			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys, Requests: w.Requests.forSuccessor(st.Signals)},
 		}},
 	}
 	next.setDeadline(next.Due)
-	st.Signals, w.SignalKeys, w.Next, w.ContinuedAs = nil, nil, nil, next.ID
+	st.Signals, w.SignalKeys, w.Requests, w.Next, w.ContinuedAs = nil, nil, nil, nil, next.ID
 	return next
 }
 

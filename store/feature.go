@@ -72,6 +72,8 @@ var features = append([]versionGatedFeature{
 	{"recording how a workflow step is retried", format.StepRetryFacts.Level(), addsStep((*Step).hasRetryFacts)},
 	{"resuming a workflow step from its checkpoint", format.StepKeepsCheckpoint.Level(), addsNewStep(func(n *NewStep) bool { return len(n.Checkpoint) > 0 })},
 	{"StrictRetry", format.StrictRetry.Level(), addsNewStep((*NewStep).continuesStrictly)},
+	{"calling a workflow update", format.Updates.Level(), usesUpdates},
+	{"replying to a workflow update", format.Updates.Level(), addsStep(func(s *Step) bool { return s.Reply() != nil })},
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicate runs in a batch enqueue", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},
 	{"Reschedule", Level2, func(c *Command) bool { return c.Kind == KindReschedule }},

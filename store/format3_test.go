@@ -43,6 +43,15 @@ func format3Records() map[string]record {
 		}
 	}
 
+	records["updated_run"] = &store.Run{
+		ID: id(1), Spec: run.Spec,
+		Step: &store.Step{Parent: id(2), Name: "s", More: &store.StepMore{Reply: &store.Reply{Update: "add", Request: 2, Rejected: true}}},
+		More: &store.RunMore{Steps: &store.Steps{
+			Signals: []store.Signal{{Name: store.UpdateSignal("add"), Value: []byte("1"), Request: store.RequestID("add", "k")}},
+			Waits:   &store.Waits{Requests: &store.Requests{Open: []uint64{1}, Closed: []store.ClosedRequest{{ID: 2, Reply: id(3), Undecodable: true}}}},
+		}},
+	}
+
 	meta.Unpurged, meta.Purge, meta.PurgeDue = 1, 2, 3
 	id := store.RunID{1, 2, 3, 4, 5, 6, 0x70, 8, 0x80}
 	retained := store.Spec{Task: "payroll", Queue: "default", Retain: 1, RetainFailed: 2}

@@ -138,6 +138,9 @@ func (c *Command) auditEntry() Change {
 		set(pauseAction(c.Kind == KindPauseRun, "run"), c.Run.ID.String(), "")
 	case KindSignal:
 		set("signal", c.Signal.Run.String(), c.Signal.Signal.Name)
+		if c.Signal.Signal.Request != 0 {
+			n.Action = auditUpdate
+		}
 	case KindRunNow:
 		set("run schedule", c.RunNow.Schedule, "run "+c.RunNow.Run.String())
 	case KindPutSchedule:

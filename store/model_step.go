@@ -167,6 +167,9 @@ type Signal struct {
 	// CheckedFor is the step against whose signal type a node validated the decoded
 	// value; see [State.CheckSignal].
 	CheckedFor RunID `msg:"wc,omitzero"`
+
+	// Request is the [RequestID] of a signal that carries an update. It requires format level 3.
+	Request uint64 `msg:"uq,omitempty"`
 }
 
 // Limits of a run's steps.

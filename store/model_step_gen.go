@@ -1054,8 +1054,8 @@ func (z *SendSignal) Msgsize() (s int) {
 func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(7)
-	var zb0001Mask uint8 /* 7 bits */
+	zb0001Len := uint32(8)
+	var zb0001Mask uint8 /* 8 bits */
 	_ = zb0001Mask
 	if z.By == "" {
 		zb0001Len--
@@ -1076,6 +1076,10 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.CheckedFor.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x40
+	}
+	if z.Request == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x80
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -1116,6 +1120,11 @@ func (z *Signal) MarshalMsg(b []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "CheckedFor")
 				return
 			}
+		}
+		if (zb0001Mask & 0x80) == 0 { // if not omitted
+			// string "uq"
+			o = append(o, 0xa2, 0x75, 0x71)
+			o = msgp.AppendUint64(o, z.Request)
 		}
 	}
 	return
@@ -1181,6 +1190,12 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "CheckedFor")
 				return
 			}
+		case "uq":
+			z.Request, bts, err = msgp.ReadUint64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Request")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1195,7 +1210,7 @@ func (z *Signal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Signal) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize()
+	s = 1 + 2 + msgp.StringPrefixSize + len(z.Name) + 2 + msgp.BytesPrefixSize + len(z.Value) + 2 + msgp.StringPrefixSize + len(z.By) + 2 + msgp.Int64Size + 3 + msgp.StringPrefixSize + len(z.Key) + 3 + msgp.BoolSize + 3 + z.CheckedFor.Msgsize() + 3 + msgp.Uint64Size
 	return
 }
 

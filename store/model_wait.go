@@ -43,6 +43,8 @@ type Waits struct {
 	// Misuse is kept until the handler is next suspended; see [Run.Misuse]. It requires level 3.
 	Misuse *Misuse `msg:"mu,omitempty"`
 
+	Requests *Requests `msg:"uq,omitempty"` // nil until the run gets an update; level 3
+
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists
@@ -189,6 +191,8 @@ type StepMore struct {
 	// execution that the step continues.
 	Due   int64 `msg:"cd,omitempty"`
 	EndBy int64 `msg:"ce,omitempty"`
+	// Reply is set on the marker that holds the reply to an update.
+	Reply *Reply `msg:"ur,omitempty"`
 }
 
 // An InheritedOutcome is how a step ended before its child workflow was restarted by a

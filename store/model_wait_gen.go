@@ -658,8 +658,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(14)
-	var zb0001Mask uint16 /* 14 bits */
+	zb0001Len := uint32(15)
+	var zb0001Mask uint16 /* 15 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -716,6 +716,10 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.EndBy == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
+	}
+	if z.Reply == nil {
+		zb0001Len--
+		zb0001Mask |= 0x4000
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -819,6 +823,19 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "ce"
 			o = append(o, 0xa2, 0x63, 0x65)
 			o = msgp.AppendInt64(o, z.EndBy)
+		}
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "ur"
+			o = append(o, 0xa2, 0x75, 0x72)
+			if z.Reply == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Reply.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Reply")
+					return
+				}
+			}
 		}
 	}
 	return
@@ -996,6 +1013,23 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "EndBy")
 				return
 			}
+		case "ur":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Reply = nil
+			} else {
+				if z.Reply == nil {
+					z.Reply = new(Reply)
+				}
+				bts, err = z.Reply.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Reply")
+					return
+				}
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1020,7 +1054,12 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Inherited.Msgsize()
 	}
-	s += 3 + msgp.ArrayHeaderSize + (len(z.AfterFailures) * (msgp.Uint32Size)) + 3 + z.Winner.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.Int64Size
+	s += 3 + msgp.ArrayHeaderSize + (len(z.AfterFailures) * (msgp.Uint32Size)) + 3 + z.Winner.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3
+	if z.Reply == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Reply.Msgsize()
+	}
 	return
 }
 
@@ -1750,8 +1789,8 @@ func (z *WaitUpdate) Msgsize() (s int) {
 func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(17)
-	var zb0001Mask uint32 /* 17 bits */
+	zb0001Len := uint32(18)
+	var zb0001Mask uint32 /* 18 bits */
 	_ = zb0001Mask
 	if z.Handled == nil {
 		zb0001Len--
@@ -1809,17 +1848,21 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Origin.IsZero() {
+	if z.Requests == nil {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.Next == nil {
+	if z.Origin.IsZero() {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.ContinuedAs.IsZero() {
+	if z.Next == nil {
 		zb0001Len--
 		zb0001Mask |= 0x10000
+	}
+	if z.ContinuedAs.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x20000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -1975,6 +2018,19 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 			}
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "uq"
+			o = append(o, 0xa2, 0x75, 0x71)
+			if z.Requests == nil {
+				o = msgp.AppendNil(o)
+			} else {
+				o, err = z.Requests.MarshalMsg(o)
+				if err != nil {
+					err = msgp.WrapError(err, "Requests")
+					return
+				}
+			}
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o, err = z.Origin.MarshalMsg(o)
@@ -1983,7 +2039,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				return
 			}
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "n"
 			o = append(o, 0xa1, 0x6e)
 			if z.Next == nil {
@@ -1996,7 +2052,7 @@ func (z *Waits) MarshalMsg(b []byte) (o []byte, err error) {
 				}
 			}
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "s"
 			o = append(o, 0xa1, 0x73)
 			o, err = z.ContinuedAs.MarshalMsg(o)
@@ -2290,6 +2346,23 @@ func (z *Waits) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					}
 				}
 			}
+		case "uq":
+			if msgp.IsNil(bts) {
+				bts, err = msgp.ReadNilBytes(bts)
+				if err != nil {
+					return
+				}
+				z.Requests = nil
+			} else {
+				if z.Requests == nil {
+					z.Requests = new(Requests)
+				}
+				bts, err = z.Requests.UnmarshalMsg(bts)
+				if err != nil {
+					err = msgp.WrapError(err, "Requests")
+					return
+				}
+			}
 		case "o":
 			bts, err = z.Origin.UnmarshalMsg(bts)
 			if err != nil {
@@ -2358,6 +2431,12 @@ func (z *Waits) Msgsize() (s int) {
 		s += msgp.NilSize
 	} else {
 		s += 1 + 2 + msgp.Uint64Size + 2 + msgp.StringPrefixSize + len(z.Misuse.Error)
+	}
+	s += 3
+	if z.Requests == nil {
+		s += msgp.NilSize
+	} else {
+		s += z.Requests.Msgsize()
 	}
 	s += 2 + z.Origin.Msgsize() + 2
 	if z.Next == nil {

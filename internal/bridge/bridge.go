@@ -63,6 +63,10 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// Reschedule builds the command for a run and its []RunOption.
 	Reschedule func(id store.RunID, opts any) (*store.Reschedule, error)
 
+	// SendRequest sends the scheduler.SignalRequest of an update, which must have a key,
+	// and returns its recipient without waiting for the reply.
+	SendRequest func(ctx context.Context, s Scheduler, req any) (store.RunID, error)
+
 	Query func(Scheduler, *Filter) *store.Query
 	Run   func(Scheduler, *store.Run) Run
 

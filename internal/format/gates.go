@@ -81,6 +81,10 @@ const StepKeepsCheckpoint Gate = 3
 // repeats no step that succeeded, and continues the others with their deadlines.
 const StrictRetry Gate = 3
 
+// Updates adds signals that expect a reply, the steps that hold the replies, and a run's
+// record of both. Before, a sender could only poll the run's published state.
+const Updates Gate = 3
+
 // SealedHistory lets a node move finished runs from state.db to files of their own, which
 // its snapshots then include. Before, all history stayed in state.db, and earlier releases
 // can install only such snapshots.

@@ -24,6 +24,9 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		if next := r.liveSuccessor(id); next != nil {
 			id = next.ID
 		}
+		if replied, err := r.hasForgottenReply(ctx, id, &signal); replied || err != nil {
+			return id, err
+		}
 		if err := r.checkEncodedSignal(ctx, id, &signal); err != nil {
 			return id, err
 		}

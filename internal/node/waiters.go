@@ -23,6 +23,8 @@ type runWaiters struct {
 	count  atomic.Int64  // number of waiters, readable without mu
 	rescan chan struct{} // signaled when runs may have finished without an event
 
+	replies replyWaiters
+
 	mu     sync.Mutex
 	byRun  map[store.RunID][]chan *store.Run
 	closed bool
@@ -65,6 +67,7 @@ func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
 }
 
 func (w *runWaiters) notify(events []store.Event) {
+	w.replies.notify(events)
 	if w.count.Load() == 0 {
 		return
 	}
@@ -87,6 +90,7 @@ func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
 }
 
 func (w *runWaiters) close() {
+	w.replies.close()
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, list := range w.byRun {
@@ -110,6 +114,7 @@ func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.R
 			return
 		}
 
+		w.replies.wakeAll()
 		w.mu.Lock()
 		ids := slices.Collect(maps.Keys(w.byRun))
 		w.mu.Unlock()

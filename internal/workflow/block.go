@@ -64,7 +64,7 @@ func (t *StepTracker) block(ctx context.Context, runs []*store.Run) (finished bo
 func (t *StepTracker) awaitOnOther(ctx context.Context, runs []*store.Run, resumable bool) (resume func(context.Context) error, err error) {
 	waiting, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(inMemoryTimeout(runs)), cancel: cancel}
+	w := &goroutineWait{steps: runIDs(runs), pinned: !resumable, until: time.Now().Add(t.inMemoryTimeout(runs)), cancel: cancel}
 	t.goroutines.begin(w)
 	defer t.goroutines.end(ctx, w)
 
@@ -88,7 +88,7 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 	var timeout time.Duration
 	s := suspension{runs: runs, recheck: firstRecheck}
 	if err == nil && resumable {
-		timeout = inMemoryTimeout(runs)
+		timeout = t.inMemoryTimeout(runs)
 		if deadline, ok := ctx.Deadline(); ok && !alone { // at the deadline it is too late to look for goroutines
 			timeout = min(timeout, time.Until(deadline)/2)
 		}
@@ -123,14 +123,18 @@ func (t *StepTracker) awaitOnHandler(ctx context.Context, runs []*store.Run, res
 }
 
 // inMemoryTimeout returns the time to wait in memory for one of the steps in runs.
-func inMemoryTimeout(runs []*store.Run) time.Duration {
-	if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, mayFinishSoon) {
+func (t *StepTracker) inMemoryTimeout(runs []*store.Run) time.Duration {
+	if len(runs) > maxAwaitedInMemory.Get() || !slices.ContainsFunc(runs, t.mayFinishSoon) {
 		return 0
 	}
 	return suspendAfter
 }
 
-func mayFinishSoon(r *store.Run) bool {
+func (t *StepTracker) mayFinishSoon(r *store.Run) bool {
+	// Requests tend to come in bursts, and their callers would wait for each replay.
+	if r.IsUpdateWait() {
+		return t.replied.Load()
+	}
 	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)
 }
 

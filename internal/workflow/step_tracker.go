@@ -31,6 +31,7 @@ type StepTracker struct {
 	order      replayOrder
 	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
 	undeclared undeclaredSteps
+	replied    atomic.Bool // this attempt has stored the reply to an update
 
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt

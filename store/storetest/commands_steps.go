@@ -17,6 +17,9 @@ func (g *Generator) addSteps(s *store.State) store.Command {
 		if s.AtLevel(store.Level2) && g.oneIn(2) {
 			value.Key = fmt.Sprint(g.rng.IntN(2))
 		}
+		if format.Updates.Open(s) && g.oneIn(2) {
+			value.Key, value.Request = "", 1+g.rng.Uint64N(3)
+		}
 		return store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: value}}
 	}
 
@@ -83,6 +86,9 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	}
 	if g.Level >= format.StrictRetry.Level() && g.oneIn(4) {
 		g.continueExecution(&n)
+	}
+	if g.Level >= format.Updates.Level() && n.Step.Kind == store.StepValue && n.Error == "" && g.oneIn(2) {
+		n.Step.More = &store.StepMore{Reply: &store.Reply{Update: "add", Request: 1 + g.rng.Uint64N(3)}}
 	}
 	return n
 }

@@ -39,6 +39,7 @@ var wireErrors = []struct {
 	{scheduler.ErrNotFound, "not_found", codes.NotFound},
 	{scheduler.ErrLeaseLost, "lease_lost", codes.FailedPrecondition},
 	{ErrReplaced, "replaced", codes.FailedPrecondition},
+	{scheduler.ErrRunEnded, "run_ended", codes.FailedPrecondition},
 	{scheduler.ErrConflict, "conflict", codes.FailedPrecondition},
 	{scheduler.ErrCorrupt, "corrupt", codes.DataLoss},
 }

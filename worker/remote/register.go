@@ -43,6 +43,7 @@ func Register(to grpc.ServiceRegistrar, s *scheduler.Scheduler, opts ...ServerOp
 	pb.RegisterRunUpdatesServer(to, rescheduleServer{service: svc})
 	pb.RegisterStreamsServer(to, streamsServer{service: svc})
 	pb.RegisterRunLookupServer(to, lookupServer{service: svc})
+	pb.RegisterWorkflowUpdatesServer(to, updateServer{service: svc})
 }
 
 // A ServerOption configures access control for [Register].
@@ -50,7 +51,7 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; WorkflowUpdates service: Update, AwaitReply; Streams service: AppendItems, ReadStream; Declarations service: Declare
 	Worker string   // worker name; "" for a client
 	Tasks  []string // tasks that the worker executes, or that the request enqueues or schedules
 }

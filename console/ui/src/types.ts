@@ -722,6 +722,7 @@ export type Run = {
   progress?: number;
   published?: unknown;
   queue?: string;
+  rejected?: boolean;
   result?: unknown;
   retrying?: boolean;
   schedule?: string;
@@ -741,6 +742,7 @@ export type Run = {
   undone?: boolean;
   unique_key?: string;
   unread_signals?: Array<UnreadSignal>;
+  update?: string;
   warnings?: Array<Warning>;
   worker?: string;
 };
@@ -858,6 +860,7 @@ export type Step = {
   progress?: number;
   published?: unknown;
   queue?: string;
+  rejected?: boolean;
   result?: unknown;
   retrying?: boolean;
   schedule?: string;
@@ -877,6 +880,7 @@ export type Step = {
   undone?: boolean;
   unique_key?: string;
   unread_signals?: Array<UnreadSignal>;
+  update?: string;
   warnings?: Array<Warning>;
   worker?: string;
 };
@@ -1063,6 +1067,7 @@ export type UnreadSignal = {
   by?: string;
   name: string;
   undecodable?: boolean;
+  update?: boolean;
   value?: unknown;
 };
 

@@ -73,6 +73,11 @@ func InternalName(kind, subject string) string {
 	return "$" + kind + " " + subject
 }
 
+// ReplyName returns the name of the step that holds the reply to an update's request.
+func ReplyName(update string, request uint64) string {
+	return fmt.Sprintf("%s #%016x", InternalName("reply", update), request)
+}
+
 // Reasons for giving a signal wait a new step, used in that step's stored name.
 const (
 	AfterRejection   = "retry"  // the old step received a signal that could not be decoded

@@ -405,6 +405,20 @@ class SignalResponse(_Message):
     again: _b.bool
     def __init__(self, *, run: _b.bytes = ..., again: _b.bool = ...) -> None: ...
 
+class UpdateResponse(_Message):
+    run: _b.bytes
+    def __init__(self, *, run: _b.bytes = ...) -> None: ...
+
+class AwaitReplyRequest(_Message):
+    run: _b.bytes
+    name: _b.str
+    key: _b.str
+    def __init__(self, *, run: _b.bytes = ..., name: _b.str = ..., key: _b.str = ...) -> None: ...
+
+class AwaitReplyResponse(_Message):
+    reply: _b.bytes
+    def __init__(self, *, reply: _b.bytes = ...) -> None: ...
+
 class LogsRequest(_Message):
     run: _b.bytes
     attempt: _b.int

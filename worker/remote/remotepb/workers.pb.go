@@ -4249,6 +4249,154 @@ func (x *SignalResponse) GetAgain() bool {
 	return false
 }
 
+type UpdateResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"` // the recipient; empty: nothing was sent, because the previous run is still finishing, so call again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateResponse) Reset() {
+	*x = UpdateResponse{}
+	mi := &file_workers_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateResponse) ProtoMessage() {}
+
+func (x *UpdateResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateResponse.ProtoReflect.Descriptor instead.
+func (*UpdateResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *UpdateResponse) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+type AwaitReplyRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
+	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Key           string                 `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitReplyRequest) Reset() {
+	*x = AwaitReplyRequest{}
+	mi := &file_workers_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitReplyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitReplyRequest) ProtoMessage() {}
+
+func (x *AwaitReplyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitReplyRequest.ProtoReflect.Descriptor instead.
+func (*AwaitReplyRequest) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *AwaitReplyRequest) GetRun() []byte {
+	if x != nil {
+		return x.Run
+	}
+	return nil
+}
+
+func (x *AwaitReplyRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *AwaitReplyRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+type AwaitReplyResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Reply         []byte                 `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"` // the step that holds the reply, as in RunResponse; empty: call again
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AwaitReplyResponse) Reset() {
+	*x = AwaitReplyResponse{}
+	mi := &file_workers_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AwaitReplyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AwaitReplyResponse) ProtoMessage() {}
+
+func (x *AwaitReplyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_workers_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AwaitReplyResponse.ProtoReflect.Descriptor instead.
+func (*AwaitReplyResponse) Descriptor() ([]byte, []int) {
+	return file_workers_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *AwaitReplyResponse) GetReply() []byte {
+	if x != nil {
+		return x.Reply
+	}
+	return nil
+}
+
 type LogsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Run           []byte                 `protobuf:"bytes,1,opt,name=run,proto3" json:"run,omitempty"`
@@ -4261,7 +4409,7 @@ type LogsRequest struct {
 
 func (x *LogsRequest) Reset() {
 	*x = LogsRequest{}
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4273,7 +4421,7 @@ func (x *LogsRequest) String() string {
 func (*LogsRequest) ProtoMessage() {}
 
 func (x *LogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[60]
+	mi := &file_workers_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4286,7 +4434,7 @@ func (x *LogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsRequest.ProtoReflect.Descriptor instead.
 func (*LogsRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{60}
+	return file_workers_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *LogsRequest) GetRun() []byte {
@@ -4327,7 +4475,7 @@ type LogsResponse struct {
 
 func (x *LogsResponse) Reset() {
 	*x = LogsResponse{}
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4339,7 +4487,7 @@ func (x *LogsResponse) String() string {
 func (*LogsResponse) ProtoMessage() {}
 
 func (x *LogsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[61]
+	mi := &file_workers_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4352,7 +4500,7 @@ func (x *LogsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogsResponse.ProtoReflect.Descriptor instead.
 func (*LogsResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{61}
+	return file_workers_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LogsResponse) GetSpeeches() []*Speech {
@@ -4376,7 +4524,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4388,7 +4536,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[62]
+	mi := &file_workers_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4401,7 +4549,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{62}
+	return file_workers_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Fault) GetName() string {
@@ -4451,7 +4599,7 @@ type ExistingRun struct {
 
 func (x *ExistingRun) Reset() {
 	*x = ExistingRun{}
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4463,7 +4611,7 @@ func (x *ExistingRun) String() string {
 func (*ExistingRun) ProtoMessage() {}
 
 func (x *ExistingRun) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[63]
+	mi := &file_workers_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4476,7 +4624,7 @@ func (x *ExistingRun) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExistingRun.ProtoReflect.Descriptor instead.
 func (*ExistingRun) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{63}
+	return file_workers_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ExistingRun) GetCall() uint32 {
@@ -4509,7 +4657,7 @@ type RescheduleRequest struct {
 
 func (x *RescheduleRequest) Reset() {
 	*x = RescheduleRequest{}
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4521,7 +4669,7 @@ func (x *RescheduleRequest) String() string {
 func (*RescheduleRequest) ProtoMessage() {}
 
 func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[64]
+	mi := &file_workers_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4534,7 +4682,7 @@ func (x *RescheduleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleRequest.ProtoReflect.Descriptor instead.
 func (*RescheduleRequest) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{64}
+	return file_workers_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *RescheduleRequest) GetCommand() []byte {
@@ -4552,7 +4700,7 @@ type RescheduleResponse struct {
 
 func (x *RescheduleResponse) Reset() {
 	*x = RescheduleResponse{}
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4564,7 +4712,7 @@ func (x *RescheduleResponse) String() string {
 func (*RescheduleResponse) ProtoMessage() {}
 
 func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_workers_proto_msgTypes[65]
+	mi := &file_workers_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4577,7 +4725,7 @@ func (x *RescheduleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RescheduleResponse.ProtoReflect.Descriptor instead.
 func (*RescheduleResponse) Descriptor() ([]byte, []int) {
-	return file_workers_proto_rawDescGZIP(), []int{65}
+	return file_workers_proto_rawDescGZIP(), []int{68}
 }
 
 var File_workers_proto protoreflect.FileDescriptor
@@ -4912,7 +5060,15 @@ const file_workers_proto_rawDesc = "" +
 	"\x05start\x18\x03 \x01(\fR\x05start\"8\n" +
 	"\x0eSignalResponse\x12\x10\n" +
 	"\x03run\x18\x14 \x01(\fR\x03run\x12\x14\n" +
-	"\x05again\x18\x15 \x01(\bR\x05again\"e\n" +
+	"\x05again\x18\x15 \x01(\bR\x05again\"\"\n" +
+	"\x0eUpdateResponse\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\"K\n" +
+	"\x11AwaitReplyRequest\x12\x10\n" +
+	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key\"*\n" +
+	"\x12AwaitReplyResponse\x12\x14\n" +
+	"\x05reply\x18\x01 \x01(\fR\x05reply\"e\n" +
 	"\vLogsRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x18\n" +
 	"\aattempt\x18\x02 \x01(\rR\aattempt\x12\x12\n" +
@@ -4965,7 +5121,11 @@ const file_workers_proto_rawDesc = "" +
 	"ReadStream\x12 .escapement.v1.ReadStreamRequest\x1a!.escapement.v1.ReadStreamResponse2\x90\x01\n" +
 	"\tRunLookup\x12?\n" +
 	"\x04Find\x12\x1a.escapement.v1.FindRequest\x1a\x1b.escapement.v1.FindResponse\x12B\n" +
-	"\x05Watch\x12\x1b.escapement.v1.WatchRequest\x1a\x1c.escapement.v1.WatchResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
+	"\x05Watch\x12\x1b.escapement.v1.WatchRequest\x1a\x1c.escapement.v1.WatchResponse2\xab\x01\n" +
+	"\x0fWorkflowUpdates\x12E\n" +
+	"\x06Update\x12\x1c.escapement.v1.SignalRequest\x1a\x1d.escapement.v1.UpdateResponse\x12Q\n" +
+	"\n" +
+	"AwaitReply\x12 .escapement.v1.AwaitReplyRequest\x1a!.escapement.v1.AwaitReplyResponseB;Z9github.com/escapement-go/scheduler/worker/remote/remotepbb\x06proto3"
 
 var (
 	file_workers_proto_rawDescOnce sync.Once
@@ -4980,7 +5140,7 @@ func file_workers_proto_rawDescGZIP() []byte {
 }
 
 var file_workers_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 73)
+var file_workers_proto_msgTypes = make([]protoimpl.MessageInfo, 76)
 var file_workers_proto_goTypes = []any{
 	(Refused_Why)(0),            // 0: escapement.v1.Refused.Why
 	(Ended_Why)(0),              // 1: escapement.v1.Ended.Why
@@ -5045,29 +5205,32 @@ var file_workers_proto_goTypes = []any{
 	(*SignalRequest)(nil),       // 60: escapement.v1.SignalRequest
 	(*ExtendedSignal)(nil),      // 61: escapement.v1.ExtendedSignal
 	(*SignalResponse)(nil),      // 62: escapement.v1.SignalResponse
-	(*LogsRequest)(nil),         // 63: escapement.v1.LogsRequest
-	(*LogsResponse)(nil),        // 64: escapement.v1.LogsResponse
-	(*Fault)(nil),               // 65: escapement.v1.Fault
-	(*ExistingRun)(nil),         // 66: escapement.v1.ExistingRun
-	(*RescheduleRequest)(nil),   // 67: escapement.v1.RescheduleRequest
-	(*RescheduleResponse)(nil),  // 68: escapement.v1.RescheduleResponse
-	nil,                         // 69: escapement.v1.OpenRequest.LabelsEntry
-	nil,                         // 70: escapement.v1.OpenRequest.ResourcesEntry
-	nil,                         // 71: escapement.v1.OpenRequest.DefaultsEntry
-	nil,                         // 72: escapement.v1.SetDefaultsRequest.DefaultsEntry
-	nil,                         // 73: escapement.v1.DeclareRequest.QueuesEntry
-	nil,                         // 74: escapement.v1.Assignment.MetaEntry
-	nil,                         // 75: escapement.v1.Assignment.UsesEntry
+	(*UpdateResponse)(nil),      // 63: escapement.v1.UpdateResponse
+	(*AwaitReplyRequest)(nil),   // 64: escapement.v1.AwaitReplyRequest
+	(*AwaitReplyResponse)(nil),  // 65: escapement.v1.AwaitReplyResponse
+	(*LogsRequest)(nil),         // 66: escapement.v1.LogsRequest
+	(*LogsResponse)(nil),        // 67: escapement.v1.LogsResponse
+	(*Fault)(nil),               // 68: escapement.v1.Fault
+	(*ExistingRun)(nil),         // 69: escapement.v1.ExistingRun
+	(*RescheduleRequest)(nil),   // 70: escapement.v1.RescheduleRequest
+	(*RescheduleResponse)(nil),  // 71: escapement.v1.RescheduleResponse
+	nil,                         // 72: escapement.v1.OpenRequest.LabelsEntry
+	nil,                         // 73: escapement.v1.OpenRequest.ResourcesEntry
+	nil,                         // 74: escapement.v1.OpenRequest.DefaultsEntry
+	nil,                         // 75: escapement.v1.SetDefaultsRequest.DefaultsEntry
+	nil,                         // 76: escapement.v1.DeclareRequest.QueuesEntry
+	nil,                         // 77: escapement.v1.Assignment.MetaEntry
+	nil,                         // 78: escapement.v1.Assignment.UsesEntry
 }
 var file_workers_proto_depIdxs = []int32{
 	7,  // 0: escapement.v1.ReadStreamResponse.items:type_name -> escapement.v1.StreamItem
-	69, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
-	70, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
-	71, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
-	72, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
+	72, // 1: escapement.v1.OpenRequest.labels:type_name -> escapement.v1.OpenRequest.LabelsEntry
+	73, // 2: escapement.v1.OpenRequest.resources:type_name -> escapement.v1.OpenRequest.ResourcesEntry
+	74, // 3: escapement.v1.OpenRequest.defaults:type_name -> escapement.v1.OpenRequest.DefaultsEntry
+	75, // 4: escapement.v1.SetDefaultsRequest.defaults:type_name -> escapement.v1.SetDefaultsRequest.DefaultsEntry
 	13, // 5: escapement.v1.DeclareRequest.files:type_name -> escapement.v1.ScheduleFile
 	14, // 6: escapement.v1.DeclareRequest.schedules:type_name -> escapement.v1.ScheduleRecord
-	73, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
+	76, // 7: escapement.v1.DeclareRequest.queues:type_name -> escapement.v1.DeclareRequest.QueuesEntry
 	19, // 8: escapement.v1.FromWorker.attach:type_name -> escapement.v1.Attach
 	20, // 9: escapement.v1.FromWorker.credit:type_name -> escapement.v1.Credit
 	21, // 10: escapement.v1.FromWorker.ping:type_name -> escapement.v1.Ping
@@ -5085,8 +5248,8 @@ var file_workers_proto_depIdxs = []int32{
 	32, // 22: escapement.v1.Attached.ended:type_name -> escapement.v1.Ended
 	0,  // 23: escapement.v1.Refused.why:type_name -> escapement.v1.Refused.Why
 	27, // 24: escapement.v1.Assign.runs:type_name -> escapement.v1.Assignment
-	74, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
-	75, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
+	77, // 25: escapement.v1.Assignment.meta:type_name -> escapement.v1.Assignment.MetaEntry
+	78, // 26: escapement.v1.Assignment.uses:type_name -> escapement.v1.Assignment.UsesEntry
 	32, // 27: escapement.v1.Cancel.ended:type_name -> escapement.v1.Ended
 	1,  // 28: escapement.v1.Ended.why:type_name -> escapement.v1.Ended.Why
 	2,  // 29: escapement.v1.Report.outcome:type_name -> escapement.v1.Report.Outcome
@@ -5094,7 +5257,7 @@ var file_workers_proto_depIdxs = []int32{
 	39, // 31: escapement.v1.SayRequest.speeches:type_name -> escapement.v1.Speech
 	40, // 32: escapement.v1.Speech.lines:type_name -> escapement.v1.Line
 	49, // 33: escapement.v1.EnqueueRequest.runs:type_name -> escapement.v1.NamedRun
-	66, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
+	69, // 34: escapement.v1.EnqueueResponse.existing:type_name -> escapement.v1.ExistingRun
 	55, // 35: escapement.v1.WatchResponse.next:type_name -> escapement.v1.WatchRequest
 	61, // 36: escapement.v1.SignalRequest.extended:type_name -> escapement.v1.ExtendedSignal
 	39, // 37: escapement.v1.LogsResponse.speeches:type_name -> escapement.v1.Speech
@@ -5114,36 +5277,40 @@ var file_workers_proto_depIdxs = []int32{
 	57, // 51: escapement.v1.Runs.List:input_type -> escapement.v1.ListRequest
 	51, // 52: escapement.v1.Runs.Cancel:input_type -> escapement.v1.RunRequest
 	60, // 53: escapement.v1.Runs.Signal:input_type -> escapement.v1.SignalRequest
-	63, // 54: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
-	67, // 55: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
+	66, // 54: escapement.v1.Runs.Logs:input_type -> escapement.v1.LogsRequest
+	70, // 55: escapement.v1.RunUpdates.Reschedule:input_type -> escapement.v1.RescheduleRequest
 	3,  // 56: escapement.v1.Streams.AppendItems:input_type -> escapement.v1.AppendItemsRequest
 	5,  // 57: escapement.v1.Streams.ReadStream:input_type -> escapement.v1.ReadStreamRequest
 	53, // 58: escapement.v1.RunLookup.Find:input_type -> escapement.v1.FindRequest
 	55, // 59: escapement.v1.RunLookup.Watch:input_type -> escapement.v1.WatchRequest
-	9,  // 60: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
-	17, // 61: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
-	35, // 62: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
-	37, // 63: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
-	41, // 64: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
-	43, // 65: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
-	45, // 66: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
-	47, // 67: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
-	11, // 68: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
-	15, // 69: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
-	50, // 70: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
-	52, // 71: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
-	52, // 72: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
-	58, // 73: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
-	59, // 74: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
-	62, // 75: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
-	64, // 76: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
-	68, // 77: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
-	4,  // 78: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
-	6,  // 79: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
-	54, // 80: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
-	56, // 81: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
-	60, // [60:82] is the sub-list for method output_type
-	38, // [38:60] is the sub-list for method input_type
+	60, // 60: escapement.v1.WorkflowUpdates.Update:input_type -> escapement.v1.SignalRequest
+	64, // 61: escapement.v1.WorkflowUpdates.AwaitReply:input_type -> escapement.v1.AwaitReplyRequest
+	9,  // 62: escapement.v1.Workers.Open:output_type -> escapement.v1.OpenResponse
+	17, // 63: escapement.v1.Workers.Work:output_type -> escapement.v1.FromLeader
+	35, // 64: escapement.v1.Workers.Report:output_type -> escapement.v1.ReportResponse
+	37, // 65: escapement.v1.Workers.Checkpoint:output_type -> escapement.v1.CheckpointResponse
+	41, // 66: escapement.v1.Workers.Say:output_type -> escapement.v1.SayResponse
+	43, // 67: escapement.v1.Workers.Wait:output_type -> escapement.v1.WaitResponse
+	45, // 68: escapement.v1.Workers.Steps:output_type -> escapement.v1.StepsResponse
+	47, // 69: escapement.v1.Workers.Close:output_type -> escapement.v1.CloseResponse
+	11, // 70: escapement.v1.Declarations.SetDefaults:output_type -> escapement.v1.SetDefaultsResponse
+	15, // 71: escapement.v1.Declarations.Declare:output_type -> escapement.v1.DeclareResponse
+	50, // 72: escapement.v1.Runs.Enqueue:output_type -> escapement.v1.EnqueueResponse
+	52, // 73: escapement.v1.Runs.Get:output_type -> escapement.v1.RunResponse
+	52, // 74: escapement.v1.Runs.Await:output_type -> escapement.v1.RunResponse
+	58, // 75: escapement.v1.Runs.List:output_type -> escapement.v1.ListResponse
+	59, // 76: escapement.v1.Runs.Cancel:output_type -> escapement.v1.CancelResponse
+	62, // 77: escapement.v1.Runs.Signal:output_type -> escapement.v1.SignalResponse
+	67, // 78: escapement.v1.Runs.Logs:output_type -> escapement.v1.LogsResponse
+	71, // 79: escapement.v1.RunUpdates.Reschedule:output_type -> escapement.v1.RescheduleResponse
+	4,  // 80: escapement.v1.Streams.AppendItems:output_type -> escapement.v1.AppendItemsResponse
+	6,  // 81: escapement.v1.Streams.ReadStream:output_type -> escapement.v1.ReadStreamResponse
+	54, // 82: escapement.v1.RunLookup.Find:output_type -> escapement.v1.FindResponse
+	56, // 83: escapement.v1.RunLookup.Watch:output_type -> escapement.v1.WatchResponse
+	63, // 84: escapement.v1.WorkflowUpdates.Update:output_type -> escapement.v1.UpdateResponse
+	65, // 85: escapement.v1.WorkflowUpdates.AwaitReply:output_type -> escapement.v1.AwaitReplyResponse
+	62, // [62:86] is the sub-list for method output_type
+	38, // [38:62] is the sub-list for method input_type
 	38, // [38:38] is the sub-list for extension type_name
 	38, // [38:38] is the sub-list for extension extendee
 	0,  // [0:38] is the sub-list for field type_name
@@ -5185,9 +5352,9 @@ func file_workers_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_workers_proto_rawDesc), len(file_workers_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   73,
+			NumMessages:   76,
 			NumExtensions: 0,
-			NumServices:   6,
+			NumServices:   7,
 		},
 		GoTypes:           file_workers_proto_goTypes,
 		DependencyIndexes: file_workers_proto_depIdxs,

@@ -1356,3 +1356,155 @@ var RunLookup_ServiceDesc = grpc.ServiceDesc{
 	Streams:  []grpc.StreamDesc{},
 	Metadata: "workers.proto",
 }
+
+const (
+	WorkflowUpdates_Update_FullMethodName     = "/escapement.v1.WorkflowUpdates/Update"
+	WorkflowUpdates_AwaitReply_FullMethodName = "/escapement.v1.WorkflowUpdates/AwaitReply"
+)
+
+// WorkflowUpdatesClient is the client API for WorkflowUpdates service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// WorkflowUpdates serves clients that send requests to workflows. It requires format level 3.
+type WorkflowUpdatesClient interface {
+	// Update sends a request, which needs ExtendedSignal.key. It is safe to repeat unless
+	// it has ExtendedSignal.start.
+	Update(ctx context.Context, in *SignalRequest, opts ...grpc.CallOption) (*UpdateResponse, error)
+	// AwaitReply waits for the reply to a request that Update has delivered. If the run ends
+	// first, it fails with the Fault "run_ended".
+	AwaitReply(ctx context.Context, in *AwaitReplyRequest, opts ...grpc.CallOption) (*AwaitReplyResponse, error)
+}
+
+type workflowUpdatesClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewWorkflowUpdatesClient(cc grpc.ClientConnInterface) WorkflowUpdatesClient {
+	return &workflowUpdatesClient{cc}
+}
+
+func (c *workflowUpdatesClient) Update(ctx context.Context, in *SignalRequest, opts ...grpc.CallOption) (*UpdateResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpdateResponse)
+	err := c.cc.Invoke(ctx, WorkflowUpdates_Update_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *workflowUpdatesClient) AwaitReply(ctx context.Context, in *AwaitReplyRequest, opts ...grpc.CallOption) (*AwaitReplyResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AwaitReplyResponse)
+	err := c.cc.Invoke(ctx, WorkflowUpdates_AwaitReply_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// WorkflowUpdatesServer is the server API for WorkflowUpdates service.
+// All implementations must embed UnimplementedWorkflowUpdatesServer
+// for forward compatibility.
+//
+// WorkflowUpdates serves clients that send requests to workflows. It requires format level 3.
+type WorkflowUpdatesServer interface {
+	// Update sends a request, which needs ExtendedSignal.key. It is safe to repeat unless
+	// it has ExtendedSignal.start.
+	Update(context.Context, *SignalRequest) (*UpdateResponse, error)
+	// AwaitReply waits for the reply to a request that Update has delivered. If the run ends
+	// first, it fails with the Fault "run_ended".
+	AwaitReply(context.Context, *AwaitReplyRequest) (*AwaitReplyResponse, error)
+	mustEmbedUnimplementedWorkflowUpdatesServer()
+}
+
+// UnimplementedWorkflowUpdatesServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedWorkflowUpdatesServer struct{}
+
+func (UnimplementedWorkflowUpdatesServer) Update(context.Context, *SignalRequest) (*UpdateResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Update not implemented")
+}
+func (UnimplementedWorkflowUpdatesServer) AwaitReply(context.Context, *AwaitReplyRequest) (*AwaitReplyResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AwaitReply not implemented")
+}
+func (UnimplementedWorkflowUpdatesServer) mustEmbedUnimplementedWorkflowUpdatesServer() {}
+func (UnimplementedWorkflowUpdatesServer) testEmbeddedByValue()                         {}
+
+// UnsafeWorkflowUpdatesServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to WorkflowUpdatesServer will
+// result in compilation errors.
+type UnsafeWorkflowUpdatesServer interface {
+	mustEmbedUnimplementedWorkflowUpdatesServer()
+}
+
+func RegisterWorkflowUpdatesServer(s grpc.ServiceRegistrar, srv WorkflowUpdatesServer) {
+	// If the following call panics, it indicates UnimplementedWorkflowUpdatesServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&WorkflowUpdates_ServiceDesc, srv)
+}
+
+func _WorkflowUpdates_Update_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SignalRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WorkflowUpdatesServer).Update(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: WorkflowUpdates_Update_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WorkflowUpdatesServer).Update(ctx, req.(*SignalRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _WorkflowUpdates_AwaitReply_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AwaitReplyRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(WorkflowUpdatesServer).AwaitReply(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: WorkflowUpdates_AwaitReply_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(WorkflowUpdatesServer).AwaitReply(ctx, req.(*AwaitReplyRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// WorkflowUpdates_ServiceDesc is the grpc.ServiceDesc for WorkflowUpdates service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var WorkflowUpdates_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "escapement.v1.WorkflowUpdates",
+	HandlerType: (*WorkflowUpdatesServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "Update",
+			Handler:    _WorkflowUpdates_Update_Handler,
+		},
+		{
+			MethodName: "AwaitReply",
+			Handler:    _WorkflowUpdates_AwaitReply_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "workers.proto",
+}

@@ -22,6 +22,8 @@ var (
 	job     = scheduler.NewJob[string]("job")
 	flow    = scheduler.NewJob[string]("flow") // fails after one step
 	proceed = scheduler.NewSignal[int]("proceed")
+	desk    = scheduler.NewJob[string]("desk") // replies to one update
+	ask     = scheduler.NewUpdate[int, int]("ask")
 	yearly  = scheduler.Cron("0 0 1 6 *")
 )
 
@@ -47,6 +49,13 @@ func withCluster(t *testing.T, test func(f *fixture)) {
 			scheduler.WithLabel("node", id),
 			scheduler.WithBackups(t.TempDir(), time.Hour, 1),
 			scheduler.WithFunc(job, func(context.Context, string) error { return nil }),
+			scheduler.WithFunc(desk, func(ctx context.Context, _ string) error {
+				req, err := ask.Receive(ctx, "request").Wait(ctx)
+				if err != nil {
+					return err
+				}
+				return req.Reply(ctx, req.Value, nil)
+			}),
 			scheduler.WithFunc(flow, func(ctx context.Context, _ string) error {
 				_, err := job.Step(ctx, "step", "", scheduler.Requires("node", "none"), scheduler.ExpireAfter(time.Second)).Wait(ctx)
 				return scheduler.Permanent(err)
@@ -108,6 +117,14 @@ func (f *fixture) pendingRun() {
 func (f *fixture) revivedRun() {
 	f.pendingRun()
 	f.must(f.leader.PauseQueue(f.T.Context(), f.name))
+	f.must(f.leader.Cancel(f.T.Context(), f.run))
+	time.Sleep(time.Second)
+	f.must(f.leader.RetryNow(f.T.Context(), f.run))
+}
+
+// revivedDesk is revivedRun for a workflow that replies to an update.
+func (f *fixture) revivedDesk() {
+	f.run = apitest.Enqueue(f.T, f.leader, desk, "", scheduler.In(apitest.Year), scheduler.Requires("node", f.leaderID)).ID()
 	f.must(f.leader.Cancel(f.T.Context(), f.run))
 	time.Sleep(time.Second)
 	f.must(f.leader.RetryNow(f.T.Context(), f.run))

@@ -1,0 +1,143 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/cluster"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
+	"github.com/escapement-go/scheduler/store"
+)
+
+var (
+	// ErrRunEnded means that a run ended without replying to an update's request.
+	ErrRunEnded = errors.New("run ended without a reply")
+	// ErrNoReplyYet means that a run accepted a request, and the wait for the reply failed.
+	ErrNoReplyYet = fmt.Errorf("the request was accepted and has no reply yet: %w", cluster.ErrOutcomeUnknown)
+)
+
+// Request sends the request of an update, and returns the ID of its recipient. If start
+// is not nil, it replaces id, as in [RunService.SignalOrStart].
+//
+// Errors: [ErrRunEnded]; a [*store.LevelError]; those of Signal and SignalOrStart.
+func (r *RunService) Request(ctx context.Context, id store.RunID, task string, start *store.Enqueue, request store.Signal) (store.RunID, error) {
+	if err := r.replica.RequireLevel(ctx, format.Updates.Level(), "calling a workflow update"); err != nil {
+		return id, err
+	}
+
+	var err error
+	if start == nil {
+		id, err = r.Signal(ctx, id, request)
+	} else {
+		start.Signal = &request
+		id, err = r.SignalOrStart(ctx, task, start)
+	}
+	if errors.Is(err, store.ErrConflict) {
+		if run, lookupErr := r.Latest(ctx, id); lookupErr == nil && run.HasEnded() {
+			return id, runEnded(run)
+		}
+	}
+	return id, err
+}
+
+func runEnded(run *store.Run) error {
+	return fmt.Errorf("%w: its outcome is %v", ErrRunEnded, run.Becomes())
+}
+
+// AwaitReply returns the step that holds the reply to a request that run id, or a run of
+// its chain, has accepted.
+//
+// Errors: [ErrRunEnded]; [store.ErrInvalid] if the handler cannot decode the request;
+// [store.ErrNotFound] if the reply is not retained; [ErrNoReplyYet] with any other cause.
+func (r *RunService) AwaitReply(ctx context.Context, id store.RunID, update string, request uint64) (*store.Run, error) {
+	for {
+		run, err := r.Latest(ctx, id)
+		switch {
+		case errors.Is(err, store.ErrNotFound):
+			return nil, err
+		case err != nil:
+		case !awaitsReply(run, request):
+			return r.replyOf(run, update, request)
+		default:
+			id, err = run.ID, r.awaitRequestChange(ctx, run.ID, request)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrNoReplyYet, err)
+		}
+	}
+}
+
+// awaitsReply reports whether a request is open in a run that may still reply or pass it on.
+func awaitsReply(run *store.Run, request uint64) bool {
+	return run.Waits().Requests.IsOpen(request) && !run.HasEnded()
+}
+
+// awaitRequestChange blocks while awaitsReply is true for run id. It may return earlier.
+func (r *RunService) awaitRequestChange(ctx context.Context, id store.RunID, request uint64) error {
+	// Subscribe before reading, so that a reply in between is not missed.
+	changed := r.waiters.replies.add(id, request)
+	defer r.waiters.replies.remove(id, changed)
+	if run := r.inMemory(id); run == nil || !awaitsReply(run, request) {
+		return nil
+	}
+	_, err := r.receive(ctx, changed, nil)
+	return err
+}
+
+// replyOf returns the outcome of a request for which awaitsReply is false.
+func (r *RunService) replyOf(run *store.Run, update string, request uint64) (reply *store.Run, err error) {
+	requests := run.Waits().Requests
+	switch outcome := requests.Outcome(request); {
+	case requests.IsOpen(request):
+		return nil, runEnded(run)
+	case outcome == nil:
+		reply, err = r.findForgottenReply(run, update, request)
+	case outcome.Undecodable:
+		return nil, fmt.Errorf("the workflow cannot decode the value as the update's input type: %w", store.ErrInvalid)
+	case outcome.Reply.IsZero():
+		return nil, fmt.Errorf("%w: it read the request and then continued as new", ErrRunEnded)
+	default:
+		reply, err = r.Find(outcome.Reply)
+	}
+
+	switch {
+	case reply != nil:
+		return reply, nil
+	case err == nil || errors.Is(err, store.ErrNotFound):
+		return nil, fmt.Errorf("the reply is no longer retained: %w", store.ErrNotFound)
+	}
+	return nil, fmt.Errorf("%w: read the reply: %w", cluster.ErrOutcomeUnknown, err)
+}
+
+// findForgottenReply returns run's own reply to a request that is too old for
+// [store.Requests], or nil. run may be nil.
+func (r *RunService) findForgottenReply(run *store.Run, update string, request uint64) (*store.Run, error) {
+	if run == nil || !run.Waits().Requests.MayHaveForgotten() {
+		return nil, nil
+	}
+	records, err := retryplan.AppendRecords(nil, r.Find, run, retryplan.ReplyName(update, request))
+	if len(records) == 0 {
+		return nil, err
+	}
+	return records[0], nil
+}
+
+// hasForgottenReply reports whether signal repeats a request that run id has replied to,
+// but that [store.State.Apply] would no longer recognize.
+func (r *RunService) hasForgottenReply(ctx context.Context, id store.RunID, signal *store.Signal) (bool, error) {
+	if signal.Request == 0 {
+		return false, nil
+	}
+	run, err := r.Get(ctx, id)
+	if errors.Is(err, store.ErrNotFound) {
+		return false, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	update, _ := store.UpdateName(signal.Name)
+	reply, err := r.findForgottenReply(run, update, signal.Request)
+	return reply != nil, err
+}

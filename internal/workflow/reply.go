@@ -1,0 +1,33 @@
+package workflow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Reply stores the reply to an update's request in a marker step, and commits it together
+// with the buffered steps. It has no effect if an earlier attempt replied to the request.
+//
+// Errors: [store.ErrDuplicate] if this attempt has; see also [StepTracker.Flush].
+func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, result []byte) error {
+	name := retryplan.ReplyName(reply.Update, reply.Request)
+	return t.withLock(ctx, func(logCtx context.Context) error {
+		found, err := t.reserveNameLocked(logCtx, name, sequential)
+		if errors.Is(err, store.ErrDuplicate) {
+			return fmt.Errorf("the request already has a reply: %w", store.ErrDuplicate)
+		}
+		if err != nil || found.record != nil {
+			return err
+		}
+
+		n := t.newMarker(name, result)
+		n.Step.More = &store.StepMore{Reply: &reply}
+		t.addLocked(n, t.host.ValueSpec())
+		t.replied.Store(true)
+		return t.flushLocked(logCtx)
+	})
+}

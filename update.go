@@ -1,0 +1,308 @@
+package scheduler
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/typederr"
+	"github.com/escapement-go/scheduler/internal/workflow"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker"
+)
+
+// Errors returned by [Update.Call].
+var (
+	// ErrRejected means that the workflow passed an error to [Request.Reply].
+	ErrRejected = errors.New("rejected")
+	// ErrRunEnded means that the run ended before it replied. Its handler may have
+	// read the request and acted on it.
+	ErrRunEnded = node.ErrRunEnded
+)
+
+// An Update is a type of request to a running workflow, with input type In and reply
+// type Out. The caller blocks until the workflow replies or ends.
+//
+// Requests are delivered like those of a [Signal]: in order, each to exactly one call
+// of [Update.Receive], and buffered until then. An update and a signal of the same name
+// are unrelated. Updates require data format level 3; see [ErrFormatLevel].
+type Update[In, Out any] struct {
+	name  string
+	shape string
+	exact bool // shape accepts only values that decode as In
+	key   string
+}
+
+// NewUpdate declares a named type of request that can be sent to a run.
+func NewUpdate[In, Out any](name string) Update[In, Out] {
+	shape, exact := workflow.ShapeOf(reflect.TypeFor[In]())
+	return Update[In, Out]{name: name, shape: shape, exact: exact}
+}
+
+// Name returns the update's name.
+func (u Update[In, Out]) Name() string { return u.name }
+
+// Receive declares a step of the given name that waits for the oldest unread request
+// of this type. It takes the options of [Signal.Receive], and its future can race in
+// [WaitAny]. It must be called in a handler, which should [Request.Reply] to every
+// request that it reads.
+func (u Update[In, Out]) Receive(ctx context.Context, name string, opts ...StepOption) Future[Request[In, Out]] {
+	f, err := currentWorkflow(ctx)
+	if err != nil {
+		return Future[Request[In, Out]]{err: opError(err, "update %q", u.name)}
+	}
+
+	var id RunID
+	if err = runspec.CheckUpdateName(u.name); err == nil {
+		err = f.RequireLevel(ctx, format.Updates.Level(), "receiving a workflow update")
+	}
+	if err == nil {
+		id, err = Signal[In]{name: store.UpdateSignal(u.name), shape: u.shape, exact: u.exact}.declare(ctx, f, name, opts)
+	}
+	if err != nil {
+		return Future[Request[In, Out]]{err: f.NoteUndeclared(ctx, opError(err, "update %q", u.name))}
+	}
+	return Future[Request[In, Out]]{client: f.client, id: id}
+}
+
+// WithKey returns a copy of the update that is called with an idempotency key of up to
+// 255 bytes. A repeated call with the same key is not delivered again, whatever its
+// input: it returns the first call's reply or rejection, even after the run has
+// finished. A run remembers all of its own replies, and the last 1,000 of the runs
+// that it continues ([Task.ContinueAsNew]). An empty key disables the check.
+func (u Update[In, Out]) WithKey(key string) Update[In, Out] {
+	u.key = key
+	return u
+}
+
+// Call sends a request to a run and blocks until the run replies. It follows
+// [Task.ContinueAsNew]. If in is an [Approval], its By field is filled as by [Signal.Send].
+//
+// A request is never withdrawn. If ctx is done first, the error wraps both its cause
+// and [ErrOutcomeUnknown], and the workflow may still act on the request. Repeat the
+// call with the same [Update.WithKey] key to get the reply.
+//
+// A handler gives up its concurrency slot while it waits, as in [Future.Wait]. The call
+// is not recorded, so a workflow should make it inside a [Step] and with a key.
+//
+// Errors: [ErrRejected]; [ErrRunEnded]; [ErrNotFound]; [ErrInvalid] if the workflow
+// cannot decode in, or is the caller; [ErrConflict] if 1,000 requests are waiting for a
+// reply; [ErrFormatLevel]; the common write errors listed in the package documentation.
+func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (Out, error) {
+	out, _, err := u.call(ctx, c, SignalRequest{Run: run}, in)
+	return out, err
+}
+
+// CallOrStart is like [Update.Call] for the run that has the call's [Unique] key or
+// [WithID] ID. If there is none, it atomically enqueues the call with the request
+// buffered; see [Signal.SendOrStart]. It also returns the ID of the run that got the
+// request, even with an error if there is such a run.
+func (u Update[In, Out]) CallOrStart(ctx context.Context, c Client, call Call, in In) (Out, RunID, error) {
+	return u.call(ctx, c, SignalRequest{Start: &call}, in)
+}
+
+func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, in In) (out Out, id RunID, err error) {
+	ctx = callerContext(ctx, c)
+	req.Name, req.Key = u.name, u.key
+	req.Value, err = marshalSignal(ctx, c, in)
+	sender, ok := c.(UpdateSender)
+	switch x := worker.Current(ctx); {
+	case err != nil:
+	case !ok:
+		err = fmt.Errorf("client %T does not implement UpdateSender: %w", c, ErrInvalid)
+	case x != nil && RunID(x.ID()) == req.Run:
+		err = fmt.Errorf("a handler cannot wait for its own reply: %w", ErrInvalid)
+	default:
+		err = req.seal(ctx, c)
+	}
+	if err != nil {
+		return out, id, opError(err, "update %q", u.name)
+	}
+
+	id, reply, err := sendUpdateYielding(ctx, sender, req)
+	if err != nil {
+		return out, id, err
+	}
+	if out, err = decodeReply[Out](ctx, c, reply); err != nil {
+		return out, id, opError(err, "update %q of run %v", u.name, id)
+	}
+	return out, id, nil
+}
+
+// sendUpdateYielding releases a calling handler's worker slot during the call, since the
+// recipient may need it to reply.
+func sendUpdateYielding(ctx context.Context, sender UpdateSender, req SignalRequest) (RunID, Run, error) {
+	x := worker.Current(ctx)
+	if x == nil {
+		return sender.SendUpdate(ctx, req)
+	}
+	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
+	id, reply, err := sender.SendUpdate(ctx, req)
+	if resumeErr := resume(ctx); err == nil && resumeErr != nil {
+		err = opError(fmt.Errorf("%w: %w", ErrOutcomeUnknown, resumeErr), "update %q of run %v", req.Name, id)
+	}
+	return id, reply, err
+}
+
+// An UpdateSender is a [Client] that supports [Update.Call], as [Scheduler] and the
+// remote client do.
+type UpdateSender interface {
+	SendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error)
+}
+
+// SendUpdate sends an untyped request of the update req.Name, and waits for the reply.
+// That is the Result of the returned step. A rejection is not an error here: the step is
+// marked as Rejected. For errors, see [Update.Call] and [Update.CallOrStart].
+func (s *Scheduler) SendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {
+	ctx = callerContext(ctx, s)
+	if req.Key == "" {
+		req.Key = rand.Text()
+	}
+	id, err := s.sendRequest(ctx, req)
+	if err != nil {
+		return RunID(id), Run{}, err
+	}
+	step, err := componentsOf(s).node.Runs.AwaitReply(ctx, id, req.Name, store.RequestID(req.Name, req.Key))
+	if err != nil {
+		return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
+	}
+	return RunID(id), s.view(step), nil
+}
+
+// sendRequest is the first half of [Scheduler.SendUpdate]. req.Key must be set.
+func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id store.RunID, err error) {
+	var task string
+	if req.Start == nil {
+		defer annotate(&err, "update %q of run %v", req.Name, req.Run)
+	} else {
+		task = req.Start.Task()
+		defer annotate(&err, "update %q of task %q", req.Name, task)
+	}
+	if err := runspec.CheckUpdateName(req.Name); err != nil {
+		return id, err
+	}
+	start, err := s.prepareSignal(ctx, &req)
+	if err != nil {
+		return id, err
+	}
+
+	request := store.Signal{Name: store.UpdateSignal(req.Name), Value: req.Value, Request: store.RequestID(req.Name, req.Key)}
+	id, err = componentsOf(s).node.Runs.Request(ctx, store.RunID(req.Run), task, start, request)
+	if err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrRunEnded) {
+		id = store.RunID{}
+	}
+	return id, err
+}
+
+// A Request is one call of an [Update], as the workflow's handler receives it. Its JSON
+// form is that of Value, so a copy that was passed to another run cannot reply.
+type Request[In, Out any] struct {
+	Value In
+
+	reply store.Reply
+	run   store.RunID // whose handler received it
+}
+
+// Reply completes the request's call, which returns out. If err is not nil, the call
+// instead fails with [ErrRejected], the message of err and its [ErrorType] errors. A
+// rejection does not fail the workflow.
+//
+// The reply is durable when Reply returns, along with the steps declared before it. It is
+// recorded once: when the handler is replayed or retried, Reply has no effect. It is
+// encoded by [WithCodec] and limited by [WithMaxPayload].
+//
+// Errors: [ErrInvalid] outside of the handler that received the request, or if out has
+// no JSON form; [ErrPayloadTooLarge]; [ErrDuplicate] for a second reply. After the first
+// two, the request can still be rejected.
+func (r Request[In, Out]) Reply(ctx context.Context, out Out, err error) (failed error) {
+	defer noteMisuse(ctx, &failed)
+	defer annotate(&failed, "reply to update %q", r.reply.Update)
+	f, failed := currentWorkflow(ctx)
+	if failed != nil {
+		return failed
+	}
+	if r.run != f.attempt.ID() || r.reply.Request == 0 {
+		return fmt.Errorf("only the handler that received a request can reply to it: %w", ErrInvalid)
+	}
+
+	var result any = out
+	if r.reply.Rejected = err != nil; err != nil {
+		result = newRejection(err)
+	}
+	value, failed := json.Marshal(result)
+	if failed != nil {
+		return fmt.Errorf("encode value: %w: %w", ErrInvalid, failed)
+	}
+	if value, failed = f.EncodeResult(ctx, value); failed != nil {
+		return f.Check(ctx, failed)
+	}
+	if len(value) > f.maxPayload {
+		return runspec.PayloadTooLarge("reply", len(value), f.maxPayload)
+	}
+	return f.Reply(ctx, r.reply, value)
+}
+
+// MarshalJSON implements [json.Marshaler].
+func (r Request[In, Out]) MarshalJSON() ([]byte, error) { return json.Marshal(r.Value) }
+
+// UnmarshalJSON implements [json.Unmarshaler].
+func (r *Request[In, Out]) UnmarshalJSON(data []byte) (err error) {
+	r.Value, err = decodeResult[In](data)
+	return err
+}
+
+func (r *Request[In, Out]) bind(wait *store.Run) {
+	r.reply.Update, _ = store.UpdateName(wait.Spec.Task)
+	r.reply.Request, r.run = wait.Answer().Request, wait.Step.Parent
+}
+
+// bindRequest returns out, the decoded result of a step that received a request, with
+// what [Request.Reply] needs.
+func bindRequest[T any](out T, wait *store.Run) T {
+	if request, ok := any(&out).(interface{ bind(*store.Run) }); ok {
+		request.bind(wait)
+	}
+	return out
+}
+
+// A rejection is the stored form of an error that was passed to [Request.Reply].
+type rejection struct {
+	Message string       `json:"message"`
+	Typed   typederr.Set `json:"error_payloads,omitempty"`
+}
+
+func newRejection(err error) rejection {
+	return rejection{Message: worker.CutError(err.Error()), Typed: typederr.Of(err)}
+}
+
+func (r rejection) asError() error {
+	return typederr.Attach(fmt.Errorf("%w: %s", ErrRejected, r.Message), r.Typed)
+}
+
+// decodeReply returns the value or the rejection that a reply step holds.
+func decodeReply[Out any](ctx context.Context, c Client, step Run) (out Out, err error) {
+	value, err := worker.Open(ctx, c.Codec(), step, step.Result)
+	var rejected rejection
+	switch {
+	case err != nil:
+	case !step.Rejected:
+		out, err = decodeResult[Out](value)
+	default:
+		if rejected, err = decodeResult[rejection](value); err == nil {
+			return out, rejected.asError()
+		}
+	}
+	if err == nil {
+		return out, nil
+	}
+	if x := worker.Current(ctx); x != nil {
+		err = x.Unquoted(err)
+	}
+	return out, fmt.Errorf("decode reply: %w", err)
+}

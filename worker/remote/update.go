@@ -1,0 +1,120 @@
+package remote
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/store"
+	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
+)
+
+var _ scheduler.UpdateSender = (*Client)(nil)
+
+// SendUpdate sends a request and waits for its reply; see [scheduler.Scheduler.SendUpdate].
+// It retries on other nodes without delivering the request twice, even if req.Key is
+// empty. With req.Start, it returns [scheduler.ErrOutcomeUnknown] rather than repeat a
+// try that may have taken effect.
+func (c *Client) SendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
+	ctx = c.member.BatchContext(ctx)
+	req.Key = cmp.Or(req.Key, rand.Text())
+	q, err := c.signalRequest(ctx, &req)
+	if err != nil {
+		return recipient, reply, callError(err, "update %q", req.Name)
+	}
+
+	res, err := c.sendRequest(ctx, q)
+	if err != nil {
+		return recipient, reply, callError(err, "update %q", req.Name)
+	}
+	recipient = scheduler.RunID(runID(res.Run))
+
+	poll := &pb.AwaitReplyRequest{Run: recipient[:], Name: req.Name, Key: req.Key}
+	polled := new(pb.AwaitReplyResponse)
+	for len(polled.Reply) == 0 {
+		if _, err := c.nodes.invokeWithRetry(ctx, longPollTimeout, pb.WorkflowUpdates_AwaitReply_FullMethodName, poll, polled); err != nil {
+			if !errors.Is(err, scheduler.ErrRunEnded) && !errors.Is(err, scheduler.ErrInvalid) && !errors.Is(err, scheduler.ErrNotFound) {
+				err = fmt.Errorf("%w: %w", node.ErrNoReplyYet, cmp.Or(context.Cause(ctx), err))
+			}
+			return recipient, reply, callError(err, "update %q of run %v", req.Name, recipient)
+		}
+	}
+	reply, err = runOf(polled.Reply)
+	return recipient, reply, err
+}
+
+// sendRequest repeats the Update call until a run has accepted the request.
+func (c *Client) sendRequest(ctx context.Context, q *pb.SignalRequest) (*pb.UpdateResponse, error) {
+	for {
+		var uncertain bool
+		var err error
+		res := new(pb.UpdateResponse)
+		if len(q.Extended.Start) == 0 {
+			uncertain, err = c.nodes.invokeWithRetry(ctx, uploadTimeout(q), pb.WorkflowUpdates_Update_FullMethodName, q, res)
+		} else {
+			uncertain, err = c.invokeAtMostOnce(ctx, pb.WorkflowUpdates_Update_FullMethodName, q, res)
+		}
+
+		switch {
+		case status.Code(err) == codes.Unimplemented:
+			return nil, fmt.Errorf("the node's release does not support updates: %w", scheduler.ErrFormatLevel)
+		case err != nil && uncertain && (inconclusive(err) || ctx.Err() != nil):
+			return nil, fmt.Errorf("%w: %w", scheduler.ErrOutcomeUnknown, cmp.Or(context.Cause(ctx), err))
+		case err != nil || len(res.Run) > 0:
+			return res, err
+		}
+	}
+}
+
+type updateServer struct {
+	pb.UnimplementedWorkflowUpdatesServer
+	*service
+}
+
+// Update does not wait for the reply. Once the client has the recipient's ID, it can
+// lose any node without having to send the request again.
+func (u updateServer) Update(ctx context.Context, q *pb.SignalRequest) (*pb.UpdateResponse, error) {
+	req, err := runsServer{service: u.service}.readSignal(ctx, q)
+	if err == nil && req.Key == "" {
+		err = fmt.Errorf("an update needs an idempotency key, which identifies its reply: %w", scheduler.ErrInvalid)
+	}
+	if err != nil {
+		return nil, statusOf(err)
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
+	defer cancel()
+	id, err := root.SendRequest(ctx, u.s, req)
+	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
+		return new(pb.UpdateResponse), nil
+	}
+	if err != nil {
+		return nil, statusOf(err)
+	}
+	return &pb.UpdateResponse{Run: id[:]}, nil
+}
+
+func (u updateServer) AwaitReply(ctx context.Context, q *pb.AwaitReplyRequest) (*pb.AwaitReplyResponse, error) {
+	if err := u.admit(ctx, ""); err != nil {
+		return nil, statusOf(err)
+	}
+	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
+	defer cancel()
+	step, err := u.node.Runs.AwaitReply(waiting, runID(q.Run), q.Name, store.RequestID(q.Name, q.Key))
+	if errors.Is(err, node.ErrNoReplyYet) && waiting.Err() != nil && ctx.Err() == nil {
+		return new(pb.AwaitReplyResponse), nil // the client polls again
+	}
+	if err != nil {
+		return nil, statusOf(root.Error(err, "update %q of run %v", q.Name, runID(q.Run)))
+	}
+	reply, err := json.Marshal(root.Run(u.s, step))
+	return &pb.AwaitReplyResponse{Reply: reply}, statusOf(err)
+}
