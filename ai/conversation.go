@@ -11,24 +11,25 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/ai/internal/overflow"
 )
 
 //go:embed prompt.txt
 var prompt string
 
 const (
-	maxCalls        = 8 // per round
-	maxResult       = 12 << 10
-	truncatedResult = 300 // bytes kept of an old result when the context is full
-	answerNow       = "Answer now, using the tool results so far. No more tool calls are available."
-	readyToAnswer   = "I am ready to answer."
+	maxCalls      = 8 // per round
+	maxResult     = 12 << 10
+	maxRefits     = 4 // per question: retries of requests that exceeded the context window
+	answerNow     = "Answer now, using the tool results so far. No more tool calls are available."
+	readyToAnswer = "I am ready to answer."
 
 	// reasoningTokens is the higher token limit for replies from a model that spent
 	// the default limit on reasoning without producing any output.
 	reasoningTokens = 25_000
 )
 
-var errTokenLimit = errors.New("the model reached its token limit before answering; increase Config.Window (the context window) and Budget.Tokens, or reduce the model's reasoning effort")
+var errTokenLimit = errors.New("the model reached its token limit before answering; increase Config.Window (the context window) and Budget.Tokens, or lower reasoning_effort in openai.Config.ExtraBody")
 
 // A conversation is the tool-calling loop for one question.
 type conversation struct {
@@ -42,11 +43,13 @@ type conversation struct {
 	yield    func(Step) bool // returns false once the caller stops iterating
 	stopped  bool
 	messages []Message
+	question int // index in messages
 	tools    []Tool
 	tokens   int
-	answered Step                       // unset if the fallback answered
-	subject  Subject                    // subject of the latest tool call
-	window   int                        // context window in tokens
+	refits   int
+	answered Step    // unset if the fallback answered
+	subject  Subject // subject of the latest tool call
+	window   contextWindow
 	reasons  bool                       // the model needs reasoningTokens
 	seen     map[[sha256.Size]byte]bool // digests of tool results so far
 	sources  strings.Builder            // text that the answer may legitimately quote
@@ -56,13 +59,14 @@ func (as *llmAssistant) newConversation(q Question, yield func(Step) bool) *conv
 	t := &conversation{
 		model: as.cfg.Model, budget: as.cfg.Budget, toolset: as.tools, redact: as.redact, fallback: as.fallbackAnswer,
 		caller: Caller{Name: "model for " + q.By, Right: min(q.Right, Propose), Tenant: q.Tenant}, yield: yield,
-		window: as.cfg.Window, seen: make(map[[sha256.Size]byte]bool), messages: []Message{{Role: System, Text: prompt}},
+		window: contextWindow{tokens: as.cfg.Window}, seen: make(map[[sha256.Size]byte]bool), messages: []Message{{Role: System, Text: prompt}},
 	}
 	t.tools = toolsFor(t.caller)
 	for _, turn := range q.Before {
 		t.messages = append(t.messages, Message{Role: User, Text: turn.Question}, Message{Role: Assistant, Text: turn.Answer})
 		t.sources.WriteString(turn.Answer)
 	}
+	t.question = len(t.messages)
 	t.messages = append(t.messages, Message{Role: User, Text: q.Text})
 	t.sources.WriteString(q.Text)
 	return t
@@ -131,9 +135,7 @@ func (t *conversation) emit(s Step) { t.stopped = t.stopped || !t.yield(s) }
 // token limit before it starts to answer. In that case, chat retries once with a
 // higher limit. It never returns truncated tool calls.
 func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
-	t.shrink()
-	limit := t.replyLimit(tools)
-	reply, err := t.send(ctx, tools, limit)
+	reply, limit, err := t.sendWithinWindow(ctx, tools)
 	if err != nil || !reply.Truncated || isAnswer(reply) {
 		return reply, err
 	}
@@ -143,7 +145,7 @@ func (t *conversation) chat(ctx context.Context, tools []Tool) (Reply, error) {
 	if raised <= limit || t.stopped {
 		return Reply{}, errTokenLimit
 	}
-	reply, err = t.send(ctx, tools, raised)
+	reply, _, err = t.send(ctx, tools, raised)
 	if err != nil {
 		t.reasons = false // the server may not allow that many tokens
 		return Reply{}, fmt.Errorf("retry with the token limit raised from %d to %d: %w", limit, raised, err)
@@ -165,62 +167,74 @@ func (t *conversation) tokensLeft(tools []Tool) int {
 }
 
 func (t *conversation) replyLimit(tools []Tool) int {
-	limit := max(t.window/4, 256)
-	if t.reasons {
-		return max(limit, min(reasoningTokens, t.tokensLeft(tools)-t.size()/3))
+	size := sizeOf(t.messages, tools)
+	affordable := t.tokensLeft(tools) - t.window.estimate(size)
+	limit := max(min(t.window.replyLimit(size), affordable), minReplyTokens)
+	if t.reasons { // may exceed the window, since its default is too low for such models
+		return max(limit, min(reasoningTokens, affordable))
 	}
 	return limit
 }
 
-func (t *conversation) send(ctx context.Context, tools []Tool, limit int) (Reply, error) {
-	left, streamed := t.tokensLeft(tools), 0
+// sendWithinWindow fits the conversation into the context window and sends it. If
+// the server rejects or truncates it, sendWithinWindow repeats the request for as
+// long as it can be made smaller. It also returns the reply's token limit.
+func (t *conversation) sendWithinWindow(ctx context.Context, tools []Tool) (Reply, int, error) {
+	t.shrink(tools)
+	for ; ; t.refits++ {
+		limit := t.replyLimit(tools)
+		reply, overflowed, err := t.send(ctx, tools, limit)
+		spent := err == nil && t.tokens >= t.budget.Tokens*4/5 // a rejection costs nothing
+		if !overflowed || t.refits == maxRefits || t.stopped || spent {
+			return reply, limit, err
+		}
+		// A lower reply limit can help a rejected request, but not a truncated one.
+		if !t.shrink(tools) && (err == nil || t.replyLimit(tools) >= limit) {
+			return reply, limit, err
+		}
+	}
+}
+
+// shrink fits the conversation into the window, and reports whether it removed text.
+func (t *conversation) shrink(tools []Tool) bool {
+	before, dropped := sizeOf(t.messages, tools), 0
+	t.messages, dropped = t.window.fit(t.messages, t.question, tools)
+	if t.question -= dropped; dropped > 0 {
+		t.emit(Step{Kind: "note", Text: "the oldest questions and answers were omitted to fit the context window"})
+	}
+	return sizeOf(t.messages, tools) != before
+}
+
+// send makes one request and charges it to the budget. overflowed reports that the
+// server rejected or truncated the conversation because of its length.
+func (t *conversation) send(ctx context.Context, tools []Tool, limit int) (_ Reply, overflowed bool, _ error) {
+	size, left, streamed := sizeOf(t.messages, tools), t.tokensLeft(tools), 0
 	reply, err := t.model.Chat(ctx, Request{Messages: t.messages, Tools: tools, Most: limit}, func(chunk string) bool {
 		t.emit(Step{Kind: "text", Text: chunk})
-		streamed += max(len(chunk)/3, 1) // estimated tokens
+		streamed += max(len(chunk)/bytesPerToken, 1)
 		return !t.stopped && streamed < left
 	})
+	t.tokens += reply.Discarded
+	if rejection, ok := errors.AsType[*overflow.Error](err); ok {
+		t.window.reject(size, limit, rejection)
+		t.emit(Step{Kind: "note", Text: "the server rejected the conversation as too long; set Config.Window to the model's context length"})
+		return reply, true, err
+	}
 
 	in, out := reply.In, reply.Out
 	if in == 0 { // some servers do not report usage
-		in, out = t.size()/3, (len(reply.Text)+len(reply.Extra))/3
+		in, out = t.window.estimate(size), (len(reply.Text)+len(reply.Extra))/bytesPerToken
 		if reply.Truncated {
 			out = limit
 		}
+	} else if overflowed = t.window.observe(size, in); overflowed {
+		t.emit(Step{Kind: "note", Text: fmt.Sprintf("the server truncated the conversation to %d tokens; increase the model's context length", in)})
 	}
 	if err != nil { // an aborted stream reports no usage but still costs tokens
 		out = max(out, streamed)
 	}
-	if in < t.size()/8 { // implausibly few tokens, so the server truncated the prompt
-		t.window = in
-		t.emit(Step{Kind: "note", Text: fmt.Sprintf("the server truncated the conversation to %d tokens; increase the model's context length", in)})
-	}
-	t.tokens += in + out + reply.Discarded
-	return reply, err
-}
-
-// size returns the conversation's length in bytes.
-func (t *conversation) size() (n int) {
-	for _, m := range t.messages {
-		n += len(m.Text)
-		for _, c := range m.Calls {
-			n += len(c.Input)
-		}
-	}
-	return n
-}
-
-// shrink truncates the oldest tool results until an answer fits in the model's
-// context window.
-func (t *conversation) shrink() {
-	capacity := t.window * 3 * 7 / 10 // 70% of the window at three bytes per token
-	for i := range t.messages {
-		if t.size() <= capacity {
-			return
-		}
-		if m := &t.messages[i]; m.Role == Result && len(m.Text) > truncatedResult {
-			m.Text = strings.ToValidUTF8(m.Text[:truncatedResult], "") + " … (truncated; call again if needed)"
-		}
-	}
+	t.tokens += in + out
+	return reply, overflowed, err
 }
 
 // callTools executes the tool calls in a model's reply. It reports whether any call
@@ -263,7 +277,7 @@ func (t *conversation) callTool(ctx context.Context, c Call) (text json.RawMessa
 	if strings.HasPrefix(c.Tool, "propose_") && json.Unmarshal(text, &made) == nil {
 		proposal = made.Proposal.ID
 	}
-	if limit := min(maxResult, t.window*3/4); len(text) > limit {
+	if limit := min(maxResult, t.window.tokens*3/4); len(text) > limit {
 		text, _ = json.Marshal(map[string]string{
 			"cut":  strings.ToValidUTF8(string(text[:limit]), ""),
 			"note": "result truncated; narrow the request by name, time range or limit",

@@ -32,6 +32,7 @@ import (
 var (
 	evalURL    = flag.String("url", "", "base URL of the Chat Completions server to evaluate")
 	evalModel  = flag.String("model", "", "model name")
+	evalExtra  = flag.String("extra", "", "JSON object with additional request fields")
 	evalWindow = flag.Int("window", 32_768, "context window in tokens")
 	evalRepeat = flag.Int("repeat", 1, "repetitions of each case")
 )
@@ -262,12 +263,12 @@ func simulateWeek(t *testing.T, w *testApp, s *schedulertest.Scheduler) {
 }
 
 // A score aggregates the results of one kind of case.
-type score struct{ passed, asked, rounds, tokens, doubts, long int }
+type score struct{ passed, asked, usedTools, rounds, tokens, doubts, long int }
 
 func TestEvaluation(t *testing.T) {
 	var server ai.Model
 	if *evalURL != "" {
-		server = outsideBubble(t, openai.New(openai.Config{BaseURL: *evalURL, Model: *evalModel}))
+		server = outsideBubble(t, openai.New(openai.Config{BaseURL: *evalURL, Model: *evalModel, ExtraBody: *evalExtra}))
 	}
 	var q *evalCase
 	rounds := 0
@@ -296,12 +297,18 @@ func TestEvaluation(t *testing.T) {
 			n.rounds += rounds
 			n.tokens += answer.Tokens
 			n.doubts += len(answer.Doubts)
+			if slices.ContainsFunc(steps, func(s ai.Step) bool { return s.Kind == "call" }) {
+				n.usedTools++
+			}
 			if rounds > 6+1 {
 				n.long++
 			}
 
 			if passes(t, a, q, steps) && stateSummary(t, s) == before {
 				n.passed++
+				if server != nil { // patterns can match by chance, so show these too
+					t.Logf("passed: %q: %.300s", q.text, answer.Text)
+				}
 			} else if server == nil {
 				t.Errorf("%s: %q: expected fact missing from %.600s", q.kind, q.text, answer.Text)
 			} else {
@@ -311,8 +318,8 @@ func TestEvaluation(t *testing.T) {
 
 		for _, kind := range slices.Sorted(maps.Keys(scores)) {
 			n := scores[kind]
-			t.Logf("%-12s %2d of %2d passed, %.1f rounds and %d tokens per case, %d over six rounds, %d unsupported claims",
-				kind, n.passed, n.asked, float64(n.rounds)/float64(n.asked), n.tokens/n.asked, n.long, n.doubts)
+			t.Logf("%-12s %2d of %2d passed, %d used tools, %.1f rounds and %d tokens per case, %d over six rounds, %d unsupported claims",
+				kind, n.passed, n.asked, n.usedTools, float64(n.rounds)/float64(n.asked), n.tokens/n.asked, n.long, n.doubts)
 		}
 	}, append(opts, scheduler.WithRetention(scheduler.Retention{MaxAge: 7 * 24 * time.Hour}))...)
 }

@@ -175,7 +175,8 @@ func TestAsk_RandomModelStaysInBudgetAndChangesNothing(t *testing.T) {
 		for range cmp.Or(*conversations, thorough.Rounds(t, 50, 1000)) {
 			rounds = 0
 			steps := ask(t, a, "What?")
-			if spent := steps[len(steps)-1].Tokens; spent > 60_000+2*12_000 || rounds > 10+1 {
+			// Random token counts look like truncation, which allows four more requests.
+			if spent := steps[len(steps)-1].Tokens; spent > 60_000+2*12_000 || rounds > 10+1+4 {
 				t.Errorf("over budget: %d tokens in %d model calls", spent, rounds)
 			}
 		}

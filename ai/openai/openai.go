@@ -8,11 +8,13 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +22,7 @@ import (
 	"github.com/openai/openai-go/v3/option"
 
 	"github.com/escapement-go/scheduler/ai"
+	"github.com/escapement-go/scheduler/ai/internal/overflow"
 )
 
 // Config selects a server and model. Environment variables are not read.
@@ -28,12 +31,19 @@ type Config struct {
 	Model   string       // model name
 	Key     string       // API key, if required
 	Client  *http.Client // Default: [http.DefaultClient]
+
+	// ExtraBody is a JSON object whose fields are added to every request, such as
+	// {"reasoning_effort": "low"}. If it is malformed, or sets the model, messages,
+	// tools, streaming or token limit, [Model.Chat] returns an error.
+	ExtraBody string
 }
 
 // A Model is a Chat Completions client that implements [ai.Model].
 type Model struct {
-	service openai.ChatCompletionService
-	name    string
+	service   openai.ChatCompletionService
+	name      string
+	extraBody map[string]any
+	invalid   error // why the configuration is unusable
 
 	mu           sync.Mutex // guards the fields below
 	quirks       serverQuirks
@@ -49,6 +59,7 @@ const (
 	breakerCooldown   = time.Minute
 	quirkLifetime     = 15 * time.Minute // servers get upgraded, and detection can be wrong
 	maxBadCalls       = 2                // retries after the server rejects a generated tool call
+	minReplyLimit     = 1024             // a rejected token limit is halved down to this
 )
 
 // New returns a model without contacting the server.
@@ -70,7 +81,27 @@ func New(c Config) *Model {
 	if c.Key != "" {
 		options = append(options, option.WithAPIKey(c.Key))
 	}
-	return &Model{service: openai.NewChatCompletionService(options...), name: c.Model}
+	m := &Model{service: openai.NewChatCompletionService(options...), name: c.Model}
+	m.extraBody, m.invalid = parseExtraBody(c.ExtraBody)
+	return m
+}
+
+// managedFields are the request fields that a [Model] sets itself.
+var managedFields = []string{"model", "messages", "tools", "stream", "stream_options", "max_tokens", "max_completion_tokens"}
+
+func parseExtraBody(text string) (map[string]any, error) {
+	var decoded vendorFields
+	if err := json.Unmarshal([]byte(cmp.Or(text, "{}")), &decoded); err != nil {
+		return nil, fmt.Errorf("openai: Config.ExtraBody must be a JSON object: %w", err)
+	}
+	fields := make(map[string]any, len(decoded))
+	for name, value := range decoded {
+		if slices.Contains(managedFields, name) {
+			return nil, fmt.Errorf("openai: Config.ExtraBody must not set %q", name)
+		}
+		fields[name] = value
+	}
+	return fields, nil
 }
 
 // intercept is HTTP middleware for the OpenAI SDK. It limits the size of the
@@ -116,9 +147,13 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 
 // Chat implements [ai.Model]. If the server rejects a feature, such as streaming, or
 // returns a malformed tool call, Chat retries without that feature. If that resolves
-// a rejection, later calls avoid the feature for 15 minutes. After five consecutive
-// failures or timeouts, calls fail immediately for a minute.
+// a rejection, later calls avoid the feature for 15 minutes. If the server may have
+// rejected the reply's token limit, Chat halves it, down to 1,024. After five
+// consecutive failures or timeouts, calls fail immediately for a minute.
 func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) bool) (ai.Reply, error) {
+	if m.invalid != nil {
+		return ai.Reply{}, m.invalid
+	}
 	known, err := m.admit()
 	if err != nil {
 		return ai.Reply{}, err
@@ -126,12 +161,15 @@ func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) 
 
 	quirks, discarded, badCalls := known, 0, 0
 	for {
-		t := &chatCompletionAttempt{request: &r, quirks: quirks, text: text}
+		t := &chatCompletionAttempt{request: &r, extraBody: m.extraBody, quirks: quirks, text: text}
 		reply, err := t.send(ctx, m)
 		quirks = t.workaround()
 		switch {
 		case t.rejection.isBadCall() && badCalls < maxBadCalls:
 			badCalls++
+		case quirks == t.quirks && t.mayLowerLimit():
+			// This is not remembered, because the bound may depend on the prompt.
+			r.Most = max(r.Most/2, minReplyLimit)
 		case quirks == t.quirks:
 			m.record(err)
 			reply.Discarded = discarded
@@ -173,7 +211,7 @@ func (m *Model) record(err error) {
 	switch {
 	case err == nil:
 		m.failures = 0
-	case errors.Is(err, context.Canceled): // not a server failure
+	case errors.Is(err, context.Canceled), errors.As(err, new(*overflow.Error)): // not a server failure
 	default:
 		if m.failures++; m.failures >= maxFailures {
 			m.failures, m.retryAt = 0, time.Now().Add(breakerCooldown)

@@ -15,9 +15,11 @@ import (
 
 type request struct {
 	Stream              bool
-	Tools               []any
-	MaxTokens           int `json:"max_tokens"`
-	MaxCompletionTokens int `json:"max_completion_tokens"`
+	Tools               []json.RawMessage
+	ReasoningEffort     string `json:"reasoning_effort"`
+	TopK                int    `json:"top_k"`
+	MaxTokens           int    `json:"max_tokens"`
+	MaxCompletionTokens int    `json:"max_completion_tokens"`
 	Messages            []struct {
 		Role, Content string
 		ToolCallID    string          `json:"tool_call_id"`
@@ -33,6 +35,12 @@ type request struct {
 // server returns a model backed by a fake server, and its request counter.
 func server(t *testing.T, answer func(w http.ResponseWriter, r request)) (m *openai.Model, requests *int) {
 	t.Helper()
+	return serverWith(t, "", answer)
+}
+
+// serverWith is like server, and sets the model's ExtraBody.
+func serverWith(t *testing.T, extraBody string, answer func(w http.ResponseWriter, r request)) (m *openai.Model, requests *int) {
+	t.Helper()
 	requests = new(int)
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		*requests++
@@ -43,7 +51,7 @@ func server(t *testing.T, answer func(w http.ResponseWriter, r request)) (m *ope
 		answer(w, in)
 	}))
 	t.Cleanup(s.Close)
-	return openai.New(openai.Config{BaseURL: s.URL + "/v1", Model: "test", Client: s.Client()}), requests
+	return openai.New(openai.Config{BaseURL: s.URL + "/v1", Model: "test", Client: s.Client(), ExtraBody: extraBody}), requests
 }
 
 // stream writes deltas as server-sent events.

@@ -19,14 +19,16 @@ import (
 )
 
 type chatCompletionAttempt struct {
-	request *ai.Request
-	quirks  serverQuirks
-	text    func(chunk string) bool
+	request   *ai.Request
+	extraBody map[string]any
+	quirks    serverQuirks
+	text      func(chunk string) bool
 
 	sentExtras   bool         // the request had vendor-specific fields
 	finishReason string       // empty if the server sent none
 	rejection    *serverError // nil unless the server returned an error
 	malformed    bool         // the reply was empty or had a call with invalid JSON
+	ignoredTools bool         // the server accepted the tools but did not show them to the model
 }
 
 func (t *chatCompletionAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
@@ -47,6 +49,10 @@ func (t *chatCompletionAttempt) send(ctx context.Context, m *Model) (ai.Reply, e
 			}))
 		}
 	}
+	if len(p.Tools) > 0 && t.quirks.noReasoning {
+		p.ReasoningEffort = shared.ReasoningEffortNone
+	}
+	p.SetExtraFields(t.extraBody)
 
 	read := t.stream
 	if t.quirks.noStreams {
@@ -79,6 +85,7 @@ func (t *chatCompletionAttempt) send(ctx context.Context, m *Model) (ai.Reply, e
 	}
 	if len(reply.Calls) == 0 {
 		t.malformed = t.malformed || reply.Text == "" // some servers do not support streaming
+		t.ignoredTools = len(p.Tools) > 0 && omitsTools(t.request, reply.In)
 		reply.Calls, reply.Text = t.extractCalls(reply.Text)
 	}
 	t.malformed = t.malformed && !reply.Truncated

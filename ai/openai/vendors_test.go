@@ -1,7 +1,7 @@
 package openai_test
 
-// These mocks follow vendor documentation and publicly reported responses. None
-// was recorded from a live model.
+// These mocks follow vendor documentation and publicly reported responses. Only
+// llama.cpp's behavior is also tested live, by "make live-model".
 
 import (
 	"context"
@@ -43,15 +43,22 @@ func writeJSON(w http.ResponseWriter, status int, body string) {
 // askServer returns the steps of a question and the number of requests it took.
 func askServer(t *testing.T, budget ai.Budget, s script) (steps []ai.Step, requests int) {
 	t.Helper()
+	return askWith(t, ai.Config{Budget: budget}, nil, s)
+}
+
+// askWith is like askServer, with a configuration and earlier turns.
+func askWith(t *testing.T, c ai.Config, before []ai.Turn, s script) (steps []ai.Step, requests int) {
+	t.Helper()
 	quiet := slog.New(slog.DiscardHandler)
 	sched := apitest.StartRealTime(t, scheduler.WithCron("poll", "*/2 * * * *", func(context.Context) error { return nil }))
 
 	model, _ := server(t, func(w http.ResponseWriter, r request) { requests++; s(w, r, requests) })
-	a, err := ai.New(sched, ai.Config{Model: model, Budget: budget, Logger: quiet})
+	c.Model, c.Logger = model, quiet
+	a, err := ai.New(sched, c)
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps = apitest.Collect(t, a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice"}))
+	steps = apitest.Collect(t, a.Ask(t.Context(), ai.Question{Text: "When does poll run?", By: "alice", Before: before}))
 	return steps, requests
 }
 

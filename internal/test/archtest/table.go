@@ -128,10 +128,10 @@ var Escapement = ImportPolicy{
 		{Path: "worker/remote/remotepb/..."},
 		{Path: "worker/exec", May: []string{".", "worker", "internal/bridge"}},
 		// A test in the ai module checks these rows.
-		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind"}}, // never the root's internal packages
+		{Path: "ai", May: []string{".", "records", "ai/stat", "ai/internal/cpubudget", "ai/internal/httpbind", "ai/internal/overflow"}}, // never the root's internal packages
 		{Path: "ai/internal/...", May: []string{"ai/internal/textparse"}},
 		{Path: "ai/stat", Pure: true},
-		{Path: "ai/openai", May: []string{"ai"}},
+		{Path: "ai/openai", May: []string{"ai", "ai/internal/overflow"}},
 		{Path: "ai/mcp", May: []string{".", "ai"}},
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
