@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"errors"
 	"flag"
+	"log/slog"
 	"maps"
 	"regexp"
 	"slices"
@@ -281,6 +282,7 @@ func TestEvaluation(t *testing.T) {
 	})
 
 	w, opts := evalApp()
+	opts = append(opts, scheduler.WithLogger(slog.New(slog.DiscardHandler))) // the failures are intentional
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		simulateWeek(t, w, s)
 		a := newAdvisor(t, s.Scheduler, ai.Config{Model: model, Window: *evalWindow, Budget: ai.Budget{Daily: 1 << 40}})
