@@ -112,3 +112,47 @@ func TestFulfillOrder_RejectionPausesOnlyAsError(t *testing.T) {
 		})
 	}
 }
+
+func fulfillAfterReview(ctx context.Context, o Order) (string, error) {
+	paid := Pay.Step(ctx, "pay", o.Card)
+	Refund.From(ctx, "refund", paid, scheduler.Undo())
+	if _, err := paid.Wait(ctx); err != nil {
+		return "", err
+	}
+	decision, err := Review.Receive(ctx, "review", scheduler.ExpireAfter(48*time.Hour)).Wait(ctx)
+	if err != nil && !errors.Is(err, scheduler.ErrExpired) {
+		return "", err
+	}
+	if !decision.Approved { // denied, or no answer
+		_, err := Refund.From(ctx, "refund rejected", paid).Wait(ctx)
+		return "rejected", err
+	}
+	return Ship.Step(ctx, "ship", o).Wait(ctx)
+}
+
+func TestFulfillAfterReview_RefundsWithoutPause(t *testing.T) {
+	for _, c := range []struct {
+		name     string
+		decision *scheduler.Approval
+		want     string
+	}{
+		{"approved", &scheduler.Approval{Approved: true}, "pay ship"},
+		{"denied", &scheduler.Approval{}, "pay refund"},
+		{"abandoned", nil, "pay refund"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			runShop(t, func(t *testing.T, shop *fakeShop) {
+				id := shop.enqueue(t, FulfillOrder.With(Order{}))
+				shop.wantCalls(t, "pay")
+				if c.decision == nil {
+					shop.s.Advance(48 * time.Hour)
+				} else if err := Review.Send(t.Context(), shop.s, id, *c.decision); err != nil {
+					t.Fatal(err)
+				}
+				shop.wantCalls(t, c.want)
+				shop.s.Advance(48 * time.Hour) // the Undo does not follow
+				shop.wantCalls(t, c.want)
+			}, scheduler.WithHandler(FulfillOrder, fulfillAfterReview))
+		})
+	}
+}
