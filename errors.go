@@ -21,8 +21,8 @@ var (
 	// ErrPayloadTooLarge means that an input or [Meta] exceeds [WithMaxPayload], or
 	// that a batch does not fit in one Raft log entry.
 	ErrPayloadTooLarge = store.ErrPayloadTooLarge
-	// ErrUnknownTask means that no node has ever registered a handler for the task
-	// or declared it with [WithTasks].
+	// ErrUnknownTask means that no node or worker has ever registered a handler for the
+	// task or declared it with [WithTasks].
 	ErrUnknownTask = store.ErrUnknownTask
 	// ErrDuplicate means that two options passed to New define the same name.
 	ErrDuplicate = store.ErrDuplicate

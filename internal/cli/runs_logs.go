@@ -94,7 +94,21 @@ func (p *logPrinter) print(line scheduler.LogLine, encoded string) error {
 	if line.Level != slog.LevelInfo {
 		source = line.Level.String()
 	}
-	text := fmt.Sprintf("%s  %d  %-6s  %s", line.Time.Format("2006-01-02T15:04:05.000Z07:00"), line.Attempt, source, line.Text)
-	_, err := fmt.Fprintln(p.app.Stdout, escapeControls(text))
+	_, err := fmt.Fprintf(p.app.Stdout, "%s  %d  %-6s  %s\n",
+		line.Time.Format("2006-01-02T15:04:05.000Z07:00"), line.Attempt, escapeControls(source), formatLogText(line.Text))
 	return err
+}
+
+// formatLogText escapes an entry's text, except for its tabs and line breaks. Lines
+// after the first get a margin, so that none can pass for another entry.
+func formatLogText(text string) string {
+	var lines []string
+	for line := range strings.Lines(strings.ReplaceAll(text, "\r\n", "\n")) {
+		cells := strings.Split(strings.TrimSuffix(line, "\n"), "\t")
+		for i := range cells {
+			cells[i] = escapeControls(cells[i])
+		}
+		lines = append(lines, strings.Join(cells, "\t"))
+	}
+	return strings.Join(lines, "\n    | ")
 }

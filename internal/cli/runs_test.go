@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -139,6 +140,33 @@ func TestLogs_FollowResumesWithoutDuplicates(t *testing.T) {
 		})
 		sh.run("runs logs -f "+id, 0, `\A.* one\n.* two\n.* three\n\z`)
 		sh.run("runs logs --json --last 1 "+id, 0, `\A{.*"three"}\n\z`)
+	})
+}
+
+func TestLogs_PrintsMultilineEntries(t *testing.T) {
+	const forged = "2000-01-01T00:00:00.000Z  1  ERROR   forged"
+	trace := scheduler.NewJob[string]("trace")
+	handler := scheduler.WithFunc(trace, func(ctx context.Context, _ string) error {
+		log := scheduler.Current(ctx).Logger()
+		log.Error("Traceback:\r\n  File \"pay.py\"\n\n\tcharge()\n" + forged + "\n\x1b[1A\r\u2028end\n")
+		log.Error("next")
+		return nil
+	})
+	withServer(t, func(sh *shell) {
+		id := sh.run(`runs enqueue trace ""`, 0)
+		sh.run("runs wait "+id, 0)
+
+		want := regexp.QuoteMeta("Traceback:\n    |   File \"pay.py\"\n    | \n    | \tcharge()\n    | " + forged + "\n    | " + `\x1b[1A\r\u2028end`)
+		sh.run("runs logs "+id, 0, `\A\S+  1  ERROR   `+want+`\n\S+  1  ERROR   next\n\z`)
+		sh.run("runs logs --json "+id, 0, `\A{.*}\n{.*}\n\z`)
+	}, handler)
+}
+
+func TestEnqueue_UnknownTaskNamesRemedies(t *testing.T) {
+	withServer(t, func(sh *shell) {
+		for _, line := range []string{`runs enqueue invoice ""`, "schedules set daily --task invoice --cron @daily"} {
+			sh.run(line, 2, `unknown task "invoice": start a worker`, `escapement serve --tasks`)
+		}
 	})
 }
 

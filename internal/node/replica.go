@@ -209,7 +209,8 @@ func (r *Replica) CheckTask(task string) error {
 }
 
 func (r *Replica) unknownTask(name string) error {
-	hint := "register a handler with WithHandler, or list the task in WithTasks if only other processes handle it"
+	hint := "start a worker that declares the task, or list it in `escapement serve --tasks`; " +
+		"in Go, register a handler with WithHandler, or list the task in WithTasks"
 	if suggestion := suggest.Nearest(name, cluster.Walk(r.raft, (*store.State).Tasks)); suggestion != "" {
 		hint = fmt.Sprintf("did you mean %q?", suggestion)
 	}
