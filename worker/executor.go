@@ -264,7 +264,7 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 
 	switch {
 	case rep.Outcome == 0:
-		p.forgetLocked(x.fence)
+		p.forgetLocked(Lease{Run: x.run.ID, Fence: x.fence})
 	case g == nil:
 		p.reporter.sendLocked(rep)
 	default:

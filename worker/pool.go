@@ -210,7 +210,12 @@ func (p *Pool) assign(as []Assignment, now clockReading) {
 
 	for i := range as {
 		a := &as[i]
-		if p.live[a.Fence] != nil || p.seen.has(a.Fence) {
+		held := p.live[a.Fence]
+		if held != nil && held.run.ID == a.Run.ID || p.seen.has(Lease{Run: a.Run.ID, Fence: a.Fence}) {
+			continue
+		}
+		if held != nil { // an attempt from a previous cluster has the token; the next lease gets another
+			p.reporter.sendLocked(store.Report{Run: a.Run.ID, Fence: a.Fence, Outcome: store.OutcomeReleased, Finished: now.wall})
 			continue
 		}
 
@@ -287,7 +292,7 @@ func (p *Pool) StartUntil(t time.Time) {
 func (p *Pool) dropLocked(x *Execution, outcome store.Outcome, now clockReading) {
 	x.state = stateDone
 	if outcome == 0 {
-		p.forgetLocked(x.fence)
+		p.forgetLocked(Lease{Run: x.run.ID, Fence: x.fence})
 		return
 	}
 
@@ -307,9 +312,11 @@ func (p *Pool) dropAllLocked(now clockReading) {
 
 // forgetLocked removes an attempt, remembering its fencing token to detect
 // duplicate assignments.
-func (p *Pool) forgetLocked(fence uint64) {
-	delete(p.live, fence)
-	p.seen.add(fence)
+func (p *Pool) forgetLocked(l Lease) {
+	if x := p.live[l.Fence]; x != nil && x.run.ID == l.Run {
+		delete(p.live, l.Fence)
+	}
+	p.seen.add(l)
 }
 
 func (p *Pool) committedLocked(took int64) {

@@ -1,11 +1,21 @@
 package worker
 
-// recentFencingTokens stores the fencing tokens of recently finished attempts, to
-// detect late duplicate assignments. Tokens are nearly consecutive, so they index
-// the array modulo its size.
+import "hash/maphash"
+
+// recentFencingTokens stores the leases of recently finished attempts, to detect late
+// duplicate assignments. Tokens are nearly consecutive, so they index the array modulo
+// its size. An entry hashes the run too, because a cluster that starts over with an
+// empty state issues the same tokens again.
 type recentFencingTokens struct {
-	fences [1 << 15]uint64 // 0 is never a valid fence
+	hashes [1 << 15]uint64
 }
 
-func (s *recentFencingTokens) add(fence uint64)      { s.fences[fence&(1<<15-1)] = fence }
-func (s *recentFencingTokens) has(fence uint64) bool { return s.fences[fence&(1<<15-1)] == fence }
+var leaseSeed = maphash.MakeSeed()
+
+func (s *recentFencingTokens) add(l Lease) {
+	s.hashes[l.Fence&(1<<15-1)] = maphash.Comparable(leaseSeed, l)
+}
+
+func (s *recentFencingTokens) has(l Lease) bool {
+	return s.hashes[l.Fence&(1<<15-1)] == maphash.Comparable(leaseSeed, l)
+}

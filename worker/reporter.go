@@ -27,8 +27,8 @@ var maxBatchBytes = threshold.New(1<<20, 1)
 type resultReporter struct {
 	cfg             *Config
 	now             func() clockReading
-	forgetLocked    func(fence uint64) // called for each committed report
-	committedLocked func(took int64)   // called after each commit
+	forgetLocked    func(Lease)      // called for each committed report
+	committedLocked func(took int64) // called after each commit
 
 	wake chan struct{} // signaled when out becomes non-empty
 	done chan struct{} // closed when run returns
@@ -155,7 +155,7 @@ func (r *resultReporter) acked(done, rest []store.Report, took int64) {
 	for part := range slices.Chunk(done, lockChunk) {
 		r.mu.Lock()
 		for i := range part {
-			r.forgetLocked(part[i].Fence)
+			r.forgetLocked(Lease{Run: part[i].Run, Fence: part[i].Fence})
 		}
 		r.mu.Unlock()
 	}

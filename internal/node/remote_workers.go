@@ -28,6 +28,9 @@ var ErrReplaced = errors.New("another process has taken the worker's name")
 // MaxPayload returns the size limit of an input, result or checkpoint in bytes.
 func (s *RemoteWorkerService) MaxPayload() int { return s.maxPayload }
 
+// ClusterID returns the cluster's ID, or "" until the first leader has assigned it.
+func (s *RemoteWorkerService) ClusterID() string { return s.replica.meta().Cluster }
+
 // OpenWorker opens a worker session and returns its ID. last is the ID of the
 // calling process's previous session, or 0.
 //

@@ -273,6 +273,15 @@ func (c *Client) acceptTerm(term uint64) bool {
 	return true
 }
 
+// ForgetTerm makes the client accept a leader of any term. Call it between sessions,
+// while disconnected: a cluster that was wiped or restored may have a lower term. A
+// leader that was deposed before a session opened rejects it as unknown.
+func (c *Client) ForgetTerm() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.term = 0
+}
+
 func (c *Client) seenTerm() uint64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -113,13 +113,13 @@ func (w *Worker) repeatDeclarations(ctx context.Context) {
 
 func (w *Worker) sendDeclarations(ctx context.Context) (*pb.DeclareResponse, error) {
 	req, res := proto.CloneOf(w.declarations), new(pb.DeclareResponse)
-	req.Session = w.session.Load()
+	req.Session, req.Cluster = w.session.Load(), w.cluster
 	_, err := w.client.nodes.invokeWithRetry(ctx, longPollTimeout, pb.Declarations_Declare_FullMethodName, req, res)
 	return res, err
 }
 
 func (s declarationsServer) Declare(ctx context.Context, q *pb.DeclareRequest) (*pb.DeclareResponse, error) {
-	ses, err := s.workerSession(ctx, q.Session)
+	ses, err := s.sessionOfCluster(ctx, q.Session, q.Cluster)
 	switch {
 	case err != nil:
 		return nil, statusOf(err)

@@ -57,10 +57,19 @@ func (w *Worker) dial(ctx context.Context) (session.Conn, error) {
 	}
 
 	return &leaderConn{
-		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: toLeader, unpack: new(frameDecoder).fromLeader, cancel: end},
+		grpcStreamConn: grpcStreamConn[pb.FromLeader, pb.FromWorker]{stream: stream, pack: w.pack, unpack: new(frameDecoder).fromLeader, cancel: end},
 		failOver:       func() { w.client.nodes.failOver(conn) },
 		loop:           w.streamLoop,
 	}, nil
+}
+
+// pack converts a frame for the leader, and names the session's cluster in a handshake.
+func (w *Worker) pack(f session.Frame) *pb.FromWorker {
+	m := toLeader(f)
+	if attach := m.GetAttach(); attach != nil {
+		attach.Cluster = w.cluster
+	}
+	return m
 }
 
 // A leaderConn is the worker's stream to the leader, through one node. It selects

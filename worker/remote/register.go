@@ -143,6 +143,17 @@ func (s *service) workerSession(ctx context.Context, id uint64) (store.Session, 
 	return s.node.RemoteWorkers.WorkerSession(ctx, id)
 }
 
+// sessionOfCluster is like workerSession, but also returns [scheduler.ErrNotFound] if
+// another cluster opened the session: a wiped cluster reuses its ID, and a restored one
+// holds an outdated copy. Older workers send no cluster ID.
+func (s *service) sessionOfCluster(ctx context.Context, id uint64, cluster string) (store.Session, error) {
+	ses, err := s.workerSession(ctx, id)
+	if err == nil && cluster != "" && cluster != s.node.RemoteWorkers.ClusterID() {
+		return store.Session{}, scheduler.ErrNotFound
+	}
+	return ses, err
+}
+
 // admitHolder authorizes a worker's request and verifies that it holds the lease.
 func (s *service) admitHolder(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
 	_, err := s.admitWorker(ctx, session)

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runlog"
@@ -45,6 +46,7 @@ type Worker struct {
 
 	declarations *pb.DeclareRequest // without a session; nil if there are none
 	pending      string             // why some declarations must be repeated, if they must
+	cluster      string             // ID of the session's cluster; written only while no stream can attach
 
 	streamLoop, reportLoop, logLoop *stall.RetryLoopMonitor
 	chunksSent                      int // progress of sendLogs, whose calls never overlap
@@ -55,7 +57,8 @@ type Worker struct {
 	upgradedIn    atomic.Uint64                  // session in which the cluster was at this build's format level
 	clockOffset   atomic.Int64                   // leader's wall clock minus ours, in ns
 	sessionClient atomic.Pointer[session.Client] // nil before the first session is open
-	expired       chan uint64                    // capacity 1; receives the ID of an expired session
+	reopening     atomic.Bool                    // the session is lost, and its replacement is not ready
+	expired       chan struct{}                  // capacity 1; signals that reopening was set
 }
 
 // NewWorker returns a worker that is idle until [Worker.Run]. It accepts the
@@ -97,7 +100,7 @@ func NewWorker(cfg Config, opts ...scheduler.Option) (*Worker, error) {
 	w := &Worker{
 		name: cfg.Name, patience: cmp.Or(cfg.Patience, minPatience), opts: set, declarations: declarations, client: client,
 		spool: &runResultSpool{dir: cfg.Dir, log: tel.Logger()}, tel: tel, log: tel.Logger(),
-		process: rand.Uint64() | 1, expired: make(chan uint64, 1),
+		process: rand.Uint64() | 1, expired: make(chan struct{}, 1),
 		streamLoop: nodes.stalls.Loop("receiving runs"), reportLoop: nodes.stalls.Loop("reporting results"), logLoop: nodes.stalls.Loop("uploading logs"),
 	}
 	w.logs = runlog.NewSender(w.sendLogs)
@@ -187,7 +190,6 @@ func (w *Worker) Run(ctx context.Context) (err error) {
 	wg.Go(func() { client.Run(work) })
 	wg.Go(func() { w.logs.Run(work) })
 	wg.Go(func() { w.registerDefaults(work) })
-	wg.Go(func() { w.repeatDeclarations(work) })
 	lost := make(chan error, 1)
 	wg.Go(func() { lost <- w.maintainSession(work) })
 
@@ -222,18 +224,16 @@ func (w *Worker) start(ctx context.Context) (*worker.Pool, error) {
 	w.pool = pool
 
 	w.sessionClient.Store(session.NewClient(session.ClientConfig{
-		Dial: w.dial, Session: w.session.Load, Pool: pool, ReportProgress: true, DeferLateRuns: true, Now: w.opts.Clock.Now, Logger: w.log,
+		Dial: w.dial, Session: w.attachableSession, Pool: pool, ReportProgress: true, DeferLateRuns: true, Now: w.opts.Clock.Now, Logger: w.log,
 		Slots: w.opts.Slots, DialTimeout: streamTimeout, TTL: w.patience / 2, IdlePingInterval: idlePingInterval,
 		OnClockSample: func(offset, roundTrip time.Duration) {
 			if roundTrip < streamTimeout { // a pong that queued behind inputs would skew the clock
 				w.clockOffset.Store(int64(offset))
 			}
 		},
-		OnSessionLost: func(id uint64) {
-			select {
-			case w.expired <- id:
-			default: // already being handled
-			}
+		OnSessionLost: func(uint64) {
+			w.reopening.Store(true)
+			chansync.Notify(w.expired)
 		},
 	}))
 	return pool, nil
@@ -266,6 +266,7 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 		_, err := w.client.nodes.invokeWithRetry(openCtx, callTimeout, pb.Workers_Open_FullMethodName, req, res)
 		if err == nil {
 			w.session.Store(res.Session)
+			w.cluster = res.Cluster
 			if res.DefaultsStored {
 				w.lacksDefaults.Store(0)
 			} else {
@@ -285,23 +286,59 @@ func (w *Worker) open(ctx context.Context, last uint64) (*pb.OpenResponse, error
 	}
 }
 
-// maintainSession opens a new worker session whenever the current one expires, until
-// ctx is done or the cluster rejects the worker.
+// attachableSession returns the session in which to connect to the leader, or 0 while
+// it is being replaced.
+func (w *Worker) attachableSession() uint64 {
+	if w.reopening.Load() {
+		return 0
+	}
+	return w.session.Load()
+}
+
+// maintainSession completes pending declarations, and opens a new worker session
+// whenever the current one is lost, until ctx is done or the cluster rejects the worker.
 func (w *Worker) maintainSession(ctx context.Context) error {
 	for {
+		current, end := context.WithCancel(ctx)
+		var wg sync.WaitGroup
+		wg.Go(func() { w.repeatDeclarations(current) })
 		select {
-		case id := <-w.expired:
-			if id != w.session.Load() {
-				continue
-			}
-			if _, err := w.open(ctx, id); err != nil && ctx.Err() == nil {
-				return err
-			}
-			w.sessionClient.Load().Redial()
+		case <-w.expired:
 		case <-ctx.Done():
+		}
+		end()
+		wg.Wait()
+
+		if ctx.Err() != nil {
 			return nil
 		}
+		if err := w.reopen(ctx); err != nil && ctx.Err() == nil {
+			return err
+		}
 	}
+}
+
+// reopen replaces a lost session. If the cluster's data was wiped or restored, it also
+// repeats the declarations.
+func (w *Worker) reopen(ctx context.Context) error {
+	previous := w.cluster
+	if _, err := w.open(ctx, w.session.Load()); err != nil {
+		return err
+	}
+	if w.cluster != previous {
+		w.log.Warn("connected to a different cluster, as after a restore or a loss of data", keyWorker, w.name)
+		w.upgradedIn.Store(0)
+		if err := w.declare(ctx); err != nil {
+			w.closeSession(context.WithoutCancel(ctx))
+			return err
+		}
+	}
+
+	client := w.sessionClient.Load()
+	client.ForgetTerm()
+	w.reopening.Store(false)
+	client.Redial()
+	return nil
 }
 
 // retireTimeout limits each exchange with the leader during shutdown.

@@ -68,7 +68,9 @@ func (w workersServer) Open(ctx context.Context, q *pb.OpenRequest) (*pb.OpenRes
 	if err != nil {
 		return nil, statusOf(err)
 	}
-	return &pb.OpenResponse{Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload()), DefaultsStored: stored}, nil
+	return &pb.OpenResponse{
+		Session: id, MaxPayload: uint32(w.node.RemoteWorkers.MaxPayload()), Cluster: w.node.RemoteWorkers.ClusterID(), DefaultsStored: stored,
+	}, nil
 }
 
 func capabilitiesOf(q *pb.OpenRequest) (labels []store.Pair, resources []store.Use, err error) {
@@ -104,9 +106,14 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 			}
 
 			// Use the tasks that were authorized when the session opened.
-			ses, err := w.admitWorker(ctx, hello.Session)
+			ses, err := w.sessionOfCluster(ctx, hello.Session, m.GetAttach().Cluster)
+			if err == nil {
+				err = w.admit(ctx, ses.Node, ses.Tasks...)
+			}
 			if errors.Is(err, scheduler.ErrNotFound) {
-				hello.Session = 0 // never valid, so the leader makes the worker open a new session
+				// Session 0 is never valid, so the leader makes the worker open a new one.
+				// A term from another cluster would make it answer that it is not the leader.
+				hello.Session, hello.Term = 0, 0
 			} else if err != nil {
 				end(err)
 				return nil, err

@@ -236,3 +236,20 @@ func TestExample_RunsTwice(t *testing.T) {
 		p.wantExit(0)
 	}
 }
+
+// An empty node has a lower term than the worker has seen.
+func TestWorker_JoinsWipedNode(t *testing.T) {
+	conform(t, func(f *fixture) {
+		dir := scheduler.WithDataDir(f.TempDir())
+		apitest.Shutdown(f.T, apitest.StartRealTime(f.T, dir))
+		f.s, f.addresses = apitest.StartRealTime(f.T, dir, knownTasks), []string{harness.FreeAddress()}
+		stop := f.serve(f.s, f.addresses[0], grpc.NewServer())
+		f.startWorker(workerConfig{})
+		f.finished(f.enqueue(script{}), scheduler.Succeeded)
+
+		stop()
+		f.s = apitest.StartRealTime(f.T, scheduler.WithDataDir(f.TempDir()), knownTasks)
+		f.serve(f.s, f.addresses[0], grpc.NewServer())
+		f.finished(f.enqueue(script{}), scheduler.Succeeded)
+	})
+}

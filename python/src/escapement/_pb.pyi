@@ -53,8 +53,9 @@ class OpenRequest(_Message):
 class OpenResponse(_Message):
     session: _b.int
     max_payload: _b.int
+    cluster: _b.str
     defaults_stored: _b.bool
-    def __init__(self, *, session: _b.int = ..., max_payload: _b.int = ..., defaults_stored: _b.bool = ...) -> None: ...
+    def __init__(self, *, session: _b.int = ..., max_payload: _b.int = ..., cluster: _b.str = ..., defaults_stored: _b.bool = ...) -> None: ...
 
 class SetDefaultsRequest(_Message):
     session: _b.int
@@ -72,7 +73,8 @@ class DeclareRequest(_Message):
     queues: _abc.Mapping[_b.str, _b.str]
     prune: _b.bool
     zone: _b.str
-    def __init__(self, *, session: _b.int = ..., files: _abc.Iterable[ScheduleFile] = ..., schedules: _abc.Iterable[ScheduleRecord] = ..., queues: _abc.Mapping[_b.str, _b.str] = ..., prune: _b.bool = ..., zone: _b.str = ...) -> None: ...
+    cluster: _b.str
+    def __init__(self, *, session: _b.int = ..., files: _abc.Iterable[ScheduleFile] = ..., schedules: _abc.Iterable[ScheduleRecord] = ..., queues: _abc.Mapping[_b.str, _b.str] = ..., prune: _b.bool = ..., zone: _b.str = ..., cluster: _b.str = ...) -> None: ...
 
 class ScheduleFile(_Message):
     name: _b.str
@@ -117,8 +119,9 @@ class Attach(_Message):
     credit: Credit
     held: _abc.MutableSequence[Lease]
     records: _b.bool
+    cluster: _b.str
     fragments: _b.bool
-    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., fragments: _b.bool = ...) -> None: ...
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ...) -> None: ...
 
 class Credit(_Message):
     any: _b.int

@@ -80,7 +80,7 @@ class Session:
         self.retired = threading.Event()
         self._retiring = False
         self._closed = threading.Event()
-        self._term = 0
+        self._cluster, self._term = "", 0
         self._stream: _Stream | None = None
         self._threads: list[threading.Thread] = []
 
@@ -99,6 +99,7 @@ class Session:
                     raise
                 backoff.wait(error, check)
         self.id, self._executor.max_payload = opened.session, opened.max_payload
+        self._cluster, self._term = opened.cluster, 0  # it may have been wiped or restored
         if not opened.defaults_stored:
             logger.warning("task defaults do not apply until every node is upgraded")
             spawn("defaults", lambda: self._store_defaults(opened.session))
@@ -151,6 +152,7 @@ class Session:
         """Serve one stream. Return if the session has ended, and raise otherwise."""
         attach = pb.Attach(
             session=self.id,
+            cluster=self._cluster,
             term=self._term,
             credit=self._pool.credit(),
             held=self._pool.leases(),

@@ -17,7 +17,8 @@
 //  2. Leases. Hold a lease from its Assignment until Report returns or it is LOST, and list
 //     the held leases in every Attach. Ignore an Assignment whose run and fence are held or
 //     were recently reported: the leader resends assignments.
-//  3. Terms. Send the highest Attached.term in Attach, and close a stream with a lower one.
+//  3. Terms. Send the session's highest Attached.term in Attach, and close a stream with a
+//     lower one. A new session starts from 0, since the cluster may have been wiped or restored.
 //  4. Silence. Measure it from when the worker sent the last acknowledged Attach or Ping,
 //     on a monotonic clock that includes suspension. Apply Attached.ended before counting that
 //     Attach. After half of OpenRequest.patience, start no handler; report due runs as
@@ -704,6 +705,7 @@ type OpenResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Session    uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
 	MaxPayload uint32                 `protobuf:"varint,2,opt,name=max_payload,json=maxPayload,proto3" json:"max_payload,omitempty"` // size limit of a result or checkpoint, in bytes
+	Cluster    string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`                          // cluster ID, which changes when the data is wiped or restored
 	// If false although defaults were sent, the cluster has nodes of an older release. The
 	// session works, but runs enqueued by name lack the defaults. Log a warning, and call
 	// SetDefaults every 10 s until it succeeds.
@@ -754,6 +756,13 @@ func (x *OpenResponse) GetMaxPayload() uint32 {
 		return x.MaxPayload
 	}
 	return 0
+}
+
+func (x *OpenResponse) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
 }
 
 func (x *OpenResponse) GetDefaultsStored() bool {
@@ -868,6 +877,7 @@ type DeclareRequest struct {
 	Queues        map[string]string      `protobuf:"bytes,4,rep,name=queues,proto3" json:"queues,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // JSON of a scheduler.Queue, such as {"Limit": 4}, by name
 	Prune         bool                   `protobuf:"varint,5,opt,name=prune,proto3" json:"prune,omitempty"`                                                                            // delete what the application declared before and no longer does
 	Zone          string                 `protobuf:"bytes,6,opt,name=zone,proto3" json:"zone,omitempty"`                                                                               // IANA time zone of the cron expressions in files that set none; empty: UTC
+	Cluster       string                 `protobuf:"bytes,7,opt,name=cluster,proto3" json:"cluster,omitempty"`                                                                         // as in Attach
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -940,6 +950,13 @@ func (x *DeclareRequest) GetPrune() bool {
 func (x *DeclareRequest) GetZone() string {
 	if x != nil {
 		return x.Zone
+	}
+	return ""
+}
+
+func (x *DeclareRequest) GetCluster() string {
+	if x != nil {
+		return x.Cluster
 	}
 	return ""
 }
@@ -1436,10 +1453,11 @@ func (x *Fragment) GetLast() bool {
 type Attach struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen
+	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen in this session
 	Credit        *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
 	Held          []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`             // assigned but not yet reported
 	Records       bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`      // request Assign.records; Go workers only
+	Cluster       string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`       // OpenResponse.cluster; another cluster answers NO_SESSION. Empty: not checked
 	Fragments     bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"` // the worker accepts Fragment messages
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1508,6 +1526,13 @@ func (x *Attach) GetRecords() bool {
 		return x.Records
 	}
 	return false
+}
+
+func (x *Attach) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
 }
 
 func (x *Attach) GetFragments() bool {
@@ -4778,11 +4803,12 @@ const file_workers_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\rR\x05value:\x028\x01\x1a;\n" +
 	"\rDefaultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"r\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8c\x01\n" +
 	"\fOpenResponse\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x1f\n" +
 	"\vmax_payload\x18\x02 \x01(\rR\n" +
-	"maxPayload\x12'\n" +
+	"maxPayload\x12\x18\n" +
+	"\acluster\x18\x03 \x01(\tR\acluster\x12'\n" +
 	"\x0fdefaults_stored\x18\x1e \x01(\bR\x0edefaultsStored\"\xe1\x01\n" +
 	"\x12SetDefaultsRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12K\n" +
@@ -4791,14 +4817,15 @@ const file_workers_proto_rawDesc = "" +
 	"\rDefaultsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x15\n" +
-	"\x13SetDefaultsResponse\"\xc2\x02\n" +
+	"\x13SetDefaultsResponse\"\xdc\x02\n" +
 	"\x0eDeclareRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.escapement.v1.ScheduleFileR\x05files\x12;\n" +
 	"\tschedules\x18\x03 \x03(\v2\x1d.escapement.v1.ScheduleRecordR\tschedules\x12A\n" +
 	"\x06queues\x18\x04 \x03(\v2).escapement.v1.DeclareRequest.QueuesEntryR\x06queues\x12\x14\n" +
 	"\x05prune\x18\x05 \x01(\bR\x05prune\x12\x12\n" +
-	"\x04zone\x18\x06 \x01(\tR\x04zone\x1a9\n" +
+	"\x04zone\x18\x06 \x01(\tR\x04zone\x12\x18\n" +
+	"\acluster\x18\a \x01(\tR\acluster\x1a9\n" +
 	"\vQueuesEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"6\n" +
@@ -4830,13 +4857,14 @@ const file_workers_proto_rawDesc = "" +
 	"\x05frame\"2\n" +
 	"\bFragment\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\bR\x04last\"\xc7\x01\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\xe1\x01\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12-\n" +
 	"\x06credit\x18\x03 \x01(\v2\x15.escapement.v1.CreditR\x06credit\x12(\n" +
 	"\x04held\x18\x04 \x03(\v2\x14.escapement.v1.LeaseR\x04held\x12\x18\n" +
-	"\arecords\x18\x05 \x01(\bR\arecords\x12\x1c\n" +
+	"\arecords\x18\x05 \x01(\bR\arecords\x12\x18\n" +
+	"\acluster\x18\x06 \x01(\tR\acluster\x12\x1c\n" +
 	"\tfragments\x18\x14 \x01(\bR\tfragments\"L\n" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +

@@ -17,7 +17,8 @@
 //  2. Leases. Hold a lease from its Assignment until Report returns or it is LOST, and list
 //     the held leases in every Attach. Ignore an Assignment whose run and fence are held or
 //     were recently reported: the leader resends assignments.
-//  3. Terms. Send the highest Attached.term in Attach, and close a stream with a lower one.
+//  3. Terms. Send the session's highest Attached.term in Attach, and close a stream with a
+//     lower one. A new session starts from 0, since the cluster may have been wiped or restored.
 //  4. Silence. Measure it from when the worker sent the last acknowledged Attach or Ping,
 //     on a monotonic clock that includes suspension. Apply Attached.ended before counting that
 //     Attach. After half of OpenRequest.patience, start no handler; report due runs as
@@ -470,7 +471,8 @@ type DeclarationsClient interface {
 	// UNIMPLEMENTED on an older node. It is authorized as Open.
 	SetDefaults(ctx context.Context, in *SetDefaultsRequest, opts ...grpc.CallOption) (*SetDefaultsResponse, error)
 	// Declare stores the schedules and queue settings of the session's application, which
-	// OpenRequest.app must name. Call it once per process, after Open and before Work.
+	// OpenRequest.app must name. Call it after Open and before Work: once per process, and
+	// again whenever OpenResponse.cluster changes.
 	Declare(ctx context.Context, in *DeclareRequest, opts ...grpc.CallOption) (*DeclareResponse, error)
 }
 
@@ -514,7 +516,8 @@ type DeclarationsServer interface {
 	// UNIMPLEMENTED on an older node. It is authorized as Open.
 	SetDefaults(context.Context, *SetDefaultsRequest) (*SetDefaultsResponse, error)
 	// Declare stores the schedules and queue settings of the session's application, which
-	// OpenRequest.app must name. Call it once per process, after Open and before Work.
+	// OpenRequest.app must name. Call it after Open and before Work: once per process, and
+	// again whenever OpenResponse.cluster changes.
 	Declare(context.Context, *DeclareRequest) (*DeclareResponse, error)
 	mustEmbedUnimplementedDeclarationsServer()
 }
