@@ -77,8 +77,9 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
-		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
-		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
+		"POST runs/{id}/updates/{name}": http.StatusConflict,
+		"POST runs/{id}/retry-steps":    http.StatusBadRequest,                                                  // no steps
+		"POST schedules/{id}/promote":   http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
 		"GET backup": http.StatusConflict,                                           // no data directory
 		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node

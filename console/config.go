@@ -81,7 +81,7 @@ const (
 	Retry          Action = "retry"           // retry or reschedule a run
 	Cancel         Action = "cancel"          // cancel, pause or resume a run
 	Bulk           Action = "bulk"            // retry, cancel or delete by filter; skips runs for which that action is denied
-	Approve        Action = "approve"         // send an approval or other signal to a run
+	Approve        Action = "approve"         // send an approval, another signal or an update to a run
 	ChangeSchedule Action = "change_schedule" // create, edit, pause or delete schedules and calendars
 	ChangeQueue    Action = "change_queue"    // configure or pause queues and tenants
 	ChangeCluster  Action = "change_cluster"  // remove nodes

@@ -18,7 +18,7 @@ func headerParameters(r *apiRoute) (params []any) {
 
 	upsert := r.in == reflect.TypeFor[upsertScheduleInput]()
 	if r.method == http.MethodPost {
-		add("Idempotency-Key", "string", "Any unique string except a UUIDv7 older than 24 hours; deduplicates enqueues, signals and bulk operations")
+		add("Idempotency-Key", "string", "Any unique string except a UUIDv7 older than 24 hours; deduplicates enqueues, signals, updates and bulk operations")
 	}
 	if upsert || r.method != http.MethodGet && reflect.PointerTo(r.in).Implements(reflect.TypeFor[ifMatchChecker]()) {
 		add("If-Match", "string", "ETag of the version to change; any other version results in 412")

@@ -17,6 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/typederr"
 )
 
 // A Problem is an API error in RFC 9457 format (application/problem+json). A Go
@@ -42,6 +44,8 @@ type Problem struct {
 	By         string           `json:"by,omitempty"`          // changed: its author
 	Changes    []Change         `json:"changes,omitempty"`     // changed: differences from the version in If-Match
 	In         string           `json:"in,omitempty"`          // the invalid body field, such as "timeout" or "steps[1].task"
+
+	ErrorPayloads json.RawMessage `json:"error_payloads,omitempty"` // rejected: the payloads of its typed errors, by name
 }
 
 const problemTypePrefix = "urn:escapement:problem:"
@@ -76,6 +80,10 @@ var problemKinds = []struct {
 	{"too-many", http.StatusTooManyRequests, message.TitleTooMany, errTooManyRequests},
 	{"gone", http.StatusGone, message.TitleGone, errHistoryTruncated},
 	{"no-route", http.StatusNotFound, message.TitleNoRoute, errNoRoute},
+
+	{"rejected", http.StatusUnprocessableEntity, message.TitleRejected, scheduler.ErrRejected},
+	{"run-ended", http.StatusConflict, message.TitleRunEnded, scheduler.ErrRunEnded},
+	{"no-reply", http.StatusGatewayTimeout, message.TitleNoReply, node.ErrNoReplyYet}, // wraps ErrOutcomeUnknown
 
 	// ErrOutcomeUnknown may wrap one of the errors below.
 	{"outcome-unknown", http.StatusGatewayTimeout, message.TitleOutcomeUnknown, scheduler.ErrOutcomeUnknown},
@@ -148,6 +156,9 @@ func (p *Problem) Unwrap() error {
 		return &scheduler.OverloadedError{Tenant: p.Tenant, What: p.What, RetryAfter: after}
 	case code == "syntax" && p.Pos != nil:
 		return &cron.SyntaxError{Expr: p.Expr, Field: parseCronField(p.Field), Pos: *p.Pos, Msg: p.Detail}
+	case code == "rejected":
+		typed, _ := typederr.Decode(p.ErrorPayloads) // without them, it is still a rejection
+		return typederr.Attach(scheduler.ErrRejected, typed)
 	case code == "cycle":
 		return &dag.CycleError{Path: p.Path}
 	}

@@ -59,6 +59,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST runs/{id}/resume", Cancel, "Resume a paused run.", h.runs.resume),
 		newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain),
 		newRoute("POST runs/{id}/signals/{name}", Approve, "Send a signal, such as an approval, to a run.", h.runs.signal),
+		newRoute("POST runs/{id}/updates/{name}", Approve, "Send an update to a workflow and wait for its reply. Supports Idempotency-Key.", h.runs.update),
 
 		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel or delete.", h.bulk.preview),
 		newRoute("POST runs/retry", Bulk, "Retry all matching runs.", h.bulk.retry),

@@ -37,7 +37,7 @@ func TestRoutes_RejectMalformedRequests(t *testing.T) {
 			} {
 				w.wantInvalid(detail, call, body)
 			}
-			if !strings.Contains(r.Path, "signals") { // a signal may have any value
+			if !strings.Contains(r.Path, "signals") && !strings.Contains(r.Path, "updates") { // their input may have any value
 				w.wantInvalid("object", call, `[1]`)
 				w.wantInvalid("typo", call, `{"typo": 1}`)
 			}

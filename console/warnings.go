@@ -71,7 +71,7 @@ func (w *warningCollector) checkEnqueue(req *enqueueRequest) {
 // checkSignal warns if run r, just signaled, holds that signal and no step waits for it.
 // The signal has been sent, so a failure to read the steps is not reported.
 func (w *warningCollector) checkSignal(r *Run, name string) {
-	if r.Signal != "" || !slices.ContainsFunc(r.UnreadSignals, func(s scheduler.UnreadSignal) bool { return s.Name == name }) {
+	if r.Signal != "" || !slices.ContainsFunc(r.UnreadSignals, func(s scheduler.UnreadSignal) bool { return s.Name == name && !s.Update }) {
 		return
 	}
 	f := w.q.scopeMatcher().RunFilter

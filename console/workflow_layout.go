@@ -101,7 +101,7 @@ func (l *graphLayout) collapse(runs []scheduler.Run, needs map[scheduler.RunID][
 	var order []string
 	for _, r := range runs {
 		key := fmt.Sprint(r.Task, " ", trimIndex(r.Step), slices.SortedFunc(slices.Values(needs[r.ID]), scheduler.RunID.Compare))
-		if r.Signal != "" { // signal waits are never collapsed
+		if r.Signal != "" || r.Update != "" { // waits and replies are never collapsed
 			key += " " + r.Step
 		}
 		if similar[key] == nil {

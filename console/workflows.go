@@ -149,7 +149,7 @@ func (h *workflowHTTPHandler) addRecentRuns(q *apiRequest, w WorkflowTask) (Work
 		if err != nil {
 			return w, err
 		}
-		if w.At == nil || r.State != scheduler.Blocked || r.Signal != "" {
+		if w.At == nil || r.State != scheduler.Blocked || r.Signal != "" || r.Update != "" {
 			w.At = &Step{Run: q.runSummary(r)}
 		}
 	}

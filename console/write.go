@@ -48,7 +48,7 @@ func (q *apiRequest) handleWrite(in any) (any, error) {
 	var committed atomic.Bool
 	q.http = q.http.WithContext(node.TrackCommits(q.ctx(), &committed))
 	out, err := q.route.handle(q, in)
-	if committed.Load() && slices.ContainsFunc(readErrors, func(target error) bool { return errors.Is(err, target) }) {
+	if committed.Load() && !errors.Is(err, scheduler.ErrOutcomeUnknown) && slices.ContainsFunc(readErrors, func(target error) bool { return errors.Is(err, target) }) {
 		err = fmt.Errorf("%w: %w", scheduler.ErrOutcomeUnknown, err)
 	}
 	return out, err

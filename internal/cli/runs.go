@@ -70,6 +70,10 @@ func (a *app) runsCommand() *cobra.Command {
 			use: "signal RUN NAME [VALUE]", route: "POST runs/{id}/signals/{name}", idempotent: true, run: a.sendSignal,
 			example: `  escapement runs signal 178f35 go-live '{"approved": true}'`,
 		}),
+		a.buildCommand(apiCommand{
+			use: "update RUN NAME [VALUE]", route: "POST runs/{id}/updates/{name}", idempotent: true, run: a.callUpdate,
+			example: `  escapement runs update 178f35 add '{"sku": "tea", "quantity": 2}'`,
+		}),
 		a.buildEnqueue(apiCommand{use: "again RUN", route: "POST runs/{id}/again"}),
 	)...)
 }
@@ -206,12 +210,20 @@ func (a *app) waitForRun(ctx context.Context, r *apiRequest) error {
 	return fmt.Errorf("run %v", state)
 }
 
-func (a *app) sendSignal(ctx context.Context, r *apiRequest, args []string) (err error) {
+func (a *app) sendSignal(ctx context.Context, r *apiRequest, args []string) error {
+	if err := a.fillValue(r, args); err != nil {
+		return err
+	}
+	return a.callAndPrint(ctx, r, table("", runColumns...))
+}
+
+// fillValue makes the optional JSON argument of a signal or update the body of r.
+func (a *app) fillValue(r *apiRequest, args []string) (err error) {
 	r.body = json.RawMessage("null")
 	if len(args) > 0 {
 		if r.body, err = parseJSON(args[0], a.Stdin); err != nil {
 			return exitErrorf(exitUsage, "invalid value: %w", err)
 		}
 	}
-	return a.callAndPrint(ctx, r, table("", runColumns...))
+	return nil
 }

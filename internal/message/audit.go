@@ -10,6 +10,7 @@ const (
 	AuditPauseRun         = "pause run"
 	AuditResumeRun        = "resume run"
 	AuditSignal           = "signal"
+	AuditUpdate           = "update"
 	AuditRunSchedule      = "run schedule"
 	AuditSetSchedule      = "set schedule"
 	AuditPauseSchedule    = "pause schedule"

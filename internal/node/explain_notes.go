@@ -50,10 +50,18 @@ func signalNotes(run *store.Run) (notes string) {
 		notes += fmt.Sprintf("; "+message.RunContinued, w.ContinuedAs)
 	}
 	if st := run.Steps(); st != nil && len(st.Signals) > 0 && run.State.Final() && !run.IsSignalWait() {
-		notes += fmt.Sprintf("; "+message.SignalNeverRead, st.Signals[0].Name)
+		notes += "; " + describeSignal(message.SignalNeverRead, message.UpdateNeverRead, st.Signals[0].Name)
 	}
 	if n := len(w.Rejected); n > 0 {
-		notes += fmt.Sprintf("; "+message.SignalSetAside, w.Rejected[n-1].Name)
+		notes += "; " + describeSignal(message.SignalSetAside, message.UpdateSetAside, w.Rejected[n-1].Name)
 	}
 	return notes
+}
+
+// describeSignal formats a message about the named signal, or about the update that it carries.
+func describeSignal(signalFormat, updateFormat, signal string) string {
+	if update, ok := store.UpdateName(signal); ok {
+		return fmt.Sprintf(updateFormat, update)
+	}
+	return fmt.Sprintf(signalFormat, signal)
 }

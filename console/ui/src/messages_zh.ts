@@ -430,6 +430,9 @@ export const messagesZh: Record<MessageID, string> = {
   TitleTooMany: '请求过多',
   TitleGone: '历史记录已不再保留',
   TitleNoRoute: '接口不存在',
+  TitleRejected: '更新请求被拒绝',
+  TitleRunEnded: '运行已结束，未作回复',
+  TitleNoReply: '尚未收到回复',
   TitleOutcomeUnknown: '结果未知',
   TitleQuota: '配额已用完',
   TitleTooLarge: '请求过大',
@@ -468,6 +471,7 @@ export const messagesZh: Record<MessageID, string> = {
   AuditPauseRun: '暂停运行',
   AuditResumeRun: '恢复运行',
   AuditSignal: '发送信号',
+  AuditUpdate: '发送更新请求',
   AuditRunSchedule: '立即运行计划',
   AuditSetSchedule: '更改计划',
   AuditPauseSchedule: '暂停计划',
@@ -558,6 +562,14 @@ export const messagesZh: Record<MessageID, string> = {
   CleanupWaitsForHandler: '正在等待运行 {a} 已取消的处理函数返回',
   SkippedForStep: '计划 {a} 已连续跳过 {b} 次触发：运行 {c} 在等待步骤 {d}（可为该步骤或计划的调用设置 scheduler.TotalTimeout）',
   SkippedForCleanup: '计划 {a} 已连续跳过 {b} 次触发：运行 {c} 在等待清理步骤 {d}（可为该步骤设置 scheduler.TotalTimeout）',
+
+  // update.go
+  WaitingForUpdate: '等待更新请求 {a}',
+  NamedUpdate: '更新请求 {a}',
+  UnreadUpdate: '已收到更新请求 {a}，但没有步骤在等待该请求',
+  UpdateNeverRead: '更新请求 {a} 从未被读取',
+  UpdateSetAside: '更新请求 {a} 无法解码，已搁置',
+  UpdateTimedOut: '等待更新请求 {a} 超时',
 
   // signal.go
   SignalNeverRead: '信号 {a} 从未被读取',

@@ -550,6 +550,7 @@ export type Problem = {
   by?: string;
   changes?: Array<Change>;
   detail?: string;
+  error_payloads?: unknown;
   expr?: string;
   field?: string;
   holder?: string;
@@ -1068,6 +1069,12 @@ export type UnreadSignal = {
   name: string;
   undecodable?: boolean;
   update?: boolean;
+  value?: unknown;
+};
+
+export type UpdateReply = {
+  run: string;
+  step: string;
   value?: unknown;
 };
 

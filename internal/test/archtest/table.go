@@ -136,7 +136,7 @@ var Escapement = ImportPolicy{
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
-		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile"}},
+		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
 		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{

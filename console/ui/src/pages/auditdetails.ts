@@ -46,8 +46,8 @@ export function targetFilterLink({ target, filter }: Changed): Kids {
 export function changeDetails(change: Changed): Kids {
   const { action, detail, value } = change;
   return [
-    // A signal's detail is its name, which is user text.
-    detail && h('p.muted.break', action === 'signal' ? detail : said(detail)),
+    // The detail of a signal or update is its name, which is user text.
+    detail && h('p.muted.break', action === 'signal' || action === 'update' ? detail : said(detail)),
     approval(value),
     value !== undefined && h('details', h('summary.small', t('Value')), json(value)),
     change.value_omitted && h('p.faint.small', t('The value was too large to record, or its run was deleted.')),

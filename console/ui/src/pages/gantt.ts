@@ -108,7 +108,7 @@ export function Gantt({ workflow: w, chosen, pick }: Props) {
   }
 }
 
-const isWait = (s: Step) => !!s.signal || s.step_kind === 'timer';
+const isWait = (s: Step) => !!s.signal || s.step_kind === 'timer' || s.step_kind === 'update';
 
 // executes reports whether a step occupied a worker from its start to its end, or to the present.
 const executes = (s: Step) => !isWait(s) && !!s.started && (!!s.finished || s.state === 'running');

@@ -144,7 +144,7 @@ export const cut = (text: string, room: number) => (text.length > room ? `${[...
 
 function under(s: Step): string {
   if (s.signal && !isFinal(s)) return t('waiting for approval');
-  const begun = s.started ?? (s.signal && s.created);
-  const took = begun && s.finished && s.step_kind !== 'marker' && span(ms(s.finished) - ms(begun));
+  const begun = s.started ?? ((s.signal || s.step_kind === 'update') && s.created);
+  const took = begun && s.finished && s.step_kind !== 'marker' && s.step_kind !== 'reply' && span(ms(s.finished) - ms(begun));
   return [stepKind(s), took].filter(Boolean).join(' · ') || s.task;
 }

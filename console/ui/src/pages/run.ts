@@ -24,6 +24,7 @@ import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
 import { Timeline } from './timeline';
+import { awaitedUpdate, updateButton } from './update';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
 
 // One run: where it is and why, in a sentence; its attempts on one axis; what it got and gave; what it came from and what it holds up.
@@ -133,7 +134,9 @@ export function retryButton(r: Answer, reload: () => unknown): Kids {
 function acts(r: Answer, data: Data<Answer>): Kids[] {
   const then = (what: Promise<unknown>) => what.then(data.reload);
   const signal = !isFinal(r) && r.signal;
+  const update = awaitedUpdate(r);
   return [
+    update && updateButton({ workflowID: r.parent!, update, reload: data.reload }),
     signal && approvalButtons({ workflowID: r.parent!, stepID: r.id, signal, reload: data.reload }),
     retryButton(r, data.reload),
     retryStepsButton(r, data.reload),

@@ -23,6 +23,7 @@ import { retryStepsButton } from './retrysteps';
 import { retryButton } from './run';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
+import { awaitedUpdate, updateBanners } from './update';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
 
 // Workflow is a workflow's run: the graph of its steps, and the same steps in time. The server says where each is drawn.
@@ -32,8 +33,9 @@ export function Workflow({ name, id }: { name: string; id: string }) {
   if (!w) return waiting(data);
   const r = w.run;
   const asks = isFinal(r) ? undefined : w.steps.find(s => s.signal && !isFinal(s));
+  const updating = isFinal(r) ? undefined : w.steps.find(awaitedUpdate);
   const wanted = route.value.query.get('step');
-  const chosen = w.steps.find(s => nameOf(s) === wanted) ?? asks ?? w.steps.find(s => !isFinal(s) && s.state !== 'blocked') ?? w.steps.find(s => s.state === 'failed') ?? w.steps[0];
+  const chosen = w.steps.find(s => nameOf(s) === wanted) ?? asks ?? updating ?? w.steps.find(s => !isFinal(s) && s.state !== 'blocked') ?? w.steps.find(s => s.state === 'failed') ?? w.steps[0];
   const pick = (s: Step) => go(to('workflows', name, id, { step: nameOf(s) }), true);
   const all = w.steps.flatMap<{ state: string }>(s => s.parts ?? [s]);
   const done = all.filter(isFinal).length;
@@ -72,6 +74,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
     ),
     !!r.paused_until && failurePauseNote(r),
     asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : !r.paused_until && h('p.say', sentence(w.reason)),
+    updating && updateBanners(r.id, w.steps, data.reload),
     continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
     h(FailedCleanups, { run: r, reload: data.reload }),
@@ -124,6 +127,8 @@ function about(s: Step): string {
   const parts = s.parts ?? [];
   if (parts.length) return t('{n} of {m} succeeded.', { n: parts.filter(p => p.state === 'succeeded').length, m: parts.length });
   if (s.signal && !isFinal(s)) return t('Waiting for approval: {x}.', { x: s.signal });
+  if (awaitedUpdate(s)) return t('Waiting for update: {x}.', { x: s.update! });
+  if (s.step_kind === 'reply') return t(s.rejected ? 'The workflow rejected update {x}.' : 'The workflow replied to update {x}.', { x: s.update! });
   if (s.step_kind === 'timer' && !isFinal(s)) return t('Waiting for the timer to fire.');
   if (s.state === 'blocked') return s.after?.length ? t('Waiting for {x}.', { x: s.after.join(', ') }) : t('Waiting.');
   if (s.state === 'succeeded') return s.started ? t('Succeeded in {d}.', { d: span(ms(s.finished) - ms(s.started)) }) : t('Succeeded.');

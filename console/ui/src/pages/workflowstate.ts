@@ -47,7 +47,7 @@ function signalRow(signal: UnreadSignal): Kids {
     'li',
     h(
       'div.stack.tight.grow',
-      h('div.row.wrap', h('b.id.break', signal.name), signal.by && h('span.muted.break', signal.by), h('span.faint.small', when(ms(signal.at)))),
+      h('div.row.wrap', h('b.id.break', signal.name), signal.update && h('span.muted', t('Update')), signal.by && h('span.muted.break', signal.by), h('span.faint.small', when(ms(signal.at)))),
       signal.undecodable && h('p.small.c-ruby', t('Set aside because its value could not be decoded. Send it again with a valid value.')),
       signal.value !== undefined && h('details', h('summary.small', t('Value')), json(signal.value)),
     ),
