@@ -263,16 +263,23 @@ func mapDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
 }
 
 type structField struct {
-	name  []byte // ,"name":
-	index int
-	read  decodeFunc
+	name    []byte // ,"name":
+	index   int
+	options string // of its tag
 }
 
 func structDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
-	fields, ok := fieldsOf(t, enclosing)
+	fields, ok := fieldsOf(t)
 	if !ok {
 		return nil
 	}
+	readers := make([]decodeFunc, len(fields))
+	for i, f := range fields {
+		if readers[i] = newDecoder(t.Field(f.index).Type, enclosing); readers[i] == nil {
+			return nil
+		}
+	}
+
 	return func(data []byte, v reflect.Value) ([]byte, bool) {
 		if len(data) < 2 || data[0] != '{' {
 			return nil, false
@@ -287,7 +294,7 @@ func structDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
 			if !found {
 				continue
 			}
-			if data, found = f.read(rest, v.Field(f.index)); !found {
+			if data, found = readers[i](rest, v.Field(f.index)); !found {
 				return nil, false
 			}
 			comma = 0
@@ -297,7 +304,7 @@ func structDecoder(t reflect.Type, enclosing []reflect.Type) decodeFunc {
 }
 
 // fieldsOf returns a struct's fields, or false if any needs encoding/json's special rules.
-func fieldsOf(t reflect.Type, enclosing []reflect.Type) (fields []structField, ok bool) {
+func fieldsOf(t reflect.Type) (fields []structField, ok bool) {
 	seen := make(map[string]bool)
 	for i := range t.NumField() {
 		f := t.Field(i)
@@ -307,12 +314,11 @@ func fieldsOf(t reflect.Type, enclosing []reflect.Type) (fields []structField, o
 		}
 		name, options, _ := strings.Cut(tag, ",")
 		name = cmp.Or(name, f.Name)
-		read := newDecoder(f.Type, enclosing)
-		if f.Anonymous || read == nil || seen[name] || !isSimpleFieldName(name) || strings.Contains(options, "string") {
+		if f.Anonymous || seen[name] || !isSimpleFieldName(name) || strings.Contains(options, "string") {
 			return nil, false
 		}
 		seen[name] = true
-		fields = append(fields, structField{[]byte(`,"` + name + `":`), i, read})
+		fields = append(fields, structField{[]byte(`,"` + name + `":`), i, options})
 	}
 	return fields, true
 }

@@ -23,8 +23,16 @@ func Marshal[T any](v T) ([]byte, error) {
 	case int:
 		return strconv.AppendInt(nil, int64(v), 10), nil
 	}
-	if t := reflect.TypeFor[T](); t.Kind() == reflect.Slice && t.Name() == "" { // a named type may be a Marshaler
-		if data, ok := marshalList(reflect.ValueOf(v)); ok {
+	return marshal(v)
+}
+
+func marshal(v any) ([]byte, error) {
+	value := reflect.ValueOf(v)
+	if data, ok := marshalPlain(value); ok {
+		return data, nil
+	}
+	if value.Kind() == reflect.Slice && value.Type().Name() == "" { // a named type may be a Marshaler
+		if data, ok := marshalList(value); ok {
 			return data, nil
 		}
 	}
