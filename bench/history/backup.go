@@ -40,7 +40,7 @@ func periodicBackup(ctx context.Context, p *program.BenchmarkConfig, dir string)
 		return err
 	}
 
-	// By default, enough rounds to fill a history file, whose runs are then written a second time.
+	// By default, enough rounds to fill a history file. Its runs must not be written a second time.
 	rounds, added, sum := program.Pick(p, 8, 1), total/100, int64(0)
 	for round := range rounds {
 		written, err := step(total+round*added, added)

@@ -37,6 +37,7 @@ func (s *Store) backup(w io.Writer, held map[uint64]bool) (header *databaseHeade
 		return nil, err
 	}
 	if incremental, ok := w.(parts.Writer); ok && s.worthSplitting() {
+		s.sealForBackup()
 		return s.backupParts(incremental, running)
 	}
 

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"testing"
+	"testing/synctest"
 
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -95,6 +96,45 @@ func TestBackup_InPartsWritesOnlyNearChanges(t *testing.T) {
 	if pool.backUp(t, s); pool.written > 0 {
 		t.Errorf("wrote %d bytes without a change", pool.written)
 	}
+}
+
+func TestBackup_InPartsWritesFinishedRunsOnce(t *testing.T) {
+	b, pool := newOrderBook(t, t.TempDir()), newPartPool()
+	b.sealFile(1, 10, 1)
+	b.finish(10, 1000, 1)
+	pool.backUp(t, b.s)
+	first := pool.written
+
+	b.seal()
+	if b.checkRestored(pool.backUp(t, b.s)); pool.written > 0 {
+		t.Errorf("wrote %d bytes after sealing, and %d before", pool.written, first)
+	}
+}
+
+func TestBackup_InPartsAddsFewSmallFiles(t *testing.T) {
+	b, pool := newOrderBook(t, t.TempDir()), newPartPool()
+	b.sealFile(1, 10, 1)
+	for round := range uint64(18) {
+		b.commit(func(f *store.Flush) { addFinal(f, benchRun(10+round, benchSpec, make([]byte, 40<<10), true), false) })
+		pool.backUp(t, b.s)
+	}
+	if files := sealedPaths(b.dir); len(files) != 16 {
+		t.Errorf("%d files, want 16", len(files))
+	}
+	b.checkRestored(pool.backUp(t, b.s))
+}
+
+// A repair may wait for a snapshot, whose installation waits for the backup.
+func TestBackup_InPartsDoesNotWaitForRepair(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newOrderBook(t, t.TempDir())
+		noError(t, os.Remove(b.sealFile(1, 10, 1)))
+		b.restart()
+		noError(t, b.s.MaintainNow(t.Context()))
+		fetch := b.fetchFromReference(func() { newPartPool().backUp(t, b.s) })
+		noError(t, b.s.RepairFile(t.Context(), b.s.CorruptFiles()[0].Name, fetch))
+		b.check(b.s)
+	})
 }
 
 func withLevel3(f *store.Flush) *store.Flush {

@@ -174,7 +174,7 @@ func (u *runBlockUpdater) encode(r *store.Run) error {
 	u.scratch = scratch
 
 	body := scratch[at:len(scratch):len(scratch)]
-	packed := encodedRun{id: encodedRunID(body), spec: spec, body: body, brief: r.Brief(), run: r}
+	packed := encodedRun{id: encodedRunID(body), spec: spec, body: body, brief: r.Brief(), run: r, decodedSpec: r.Spec}
 	if packed.brief.Failed {
 		packed.cause = r.Cause()
 	}
@@ -182,8 +182,19 @@ func (u *runBlockUpdater) encode(r *store.Run) error {
 	return nil
 }
 
-// writeBlocks writes the runs in u.merged to bucket, packed into values of about equal size.
+// writeBlocks writes the runs in u.merged to bucket.
 func (u *runBlockUpdater) writeBlocks(bucket *checksummedBucket) error {
+	for runs, block := range u.mergedBlocks {
+		if err := bucket.put(runs[0].id, u.rows.newRow(runs[0].id, block)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mergedBlocks packs u.merged into blocks of about equal size, and yields each with its runs.
+// A block is valid until the next.
+func (u *runBlockUpdater) mergedBlocks(yield func([]encodedRun, []byte) bool) {
 	total := 0
 	for i := range u.merged {
 		total += u.merged[i].size()
@@ -206,12 +217,11 @@ func (u *runBlockUpdater) writeBlocks(bucket *checksummedBucket) error {
 			n++
 		}
 
-		if err := bucket.put(runs[0].id, u.rows.newRow(runs[0].id, u.blocks.pack(runs[:n], &u.filter))); err != nil {
-			return err
+		if !yield(runs[:n], u.blocks.pack(runs[:n], &u.filter)) {
+			return
 		}
 
 		runs = runs[n:]
 		runtime.Gosched() // do not delay due runs during a long commit
 	}
-	return nil
 }

@@ -56,7 +56,15 @@ func (s *Store) commit(f *store.Flush, configuration []byte) error {
 		next.meta = s.header.meta
 	}
 
-	return s.update(next, func(w *stateWriteTransaction) error { return w.flush(f) })
+	err := s.update(next, func(w *stateWriteTransaction) error {
+		// A failed commit leaves its files for Maintain to delete, and retries must not add more.
+		if s.maintainers.Load() > 0 && !s.commitFailed && next.allowsSealing() {
+			w.bursts = &burstSealer{store: s}
+		}
+		return w.flush(f)
+	})
+	s.commitFailed = err != nil
+	return err
 }
 
 // prepareWrite recovers from an earlier failure, if needed. The caller holds s.writeMu.
@@ -168,7 +176,8 @@ type stateWriteTransaction struct {
 	oldSums map[string]bucketChecksum // before this transaction
 	next    *databaseHeader
 	files   *sealedDir
-	changes *changeLog // nil unless a compaction is in progress
+	changes *changeLog   // nil unless a compaction is in progress
+	bursts  *burstSealer // may be nil
 	// buckets holds the buckets used so far, by path; nil if dropped.
 	buckets      map[string]*checksummedBucket
 	journalBytes int64

@@ -26,7 +26,8 @@
 // # Sealed files
 //
 // [Store.Maintain] moves the blocks of a history bucket that is large or idle to an immutable,
-// compressed file in the directory "history". Each file has its own index. Open reads none of
+// compressed file in the directory "history". While it runs, a commit with enough finished
+// runs writes such files itself. Each file has its own index. Open reads none of
 // them; they are verified on read and in the background. A missing or corrupt one makes only
 // its own runs unreadable; see [Store.CorruptFiles].
 //

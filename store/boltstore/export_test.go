@@ -167,3 +167,6 @@ func (s *Store) Sweep() error {
 	_, err := s.sweep()
 	return err
 }
+
+// SealBursts makes commits behave as if Maintain were running.
+func (s *Store) SealBursts() { s.maintainers.Add(1) }

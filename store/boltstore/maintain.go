@@ -37,8 +37,11 @@ const (
 // a day, and compacts state.db when most of it is free. It does not block commits or queries.
 //
 // Failed work loses nothing. Its error is passed to report, and it is retried a minute later.
-// A store also works without Maintain, but keeps everything in state.db, which never shrinks.
+// A store also works without Maintain, but state.db then keeps growing and never shrinks.
 func (s *Store) Maintain(ctx context.Context, report func(error)) {
+	s.maintainers.Add(1)
+	defer s.maintainers.Add(-1)
+
 	m := newMaintainer(s)
 	timer := time.NewTimer(0)
 	defer timer.Stop()

@@ -46,18 +46,7 @@ const earlySealDivisor = 8
 func (s *Store) dueForSealing() (due []string, _ error) {
 	err := s.view(func(tx *bbolt.Tx) error {
 		h := &s.header
-		if h.meta.Level < format.SealedHistory.Level() {
-			return nil
-		}
-		var paths []string
-		var open uint64
-		for path, sum := range h.sums {
-			if parent, _ := splitPath(path); parent == historyBucket && sum.rows > 0 && sum.bytes >= uint64(minSealBytes.Get()) {
-				paths, open = append(paths, path), open+sum.bytes
-			}
-		}
-		slices.SortFunc(paths, func(a, b string) int { return cmp.Or(cmp.Compare(h.sums[b].bytes, h.sums[a].bytes), cmp.Compare(a, b)) })
-
+		paths, open := h.sealableBuckets()
 		full := uint64(sealBytes.Get())
 		for _, path := range paths {
 			key, size := runSegmentAt(path), h.sums[path].bytes
@@ -73,6 +62,22 @@ func (s *Store) dueForSealing() (due []string, _ error) {
 	})
 	return due, err
 }
+
+// sealableBuckets returns the history buckets that are worth a file, largest first, and their total size.
+func (h *databaseHeader) sealableBuckets() (paths []string, total uint64) {
+	if !h.allowsSealing() {
+		return nil, 0
+	}
+	for path, sum := range h.sums {
+		if parent, _ := splitPath(path); parent == historyBucket && sum.rows > 0 && sum.bytes >= uint64(minSealBytes.Get()) {
+			paths, total = append(paths, path), total+sum.bytes
+		}
+	}
+	slices.SortFunc(paths, func(a, b string) int { return cmp.Or(cmp.Compare(h.sums[b].bytes, h.sums[a].bytes), cmp.Compare(a, b)) })
+	return paths, total
+}
+
+func (h *databaseHeader) allowsSealing() bool { return h.meta.Level >= format.SealedHistory.Level() }
 
 func runSegmentAt(path string) store.SegmentKey {
 	_, name := splitPath(path)
@@ -205,6 +210,8 @@ func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill 
 
 	// The file is about to be the only copy of its runs, so read it back.
 	if err := cmp.Or(s.files.verify(&w.file), s.files.checkLastFrame(&w.file)); err != nil {
+		_ = os.Remove(s.files.path(w.file.id)) // or else a sweep deletes it
+		s.files.clearCorruption(w.file.id)
 		return nil, nil, fmt.Errorf("read back a new file: %v", err) // not ErrCorrupt: the stored data is intact
 	}
 	if err := s.checkpoint(ctx); err != nil {

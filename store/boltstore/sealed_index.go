@@ -90,18 +90,21 @@ type termReader struct {
 	recent [256]uint64 // postings, by their term's low byte
 }
 
-// read returns the hashes that [compiledRunQuery.terms] may look for in a run. They are valid
-// until the next call.
-func (t *termReader) read(path string, p *encodedRun) (hashes []uint64, isStep bool, err error) {
+// decode returns the record of p, which is valid until the next call.
+func (t *termReader) decode(path string, p *encodedRun) (*store.Run, error) {
+	if p.run != nil {
+		return p.run, nil
+	}
 	t.more = store.RunMore{Meta: t.more.Meta[:0]}
 	t.run = store.Run{Input: t.run.Input[:0], More: &t.more}
-	r := &t.run
-	if err := t.reader.readInto(r, path, p); err != nil {
-		return nil, false, err
-	}
+	return &t.run, t.reader.readInto(&t.run, path, p)
+}
 
+// of returns the hashes that [compiledRunQuery.terms] may look for in r. They are valid
+// until the next call.
+func (t *termReader) of(r *store.Run, brief store.Brief) []uint64 {
 	h := append(t.hashes[:0], nameHash(taskName, r.Spec.Task), nameHash(queueName, r.Spec.Queue), nameHash(tenantName, r.Spec.Tenant))
-	if p.brief.Failed {
+	if brief.Failed {
 		h = append(h, causeHash(r.Cause()))
 	}
 	if r.Step != nil {
@@ -110,17 +113,19 @@ func (t *termReader) read(path string, p *encodedRun) (hashes []uint64, isStep b
 	if r.Key != "" {
 		h = append(h, nameHash(keyName, r.Key))
 	}
-	if t.more.Unique != "" {
-		h = append(h, nameHash(uniqueName, t.more.Unique))
-	}
-	if t.more.Schedule != "" {
-		h = append(h, nameHash(scheduleName, t.more.Schedule))
-	}
-	for _, pair := range t.more.Meta {
-		h = append(h, pairHash(pair))
+	if more := r.More; more != nil {
+		if more.Unique != "" {
+			h = append(h, nameHash(uniqueName, more.Unique))
+		}
+		if more.Schedule != "" {
+			h = append(h, nameHash(scheduleName, more.Schedule))
+		}
+		for _, pair := range more.Meta {
+			h = append(h, pairHash(pair))
+		}
 	}
 	t.hashes = h
-	return h, r.Step != nil, nil
+	return h
 }
 
 // repeats reports whether it has recently been called with the same posting.

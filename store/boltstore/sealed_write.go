@@ -82,6 +82,13 @@ func (w *sealedWriter) add(path string, key, row []byte) (err error) {
 	if w.runs, err = decodeBlock(w.runs[:0], path, key, row); err != nil {
 		return err
 	}
+	w.terms.reader.decodeSpecs(w.runs)
+	return w.addBlock(path, row, w.runs)
+}
+
+// addBlock appends the block row, which holds runs.
+func (w *sealedWriter) addBlock(path string, row []byte, runs []encodedRun) error {
+	key := runs[0].id
 	if w.file.stored == 0 {
 		w.file.first = store.RunID(key)
 	} else if w.file.last.Compare(store.RunID(key)) >= 0 {
@@ -91,9 +98,8 @@ func (w *sealedWriter) add(path string, key, row []byte) (err error) {
 		w.frames = append(w.frames, frameSummary{first: store.RunID(key)})
 	}
 
-	w.terms.reader.decodeSpecs(w.runs)
-	for i := range w.runs {
-		if err := w.index(path, &w.runs[i]); err != nil {
+	for i := range runs {
+		if err := w.index(path, &runs[i]); err != nil {
 			return err
 		}
 	}
@@ -108,11 +114,11 @@ func (w *sealedWriter) add(path string, key, row []byte) (err error) {
 }
 
 func (w *sealedWriter) index(path string, r *encodedRun) error {
-	terms, isStep, err := w.terms.read(path, r)
+	run, err := w.terms.decode(path, r)
 	if err != nil {
 		return err
 	}
-	for _, term := range terms {
+	for _, term := range w.terms.of(run, r.brief) {
 		// Consecutive runs share most terms, and a frame needs each only once.
 		if p := newPosting(term, len(w.frames)-1); !w.terms.repeats(p) {
 			w.postings = append(w.postings, p)
@@ -127,10 +133,10 @@ func (w *sealedWriter) index(path string, r *encodedRun) error {
 	w.file.last = store.RunID(r.id)
 	w.file.stored++
 	w.file.digest += r.digest()
-	if isStep {
+	if run.Step != nil {
 		w.file.steps++
 	}
-	return w.counts.add(r, func() (*store.Run, error) { return w.terms.reader.read(path, r) })
+	return w.counts.add(r, func() (*store.Run, error) { return run, nil })
 }
 
 func (w *sealedWriter) endFrame() {

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"go.etcd.io/bbolt"
 
@@ -23,13 +24,15 @@ type Store struct {
 	// Lock order: maintenance, writeMu, mu.
 	maintenance chansync.Mutex // serializes background work
 	wakeup      chan struct{}  // wakes Maintain
+	maintainers atomic.Int32   // running calls of Maintain
 	onStep      func()         // called between the steps of maintenance; for tests
 
-	writeMu     sync.Mutex // serializes modifying and replacing the file
-	chunks      sync.Pool  // arena chunks, garbage collected while idle
-	commits     uint       // commits attempted
-	needsReopen bool       // reopen the file before the next write
-	changes     *changeLog // nil unless a compaction is in progress
+	writeMu      sync.Mutex // serializes modifying and replacing the file
+	chunks       sync.Pool  // arena chunks, garbage collected while idle
+	commits      uint       // commits attempted
+	commitFailed bool       // the last call of Commit that wrote did not succeed
+	needsReopen  bool       // reopen the file before the next write
+	changes      *changeLog // nil unless a compaction is in progress
 
 	closed    chan struct{} // closed first by Close, to abort backups and maintenance
 	closeOnce sync.Once

@@ -57,6 +57,7 @@ func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 			return err
 		}
 
+		w.bursts.seal(path, list, p)
 		had := t.sum.runs
 		if err := p.apply(t, path, list); err != nil {
 			return err
@@ -65,7 +66,7 @@ func (w *stateWriteTransaction) writeRuns(f *store.Flush) error {
 			w.added[path] = list
 		}
 	}
-	return nil
+	return w.bursts.list(w)
 }
 
 type bucketRunChanges struct {
