@@ -20,7 +20,7 @@ import (
 
 // A part of an incremental backup starts with one of these bytes.
 const (
-	// rowsPart is followed by the zlib of rows: bucket path, key and row, each with its length
+	// rowsPart is followed by the DEFLATE of rows: bucket path, key and row, each with its length
 	// as a uvarint. An empty key only creates the bucket.
 	rowsPart = 'r'
 

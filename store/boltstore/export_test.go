@@ -2,8 +2,10 @@ package boltstore
 
 import (
 	"bytes"
+	"compress/flate"
 	"context"
 	"errors"
+	"io"
 	"maps"
 	"slices"
 	"testing"
@@ -146,11 +148,11 @@ func (s *Store) OnStep(f func(canCommit bool)) {
 
 // Decompress returns the content of every compressed frame in a file, without using its index.
 func Decompress(file []byte) (all []byte) {
-	for rest, found := file, true; found; {
-		const magic = "\x78\x01"
-		if _, rest, found = bytes.Cut(rest, []byte(magic)); found {
-			all, _ = appendDecompressed(all, append([]byte(magic), rest...)) // the magic also occurs by chance
-		}
+	for r, err := bytes.NewReader(file[len(sealedMagic):]), error(nil); err == nil; { // until the index begins
+		var frame []byte
+		_, _ = r.Seek(rowHeader, io.SeekCurrent)
+		frame, err = io.ReadAll(flate.NewReader(r))
+		all = append(all, frame...)
 	}
 	return all
 }

@@ -19,7 +19,7 @@ import (
 // A sealed file holds blocks of finished runs, unchanged and in ID order. It consists of
 // sealedMagic and these sections:
 //
-//	frames          zlib of a few blocks, each: key, length (uvarint), row
+//	frames          DEFLATE of a few blocks, each: key, length (uvarint), row
 //	posting pages   see sealed_index.go
 //	ID filter       Bloom filter of the run IDs
 //	term filter     Bloom filter of the terms in the posting pages
@@ -31,8 +31,9 @@ import (
 const sealedMagic = "escapement runs\x01"
 
 // frameBytes is the uncompressed size at which a frame ends. Finding one run decompresses
-// one frame; larger frames save little more space.
-var frameBytes = threshold.New(32<<10, 1<<10)
+// one frame. Building a Huffman code is the main cost of compressing a small frame, and
+// package flate builds one for every 64 KiB, so a frame with its last block just fits that.
+var frameBytes = threshold.New(59<<10, 1<<10)
 
 func sectionKey(id sealedID, offset uint64) []byte {
 	return binary.BigEndian.AppendUint64(numberKey(id.serial), offset)
