@@ -37,7 +37,15 @@ type stepSettings struct {
 	validateAfterReturn bool
 }
 
+// newStepSettings is small enough to be inlined, so a step without options allocates nothing here.
 func newStepSettings(opts []StepOption) *stepSettings {
+	if len(opts) == 0 {
+		return new(stepSettings)
+	}
+	return applyStepOptions(opts)
+}
+
+func applyStepOptions(opts []StepOption) *stepSettings {
 	s := new(stepSettings)
 	for _, o := range opts {
 		if o == nil {

@@ -1,5 +1,7 @@
 package store
 
+import "slices"
+
 //msgp:ignore Flush VersionKey ChangedRun TickRow PackedEvents Image
 
 // A Flush holds the state changes since the last write to disk, up to log index
@@ -225,6 +227,9 @@ func newFlush(runs int) *Flush {
 func (f *Flush) addRun() uint32 {
 	if f.Runs == nil {
 		f.Runs, f.finished = make([]ChangedRun, 0, f.runsHint), newFinishedRunIndex(f.runsHint)
+	}
+	if len(f.Runs) == cap(f.Runs) {
+		f.Runs = slices.Grow(f.Runs, len(f.Runs)) // append would copy a large slice four times as often
 	}
 	f.Runs = append(f.Runs, ChangedRun{})
 	return uint32(len(f.Runs) - 1)

@@ -19,6 +19,7 @@ type historySegmentTable struct {
 	segments      map[SegmentKey]*Segment
 	parts         map[historyTimeBucketKey][]*Segment // by ascending Part
 	dirtySegments map[SegmentKey]struct{}
+	lastDirty     *Segment // the one that addRow last added to dirtySegments, or nil
 
 	order    *list.List                   // segments, least recently written first
 	elements map[SegmentKey]*list.Element // elements of order
@@ -72,6 +73,7 @@ func (t *historySegmentTable) addToFlush(f *Flush) {
 		f.Segments[key] = &seg
 	}
 	clear(t.dirtySegments)
+	t.lastDirty = nil
 }
 
 // addRow picks the history segment that will store a finished run or tick, and adds
@@ -89,8 +91,10 @@ func (t *historySegmentTable) addRow(kind SegmentKind, time uint32, retention se
 	seg.Bytes += bytes
 	t.count(seg, 1, bytes)
 	seg.Last = t.meta.Elapsed
-	t.order.MoveToBack(t.elements[seg.Key()])
-	t.dirtySegments[seg.Key()] = struct{}{}
+	if seg != t.lastDirty || t.order.Back().Value != seg { // consecutive rows mostly share a segment
+		t.order.MoveToBack(t.elements[seg.Key()])
+		t.dirtySegments[seg.Key()], t.lastDirty = struct{}{}, seg
+	}
 	return seg
 }
 

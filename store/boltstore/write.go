@@ -77,9 +77,12 @@ type bucketRunChanges struct {
 func (r *bucketRunChanges) add(c runChange) {
 	if n := len(r.list); n > 0 && *r.list[n-1].id == *c.id { // the last change wins
 		r.list[n-1] = c
-	} else {
-		r.list = append(r.list, c)
+		return
 	}
+	if len(r.list) == cap(r.list) {
+		r.list = slices.Grow(r.list, len(r.list)) // append would copy a large slice four times as often
+	}
+	r.list = append(r.list, c)
 }
 
 // runChangesByBucket groups changed runs by destination bucket. It caches the last
