@@ -123,7 +123,7 @@ func fulfillAfterReview(ctx context.Context, o Order) (string, error) {
 	if err != nil && !errors.Is(err, scheduler.ErrExpired) {
 		return "", err
 	}
-	if !decision.Approved { // denied, or no answer
+	if !decision.Approved { // denied or expired
 		_, err := Refund.From(ctx, "refund rejected", paid).Wait(ctx)
 		return "rejected", err
 	}
