@@ -34,7 +34,7 @@ func TestWorker_JoinsWipedNode(t *testing.T) {
 				}
 				stop := w.startOn(dir)
 				worker := w.startWorker(w.config("worker"), shop(1, "report")...)
-				defer worker.stop()
+				defer worker.stop() //nolint:errcheck // stops it before its node
 				result(w, apitest.Enqueue(t, w.s, echo, "before"))
 				time.Sleep(time.Second)
 
@@ -56,7 +56,7 @@ func TestWorker_JoinsRestoredNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w, dir, restored := &fixture{t: t, net: newNetwork()}, t.TempDir(), t.TempDir()
 		stop := w.startOn(dir)
-		defer w.startWorker(w.config("worker"), echoHandler).stop()
+		defer w.startWorker(w.config("worker"), echoHandler).stop() //nolint:errcheck // stops it before its node
 		var backup bytes.Buffer
 		apitest.NoError(t, w.s.Backup(t.Context(), &backup))
 		for range 3 {
@@ -78,7 +78,7 @@ func TestWorker_LeavesReusedSessionIDAlone(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		w := &fixture{t: t, net: newNetwork()}
 		stop := w.startOn(t.TempDir())
-		defer w.startWorker(w.config("old"), echoHandler).stop()
+		defer w.startWorker(w.config("old"), echoHandler).stop() //nolint:errcheck // stops it before its node
 		w.partition("old", "a", true)
 
 		stop()
@@ -105,7 +105,7 @@ func TestWorker_AcceptsFenceOfLingeringHandler(t *testing.T) {
 			<-release
 			return 0, nil
 		}))
-		defer worker.stop()
+		defer worker.stop() //nolint:errcheck // stops it before its node
 		defer close(release)
 		apitest.Enqueue(t, w.s, block, 0)
 		time.Sleep(time.Second)

@@ -310,7 +310,7 @@ func (w *Worker) maintainSession(ctx context.Context) error {
 		wg.Wait()
 
 		if ctx.Err() != nil {
-			return nil
+			return nil //nolint:nilerr // shutdown is not a failure
 		}
 		if err := w.reopen(ctx); err != nil && ctx.Err() == nil {
 			return err
