@@ -61,7 +61,7 @@
 //   - Queries: [Scheduler.Get], [Task.Find], [Watch], [Scheduler.Runs], [Scheduler.Count],
 //     [Scheduler.Ticks], [Scheduler.Logs], [Scheduler.Events]
 //   - Diagnostics: [Scheduler.Explain], [Scheduler.ExplainTick], [Scheduler.Health],
-//     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider]
+//     [Scheduler.Lint], [WithMeterProvider], [WithTracerProvider], [SharedTrace]
 //   - Intervening: [Scheduler.Cancel], [Scheduler.RetryNow], [Scheduler.RetryMany],
 //     [Scheduler.PlanRetry], [Scheduler.RetrySteps]
 //   - Stored data: [WithRetention], [Retain], [Scheduler.DeleteMany],

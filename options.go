@@ -48,7 +48,8 @@ func WithLogger(l *slog.Logger) Option {
 }
 
 // WithTracerProvider enables tracing of calls and attempts. An attempt's span links
-// to the call that enqueued the run. A slow tracer blocks only callers and handlers.
+// to the call that enqueued the run, or with [SharedTrace] continues its trace. A slow
+// tracer blocks only callers and handlers.
 func WithTracerProvider(p trace.TracerProvider) Option {
 	return optionFunc(func(c *schedulerConfig) { c.Tracers = p })
 }

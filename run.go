@@ -441,8 +441,8 @@ type Codec interface {
 // codec. Data written before the codec was added remains readable.
 //
 // The codec does not cover names, tenants, keys, [Meta], error messages, progress notes,
-// logs, schedule inputs, documents in package records, or signals and updates sent from
-// the console.
+// logs, trace baggage, schedule inputs, documents in package records, or signals and
+// updates sent from the console.
 func WithCodec(c Codec) Option {
 	return optionFunc(func(cfg *schedulerConfig) {
 		if c == nil {

@@ -33,7 +33,8 @@ type runSettings struct {
 	id     store.RunID
 	delay  time.Duration
 	at     time.Time
-	tried  int64 // see [store.NewRun]
+	tried  int64  // see [store.NewRun]
+	trace  string // captured by the original caller of a relayed call
 	err    error
 
 	debounce    *store.Debounce // immutable; may be nil

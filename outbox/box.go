@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -129,6 +130,9 @@ func (b *Box) EnqueueMany(ctx context.Context, tx Tx, calls []scheduler.Call) ([
 		run := &e.Runs[i]
 		if run.ID.IsZero() {
 			run.ID = b.ids.Next(now)
+		}
+		if e.SharesTrace(i) {
+			run.Trace = telemetry.CaptureTrace(ctx)
 		}
 		// Anchor delays to the present rather than to delivery, unless that overflows.
 		if at := now.UnixNano(); run.Clock == store.Elapsed && run.Due > 0 && run.Due < math.MaxInt64-at {

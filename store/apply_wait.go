@@ -232,6 +232,9 @@ func (f *runFinalizer) buildSuccessor(n *Run) *Run {
 			Waits: &Waits{Origin: cmp.Or(w.Origin, n.ID), SignalKeys: w.SignalKeys, Requests: w.Requests.forSuccessor(st.Signals)},
 		}},
 	}
+	if n.Spec.SharedTrace {
+		next.More.Trace = n.More.Trace
+	}
 	next.setDeadline(next.Due)
 	st.Signals, w.SignalKeys, w.Requests, w.Next, w.ContinuedAs = nil, nil, nil, nil, next.ID
 	return next

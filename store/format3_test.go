@@ -34,7 +34,7 @@ func format3Records() map[string]record {
 	more.EndedWithParent = true
 	more.Steps.StrictSteps, more.Steps.EndBy = true, 6
 	run.Spec = run.Spec.Copy()
-	run.Spec.StrictRetry = true
+	run.Spec.StrictRetry, run.Spec.SharedTrace = true, true
 	run.Step.Rerun = store.RerunRecorded | store.RerunWithNeeds
 	run.Step.More.AfterFailures, run.Step.More.Winner, run.Step.More.Due, run.Step.More.EndBy = []uint32{1}, id(2), 3, 4
 	for _, c := range batch.Commands {

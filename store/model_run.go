@@ -133,7 +133,7 @@ type RunMore struct {
 
 	Failing uint32 `msg:"fl,omitempty"` // once final: its schedule's consecutive failures, including this run if it failed
 
-	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span
+	Trace string `msg:"w,omitempty"` // W3C traceparent of the enqueuing span; see also [TraceSeparator]
 
 	Checkpoint []byte `msg:"c,omitempty"`
 	Result     []byte `msg:"r,omitempty"`
@@ -322,6 +322,9 @@ func (r *Run) storedSize() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
 		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule) + m.Typed.Size()
+		if r.Spec.SharedTrace { // it includes baggage
+			n += len(m.Trace)
+		}
 		for i := range m.Attempts {
 			n += 48 + len(m.Attempts[i].Error) + len(m.Attempts[i].Worker)
 		}

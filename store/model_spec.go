@@ -61,6 +61,7 @@ type Spec struct {
 	UniquePerTenant bool // its unique key is scoped to the tenant as well as the task; level 2
 
 	StrictRetry bool `json:",omitempty"` // a retry of the workflow repeats no successful step; level 3
+	SharedTrace bool `json:",omitempty"` // its attempts and steps continue the trace in [RunMore].Trace; level 3
 
 	Cost uint32 // units of its queue's Rate and KeyRate per start; 0 means 1; level 2
 
@@ -96,6 +97,7 @@ type encodedRunSpec struct {
 	AtMostOnce      bool     `msg:"ao,omitempty"`
 	UniquePerTenant bool     `msg:"ut,omitempty"`
 	StrictRetry     bool     `msg:"sr,omitempty"`
+	SharedTrace     bool     `msg:"sh,omitempty"`
 	Cost            uint32   `msg:"co,omitempty"`
 	Timeout         int64    `msg:"o,omitempty"`
 	ExpireAfter     int64    `msg:"x,omitempty"`
@@ -126,6 +128,7 @@ var specFeatures = []struct {
 	{"Retain", format.RetentionClasses.Level(), "rt", func(s *Spec) bool { return s.Retain > 0 }},
 	{"RetainFailed", format.RetentionClasses.Level(), "rf", func(s *Spec) bool { return s.RetainFailed > 0 }},
 	{"StrictRetry", format.StrictRetry.Level(), "sr", func(s *Spec) bool { return s.StrictRetry }},
+	{"SharedTrace", format.SharedTrace.Level(), "sh", func(s *Spec) bool { return s.SharedTrace }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 

@@ -263,8 +263,8 @@ func (z Use) Msgsize() (s int) {
 func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(24)
-	var zb0001Mask uint32 /* 24 bits */
+	zb0001Len := uint32(25)
+	var zb0001Mask uint32 /* 25 bits */
 	_ = zb0001Mask
 	if z.Tenant == "" {
 		zb0001Len--
@@ -298,49 +298,53 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x400
 	}
-	if z.Cost == 0 {
+	if z.SharedTrace == false {
 		zb0001Len--
 		zb0001Mask |= 0x800
 	}
-	if z.Timeout == 0 {
+	if z.Cost == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x1000
 	}
-	if z.ExpireAfter == 0 {
+	if z.Timeout == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.EndAfter == 0 {
+	if z.ExpireAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
-	if z.UniqueFor == 0 {
+	if z.EndAfter == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x8000
 	}
-	if z.PauseOnFailure == 0 {
+	if z.UniqueFor == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x10000
 	}
-	if z.Retain == 0 {
+	if z.PauseOnFailure == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20000
 	}
-	if z.RetainFailed == 0 {
+	if z.Retain == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x40000
 	}
-	if z.Labels == nil {
+	if z.RetainFailed == 0 {
 		zb0001Len--
-		zb0001Mask |= 0x100000
+		zb0001Mask |= 0x80000
 	}
-	if z.Uses == nil {
+	if z.Labels == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
 	}
-	if z.Zone == "" {
+	if z.Uses == nil {
 		zb0001Len--
 		zb0001Mask |= 0x400000
+	}
+	if z.Zone == "" {
+		zb0001Len--
+		zb0001Mask |= 0x800000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -397,41 +401,46 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendBool(o, z.StrictRetry)
 		}
 		if (zb0001Mask & 0x800) == 0 { // if not omitted
+			// string "sh"
+			o = append(o, 0xa2, 0x73, 0x68)
+			o = msgp.AppendBool(o, z.SharedTrace)
+		}
+		if (zb0001Mask & 0x1000) == 0 { // if not omitted
 			// string "co"
 			o = append(o, 0xa2, 0x63, 0x6f)
 			o = msgp.AppendUint32(o, z.Cost)
 		}
-		if (zb0001Mask & 0x1000) == 0 { // if not omitted
+		if (zb0001Mask & 0x2000) == 0 { // if not omitted
 			// string "o"
 			o = append(o, 0xa1, 0x6f)
 			o = msgp.AppendInt64(o, z.Timeout)
 		}
-		if (zb0001Mask & 0x2000) == 0 { // if not omitted
+		if (zb0001Mask & 0x4000) == 0 { // if not omitted
 			// string "x"
 			o = append(o, 0xa1, 0x78)
 			o = msgp.AppendInt64(o, z.ExpireAfter)
 		}
-		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendInt64(o, z.EndAfter)
 		}
-		if (zb0001Mask & 0x8000) == 0 { // if not omitted
+		if (zb0001Mask & 0x10000) == 0 { // if not omitted
 			// string "u"
 			o = append(o, 0xa1, 0x75)
 			o = msgp.AppendInt64(o, z.UniqueFor)
 		}
-		if (zb0001Mask & 0x10000) == 0 { // if not omitted
+		if (zb0001Mask & 0x20000) == 0 { // if not omitted
 			// string "pf"
 			o = append(o, 0xa2, 0x70, 0x66)
 			o = msgp.AppendInt64(o, z.PauseOnFailure)
 		}
-		if (zb0001Mask & 0x20000) == 0 { // if not omitted
+		if (zb0001Mask & 0x40000) == 0 { // if not omitted
 			// string "rt"
 			o = append(o, 0xa2, 0x72, 0x74)
 			o = msgp.AppendInt64(o, z.Retain)
 		}
-		if (zb0001Mask & 0x40000) == 0 { // if not omitted
+		if (zb0001Mask & 0x80000) == 0 { // if not omitted
 			// string "rf"
 			o = append(o, 0xa2, 0x72, 0x66)
 			o = msgp.AppendInt64(o, z.RetainFailed)
@@ -443,7 +452,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 			err = msgp.WrapError(err, "Retry")
 			return
 		}
-		if (zb0001Mask & 0x100000) == 0 { // if not omitted
+		if (zb0001Mask & 0x200000) == 0 { // if not omitted
 			// string "l"
 			o = append(o, 0xa1, 0x6c)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Labels)))
@@ -457,7 +466,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendString(o, z.Labels[za0001].Value)
 			}
 		}
-		if (zb0001Mask & 0x200000) == 0 { // if not omitted
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
 			// string "us"
 			o = append(o, 0xa2, 0x75, 0x73)
 			o = msgp.AppendArrayHeader(o, uint32(len(z.Uses)))
@@ -471,7 +480,7 @@ func (z *encodedRunSpec) MarshalMsg(b []byte) (o []byte, err error) {
 				o = msgp.AppendUint32(o, z.Uses[za0002].N)
 			}
 		}
-		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+		if (zb0001Mask & 0x800000) == 0 { // if not omitted
 			// string "z"
 			o = append(o, 0xa1, 0x7a)
 			o = msgp.AppendString(o, z.Zone)
@@ -569,6 +578,12 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 			z.StrictRetry, bts, err = msgp.ReadBoolBytes(bts)
 			if err != nil {
 				err = msgp.WrapError(err, "StrictRetry")
+				return
+			}
+		case "sh":
+			z.SharedTrace, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "SharedTrace")
 				return
 			}
 		case "co":
@@ -747,7 +762,7 @@ func (z *encodedRunSpec) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *encodedRunSpec) Msgsize() (s int) {
-	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Task) + 2 + msgp.StringPrefixSize + len(z.Queue) + 2 + msgp.StringPrefixSize + len(z.Tenant) + 2 + msgp.StringPrefixSize + len(z.Key) + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.BoolSize + 3 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 2 + z.Retry.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Labels {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Key) + 2 + msgp.StringPrefixSize + len(z.Labels[za0001].Value)
 	}

@@ -85,6 +85,10 @@ const StrictRetry Gate = 3
 // record of both. Before, a sender could only poll the run's published state.
 const Updates Gate = 3
 
+// SharedTrace allows the run option of that name, with which a run and its steps store
+// their caller's trace context and baggage. Before, a run stored only a span to link to.
+const SharedTrace Gate = 3
+
 // SealedHistory lets a node move finished runs from state.db to files of their own, which
 // its snapshots then include. Before, all history stayed in state.db, and earlier releases
 // can install only such snapshots.

@@ -55,13 +55,12 @@ func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) 
 		return store.Result{}, err
 	}
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
-	trace := r.tel.Traceparent(ctx)
+	r.setTraces(ctx, e)
 	if e.AsOf == 0 {
 		e.AsOf = r.replica.raft.Applied()
 	}
 	for i := range e.Runs {
 		run := &e.Runs[i]
-		run.Trace = trace
 		if run.ID.IsZero() {
 			run.ID = r.NewRunID() // created after AsOf, so it cannot exist yet
 		} else {

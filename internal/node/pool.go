@@ -18,18 +18,15 @@ func (c *Config) Pool(tel *telemetry.Telemetry) worker.Config {
 		Started:  func(r *store.Run, late time.Duration) { tel.Started(r.Spec.Task, late) },
 		Reported: tel.Reported,
 	}
-	tracer := &attemptTracer{tel: tel}
-	if c.Tracers != nil {
+	tracer := &attemptTracer{tel: tel, enabled: c.Tracers != nil}
+	if tracer.enabled {
 		observer.Finished = tracer.finish
 	}
 
 	handlers := make(map[string]worker.Handler, len(c.Handlers))
 	for task, f := range c.Handlers {
 		if task != store.Locks { // internal handler
-			f = withMiddleware(f, c.Middleware)
-			if c.Tracers != nil {
-				f = tracer.wrap(f)
-			}
+			f = tracer.wrap(withMiddleware(f, c.Middleware))
 		}
 		handlers[task] = f
 	}

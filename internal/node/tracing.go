@@ -13,20 +13,27 @@ import (
 // An attemptTracer records a tracing span for each attempt. The span outlives the
 // handler, because the pool determines the outcome only afterward.
 type attemptTracer struct {
-	tel   *telemetry.Telemetry
-	spans sync.Map // *worker.Execution to telemetry.Span
+	tel     *telemetry.Telemetry
+	enabled bool     // the pool calls finish
+	spans   sync.Map // *worker.Execution to telemetry.Span
 }
 
-// wrap starts a tracing span, linked to the enqueuing span, before each call of f.
+// wrap starts a tracing span before each call of f. Without a tracer, it only passes on
+// the context of runs that share a trace.
 func (t *attemptTracer) wrap(f worker.Handler) worker.Handler {
 	return func(ctx context.Context, x *worker.Execution) ([]byte, error) {
-		r := x.Run()
-		link := ""
-		if r.More != nil {
-			link = r.More.Trace
+		var span telemetry.Span
+		switch r := x.Run(); {
+		case r.Spec.SharedTrace:
+			ctx, span = t.tel.StartSharedAttempt(ctx, r)
+		case r.More != nil:
+			ctx, span = t.tel.StartAttempt(ctx, r.Spec.Task, r.More.Trace, r.ID, r.Attempt)
+		default:
+			ctx, span = t.tel.StartAttempt(ctx, r.Spec.Task, "", r.ID, r.Attempt)
 		}
-		ctx, span := t.tel.StartAttempt(ctx, r.Spec.Task, link, r.ID, r.Attempt)
-		t.spans.Store(x, span)
+		if t.enabled {
+			t.spans.Store(x, span)
+		}
 		return f(ctx, x)
 	}
 }
@@ -44,4 +51,22 @@ func (t *attemptTracer) finish(x *worker.Execution, report store.Report, err err
 		err = errors.New(report.Error)
 	}
 	span.(telemetry.Span).EndAttempt(report.Outcome, err)
+}
+
+// setTraces gives each run of e the trace context to store. ctx has the enqueue span.
+func (r *RunService) setTraces(ctx context.Context, e *store.Enqueue) {
+	link := r.tel.Traceparent(ctx)
+	var shared bool
+	var captured, trace string // of the previous run, which is usually the same
+	for i := range e.Runs {
+		n := &e.Runs[i]
+		newSpec := i == 0 || n.Spec != e.Runs[i-1].Spec
+		if newSpec {
+			shared, trace = e.SharesTrace(i), link
+		}
+		if shared && (newSpec || n.Trace != captured) {
+			captured, trace = n.Trace, telemetry.AdoptTrace(ctx, n.Trace)
+		}
+		n.Trace = trace
+	}
 }

@@ -106,6 +106,10 @@ var Fields = []RunOptionField{
 		"strict_retry", true, boolCodec(func(t *RunTemplate) *bool { return &t.StrictRetry }),
 		"A retry of the workflow repeats no step that succeeded, and is refused if any step ran because of the failure.",
 	},
+	{
+		"shared_trace", true, boolCodec(func(t *RunTemplate) *bool { return &t.SharedTrace }),
+		"The run's attempts and steps share one trace, which is the caller's if it has one.",
+	},
 }
 
 var enqueueOnlyFields = []RunOptionField{

@@ -54,7 +54,11 @@
 //	span             kind       parent         attributes
 //	enqueue <task>   producer   the caller's   escapement.task, escapement.enqueue.runs
 //	run <task>       consumer   none           escapement.task, escapement.run.id, escapement.attempt, escapement.outcome
+//	step <name>      internal   the handler's  escapement.step
 //
 // An attempt may start days later, so it begins a new trace linked to the enqueue
-// span. Failed spans have the Error status, the error's message and error.type.
+// span. With [store.Spec].SharedTrace it is instead a child of the span that enqueued or
+// declared the run, and only then do inline steps have spans.
+//
+// Failed spans have the Error status, the error's message and error.type.
 package telemetry

@@ -73,12 +73,18 @@ func (t *Telemetry) StartAttempt(
 func startAttempt(
 	ctx context.Context, tracer trace.Tracer, task, traceparent string, run store.RunID, attempt uint32,
 ) (context.Context, Span) {
-	task = toValidUTF8(task)
-	opts := make([]trace.SpanStartOption, 0, 4)
-	opts = append(opts, newRoot, consumer, trace.WithAttributes(attribute.String("escapement.task", task)))
 	if link := parseTraceparent(ctx, traceparent); link.IsValid() {
-		opts = append(opts, trace.WithLinks(trace.Link{SpanContext: link}))
+		return startRunSpan(ctx, tracer, task, run, attempt, newRoot, trace.WithLinks(trace.Link{SpanContext: link}))
 	}
+	return startRunSpan(ctx, tracer, task, run, attempt, newRoot)
+}
+
+func startRunSpan(
+	ctx context.Context, tracer trace.Tracer, task string, run store.RunID, attempt uint32, extra ...trace.SpanStartOption,
+) (context.Context, Span) {
+	task = toValidUTF8(task)
+	opts := append(make([]trace.SpanStartOption, 0, 4), extra...)
+	opts = append(opts, consumer, trace.WithAttributes(attribute.String("escapement.task", task)))
 	ctx, span := tracer.Start(ctx, "run "+task, opts...)
 	if span.IsRecording() {
 		span.SetAttributes(

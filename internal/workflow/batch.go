@@ -126,7 +126,7 @@ func (b *uncommittedStepBuffer) discard() (dropped lazySet[store.RunID]) {
 
 // variableSize estimates the bytes in a step's variable-length fields, such as its input.
 func variableSize(n *store.NewStep) int {
-	size := len(n.Run.Input) + len(n.Result) + len(n.Error) + len(n.Checkpoint) + len(n.Step.Needs)*(len(store.RunID{})+2)
+	size := len(n.Run.Input) + len(n.Run.Trace) + len(n.Result) + len(n.Error) + len(n.Checkpoint) + len(n.Step.Needs)*(len(store.RunID{})+2)
 	for _, p := range n.Run.Meta {
 		size += len(p.Key) + len(p.Value)
 	}
@@ -140,10 +140,12 @@ func variableSize(n *store.NewStep) int {
 }
 
 // inheritOptions returns a copy of a step's options in which an unset tenant or
-// priority is taken from the parent workflow, as is StrictRetry. It clears the concurrency
-// key, which is stored with each step so that many steps can share one copy of the options.
+// priority is taken from the parent workflow, as are StrictRetry and SharedTrace. It clears
+// the concurrency key, which is stored with each step so that many steps can share one
+// copy of the options.
 func inheritOptions(spec store.Spec, parent *store.Spec) *store.Spec {
 	spec.Key, spec.StrictRetry = "", spec.StrictRetry || parent.StrictRetry
+	spec.SharedTrace = spec.SharedTrace || parent.SharedTrace
 	if spec.Tenant == "" {
 		spec.Tenant = parent.Tenant
 	}

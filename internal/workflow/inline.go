@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -77,7 +78,7 @@ func (t *StepTracker) Inline(ctx context.Context, name string, fn InlineStepFunc
 func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope, n store.NewStep, fn InlineStepFunc) (out InlineStepResult, err error) {
 	defer t.inlineDone()
 	name := n.Step.Name
-	value, stepErr := t.callInline(ctx, scope, fn)
+	value, stepErr := t.callInline(ctx, name, scope, fn)
 	if stepErr == nil {
 		if n.Result, err = t.host.EncodeResult(ctx, value); err != nil {
 			return out, t.abort(ctx, fmt.Errorf("scheduler: step %q: encode result: %w", name, err))
@@ -100,7 +101,12 @@ func (t *StepTracker) executeInline(ctx context.Context, scope *inlineStepScope,
 
 // callInline calls the function of an inline step. Goroutines that it leaves behind do
 // not keep the handler in memory, since a replay would not start them either.
-func (t *StepTracker) callInline(ctx context.Context, scope *inlineStepScope, fn InlineStepFunc) ([]byte, error) {
+func (t *StepTracker) callInline(ctx context.Context, name string, scope *inlineStepScope, fn InlineStepFunc) (_ []byte, err error) {
+	if t.run.Spec.SharedTrace {
+		var span telemetry.Span
+		ctx, span = telemetry.StartInlineStep(ctx, name)
+		defer func() { span.End(err) }() // also if the handler is suspended inside fn
+	}
 	t.order.leave()
 	defer t.goroutines.show(ctx)
 	return callInScope(t.goroutines.group().Nest(ctx), scope, fn)

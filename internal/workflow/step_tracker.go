@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -89,6 +90,9 @@ func newStepTracker(attempt *worker.Execution, run *store.Run, log StepLog, host
 //
 // Errors: [store.ErrDuplicate], [store.ErrInvalid]; see also [StepTracker.AbortMismatch].
 func (t *StepTracker) Declare(ctx context.Context, n store.NewStep, spec *store.Spec) (id store.RunID, err error) {
+	if n.Step.Kind == store.StepTask && (spec.SharedTrace || t.run.Spec.SharedTrace) {
+		n.Run.Trace = telemetry.CaptureTrace(ctx)
+	}
 	err = t.withLock(ctx, func(logCtx context.Context) error {
 		n.Step.Nested = n.Step.Kind != store.StepSleep && t.scopes.current(ctx) != nil
 		if n.Step.When != store.StepNow {

@@ -66,6 +66,7 @@ func (g *Generator) spec() *store.Spec {
 		spec.PauseOnFailure = g.rng.Int64N(int64(time.Minute))
 	}
 	spec.StrictRetry = g.Level >= format.StrictRetry.Level() && g.oneIn(4)
+	spec.SharedTrace = g.Level >= format.SharedTrace.Level() && g.oneIn(4)
 	return spec
 }
 

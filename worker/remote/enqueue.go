@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/telemetry"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -145,10 +146,21 @@ func (c *Client) send(ctx context.Context, e *store.Enqueue) (existing []*pb.Exi
 
 	span := propagation.MapCarrier{}
 	propagation.TraceContext{}.Inject(ctx, span)
-	req, res := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent]}, new(pb.EnqueueResponse)
+	req, res := &pb.EnqueueRequest{Calls: data, Traceparent: span[traceparent], TraceContext: callerTrace(ctx, e)}, new(pb.EnqueueResponse)
 	uncertain, err = c.nodes.invokeWithRetry(ctx, callTimeout, pb.Runs_Enqueue_FullMethodName, req, res)
 	if tooLarge(err) && !errors.Is(err, scheduler.ErrPayloadTooLarge) {
 		err = fmt.Errorf("%w for the node's gRPC server: enqueue fewer runs per call, for example with slices.Chunk: %w", scheduler.ErrPayloadTooLarge, err)
 	}
 	return res.Existing, uncertain, err
+}
+
+// callerTrace returns the trace context of ctx if a run of e may need it. Only the node
+// can tell whether a run gets [scheduler.SharedTrace] from its task's defaults.
+func callerTrace(ctx context.Context, e *store.Enqueue) string {
+	for i := range e.Runs {
+		if e.Runs[i].ByName != 0 || e.SharesTrace(i) {
+			return telemetry.CaptureTrace(ctx)
+		}
+	}
+	return ""
 }

@@ -143,7 +143,7 @@ func assignment(g session.LeaseGrant) *pb.Assignment {
 		a.Uses[use.Name] = use.N
 	}
 	if m := r.More; m != nil {
-		a.Schedule, a.Traceparent, a.Checkpoint = m.Schedule, m.Trace, m.Checkpoint
+		a.Schedule, a.Traceparent, a.Checkpoint = m.Schedule, m.Traceparent(), m.Checkpoint
 		a.ScheduledAt = cmp.Or(m.Nominal, r.Due)
 		for _, p := range m.Meta {
 			if a.Meta == nil {

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -44,6 +45,10 @@ func (r runsServer) Enqueue(ctx context.Context, q *pb.EnqueueRequest) (*pb.Enqu
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	ctx = propagation.TraceContext{}.Extract(ctx, propagation.MapCarrier{traceparent: q.Traceparent})
+	for i := range calls.Runs {
+		run := &calls.Runs[i]
+		run.Trace = cmp.Or(run.Trace, q.TraceContext) // a run from an outbox has its own
+	}
 	res, err := r.node.Runs.Submit(ctx, tasks[0], calls)
 	if err != nil {
 		return nil, statusOf(err)

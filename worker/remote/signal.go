@@ -65,6 +65,7 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 	if err != nil {
 		return nil, err
 	}
+	e.Runs[0].Trace = callerTrace(ctx, e)
 	if run := &e.Runs[0]; run.ID.IsZero() {
 		if run.Unique == "" {
 			return nil, fmt.Errorf("the Unique or WithID option is required to identify the run that receives the signal: %w", scheduler.ErrInvalid)

@@ -248,6 +248,7 @@ export type Fields = {
   queue?: string;
   retain?: string;
   retain_failed?: string;
+  shared_trace?: boolean;
   start?: string;
   steps?: Array<StepFields>;
   strict_retry?: boolean;
@@ -300,6 +301,7 @@ export type FieldsPatch = {
   queue?: unknown;
   retain?: unknown;
   retain_failed?: unknown;
+  shared_trace?: unknown;
   start?: unknown;
   steps?: unknown;
   strict_retry?: unknown;
@@ -566,6 +568,11 @@ export type Problem = {
   type: string;
   version?: number;
   what?: string;
+};
+
+export type PublishedState = {
+  run: string;
+  state: unknown;
 };
 
 export type Pulse = {
@@ -912,6 +919,7 @@ export type StepFields = {
   repeat_with_needs?: boolean;
   retain?: Fields['retain'];
   retain_failed?: Fields['retain_failed'];
+  shared_trace?: Fields['shared_trace'];
   strict_retry?: Fields['strict_retry'];
   task: Fields['task'];
   tenant?: Fields['tenant'];
@@ -947,6 +955,7 @@ export type Submission = {
   queue?: string;
   retain?: string;
   retain_failed?: string;
+  shared_trace?: boolean;
   strict_retry?: boolean;
   task?: string;
   tenant?: string;

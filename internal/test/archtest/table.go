@@ -53,7 +53,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr"}},
+		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},

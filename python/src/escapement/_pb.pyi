@@ -329,7 +329,8 @@ class EnqueueRequest(_Message):
     calls: _b.bytes
     traceparent: _b.str
     runs: _abc.MutableSequence[NamedRun]
-    def __init__(self, *, calls: _b.bytes = ..., traceparent: _b.str = ..., runs: _abc.Iterable[NamedRun] = ...) -> None: ...
+    trace_context: _b.str
+    def __init__(self, *, calls: _b.bytes = ..., traceparent: _b.str = ..., runs: _abc.Iterable[NamedRun] = ..., trace_context: _b.str = ...) -> None: ...
 
 class NamedRun(_Message):
     id: _b.bytes

@@ -548,7 +548,7 @@ type OpenRequest struct {
 	//
 	//	queue, tenant, key, priority, timeout, total_timeout, expire_after, exclusive,
 	//	at_most_once, attempts, backoff, max_backoff, backoff_factor, backoff_jitter, meta,
-	//	cost, retain, retain_failed, pause_on_failure, strict_retry
+	//	cost, retain, retain_failed, pause_on_failure, strict_retry, shared_trace
 	//
 	// These are also accepted:
 	//
@@ -3432,6 +3432,7 @@ type EnqueueRequest struct {
 	// EnqueueResponse.existing. Any error rejects them all; the Fault "unknown_task" means
 	// that no worker has ever registered the task. An older node answers "invalid".
 	Runs          []*NamedRun `protobuf:"bytes,3,rep,name=runs,proto3" json:"runs,omitempty"`
+	TraceContext  string      `protobuf:"bytes,30,opt,name=trace_context,json=traceContext,proto3" json:"trace_context,omitempty"` // with tracestate and baggage, for calls with shared_trace; Go clients only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3485,6 +3486,13 @@ func (x *EnqueueRequest) GetRuns() []*NamedRun {
 		return x.Runs
 	}
 	return nil
+}
+
+func (x *EnqueueRequest) GetTraceContext() string {
+	if x != nil {
+		return x.TraceContext
+	}
+	return ""
 }
 
 // NamedRun is a run to enqueue with its task's registered defaults.
@@ -5034,11 +5042,12 @@ const file_workers_proto_rawDesc = "" +
 	"\x11broadcast_targets\x18\x15 \x01(\fR\x10broadcastTargets\"(\n" +
 	"\fCloseRequest\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\"\x0f\n" +
-	"\rCloseResponse\"u\n" +
+	"\rCloseResponse\"\x9a\x01\n" +
 	"\x0eEnqueueRequest\x12\x14\n" +
 	"\x05calls\x18\x01 \x01(\fR\x05calls\x12 \n" +
 	"\vtraceparent\x18\x02 \x01(\tR\vtraceparent\x12+\n" +
-	"\x04runs\x18\x03 \x03(\v2\x17.escapement.v1.NamedRunR\x04runs\"\x9c\x01\n" +
+	"\x04runs\x18\x03 \x03(\v2\x17.escapement.v1.NamedRunR\x04runs\x12#\n" +
+	"\rtrace_context\x18\x1e \x01(\tR\ftraceContext\"\x9c\x01\n" +
 	"\bNamedRun\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04task\x18\x02 \x01(\tR\x04task\x12\x14\n" +

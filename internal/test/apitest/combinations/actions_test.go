@@ -97,7 +97,7 @@ func (w *world) enqueue(calls []*call) {
 		bound[i] = c.bind("")
 	}
 	began := now()
-	ids, err := w.client().EnqueueMany(w.context(), bound)
+	ids, err := w.client().EnqueueMany(withCallerTrace(w.context(), calls[0].n), bound)
 	if err != nil {
 		w.accepted(nil, fmt.Sprint("enqueue #", calls[0].n), err, scheduler.ErrInvalid, scheduler.ErrConflict, scheduler.ErrOverloaded)
 		w.checkRejection(calls, began, err)
@@ -115,6 +115,7 @@ func (w *world) enqueue(calls []*call) {
 		})
 		w.note(e.run, "enqueued as %v", c)
 		w.checkUnique(e)
+		w.lookUp(e)
 	}
 	w.checkMaxDelay(w.enqueues[len(w.enqueues)-1])
 	w.checkQuotas(calls, began)

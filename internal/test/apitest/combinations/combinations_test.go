@@ -43,6 +43,7 @@ var traceCheckers = map[string]func(*world){
 	"slots":          (*world).checkSlots,
 	"strict":         (*world).checkStrictRetries,
 	"times":          (*world).checkTimes,
+	"traces":         (*world).checkTraces,
 	"workflows":      (*world).checkWorkflows,
 }
 

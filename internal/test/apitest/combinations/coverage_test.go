@@ -49,6 +49,7 @@ var guarantees = map[string]guarantee{
 	"exclusive":    checkedBy("exclusive"),
 	"at_most_once": checkedBy("at most once"),
 	"strict_retry": checkedBy("strict"),
+	"shared_trace": checkedBy("traces"),
 	"attempts":     checkedBy("attempts"), "backoff": checkedBy("attempts"), "max_backoff": checkedBy("attempts"),
 	"backoff_factor": checkedBy("attempts"), "backoff_jitter": checkedBy("attempts"),
 	"cost":             checkedBy("rates"),

@@ -87,6 +87,7 @@ func (w *world) begin(ctx context.Context, p *process, attempt *scheduler.Execut
 	x = &execution{
 		span: span{now(), never}, call: w.calls[in.Call], view: attempt.Run(), input: in, process: p,
 		units: attempt.Units(gpuResource), busy: []span{{now(), never}}, stopAt: never, outcome: suspended,
+		trace: traceOf(ctx),
 	}
 	attempt.Resume(&x.resumed)
 	w.locked(func() {
@@ -257,7 +258,7 @@ func (w *world) workflow(ctx context.Context, p *process, in input) (result, err
 	x, end := w.begin(ctx, p, scheduler.Current(ctx), in)
 	defer end()
 
-	if err := w.runSteps(ctx, x); err != nil {
+	if err := w.runPublishedSteps(ctx, x); err != nil {
 		w.note(x.run, "step: %v", err)
 		_ = w.conclude(ctx, x, aborted) // the step's error is returned instead
 		if errors.Is(err, scheduler.ErrInvalid) {

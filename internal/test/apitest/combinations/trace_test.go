@@ -82,6 +82,7 @@ type change struct {
 
 // An execution is one call of a handler for one run.
 type execution struct {
+	trace handlerTrace
 	span
 	index   int
 	run     *run

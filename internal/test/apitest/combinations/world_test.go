@@ -43,6 +43,7 @@ type world struct {
 	poisoned   chan *process // see [world.requestCrash]
 	schedules  []schedule
 	everStrict bool
+	watchers   []*watcher
 
 	// Half of the seeds have each of these features.
 	taskDefaults   bool // handlers are declared with defaults, which calls get by name
@@ -122,6 +123,7 @@ func newWorld(t *testing.T, seed uint64, p *plan) *world {
 // play performs the plan and checks the trace.
 func (w *world) play() {
 	defer w.stopAll()
+	defer w.stopWatchers()
 	defer func() {
 		if r := recover(); r != nil && r != any(errAborted) {
 			panic(r)
@@ -137,6 +139,7 @@ func (w *world) play() {
 	w.settle()
 	w.contest()
 	w.list()
+	w.checkLookups()
 	w.locked(func() {
 		for _, name := range slices.Sorted(maps.Keys(traceCheckers)) {
 			traceCheckers[name](w)
