@@ -64,6 +64,7 @@ var exampleBodies = map[string]string{
 	"POST triggers/preview":          `{"cron": "0 9 * * *"}`,
 	"PUT calendars/{name}":           `{"except": [{"days": ["2000-12-25"]}]}`,
 	"PATCH queues/{name}":            `{"limit": 5}`,
+	"GET runs/find":                  "task=greet&unique_key=unused",
 	"GET runs/tally":                 "by=state",
 	"GET runs/preview":               "action=retry",
 	"POST runs/retry":                "task=greet",
@@ -81,8 +82,9 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 		"POST runs/{id}/retry-steps":    http.StatusBadRequest,                                                  // no steps
 		"POST schedules/{id}/promote":   http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
-		"GET backup": http.StatusConflict,                                           // no data directory
-		"GET export": http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
+		"GET runs/find": http.StatusNotFound,
+		"GET backup":    http.StatusConflict,                                           // no data directory
+		"GET export":    http.StatusNotFound, "DELETE nodes/{id}": http.StatusConflict, // no backups; single node
 	}
 	all := func(*http.Request, console.Action, console.Target) error { return nil }
 	withConsole(t, console.Config{Authorize: all, AllowBackup: true, AllowDelete: true}, func(w *fixture) {

@@ -211,6 +211,8 @@ func (d *document) operation(r *apiRoute) object {
 			response["content"].(object)["application/octet-stream"] = object{}
 		case "journal":
 			response["content"] = object{"application/jsonl": object{}}
+		case "runs/{id}/watch":
+			response["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[publishedState]())}}
 		case "runs/{id}/log":
 			line := object{"schema": d.schema(reflect.TypeFor[scheduler.LogLine]())}
 			response["content"] = object{"application/jsonl": line, "text/event-stream": line, "text/plain": object{}}

@@ -42,6 +42,8 @@ func (p runPage) columns() []string {
 func (a *app) runsCommand() *cobra.Command {
 	return parentCommand("runs", "List, inspect and control runs", append(a.inspectCommands(),
 		a.listRunsCommand(),
+		a.findRunCommand(),
+		a.watchRunCommand(),
 		a.logsCommand(),
 		a.buildEnqueue(apiCommand{
 			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},

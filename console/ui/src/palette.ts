@@ -5,6 +5,7 @@ import { get } from './api';
 import { dialog, dialogOpen } from './floats';
 import { h } from './h';
 import { type Icon, icon } from './icons';
+import { useRunsByKey } from './keylookup';
 import { useData } from './live';
 import { openBulk } from './pages/bulk';
 import { short } from './parts';
@@ -18,7 +19,7 @@ import { type Key, say, t } from './words';
 
 type Found = { group: Key; icon: Icon; text: string; hint?: string; go?: string; run?: () => void };
 
-// The palette finds pages, schedules, queues, tasks, runs by the end of their ID, and times.
+// The palette finds pages, schedules, queues, tasks, runs by unique key or the end of their ID, and times.
 export function openPalette() {
   if (!dialogOpen()) dialog(t('Search'), close => h(Palette, { close }), 'palette');
 }
@@ -27,6 +28,7 @@ function Palette({ close }: { close: () => void }) {
   const query = useSignal('');
   const at = useSignal(0);
   const runs = useSignal<Run[]>([]);
+  const keyed = useRunsByKey(query.value.trim());
   const list = useRef<HTMLUListElement>(null);
   const schedules = useData<{ schedules: Schedule[] }>('schedules', '').value?.schedules ?? [];
   const queues = useData<{ queues: Queue[] }>('queues', '').value?.queues ?? [];
@@ -52,6 +54,7 @@ function Palette({ close }: { close: () => void }) {
   const words = q.split(/\s+/);
   const found = pool.filter(x => words.every(w => `${x.text} ${x.hint ?? ''} ${t(x.group)}`.toLowerCase().includes(w))).slice(0, q ? 14 : 11);
   for (const r of runs.value) found.unshift({ group: 'Runs', icon: 'list', text: short(r.id), hint: r.task, go: to('runs', r.id) });
+  found.push(...keyed.map((r): Found => ({ group: 'Unique key', icon: 'list', text: `${r.unique_key} · ${short(r.id)}`, hint: [r.task, r.tenant].filter(Boolean).join(' · '), go: to('runs', r.id) })));
   const time = momentOf(q);
   if (time) found.unshift({ group: 'Time', icon: 'ticks', text: t('View runs at {at}', { at: `${date(time)} ${q}` }), go: to('runs', minuteOf(time)) });
 
@@ -104,7 +107,7 @@ function Palette({ close }: { close: () => void }) {
         'aria-expanded': 'true',
         'aria-controls': 'found',
         'aria-activedescendant': found.length ? `found-${at.value}` : undefined,
-        placeholder: t('Page, schedule, run ID, time (02:15) or text'),
+        placeholder: t('Page, schedule, run ID, unique key, time (02:15) or text'),
         value: query.value,
         oninput: (ev: Event) => type((ev.target as HTMLInputElement).value),
       }),

@@ -900,7 +900,7 @@ export const zh = {
   'Text search': '文本搜索',
   'Search runs for “{text}”': '在运行中搜索“{text}”',
   'inputs, errors and results': '输入、错误和结果',
-  'Page, schedule, run ID, time (02:15) or text': '页面、计划、运行 ID、时间（02:15）或文本',
+  'Page, schedule, run ID, unique key, time (02:15) or text': '页面、计划、运行 ID、唯一键、时间（02:15）或文本',
   'This schedule is declared in code or in a schedule file.': '此计划在代码或计划文件中声明。',
   'Edits made here survive restarts, but the next deploy that changes the declaration overwrites them. To keep an edit, make it in the declaration too.': '此处的修改在重启后仍然有效，但下次部署若更改了声明，这些修改将被覆盖。如需长期保留，请同步修改声明。',
   Failures: '失败',
