@@ -291,6 +291,8 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 		case "signal":
 			received := nudge.Receive(ctx, name, scheduler.ExpireAfter(s.delay))
 			await = func() error { _, err := received.Wait(ctx); return ignore(err, scheduler.ErrExpired) }
+		case "update":
+			await = serveUpdate(ctx, name, s)
 		case "race":
 			f, timer := declare(ctx, x, name, s, previous), scheduler.Timer(ctx, name+" timer", s.delay)
 			await = func() error {

@@ -110,7 +110,7 @@ const askedDelay = 1500 * time.Millisecond
 
 // A step is part of a workflow.
 type step struct {
-	kind  string // task, sleep, signal, race or inline
+	kind  string // task, sleep, signal, update, race or inline
 	call  *call
 	opts  []string // see stepOptions
 	delay time.Duration
@@ -388,6 +388,9 @@ func (p *plan) drawStep(depth int) step {
 		if p.use(kind) && p.chance(0.3) {
 			s.kind = kind
 		}
+	}
+	if s.kind == "signal" && p.use("update") {
+		s.kind = "update"
 	}
 	if s.kind != "task" && s.kind != "race" {
 		return s

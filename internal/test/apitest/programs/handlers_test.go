@@ -62,6 +62,10 @@ func (b *batch) handlers() []scheduler.Option {
 					}
 					x.confirmed.Store(attempt.IdempotencyKey(), true)
 				}
+			case o.kind == opUpdate:
+				if err := x.callUpdate(ctx, o); err != nil {
+					return 0, err
+				}
 			case o.kind == opDeadline:
 				_ = lateSignal(o).Send(ctx, attempt.Client(), attempt.Run().Parent, 1) // fails if the parent was interrupted
 			}
@@ -125,6 +129,8 @@ func (x *execution) statement(ctx context.Context, o *op, tasks declaredTasks) (
 		return x.deadline(ctx, o)
 	case opRace:
 		return x.race(ctx, o)
+	case opUpdate:
+		return x.serveUpdate(ctx, o)
 	case opChild:
 		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, tasks.options(o)...).Wait(ctx)
 	}

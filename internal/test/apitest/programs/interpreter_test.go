@@ -162,7 +162,7 @@ func (in *interpreter) block(f *frame, ops []*op) outcome {
 
 func (in *interpreter) statement(f *frame, o *op) outcome {
 	switch o.kind {
-	case opTask, opInline, opRace, opDeadline, opConfirm:
+	case opTask, opInline, opRace, opDeadline, opConfirm, opUpdate:
 		if o.broken && !in.repaired {
 			return failed
 		}

@@ -22,6 +22,9 @@ func raceTimer(context.Context, *op, time.Duration) (bool, error) {
 
 func (*execution) race(context.Context, *op) error { return errors.ErrUnsupported }
 
+func (*execution) callUpdate(context.Context, *op) error  { return errors.ErrUnsupported }
+func (*execution) serveUpdate(context.Context, *op) error { return errors.ErrUnsupported }
+
 func (*execution) checkUnread(scheduler.Run) error { return nil }
 
 func (*execution) retryCleanup(context.Context, *scheduler.Scheduler, scheduler.Run, bool) error {

@@ -19,6 +19,7 @@ const (
 	cleanups                        // Undo and Finally
 	interrupts                      // Cancel and TotalTimeout
 	flakiness                       // transient errors
+	updates                         // requests from a task to its workflow
 	level2                          // WaitAny, named waits, UndoWithParent, At, Publish
 
 	everything = level2<<1 - 1
@@ -46,6 +47,7 @@ const (
 	opDeadline opKind = "deadline" // gives up on a signal, which then arrives late
 	opRace     opKind = "race"     // a task wins against a timer and a signal
 	opConfirm  opKind = "confirm"  // waits for a signal that a task sends once per idempotency key
+	opUpdate   opKind = "update"   // a task calls an update of the workflow, and has its effect after the reply
 	opChild    opKind = "child"
 )
 
@@ -180,6 +182,8 @@ func (g generator) block(n, depth int) (ops []*op) {
 		case depth == 0 && g.chance(signals, 5):
 			ops = append(ops, g.newOp(opReceive))
 			g.signalGaps = append(g.signalGaps, randomInstant(g.rng)/4)
+		case depth == 0 && g.chance(updates, 8):
+			ops = append(ops, g.newOp(opUpdate))
 		case g.chance(failures, 12):
 			ops = append(ops, g.newOp(opDeadline))
 		case g.chance(level2, 14):
