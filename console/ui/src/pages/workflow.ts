@@ -74,7 +74,7 @@ export function Workflow({ name, id }: { name: string; id: string }) {
     ),
     !!r.paused_until && failurePauseNote(r),
     asks ? approvalBanner(r, { workflowID: r.id, stepID: asks.id, signal: asks.signal!, reload: data.reload }) : !r.paused_until && h('p.say', sentence(w.reason)),
-    updating && updateBanners(r.id, w.steps, data.reload),
+    updating && h('div.section.stack.tight', updateBanners(r.id, w.steps, data.reload)),
     continuation(r),
     h('div.graph-box', { tabIndex: 0, role: 'region', 'aria-label': t('Steps and dependencies') }, h(Graph, { workflow: w, chosen, pick })),
     h(FailedCleanups, { run: r, reload: data.reload }),
