@@ -420,19 +420,6 @@ func TestUpdate_PassesThroughCodec(t *testing.T) {
 	})
 }
 
-func TestUpdate_RemembersOldKeys(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithHandler(till, runTill))
-		shop := &tillShop{T: t, s: s, c: s}
-		id := shop.open()
-		for i := range 1002 {
-			shop.want(id, fmt.Sprint(i), tillOrder{Add: 1}, i+1)
-		}
-		shop.want(id, "0", tillOrder{Add: 1}, 1)
-		shop.want(id, "", tillOrder{}, 1002)
-	})
-}
-
 func TestUpdate_LostResponseIsNotDeliveredTwice(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithHandler(till, runTill))
@@ -509,4 +496,98 @@ func TestUpdate_TestClientRecordsRequest(t *testing.T) {
 	if runs := c.Runs(); len(runs) != 1 || len(runs[0].UnreadSignals) != 1 {
 		t.Errorf("runs = %+v, want one with the request", runs)
 	}
+}
+
+func TestUpdate_LimitsOpenRequestsAndRemembersOldKeys(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, scheduler.WithHandler(till, runTill))
+		shop := &tillShop{T: t, s: s, c: s}
+		id := shop.open(scheduler.In(time.Minute))
+
+		var wg sync.WaitGroup
+		totals := make([]int, 1000)
+		for i := range totals {
+			wg.Go(func() {
+				var err error
+				if totals[i], err = shop.call(id, fmt.Sprint(i), tillOrder{Add: 1}); err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		time.Sleep(30 * time.Second)
+		shop.wantErr(id, "", tillOrder{Add: 1}, scheduler.ErrConflict)
+		wg.Wait()
+		if len(slices.Compact(slices.Sorted(slices.Values(totals)))) != 1000 {
+			t.Error("two callers got the same reply")
+		}
+
+		shop.want(id, "", tillOrder{}, 1000) // pushes the oldest outcome out of the run's record
+		shop.want(id, fmt.Sprint(slices.Index(totals, 1)), tillOrder{Add: 1}, 1)
+		shop.want(id, "", tillOrder{}, 1000)
+	})
+}
+
+// The child's new execution inherits the request, and answers its key too.
+func TestUpdate_SurvivesRestartOfChild(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		shift, lock := scheduler.NewJob[int]("shift"), scheduler.NewJob[int]("lock")
+		s := apitest.Start(t, scheduler.WithHandler(till, runTill),
+			scheduler.WithFunc(lock, func(context.Context, int) error { return nil }),
+			scheduler.WithFunc(shift, func(ctx context.Context, _ int) error {
+				acquire := lock.Step(ctx, "acquire", 0)
+				lock.Step(ctx, "release", 0, scheduler.Finally(), scheduler.Needs(acquire))
+				_, err := till.Step(ctx, "till", 0, scheduler.Needs(acquire)).Wait(ctx)
+				return err
+			}))
+		shop, run := &tillShop{T: t, s: s, c: s}, apitest.Enqueue(t, s, shift, 0)
+		child := func() scheduler.RunID {
+			time.Sleep(time.Second)
+			return apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{Tasks: []string{till.Name()}, States: []scheduler.RunState{scheduler.Running}}))[0].ID
+		}
+
+		first := child()
+		shop.want(first, "a", tillOrder{Add: 1}, 1)
+		time.Sleep(2 * time.Minute)
+		apitest.NoError(t, s.Cancel(t.Context(), run.ID()))
+		apitest.NoError(t, apitest.ErrOf(s.Await(t.Context(), run.ID())))
+		apitest.NoError(t, s.RetryNow(t.Context(), run.ID()))
+
+		second := child()
+		if second == first {
+			t.Fatal("the child resumed instead of restarting")
+		}
+		shop.want(second, "a", tillOrder{Add: 1}, 1)
+		shop.want(second, "b", tillOrder{Add: 1, Then: "return"}, 2)
+		apitest.Wait(t, run)
+	})
+}
+
+func TestUpdate_StrictRetryKeepsRejection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var calls int
+		s := apitest.Start(t,
+			scheduler.WithHandler(tillWork, func(context.Context, int) (int, error) {
+				if calls++; calls == 1 {
+					return 0, errors.New("jammed")
+				}
+				return 7, nil
+			}),
+			scheduler.WithHandler(till, func(ctx context.Context, _ int) (int, error) {
+				req, err := ring.Receive(ctx, "order").Wait(ctx)
+				if err != nil {
+					return 0, err
+				}
+				total, err := tillWork.Step(ctx, "work", 0).Wait(ctx)
+				return total, errors.Join(err, req.Reply(ctx, total, err))
+			}))
+		shop, run := &tillShop{T: t, s: s, c: s}, apitest.Enqueue(t, s, till, 0, scheduler.StrictRetry())
+		shop.wantErr(run.ID(), "a", tillOrder{}, scheduler.ErrRejected)
+		apitest.NoError(t, apitest.ErrOf(s.Await(t.Context(), run.ID())))
+
+		apitest.NoError(t, s.RetryNow(t.Context(), run.ID()))
+		if got, err := run.Wait(t.Context()); got != 7 || err != nil {
+			t.Errorf("Wait = %d, %v; want 7", got, err)
+		}
+		shop.wantErr(run.ID(), "a", tillOrder{}, scheduler.ErrRejected)
+	})
 }
