@@ -27,7 +27,7 @@ var operations = map[string]struct {
 	"send signal": {8, onRun("Send", func(s *scheduler.Scheduler, ctx context.Context, id scheduler.RunID) error {
 		return nudge.Send(ctx, s, id, 1)
 	})},
-	"call update": {8, func(*plan) func(*world) { return (*world).callUpdate }},
+	"call update": {4, drawCallUpdate},
 	"retry":       {6, func(*plan) func(*world) { return (*world).retry }},
 	"bulk retry":  {3, func(*plan) func(*world) { return (*world).retryFailed }},
 	"bulk cancel": {2, drawBulkCancel},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/escapement-go/scheduler"
@@ -33,19 +34,24 @@ func serveUpdate(ctx context.Context, name string, s step) (await func() error) 
 	}
 }
 
-// callUpdate calls an update twice with one key, preferably on a workflow that serves it.
-// Most runs never reply, so the calls give up soon.
-func (w *world) callUpdate() {
-	r := w.anyRun()
-	w.locked(func() {
-		for _, x := range w.executions {
-			for _, s := range x.call.steps {
-				if s.kind == "update" {
-					r = x.run
-				}
-			}
+// drawCallUpdate enqueues a run, which serves an update if it is a workflow, and calls it.
+func drawCallUpdate(p *plan) func(*world) {
+	c := p.drawCall(byClient, 0)
+	if len(c.steps) > 0 {
+		c.steps = slices.Insert(c.steps, pick(p, 0, 0, 1), step{kind: "update", delay: 20 * time.Second})
+	}
+	return func(w *world) {
+		before := len(w.enqueues)
+		if w.enqueue([]*call{c}); len(w.enqueues) > before {
+			w.callUpdate(w.enqueues[before].run)
 		}
-	})
+		w.callUpdate(w.anyRun())
+	}
+}
+
+// callUpdate calls an update of r twice with one key. Most runs never reply, so the calls
+// give up soon.
+func (w *world) callUpdate(r *run) {
 	if r == nil {
 		return
 	}
