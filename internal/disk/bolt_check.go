@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"os"
+	"sync/atomic"
 )
 
 // The layout is bbolt's file format 2, in the machine's byte order:
@@ -21,6 +22,7 @@ const (
 
 	branchFlag   = 0x01
 	leafFlag     = 0x02
+	metaFlag     = 0x04
 	freelistFlag = 0x10
 
 	bucketFlag = 0x01
@@ -39,11 +41,25 @@ var byteOrder = binary.NativeEndian
 
 type pageChecker struct {
 	pages *pageCache
-	end   uint64   // pages from here on are not in use
-	seen  []uint64 // bit set of the pages that are referred to
+	end   uint64          // pages from here on are not in use
+	seen  []atomic.Uint64 // bit set of the pages that are referred to
 	rows  map[string]uint64
 
+	// skipped receives the root pages of nested buckets, by path. If it is nil, they are checked.
+	skipped map[string]uint64
+
 	keyMismatch bool // see BoltFileSummary
+}
+
+func newPageChecker(f *os.File, m boltMetaPage, blockSize int64) *pageChecker {
+	c := &pageChecker{
+		pages: &pageCache{f: f, pageSize: m.pageSize, blockSize: blockSize},
+		end:   m.end,
+		seen:  make([]atomic.Uint64, m.end/64+1),
+		rows:  make(map[string]uint64),
+	}
+	c.seen[0].Store(0b11) // the meta pages
+	return c
 }
 
 // A CorruptError describes a structural error in a bbolt file.
@@ -66,21 +82,11 @@ type BoltFileSummary struct {
 // CheckBolt validates every page in use, and returns a summary, a [*CorruptError]
 // or an I/O error. The caller must hold the [Lock].
 func CheckBolt(f *os.File) (BoltFileSummary, error) {
-	info, err := f.Stat()
+	m, err := findMeta(f)
 	if err != nil {
 		return BoltFileSummary{}, err
 	}
-	m, err := findMeta(f, info.Size())
-	if err != nil {
-		return BoltFileSummary{}, err
-	}
-	c := &pageChecker{
-		pages: &pageCache{f: f, pageSize: m.pageSize},
-		end:   m.end,
-		seen:  make([]uint64, m.end/64+1),
-		rows:  make(map[string]uint64),
-	}
-	c.seen[0] = 0b11 // the meta pages
+	c := newPageChecker(f, m, denseBlockSize)
 	if err := c.checkTree("", m.root, nil, nil); err != nil {
 		return BoltFileSummary{}, err
 	}
@@ -98,10 +104,17 @@ type boltMetaPage struct {
 	pageSize                      int
 	root, freelist, end, sequence uint64
 	otherUnreadable               bool // the other meta page is unreadable
+	body                          [metaSize]byte
 }
 
 // findMeta returns the newest intact meta page, as bbolt would choose it.
-func findMeta(f *os.File, size int64) (boltMetaPage, error) {
+func findMeta(f *os.File) (boltMetaPage, error) {
+	info, err := f.Stat()
+	if err != nil {
+		return boltMetaPage{}, err
+	}
+	size := info.Size()
+
 	first, ok := readMeta(f, 0)
 	m := first
 	if ok {
@@ -135,9 +148,8 @@ func readMeta(f *os.File, offset int64) (boltMetaPage, bool) {
 		return boltMetaPage{}, false
 	}
 	body := b[pageHeader:]
-	h := fnv.New64a()
-	_, _ = h.Write(body[:56])
 	m := boltMetaPage{
+		body:     [metaSize]byte(body),
 		pageSize: int(byteOrder.Uint32(body[8:])),
 		root:     byteOrder.Uint64(body[16:]),
 		freelist: byteOrder.Uint64(body[32:]),
@@ -145,8 +157,14 @@ func readMeta(f *os.File, offset int64) (boltMetaPage, bool) {
 		sequence: byteOrder.Uint64(body[48:]),
 	}
 	return m, byteOrder.Uint32(body) == boltMagic && byteOrder.Uint32(body[4:]) == boltVersion &&
-		byteOrder.Uint64(body[56:]) == h.Sum64() &&
+		byteOrder.Uint64(body[56:]) == metaChecksum(body) &&
 		m.pageSize >= 1024 && m.pageSize <= 1024<<14 && m.pageSize&(m.pageSize-1) == 0
+}
+
+func metaChecksum(body []byte) uint64 {
+	h := fnv.New64a()
+	_, _ = h.Write(body[:56])
+	return h.Sum64()
 }
 
 // checkTree validates the B+tree rooted at page id, which belongs to the bucket at path.
@@ -183,10 +201,9 @@ func (c *pageChecker) claimPage(id uint64) ([]byte, error) {
 	}
 
 	for i := id; i <= id+overflow; i++ {
-		if c.seen[i/64]&(1<<(i%64)) != 0 {
+		if bit := uint64(1) << (i % 64); c.seen[i/64].Or(bit)&bit != 0 {
 			return nil, corruptf("page %d is referred to twice", i)
 		}
-		c.seen[i/64] |= 1 << (i % 64)
 	}
 
 	if overflow == 0 {
@@ -293,6 +310,10 @@ func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte)
 	}
 	c.rows[child] += 0
 	root := byteOrder.Uint64(value)
+	if root != 0 && path != "" && c.skipped != nil {
+		c.skipped[child] = root
+		return nil
+	}
 	if root != 0 {
 		return c.checkTree(child, root, nil, nil)
 	}
@@ -304,7 +325,7 @@ func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte)
 }
 
 // checkFreelist verifies that no page listed as free is in use. There is usually no
-// list to check: our files have one only if another program wrote to them.
+// list to check; see [PartialBoltCheck] for the exception.
 func (c *pageChecker) checkFreelist(id uint64) error {
 	if id == noFreelist {
 		return nil
@@ -322,7 +343,7 @@ func (c *pageChecker) checkFreelist(id uint64) error {
 	}
 	for i := range count {
 		free := byteOrder.Uint64(p[offset+i*8:])
-		if free < 2 || free >= c.end || c.seen[free/64]&(1<<(free%64)) != 0 {
+		if free < 2 || free >= c.end || c.seen[free/64].Load()&(1<<(free%64)) != 0 {
 			return corruptf("freelist contains page %d, which is in use or out of range", free)
 		}
 	}

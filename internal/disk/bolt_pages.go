@@ -5,15 +5,20 @@ import (
 	"io"
 )
 
-// blockSize is the read size; pages adjacent in the tree are usually adjacent on disk.
-const blockSize = 256 << 10
+// The sizes of one read. Pages adjacent in the tree are usually adjacent on disk, but a check
+// of a few buckets must not read all that lies between their pages.
+const (
+	denseBlockSize  = 256 << 10
+	sparseBlockSize = 16 << 10
+)
 
 // pageCache reads a file's pages through a small direct-mapped cache.
 type pageCache struct {
-	f        io.ReaderAt
-	pageSize int
-	blocks   [16]cachedPages
-	large    []byte
+	f         io.ReaderAt
+	pageSize  int
+	blockSize int64
+	blocks    [16]cachedPages
+	large     []byte
 }
 
 type cachedPages struct {
@@ -25,18 +30,18 @@ type cachedPages struct {
 func (p *pageCache) read(id, n uint64) ([]byte, error) {
 	size := int64(n) * int64(p.pageSize)
 	offset := int64(id) * int64(p.pageSize)
-	start := offset - offset%blockSize
-	if offset+size > start+blockSize {
+	start := offset - offset%p.blockSize
+	if offset+size > start+p.blockSize {
 		if int64(cap(p.large)) < size {
 			p.large = make([]byte, size)
 		}
 		p.large = p.large[:size]
 		return p.large, p.fill(p.large, offset)
 	}
-	b := &p.blocks[start/blockSize%int64(len(p.blocks))]
+	b := &p.blocks[start/p.blockSize%int64(len(p.blocks))]
 	if b.data == nil || b.offset != start {
 		if b.data == nil {
-			b.data = make([]byte, blockSize)
+			b.data = make([]byte, p.blockSize)
 		}
 		b.offset = -1
 		if err := p.fill(b.data, start); err != nil {

@@ -2,5 +2,5 @@
 // files, and validates bbolt files.
 //
 // A corrupt page can crash bbolt in ways that recover cannot catch, so call [Lock]
-// and [CheckBolt] before opening a database.
+// and [CheckBolt] or [CheckBoltPartly] before opening a database.
 package disk

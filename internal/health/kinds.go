@@ -23,10 +23,11 @@ var (
 
 // Storage and backpressure.
 var (
-	DiskUnwritable = define("disk_unwritable", Error, Self, message.DiskUnwritable)
-	HistoryCorrupt = define("history_corrupt", Warning, Self, message.HistoryCorrupt)
-	SheddingLow    = define("overloaded/low", Warning, Self, message.SheddingLow)
-	SheddingAll    = define("overloaded/all", Warning, Self, message.SheddingAll)
+	DiskUnwritable  = define("disk_unwritable", Error, Self, message.DiskUnwritable)
+	DatabaseCorrupt = define("database_corrupt", Warning, Self, message.DatabaseCorrupt)
+	HistoryCorrupt  = define("history_corrupt", Warning, Self, message.HistoryCorrupt)
+	SheddingLow     = define("overloaded/low", Warning, Self, message.SheddingLow)
+	SheddingAll     = define("overloaded/all", Warning, Self, message.SheddingAll)
 )
 
 // The subjects of [SheddingLow] and [SheddingAll].

@@ -40,6 +40,7 @@ const (
 const (
 	ApplyStopped        = "node stopped applying the Raft log: %s"
 	DiskUnwritable      = "this node cannot write to its disk: %s"
+	DatabaseCorrupt     = "part of state.db is unreadable, so replace this node or recover its data directory: %s"
 	HistoryCorrupt      = "the finished runs in %s are unreadable until the file is repaired from another node or a backup: %s"
 	MoreCorruptHistory  = "additional corrupt history files: %d"
 	BackupFailed        = "the last backup failed: %s"

@@ -117,7 +117,7 @@ func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstor
 	waitCtx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for first := true; ; first = false {
-		db, err := boltstore.Open(cfg.Dir, boltstore.Options{})
+		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true})
 		if !errors.Is(err, boltstore.ErrInUse) {
 			return db, err
 		}

@@ -19,12 +19,19 @@ func (n *Node) startStorageMaintenance() {
 	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, offsite: n.cfg.Offsite, log: n.log}).run)
 }
 
-// corruptHistory reports the history files that are missing or corrupt.
+// corruptHistory reports the history files that are missing or corrupt, and corruption
+// that a start did not look for in the database.
 func (n *Node) corruptHistory() (problems []health.Problem) {
-	if db, onDisk := n.Replica.storage.(*boltstore.Store); onDisk {
-		for _, f := range db.CorruptFiles() {
-			problems = append(problems, health.HistoryCorrupt.New(f.Name, f.Name, f.Reason))
-		}
+	db, onDisk := n.Replica.storage.(*boltstore.Store)
+	if !onDisk {
+		return nil
 	}
-	return health.Summarize(problems, health.MoreCorruptHistory)
+	for _, f := range db.CorruptFiles() {
+		problems = append(problems, health.HistoryCorrupt.New(f.Name, f.Name, f.Reason))
+	}
+	problems = health.Summarize(problems, health.MoreCorruptHistory)
+	if err := db.Corruption(); err != nil {
+		problems = append(problems, health.DatabaseCorrupt.New("", err.Error()))
+	}
+	return problems
 }

@@ -31,8 +31,20 @@ func lockFile(f *os.File) error {
 // Errors: [CorruptError], I/O errors.
 func checkFile(f *os.File) (disk.BoltFileSummary, error) {
 	summary, err := disk.CheckBolt(f)
+	return summary, checkError("", err)
+}
+
+// checkError converts an error from a check of the bucket at path, or of the file if path is "".
+func checkError(path string, err error) error {
 	if corruption, ok := errors.AsType[*disk.CorruptError](err); ok {
-		return summary, &CorruptError{Reason: corruption.Reason}
+		return &CorruptError{Bucket: displayPath(path), Reason: corruption.Reason}
 	}
-	return summary, err
+	return err
+}
+
+func checkRowCount(path string, found, want uint64) error {
+	if found != want {
+		return &CorruptError{Bucket: displayPath(path), Reason: fmt.Sprintf("found %d rows, expected %d", found, want)}
+	}
+	return nil
 }

@@ -36,7 +36,7 @@ type databaseCopy struct {
 
 // newCopy creates an empty copy. Errors: ENOSPC if the rows would not fit.
 func (s *Store) newCopy(checkpoint func() error) (*databaseCopy, error) {
-	used, _ := s.pageUsage()
+	used, _, _ := s.pageUsage()
 	if err := s.checkRoom(used); err != nil {
 		return nil, err
 	}
@@ -264,6 +264,7 @@ func createBucketAt(tx *bbolt.Tx, path string, fill float64) (*bbolt.Bucket, err
 	parent, child := splitPath(path)
 	b, err := tx.CreateBucketIfNotExists([]byte(parent))
 	if err == nil && child != "" {
+		requireChecked(tx, path)
 		b, err = b.CreateBucketIfNotExists([]byte(child))
 	}
 	if err != nil {
@@ -276,6 +277,7 @@ func createBucketAt(tx *bbolt.Tx, path string, fill float64) (*bbolt.Bucket, err
 // deleteBucketAt deletes the nested bucket at path, if it exists.
 func deleteBucketAt(tx *bbolt.Tx, path string) error {
 	parent, child := splitPath(path)
+	requireChecked(tx, path)
 	if err := tx.Bucket([]byte(parent)).DeleteBucket([]byte(child)); !errors.Is(err, berrors.ErrBucketNotFound) {
 		return err
 	}

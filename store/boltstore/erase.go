@@ -27,7 +27,7 @@ func (w *stateWriteTransaction) redactEvents(f *store.Flush) error {
 	chunks := journal.Cursor()
 	for name, _ := chunks.First(); name != nil; name, _ = chunks.Next() {
 		path := journalBucket + "/" + string(name)
-		c := journal.Bucket(name).Cursor()
+		c := bucketAt(w.tx, path).Cursor()
 		for key, row := c.First(); key != nil; key, row = c.Next() {
 			body, err := verifyRow(journalBucket, key, row)
 			if err != nil {

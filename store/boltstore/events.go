@@ -70,7 +70,7 @@ func readEvents(journal *bbolt.Bucket, from uint64, first bool) (chunk []eventSc
 	bytesRead := 0
 	for ; name != nil; name, _ = buckets.Next() {
 		path := displayPath(journalBucket + "/" + string(name))
-		b := journal.Bucket(name)
+		b := journalChunk(journal, name)
 		if first {
 			if err := checkNeighbors(b, path, seek, nil); err != nil {
 				chunk = append(chunk, eventScanResult{store.PackedEvents{Index: from}, err})
@@ -102,14 +102,18 @@ func journalBounds(tx *bbolt.Tx) (first, last uint64) {
 	journal := tx.Bucket([]byte(journalBucket))
 	c := journal.Cursor()
 	if name, _ := c.First(); name != nil {
-		if k, _ := journal.Bucket(name).Cursor().First(); len(k) == 8 {
+		if k, _ := journalChunk(journal, name).Cursor().First(); len(k) == 8 {
 			first = binary.BigEndian.Uint64(k)
 		}
 	}
 	if name, _ := c.Last(); name != nil {
-		if k, _ := journal.Bucket(name).Cursor().Last(); len(k) == 8 {
+		if k, _ := journalChunk(journal, name).Cursor().Last(); len(k) == 8 {
 			last = binary.BigEndian.Uint64(k)
 		}
 	}
 	return first, last
+}
+
+func journalChunk(journal *bbolt.Bucket, name []byte) *bbolt.Bucket {
+	return bucketAt(journal.Tx(), journalBucket+"/"+string(name))
 }

@@ -172,3 +172,11 @@ func (s *Store) Sweep() error {
 
 // SealBursts makes commits behave as if Maintain were running.
 func (s *Store) SealBursts() { s.maintainers.Add(1) }
+
+// ChecksPassed reports whether every bucket has been validated.
+func (s *Store) ChecksPassed() bool { return s.deferredChecks().passed() }
+
+// FinishChecks validates the buckets that Open has skipped.
+func (s *Store) FinishChecks(ctx context.Context) error {
+	return s.maintain(ctx, (&maintainer{store: s}).finishChecks)
+}

@@ -6,11 +6,15 @@ import (
 )
 
 // recoverFaults runs fn and converts panics to errors, including memory faults on
-// unreadable or truncated pages of the memory-mapped file.
+// unreadable or truncated pages of the memory-mapped file, and a [failedCheck].
 func recoverFaults(fn func() error) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
-		if p := recover(); p != nil {
+		switch p := recover().(type) {
+		case nil:
+		case failedCheck:
+			err = p.err
+		default:
 			err = &mmapFaultError{CorruptError{Reason: fmt.Sprintf("memory fault while reading the database: %v", p)}}
 		}
 	}()

@@ -38,6 +38,8 @@ type databaseFile struct {
 	pageSize int
 	// rows holds the row count of each bucket when the file was opened.
 	rows map[string]uint64
+	// deferred is nil if every bucket was validated when the file was opened.
+	deferred *deferredChecks
 }
 
 // openFile locks, validates and opens a database. Errors: [ErrInUse],
@@ -108,15 +110,17 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 
 // openBolt opens f as a bbolt database. The database takes ownership of f.
 func openBolt(f *os.File, mapSize int) (*bbolt.DB, error) {
+	return openBoltWith(f, bbolt.Options{InitialMmapSize: mapSize})
+}
+
+func openBoltWith(f *os.File, opts bbolt.Options) (*bbolt.DB, error) {
+	opts.Timeout = time.Millisecond // one try
+	opts.NoFreelistSync, opts.FreelistType = true, bbolt.FreelistMapType
+	opts.OpenFile = func(string, int, os.FileMode) (*os.File, error) { return f, nil }
+
 	var db *bbolt.DB
 	err := recoverFaults(func() (err error) {
-		db, err = bbolt.Open(f.Name(), 0o600, &bbolt.Options{
-			Timeout:         time.Millisecond, // one try
-			NoFreelistSync:  true,
-			FreelistType:    bbolt.FreelistMapType,
-			InitialMmapSize: mapSize,
-			OpenFile:        func(string, int, os.FileMode) (*os.File, error) { return f, nil },
-		})
+		db, err = bbolt.Open(f.Name(), 0o600, &opts)
 		return err
 	})
 	if errors.Is(err, berrors.ErrTimeout) {
@@ -203,6 +207,7 @@ func makeDir(dir string) error {
 // close closes the database. If a memory fault left bbolt's locks stuck, it only
 // unlocks and closes the file.
 func (f *databaseFile) close(stuck bool) error {
+	defer deferredByDatabase.Delete(f.db) // once its last transaction has ended
 	if stuck {
 		return errors.Join(disk.Unlock(f.f), f.f.Close()) // leaks the mapping
 	}

@@ -2,6 +2,7 @@ package boltstore
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -70,8 +71,10 @@ func (h *databaseHeader) appendTotals(b []byte) []byte {
 }
 
 // readHeader reads the database's metadata and checks each bucket's key count against it.
+// For the first release's layout, it returns the header with errLegacy.
 func readHeader(f *databaseFile) (databaseHeader, error) {
 	var h databaseHeader
+	var layout error
 	err := recoverFaults(func() error {
 		return f.db.View(func(tx *bbolt.Tx) (err error) {
 			// Versions come first: a newer layout may have other buckets.
@@ -80,7 +83,8 @@ func readHeader(f *databaseFile) (databaseHeader, error) {
 			}
 			h.meta, err = readMetaRow(tx)
 			if !errors.Is(err, ErrNewer) && isLegacy(tx) {
-				return errLegacy
+				layout = errLegacy
+				return h.readLegacy(tx)
 			}
 			if err != nil {
 				return err
@@ -101,7 +105,8 @@ func readHeader(f *databaseFile) (databaseHeader, error) {
 	if err != nil {
 		return databaseHeader{}, err
 	}
-	return h, h.checkRowCounts(f.rows)
+	f.deferred.expect(h.sums, f.rows)
+	return h, cmp.Or(h.checkRowCounts(f.rows), layout)
 }
 
 func checkFormat(tx *bbolt.Tx) error {
@@ -178,11 +183,8 @@ func (h *databaseHeader) readChecksums(tx *bbolt.Tx) error {
 func (h *databaseHeader) checkRowCounts(found map[string]uint64) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {
-		if found[path] != sum.rows {
-			return &CorruptError{
-				Bucket: displayPath(path),
-				Reason: fmt.Sprintf("found %d rows, expected %d", found[path], sum.rows),
-			}
+		if err := checkRowCount(path, found[path], sum.rows); err != nil {
+			return err
 		}
 		delete(found, path)
 	}

@@ -25,6 +25,17 @@ func isLegacy(tx *bbolt.Tx) bool {
 	return true
 }
 
+func (h *databaseHeader) readLegacy(tx *bbolt.Tx) error {
+	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, stateKey)
+	if err != nil {
+		return err
+	}
+	if h.meta, err = decodeLegacyMeta(body); err != nil {
+		return corruptRow(metaBucket, stateKey, err)
+	}
+	return h.readChecksums(tx)
+}
+
 // decodeLegacyMeta decodes the first release's Meta row. Two of its MessagePack field
 // names have since been reused for other fields, so their values go into Meta.Legacy.
 func decodeLegacyMeta(body []byte) (store.Meta, error) {

@@ -40,10 +40,13 @@ func seekBefore(c *bbolt.Cursor, key []byte) (k, row []byte) {
 	return c.Prev()
 }
 
+// bucketAt returns the bucket at path, or nil. Open nested buckets only with it or
+// [createBucketAt], because of [requireChecked].
 func bucketAt(tx *bbolt.Tx, path string) *bbolt.Bucket {
 	parent, child := splitPath(path)
 	b := tx.Bucket([]byte(parent))
 	if b != nil && child != "" {
+		requireChecked(tx, path)
 		return b.Bucket([]byte(child))
 	}
 	return b

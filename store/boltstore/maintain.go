@@ -34,7 +34,8 @@ const (
 
 // Maintain does the store's background work until ctx is done or the store is closed. It seals
 // finished runs into files, deletes the files that retention has dropped, verifies the others once
-// a day, and compacts state.db when most of it is free. It does not block commits or queries.
+// a day, and compacts state.db when most of it is free. It also completes the checks of
+// [Options].DeferChecks. It does not block commits or queries.
 //
 // Failed work loses nothing. Its error is passed to report, and it is retried a minute later.
 // A store also works without Maintain, but state.db then keeps growing and never shrinks.
@@ -78,6 +79,7 @@ type maintainer struct {
 	checked    *databaseFile // whose sealed files have been checked to exist
 	scrubbed   uint64        // serial number of the last file verified
 	scrubbedAt time.Time     // advances by a share of scrubPeriod for each file
+	checkAt    time.Time     // when to validate the buckets that Open skipped
 	compactAt  time.Time     // zero unless state.db is mostly free
 }
 
@@ -97,7 +99,9 @@ type listVersion struct {
 
 func newMaintainer(s *Store) *maintainer {
 	m := &maintainer{store: s, unsealable: make(map[string]bucketChecksum), repaired: make(map[uint64]bool), scrubbed: rand.Uint64(), scrubbedAt: time.Now()}
+	m.checkAt = time.Now().Add(time.Duration(checkDelayMillis.Get()) * time.Millisecond)
 	m.jobs = []maintenanceJob{
+		{name: "validate " + fileName, run: m.finishChecks},
 		{name: "verify sealed files", run: m.scrub},
 		{name: "seal finished runs", run: m.seal},
 		{name: "rewrite a sealed file", run: m.rewrite},
@@ -262,8 +266,11 @@ func (m *maintainer) sweep(context.Context) error {
 }
 
 func (m *maintainer) compact(ctx context.Context) error {
-	used, free := m.store.pageUsage()
-	if free < max(used, int64(compactFreeBytes.Get())) {
+	if !m.store.deferredChecks().passed() {
+		return nil // the free space is unknown
+	}
+	used, reusable, idle := m.store.pageUsage()
+	if reusable+idle < max(used, int64(compactFreeBytes.Get())) {
 		m.compactAt = time.Time{}
 		return nil
 	}

@@ -110,7 +110,7 @@ func (m *migration) write(to *os.File, old *databaseFile) (err error) {
 	m.db.NoSync = true // the file is discarded after a crash
 
 	err = recoverFaults(func() error {
-		return old.db.View(func(tx *bbolt.Tx) error { return m.copyAll(tx, old.rows) })
+		return old.db.View(func(tx *bbolt.Tx) error { return m.copyAll(tx) })
 	})
 	if err == nil {
 		err = m.db.Sync()
@@ -118,15 +118,8 @@ func (m *migration) write(to *os.File, old *databaseFile) (err error) {
 	return errors.Join(err, m.db.Close())
 }
 
-func (m *migration) copyAll(tx *bbolt.Tx, rowCounts map[string]uint64) error {
-	body, err := lookup(tx.Bucket([]byte(metaBucket)), metaBucket, stateKey)
-	if err != nil {
-		return err
-	}
-	if m.old.meta, err = decodeLegacyMeta(body); err != nil {
-		return corruptRow(metaBucket, stateKey, err)
-	}
-	if err := cmp.Or(m.old.readChecksums(tx), m.old.checkRowCounts(rowCounts)); err != nil {
+func (m *migration) copyAll(tx *bbolt.Tx) error {
+	if err := m.old.readLegacy(tx); err != nil {
 		return err
 	}
 

@@ -57,8 +57,9 @@ func periodCursors(group *bbolt.Bucket, parent string, period uint32) []*history
 	first := segmentName(period, 0)
 	for k, _ := c.Seek(first[:]); len(k) == 8 && bytes.Equal(k[:4], first[:4]); k, _ = c.Next() {
 		_, part := parseSegmentName(k)
-		b := group.Bucket(k)
-		parts = append(parts, &historyBucketCursor{part: part, path: parent + "/" + string(k), b: b, c: b.Cursor()})
+		path := parent + "/" + string(k)
+		b := bucketAt(group.Tx(), path)
+		parts = append(parts, &historyBucketCursor{part: part, path: path, b: b, c: b.Cursor()})
 	}
 	slices.Reverse(parts)
 	return parts

@@ -15,7 +15,7 @@ type Space struct {
 // disk I/O.
 func (s *Store) Space() Space {
 	space := Space{Free: Free(s.dir)}
-	_, space.Reusable = s.pageUsage()
+	_, space.Reusable, _ = s.pageUsage()
 
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -31,14 +31,16 @@ func (s *Store) Space() Space {
 	return space
 }
 
-// pageUsage returns the bytes in the used and the free pages of state.db.
-func (s *Store) pageUsage() (used, free int64) {
+// pageUsage returns the bytes in the used pages of state.db, in the free pages that commits
+// can reuse, and in those that they cannot; see [deferredChecks].
+func (s *Store) pageUsage() (used, free, idle int64) {
 	_ = s.view(func(tx *bbolt.Tx) error {
 		// Unlike FreeAlloc, these counts are set before the first commit.
 		stats := s.file.db.Stats()
 		free = int64(stats.FreePageN+stats.PendingPageN) * int64(s.file.pageSize)
-		used = tx.Size() - free
+		idle = s.file.deferred.idleBytes()
+		used = tx.Size() - free - idle
 		return nil
 	})
-	return used, free
+	return used, free, idle
 }

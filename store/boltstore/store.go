@@ -30,6 +30,7 @@ type Store struct {
 	writeMu      sync.Mutex // serializes modifying and replacing the file
 	chunks       sync.Pool  // arena chunks, garbage collected while idle
 	commits      uint       // commits attempted
+	opened       bool       // the file has been opened before
 	commitFailed bool       // the last call of Commit that wrote did not succeed
 	needsReopen  bool       // reopen the file before the next write
 	changes      *changeLog // nil unless a compaction is in progress
@@ -47,8 +48,8 @@ type Store struct {
 	listChanges uint64 // commits that changed the list of sealed files
 }
 
-// Open opens and locks the database in dir, creating both if necessary. It reads
-// all of state.db once, but no sealed file.
+// Open opens and locks the database in dir, creating both if necessary. It reads no
+// sealed file, and all of state.db once unless [Options].DeferChecks is set.
 //
 // A database from the first release (commit a39920b) is rewritten in the current layout,
 // which needs free space for a second copy. If that fails, the file is unchanged.
@@ -70,7 +71,7 @@ func (s *Store) open() error {
 		return err
 	}
 
-	f, err := openFile(s.path())
+	f, err := s.openDatabase()
 	if errors.Is(err, fs.ErrNotExist) {
 		f, err = createFile(s.path())
 	}
@@ -90,7 +91,7 @@ func (s *Store) open() error {
 
 	removeTempFiles(s.dir)
 	writeOwner(s.dir)
-	s.file, s.header, s.err = f, head, nil
+	s.file, s.header, s.err, s.opened = f, head, nil, true
 	return nil
 }
 

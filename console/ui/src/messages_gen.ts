@@ -69,6 +69,7 @@ export const patterns = [
   { id: 'BulkNodeLost', stored: false, pattern: /^the node running this operation stopped: repeat the operation for the remaining runs$/ },
   { id: 'CronSometimesSkips', stored: false, pattern: /^does not fire in (?<a>(?:[^;]|;\S)+?) in some years, because no day of that month matches the expression$/ },
   { id: 'CronUnevenStep', stored: false, pattern: /^\*\/(?<a>-?\d+) does not divide (?<b>-?\d+) evenly: the gap from the last value \((?<c>-?\d+)\) to the first \((?<d>-?\d+)\) is (?<e>(?:[^;]|;\S)+?), not (?<f>-?\d+)$/ },
+  { id: 'DatabaseCorrupt', stored: false, pattern: /^part of state\.db is unreadable, so replace this node or recover its data directory: (?<a>(?:[^;]|;\S)+?)$/ },
   { id: 'CronWeekdayNumbers', stored: false, pattern: /^1 is Sunday in this dialect, but Monday in standard cron: write (?<a>(?:[^;]|;\S)+?) to avoid confusion$/ },
   { id: 'HintSevenFields', stored: false, pattern: /^seven fields include seconds and a year: enable both the Seconds and Year dialects$/ },
   { id: 'ResumingAhead', stored: false, pattern: /^runs that already started and are waiting to resume \((?<a>-?\d+)\) take priority over new runs$/ },

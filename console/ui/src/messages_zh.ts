@@ -338,6 +338,7 @@ export const messagesZh: Record<MessageID, string> = {
   DiskUnwritable: '本节点无法写磁盘：{a}',
   BackupFailed: '上次备份失败：{a}',
   ArchivingFailed: '日志归档失败，时间点恢复不包含最近的更改：{a}',
+  DatabaseCorrupt: 'state.db 的部分内容无法读取，请替换此节点或恢复其数据目录：{a}',
   HistoryCorrupt: '{a} 中的已结束运行无法读取，需要从其他节点或备份修复该文件：{b}',
   MoreCorruptHistory: '另有 {a} 个历史文件已损坏',
   ArchiveCorrupt: '归档文件已损坏：{a}',

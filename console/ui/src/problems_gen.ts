@@ -16,6 +16,7 @@ export const problemMessages: Record<string, MessageID | undefined> = {
   'clock_offset': 'ClockOffset',
   'node_unreachable': 'NodeUnreachable',
   'disk_unwritable': 'DiskUnwritable',
+  'database_corrupt': 'DatabaseCorrupt',
   'history_corrupt': 'HistoryCorrupt',
   'overloaded/low': 'SheddingLow',
   'overloaded/all': 'SheddingAll',

@@ -17,6 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
+	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -60,6 +61,25 @@ func TestSingleNode_OpensWholeAndFinishesWork(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Low limits make the fixtures count as large: the start defers its checks, and the
+// history is converted in many steps.
+func TestSingleNode_OpensWholeWithLowLimits(t *testing.T) {
+	t.Cleanup(threshold.Shrink(func(n int) int { return n - 1 }))
+	forEachRelease(t, "killed", "killed", func(t *testing.T, dir string, a *app) {
+		opts := append(a.options(time.Second), scheduler.WithDataDir(filepath.Join(dir, "data")), apitest.TinyRunCache)
+		s := apitest.Start(t, opts...)
+		a.checkContent(t, s)
+		a.finishWork(t, s)
+
+		want := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{})))
+		apitest.Shutdown(t, s)
+		s = apitest.Start(t, opts...)
+		if got := len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))); got != want {
+			t.Errorf("got %d runs after a restart, want %d", got, want)
+		}
+	})
 }
 
 func TestSingleNode_FinishesWorkOnAnyDate(t *testing.T) {

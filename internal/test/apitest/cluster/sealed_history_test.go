@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"go.etcd.io/bbolt"
+
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
@@ -168,4 +170,47 @@ func TestSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
 			apitest.WantState(t, c.Nodes[follower], id, scheduler.Succeeded)
 		}
 	})
+}
+
+func TestStart_ReportsCorruptEventsLater(t *testing.T) {
+	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		opts := []scheduler.Option{echoHandler, scheduler.WithDataDir(dir)}
+		s := apitest.Start(t, opts...)
+		finishAndSeal(t, s, 5*time.Second)
+		apitest.Shutdown(t, s)
+
+		opts = append(opts, apitest.WithClock(apitest.ClockAt(time.Now().AddDate(0, 0, 8)))) // later events go to another bucket
+		s = apitest.Start(t, opts...)
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "a week later"))
+		apitest.Shutdown(t, s)
+		corruptOldestEvents(t, filepath.Join(dir, "state.db"))
+
+		s = apitest.Start(t, opts...)
+		apitest.Wait(t, apitest.Enqueue(t, s, apitest.Echo, "after the corruption"))
+		time.Sleep(time.Minute)
+		if got := s.Health(t.Context()).Problems; !slices.ContainsFunc(got, func(p scheduler.HealthProblem) bool { return p.Kind == "database_corrupt" }) {
+			t.Errorf("got problems %+v, want database_corrupt", got)
+		}
+		apitest.Shutdown(t, s)
+		apitest.WantErr(t, "Verify", apitest.ErrOf(recovery.Verify(t.Context(), dir, recovery.Options{})), scheduler.ErrCorrupt)
+	})
+}
+
+// corruptOldestEvents zeroes the header of the root page of the journal's first bucket.
+func corruptOldestEvents(t *testing.T, path string) {
+	t.Helper()
+	file, err := os.ReadFile(path)
+	apitest.NoError(t, err)
+	db, err := bbolt.Open(path, 0o600, &bbolt.Options{ReadOnly: true})
+	apitest.NoError(t, err)
+	apitest.NoError(t, db.View(func(tx *bbolt.Tx) error {
+		journal := tx.Bucket([]byte("journal"))
+		name, _ := journal.Cursor().First()
+		clear(file[int(journal.Bucket(name).Root())*db.Info().PageSize:][:16])
+		return nil
+	}))
+	apitest.NoError(t, db.Close())
+	apitest.NoError(t, os.WriteFile(path, file, 0o600))
 }
