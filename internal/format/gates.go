@@ -94,6 +94,11 @@ const SharedTrace Gate = 3
 // can install only such snapshots.
 const SealedHistory Gate = 3
 
+// UnconvertedSnapshots lets a snapshot hold runs and events that are still in the first
+// release's layout. Before, a migration converted them all at once, and earlier releases
+// can install only such snapshots.
+const UnconvertedSnapshots Gate = 3
+
 // IncrementalBackups lets a periodic backup be an index of parts that it shares with other
 // backups. Before, each was a full copy, and earlier releases can read only those.
 const IncrementalBackups Gate = 3

@@ -61,11 +61,14 @@ func (s *Store) backup(w io.Writer, held map[uint64]bool) (header *databaseHeade
 		if err := c.copyAll(tx, h); err != nil {
 			return err
 		}
-		if err := c.finish(tx, h); err != nil {
-			return err
-		}
-		return c.file.db.View(func(tx *bbolt.Tx) error { size = tx.Size(); return nil })
+		return c.finish(tx, h)
 	})
+	if err == nil {
+		err = s.convertForOldReleases(c.file, header)
+	}
+	if err == nil {
+		err = c.file.db.View(func(tx *bbolt.Tx) error { size = tx.Size(); return nil })
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -144,7 +147,7 @@ func (s *Store) replace(r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	f, head, err := readOrMigrate(f, temp.Name())
+	head, err := s.readOrMigrate(f)
 	if err != nil {
 		return err
 	}

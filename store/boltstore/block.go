@@ -160,6 +160,10 @@ func (w *blockWriter) internSpec(spec []byte) (specIndex int, added bool) {
 // decodeBlock verifies row, a database value that holds several runs, and appends them
 // to runs. The appended runs alias row. Errors: [ErrCorrupt], [ErrNewer].
 func decodeBlock(runs []encodedRun, path string, key, row []byte) ([]encodedRun, error) {
+	row, err := currentBlock(path, key, row)
+	if err != nil {
+		return runs, err
+	}
 	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return runs, err
@@ -180,6 +184,9 @@ var errMalformedBlock = errors.New("malformed block of run records")
 // findInBlock returns the run with the given ID in row, a database value that holds
 // several runs, or nil. The result aliases row. Errors: [ErrCorrupt], [ErrNewer].
 func findInBlock(path string, key, row, id []byte) (*encodedRun, error) {
+	if runs := legacyRuns(key, row); runs != nil {
+		return findLegacyRun(path, runs, id)
+	}
 	body, err := verifyRow(displayPath(path), key, row)
 	if err != nil {
 		return nil, err

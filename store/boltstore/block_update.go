@@ -95,6 +95,9 @@ func (u *runBlockUpdater) updateBlock(bucket *checksummedBucket, path string, ch
 	if u.old = u.old[:0]; key == nil {
 		next, _ = c.First()
 	} else {
+		if row, err = currentBlock(path, key, row); err != nil {
+			return 0, err
+		}
 		if u.old, err = decodeBlock(u.old, path, key, row); err != nil {
 			return 0, err
 		}

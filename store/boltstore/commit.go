@@ -107,7 +107,12 @@ func (s *Store) update(next databaseHeader, change func(*stateWriteTransaction) 
 		_ = s.reopen(stuck) // if it fails, the next commit tries again
 		return err
 	}
+	s.adopt(w, next)
+	return nil
+}
 
+// adopt makes next the header, with the checksums that the committed transaction w changed.
+func (s *Store) adopt(w *stateWriteTransaction, next databaseHeader) {
 	s.tallies.applyCommit(w)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -123,7 +128,6 @@ func (s *Store) update(next databaseHeader, change func(*stateWriteTransaction) 
 		s.listChanges++
 	}
 	s.header = next
-	return nil
 }
 
 // releasePagesEvery is the number of commits between calls to releasePages, which trades

@@ -3,7 +3,7 @@
 //
 // # Buckets
 //
-//	meta      file format, store.Meta, and a checksum of the sums
+//	meta      file format and migration progress, store.Meta, and a checksum of the sums
 //	config    cluster membership at the last commit, opaque
 //	sums      row count, size and digest of each bucket
 //	runs      live runs by ID, in blocks

@@ -21,6 +21,11 @@ func (w *stateWriteTransaction) redactEvents(f *store.Flush) error {
 		return nil
 	}
 
+	legacy, err := readConversion(w.tx) // the first release had no signals
+	if err != nil {
+		return err
+	}
+
 	var redacted []store.PackedEvents
 	var paths []string // of their buckets
 	journal := w.tx.Bucket([]byte(journalBucket))
@@ -28,7 +33,7 @@ func (w *stateWriteTransaction) redactEvents(f *store.Flush) error {
 	for name, _ := chunks.First(); name != nil; name, _ = chunks.Next() {
 		path := journalBucket + "/" + string(name)
 		c := bucketAt(w.tx, path).Cursor()
-		for key, row := c.First(); key != nil; key, row = c.Next() {
+		for key, row := c.Seek(numberKey(legacy.lastEvent + 1)); key != nil; key, row = c.Next() {
 			body, err := verifyRow(journalBucket, key, row)
 			if err != nil {
 				continue

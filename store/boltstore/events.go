@@ -23,7 +23,7 @@ func (s *Store) Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error] {
 				if next != fromIndex && eventsWereTrimmed(tx, chunk, next) {
 					return fmt.Errorf("events up to log index %d were deleted while being read: %w", chunk[0].Index, store.ErrNotFound)
 				}
-				return nil
+				return convertListed(tx, s.files, chunk)
 			})
 			if err != nil {
 				yield(store.PackedEvents{}, err)

@@ -4,15 +4,19 @@ import (
 	"bytes"
 	"compress/flate"
 	"context"
+	"encoding/binary"
 	"errors"
 	"io"
 	"maps"
 	"slices"
+	"sync"
 	"testing"
+	"time"
 
 	"go.etcd.io/bbolt"
 
 	"github.com/escapement-go/scheduler/internal/disk"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // BreakFile makes the next commit fail with an I/O error. Reads still work.
@@ -119,14 +123,49 @@ func Reseal(key, row []byte) []byte {
 // FilterSize is the size of an empty block filter.
 const FilterSize = filterSize
 
-// Migrate migrates a legacy database in transactions of batchBytes, and calls
-// progress after each step that writes.
-func Migrate(path string, batchBytes int, progress func()) error {
-	f, err := openFile(path)
-	if err != nil {
-		return err
+// ConvertStep does one step of a migration's background work, and reports whether any was left.
+func (s *Store) ConvertStep(ctx context.Context) (bool, error) {
+	m := &maintainer{store: s, next: time.Now().Add(time.Hour)}
+	err := s.maintain(ctx, m.convert)
+	return !m.next.After(time.Now()), err
+}
+
+// RetryIntoNextPart edits a legacy database as if a finished run had been retried, and had
+// finished again in a new part of its hour. It returns the run and that part.
+func RetryIntoNextPart(tx *bbolt.Tx) (r *store.Run, to store.SegmentKey, _ error) {
+	var h databaseHeader
+	if err := h.readLegacy(tx); err != nil {
+		return nil, to, err
 	}
-	return (&migration{batchBytes: batchBytes, progress: progress}).replace(f, path)
+	name, _ := tx.Bucket([]byte(historyBucket)).Cursor().First()
+	path := historyBucket + "/" + string(name)
+	packed := legacyRuns(bucketAt(tx, path).Cursor().First())[0]
+	r, err := new(runReader).read(path, &packed)
+	if err != nil {
+		return nil, to, err
+	}
+
+	from := runSegmentAt(path)
+	r.Spec, r.More, to = nil, &store.RunMore{Home: from.Part + 1}, from
+	to.Part++
+	body, _ := r.MarshalMsg(nil)
+	block := slices.Concat([]byte{1}, packed.spec, []byte{1, 0}, binary.AppendUvarint(nil, uint64(len(body))), body)
+
+	w := &stateWriteTransaction{tx: tx, rows: &rowArena{pool: new(sync.Pool)}, oldSums: h.sums, next: &h, buckets: make(map[string]*checksummedBucket)}
+	b, err := w.openBucket(segmentPath(to), appendFill)
+	if err != nil {
+		return nil, to, err
+	}
+	b.sum.runs++
+	old, added := readRunSegment(tx, from.Time, from.Part), &store.Segment{Kind: to.Kind, Time: to.Time, Part: to.Part, Rows: 1}
+	old.Rows--
+	meta := tx.Bucket([]byte(metaBucket))
+	state := bytes.Clone(meta.Get(stateKey))
+	return r, to, errors.Join(
+		b.put(r.ID[:], w.rows.newRow(r.ID[:], block)),
+		w.flush(&store.Flush{Segments: map[store.SegmentKey]*store.Segment{from: old, to: added}}),
+		meta.Put(stateKey, state),
+	)
 }
 
 // MapsAhead reports whether the mapping is larger than the file. If not, a commit that
@@ -179,4 +218,16 @@ func (s *Store) ChecksPassed() bool { return s.deferredChecks().passed() }
 // FinishChecks validates the buckets that Open has skipped.
 func (s *Store) FinishChecks(ctx context.Context) error {
 	return s.maintain(ctx, (&maintainer{store: s}).finishChecks)
+}
+
+// CountLegacyBlocks counts the blocks of runs that are in the first release's layout.
+func CountLegacyBlocks(tx *bbolt.Tx) (n int) {
+	count := func(key, row []byte) error {
+		n += min(len(legacyRuns(key, row)), 1)
+		return nil
+	}
+	history := tx.Bucket([]byte(historyBucket))
+	_ = tx.Bucket([]byte(runsBucket)).ForEach(count)
+	_ = history.ForEachBucket(func(name []byte) error { return history.Bucket(name).ForEach(count) })
+	return n
 }

@@ -73,7 +73,7 @@ func TestOpen_RejectsNewerFormat(t *testing.T) {
 		version   byte
 		body      []byte
 	}{
-		{"layout", "format", 1, []byte{2, 0}},
+		{"layout", "format", 1, []byte{3, 0}},
 		{"row version", "state", 2, []byte("whatever")},
 		{"format level", "state", 1, state},
 	} {

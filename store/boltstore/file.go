@@ -40,6 +40,8 @@ type databaseFile struct {
 	rows map[string]uint64
 	// deferred is nil if every bucket was validated when the file was opened.
 	deferred *deferredChecks
+	// stuck is set if [Store.editUnshared] left bbolt's locks held.
+	stuck bool
 }
 
 // openFile locks, validates and opens a database. Errors: [ErrInUse],
@@ -208,7 +210,7 @@ func makeDir(dir string) error {
 // unlocks and closes the file.
 func (f *databaseFile) close(stuck bool) error {
 	defer deferredByDatabase.Delete(f.db) // once its last transaction has ended
-	if stuck {
+	if stuck || f.stuck {
 		return errors.Join(disk.Unlock(f.f), f.f.Close()) // leaks the mapping
 	}
 	return f.db.Close()

@@ -15,8 +15,14 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-// fileFormat is the newest layout of the file that this build can read and write.
-const fileFormat = 1
+// The layouts of the file that this build can read and write.
+const (
+	fileFormat = 1
+
+	// convertingFormat is fileFormat with a pending [conversion]. Earlier releases would
+	// misread such a file, and reject it because of this number.
+	convertingFormat = 2
+)
 
 // databaseHeader is the database's metadata as of the last commit.
 type databaseHeader struct {
@@ -120,8 +126,8 @@ func checkFormat(tx *bbolt.Tx) error {
 	if len(body) < 2 {
 		return corruptf("file format version is missing")
 	}
-	if format := binary.LittleEndian.Uint16(body); format > fileFormat {
-		return fmt.Errorf("%w: the file has format %d, this build reads up to %d", ErrNewer, format, fileFormat)
+	if format := binary.LittleEndian.Uint16(body); format > convertingFormat {
+		return fmt.Errorf("%w: the file has format %d, this build reads up to %d", ErrNewer, format, convertingFormat)
 	}
 	return nil
 }

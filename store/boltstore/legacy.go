@@ -1,7 +1,9 @@
 package boltstore
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
 	"slices"
 
 	"github.com/tinylib/msgp/msgp"
@@ -71,6 +73,68 @@ func decodeLegacyMeta(body []byte) (store.Meta, error) {
 	return m, err
 }
 
+// legacyRuns returns the runs in row if it is an intact block of the first release, and
+// otherwise nil. They alias row. Only blocks of later releases begin with a valid filter.
+func legacyRuns(key, row []byte) []encodedRun {
+	if m := encodedFilter(row); m != nil && binary.LittleEndian.Uint32(m) == filterChecksum(key, m) {
+		return nil
+	}
+	body, err := verifyRow("", key, row)
+	if err != nil {
+		return nil
+	}
+	runs, err := unpackLegacyBlock(body)
+	if err != nil || len(runs) == 0 || !bytes.Equal(runs[0].id, key) {
+		return nil
+	}
+	return runs
+}
+
+// convertLegacyRuns returns the current encoding of runs from [legacyRuns].
+func convertLegacyRuns(path string, runs []encodedRun) ([]encodedRun, error) {
+	var reader runReader
+	encoder := runBlockUpdater{specs: make(map[*store.Spec][]byte)}
+	for i := range runs {
+		r, err := reader.read(path, &runs[i])
+		if err != nil {
+			return nil, err
+		}
+		r.Spec = new(store.Legacy).ConvertSpec(r.Spec)
+		if err := encoder.encode(r); err != nil {
+			return nil, err
+		}
+	}
+	return encoder.merged, nil
+}
+
+// currentBlock returns row, or its conversion if it is a block of the first release.
+func currentBlock(path string, key, row []byte) ([]byte, error) {
+	runs := legacyRuns(key, row)
+	if runs == nil {
+		return row, nil
+	}
+	runs, err := convertLegacyRuns(path, runs)
+	if err != nil {
+		return nil, err
+	}
+	row = append(make([]byte, rowHeader), new(blockWriter).pack(runs, nil)...)
+	writeRowHeader(key, row)
+	return row, nil
+}
+
+// findLegacyRun is [findInBlock] for the result of [legacyRuns]. It converts only one run.
+func findLegacyRun(path string, runs []encodedRun, id []byte) (*encodedRun, error) {
+	at, found := searchRun(runs, id)
+	if !found {
+		return nil, nil
+	}
+	runs, err := convertLegacyRuns(path, runs[at:at+1])
+	if err != nil {
+		return nil, err
+	}
+	return &runs[0], nil
+}
+
 // unpackLegacyBlock splits a block of runs stored in the first release's format. The
 // returned runs share memory with body.
 func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
@@ -97,6 +161,58 @@ func unpackLegacyBlock(body []byte) ([]encodedRun, error) {
 		return nil, errMalformedBlock
 	}
 	return runs, nil
+}
+
+// unknownTask is the task name in the events of runs that are deleted or unreadable. The
+// journal cannot encode an empty name.
+const unknownTask = "(unknown)"
+
+// An eventConverter converts events of the first release within one transaction.
+type eventConverter struct {
+	runs  runFinder
+	tasks map[store.RunID]string
+}
+
+func newEventConverter(tx *bbolt.Tx, files *sealedDir) *eventConverter {
+	return &eventConverter{runFinder{tx: tx, files: files, live: tx.Bucket([]byte(runsBucket)).Cursor()}, make(map[store.RunID]string)}
+}
+
+func (c *eventConverter) convert(e store.PackedEvents) ([]byte, error) {
+	data, err := convertLegacyEvents(e.Data, c.taskOf)
+	if errors.Is(err, store.ErrJournal) {
+		err = corruptRow(journalBucket, numberKey(e.Index), err)
+	}
+	return data, err
+}
+
+func (c *eventConverter) taskOf(id store.RunID) (string, error) {
+	if task, ok := c.tasks[id]; ok {
+		return task, nil
+	}
+	switch r, err := c.runs.find(&id); {
+	case r != nil:
+		c.tasks[id] = r.Spec.Task
+	case err == nil || errors.Is(err, ErrCorrupt):
+		c.tasks[id] = unknownTask
+	default:
+		return "", err
+	}
+	return c.tasks[id], nil
+}
+
+// convertListed converts the events in chunk that are still in the first release's layout.
+func convertListed(tx *bbolt.Tx, files *sealedDir, chunk []eventScanResult) error {
+	pending, err := readConversion(tx)
+	if err != nil || pending.lastEvent == 0 {
+		return err
+	}
+	converter := newEventConverter(tx, files)
+	for i := range chunk {
+		if e := &chunk[i]; e.err == nil && e.Index <= pending.lastEvent {
+			e.Data, e.err = converter.convert(e.PackedEvents)
+		}
+	}
+	return nil
 }
 
 // convertLegacyEvents adds the task name to each run event encoded by the first release.

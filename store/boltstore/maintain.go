@@ -35,7 +35,7 @@ const (
 // Maintain does the store's background work until ctx is done or the store is closed. It seals
 // finished runs into files, deletes the files that retention has dropped, verifies the others once
 // a day, and compacts state.db when most of it is free. It also completes the checks of
-// [Options].DeferChecks. It does not block commits or queries.
+// [Options].DeferChecks, and a migration. It does not block commits or queries.
 //
 // Failed work loses nothing. Its error is passed to report, and it is retried a minute later.
 // A store also works without Maintain, but state.db then keeps growing and never shrinks.
@@ -104,6 +104,7 @@ func newMaintainer(s *Store) *maintainer {
 		{name: "validate " + fileName, run: m.finishChecks},
 		{name: "verify sealed files", run: m.scrub},
 		{name: "seal finished runs", run: m.seal},
+		{name: "convert data of an earlier release", run: m.convert},
 		{name: "rewrite a sealed file", run: m.rewrite},
 		{name: "delete sealed files", run: m.sweep},
 		{name: "compact " + fileName, run: m.compact},

@@ -1,296 +1,177 @@
 package boltstore
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"sync"
 
 	"go.etcd.io/bbolt"
 
-	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
-const (
-	// migrationBatchBytes bounds the rows converted in one transaction, and with
-	// them the memory that a migration needs.
-	migrationBatchBytes = 4 << 20
-
-	maxCachedTasks = 1 << 16
-
-	// prunedTask is the task name for events of runs that retention has deleted.
-	// The journal cannot encode an empty name.
-	prunedTask = "(unknown)"
-)
+// A database from the first release (commit a39920b) is migrated in place. This is the first
+// phase described at [store.Legacy]. One transaction on open converts the header and the small
+// records. Runs and events are converted when they are read, until a [conversion] has
+// rewritten them in the background.
 
 var errLegacy = errors.New("database has the legacy layout")
 
-// A migration converts a database from the first release's layout (commit a39920b).
-// This is the first phase described at [store.Legacy].
-//
-// The old file is only read. The result is written to a temporary file, synced and
-// renamed over it, so after a crash or a full disk the directory holds one complete
-// database, old or new.
-type migration struct {
-	batchBytes int
-	progress   func() // called between steps that write; may be nil
-
-	old, next databaseHeader
-	db        *bbolt.DB // the new file
-	chunks    sync.Pool
-	runs      runReader
-	block     []encodedRun
-	tasks     map[store.RunID]string // cache of lookupTask
-}
-
-// readOrMigrate reads the header of the database f at path, first migrating it if it has
-// the legacy layout. Use the returned file: f is closed after a migration or an error.
-func readOrMigrate(f *databaseFile, path string) (*databaseFile, databaseHeader, error) {
+// readOrMigrate reads the header of f, first migrating it if it has the legacy layout.
+// It closes f after an error.
+func (s *Store) readOrMigrate(f *databaseFile) (databaseHeader, error) {
 	h, err := readHeader(f)
 	if errors.Is(err, errLegacy) {
-		m := migration{batchBytes: migrationBatchBytes}
-		if err := m.replace(f, path); err != nil {
-			return nil, h, fmt.Errorf("migrate database from an earlier release: %w", err)
+		if err = s.editUnshared(f, &h, (*stateWriteTransaction).migrate); err != nil {
+			err = fmt.Errorf("migrate database from an earlier release: %w", err)
 		}
-		if f, err = openFile(path); err != nil {
-			return nil, h, err
-		}
-		h, err = readHeader(f)
 	}
 	if err != nil {
-		return nil, h, errors.Join(err, f.close(false))
+		return h, errors.Join(err, f.close(false))
 	}
-	return f, h, nil
+	return h, nil
 }
 
-// replace overwrites the database at path with a migrated copy, and closes old.
-func (m *migration) replace(old *databaseFile, path string) error {
-	defer old.close(false) //nolint:errcheck // it was only read
-
-	dir := filepath.Dir(path)
-	if filepath.Base(path) == fileName {
-		removeTempFiles(dir) // reclaim the space of an interrupted attempt
-	}
-	temp, err := createTempFile(dir)
-	if err != nil {
-		return err
-	}
-	defer os.Remove(temp.Name()) //nolint:errcheck // gone after the rename
-	if err := m.write(temp, old); err != nil {
-		return err
-	}
-	m.reportProgress()
-
-	if !canRenameOpenFiles {
-		_ = old.close(false)
-	}
-	if err := os.Rename(temp.Name(), path); err != nil {
-		return err
-	}
-	m.reportProgress()
-	return disk.SyncDir(dir)
-}
-
-func (m *migration) reportProgress() {
-	if m.progress != nil {
-		m.progress()
-	}
-}
-
-func (m *migration) write(to *os.File, old *databaseFile) (err error) {
-	if m.db, err = openBolt(to, 0); err != nil {
-		_ = to.Close() // bbolt may have closed it
-		return err
-	}
-	m.db.NoSync = true // the file is discarded after a crash
-
-	err = recoverFaults(func() error {
-		return old.db.View(func(tx *bbolt.Tx) error { return m.copyAll(tx) })
-	})
-	if err == nil {
-		err = m.db.Sync()
-	}
-	return errors.Join(err, m.db.Close())
-}
-
-func (m *migration) copyAll(tx *bbolt.Tx) error {
-	if err := m.old.readLegacy(tx); err != nil {
-		return err
-	}
-
-	m.next = databaseHeader{meta: m.old.meta, config: m.old.config, sums: make(map[string]bucketChecksum)}
-	if err := m.db.Update(initLayout); err != nil {
-		return err
-	}
-
-	// Live runs follow the history, because writing a retried run deletes the stale
-	// row that a39920b left there. The journal needs both to look up tasks.
-	rank := func(path string) int {
-		parent, _ := splitPath(path)
-		return slices.Index([]string{historyBucket, runsBucket, journalBucket}, parent)
-	}
-	byRank := func(a, b string) int { return cmp.Or(cmp.Compare(rank(a), rank(b)), cmp.Compare(a, b)) }
-	for _, path := range slices.SortedFunc(maps.Keys(m.old.sums), byRank) {
-		if err := m.copyBucket(tx, path); err != nil {
-			return err
-		}
-	}
-	return m.commit(func(*stateWriteTransaction) error { return nil }) // an empty database needs its header too
-}
-
-// copyBucket converts a bucket to the current format, verifying its checksums.
-func (m *migration) copyBucket(tx *bbolt.Tx, path string) error {
-	want := m.old.sums[path]
-	if want.rows == 0 {
-		return nil
-	}
-
-	got := bucketChecksum{runs: want.runs}
-	c := bucketAt(tx, path).Cursor()
-	for key, row := c.First(); key != nil; releasePages(tx) {
-		err := m.commit(func(w *stateWriteTransaction) error {
-			var runs store.Flush
-			for end := got.bytes + uint64(m.batchBytes); key != nil && got.bytes < end; key, row = c.Next() {
-				got.add(key, row)
-				if err := m.copyRow(w, &runs, path, key, row); err != nil {
-					return err
-				}
-			}
-			return w.writeRuns(&runs)
-		})
-		if err != nil {
-			return err
-		}
-	}
-	if got != want {
-		return &CorruptError{Bucket: displayPath(path), Reason: "rows do not match the bucket's checksum"}
-	}
-	return nil
-}
-
-// commit runs fill in one transaction on the migrated file and updates its checksums.
-func (m *migration) commit(fill func(*stateWriteTransaction) error) error {
-	w := &stateWriteTransaction{
-		rows: &rowArena{pool: &m.chunks}, oldSums: m.next.sums, next: &m.next,
-		buckets: make(map[string]*checksummedBucket), added: make(map[string][]runChange),
-	}
-	defer w.rows.release()
-
-	err := m.db.Update(func(tx *bbolt.Tx) error {
-		w.tx = tx
-		if err := fill(w); err != nil {
+// editUnshared is like [Store.edit] for a file that is not the store's, whose header is h.
+func (s *Store) editUnshared(f *databaseFile, h *databaseHeader, change func(*stateWriteTransaction) error) error {
+	owner := &Store{opts: s.opts, files: s.files, file: f, header: *h}
+	next := databaseHeader{meta: h.meta, config: h.config, totals: h.totals}
+	w, stuck, err := owner.write(&next, func(w *stateWriteTransaction) error {
+		if err := change(w); err != nil {
 			return err
 		}
 		return w.flush(new(store.Flush))
 	})
-	if err != nil {
+	if f.stuck = stuck; err != nil {
 		return err
 	}
-	for path, t := range w.buckets {
-		m.next.sums[path] = t.sum
-	}
-	m.reportProgress()
+	owner.adopt(w, next)
+	*h = owner.header
 	return nil
 }
 
-// copyRow writes one key and value in the current format. Runs are added to pending
-// instead, to be packed several to a value.
-func (m *migration) copyRow(w *stateWriteTransaction, pending *store.Flush, path string, key, row []byte) error {
-	body, err := verifyRow(displayPath(path), key, row)
-	if err != nil {
-		return err
-	}
-
-	legacy := m.old.meta.Legacy
-	switch parent, _ := splitPath(path); parent {
-	case runsBucket, historyBucket:
-		return m.addRuns(pending, path, key, body)
-	case journalBucket:
-		body, err = convertLegacyEvents(body, func(id store.RunID) (string, error) { return m.lookupTask(w.tx, id) })
-	case schedulesBucket: // encoding also puts the fields in their new order
-		body, err = reencode(body, func(sc *store.Schedule) { *sc = *legacy.ConvertSchedule(*sc) })
-	case versionsBucket:
-		body, err = reencode(body, func(v *store.ScheduleVersion) { v.Schedule = legacy.ConvertSchedule(*v.Schedule) })
-	case queuesBucket:
-		body, err = reencode(body, func(q *store.Queue) { q.Known = true })
-	}
-	if err != nil {
-		return corruptRow(path, key, err)
-	}
-
-	t, err := w.openBucket(path, appendFill)
-	if err != nil {
-		return err
-	}
-	return t.put(key, w.rows.newRow(key, body))
-}
-
-func (m *migration) addRuns(pending *store.Flush, path string, key, block []byte) error {
-	packed, err := unpackLegacyBlock(block)
-	if err != nil {
-		return corruptRow(path, key, err)
-	}
-
-	var c store.ChangedRun
-	if _, segment := splitPath(path); segment != "" {
-		c.Final, c.Segment.Kind = true, store.RunSegment
-		c.Segment.Time, c.Segment.Part = parseSegmentName([]byte(segment))
-	}
-	for i := range packed {
-		if c.Run, err = m.runs.read(path, &packed[i]); err != nil {
+// migrate gives a legacy database the current layout, except in its runs and events.
+func (w *stateWriteTransaction) migrate() error {
+	// The first release must still be able to open a file from which this one cannot start.
+	for _, path := range liveBuckets {
+		if err := verifyBucket(w.tx, path, w.oldSums[path], func() error { return nil }); err != nil {
 			return err
 		}
-		c.ID, c.Run.Spec = c.Run.ID, m.old.meta.Legacy.ConvertSpec(c.Run.Spec)
-		pending.Runs = append(pending.Runs, c)
 	}
-	return nil
+	for _, name := range postLegacyBuckets {
+		if _, err := w.tx.CreateBucket([]byte(name)); err != nil {
+			return err
+		}
+	}
+
+	legacy := w.next.meta.Legacy
+	err := cmp.Or( // encoding also puts the fields in their new order
+		reencode(w, schedulesBucket, func(sc *store.Schedule) { *sc = *legacy.ConvertSchedule(*sc) }),
+		reencode(w, versionsBucket, func(v *store.ScheduleVersion) { v.Schedule = legacy.ConvertSchedule(*v.Schedule) }),
+		reencode(w, queuesBucket, func(q *store.Queue) { q.Known = true }),
+	)
+	if err != nil {
+		return err
+	}
+
+	outdated, err := w.findOutdatedRuns()
+	if err != nil {
+		return err
+	}
+	if err := w.writeRuns(&store.Flush{Runs: outdated}); err != nil {
+		return err
+	}
+	return w.putConversion(conversion{bucket: historyBucket, lastEvent: w.next.meta.Index})
 }
 
-// lookupTask returns the task name of a run that has already been migrated.
-func (m *migration) lookupTask(tx *bbolt.Tx, id store.RunID) (string, error) {
-	if task, ok := m.tasks[id]; ok {
-		return task, nil
-	}
-	if m.tasks == nil || len(m.tasks) > maxCachedTasks {
-		m.tasks = make(map[store.RunID]string)
-	}
-
-	// Neighboring events mostly concern neighboring runs, so cache whole blocks.
-	m.tasks[id] = prunedTask
-	parts := periodCursors(tx.Bucket([]byte(historyBucket)), historyBucket, hourOf(keyTime(id[:])))
-	for _, p := range append(parts, &historyBucketCursor{path: runsBucket, c: tx.Bucket([]byte(runsBucket)).Cursor()}) {
-		key, row := seekAtOrBefore(p.c, id[:])
-		if key == nil {
-			continue
-		}
-		var err error
-		if m.block, err = decodeBlock(m.block[:0], p.path, key, row); err != nil {
-			return "", err
-		}
-		if _, found := searchRun(m.block, id[:]); found {
-			m.runs.decodeSpecs(m.block)
-			for _, r := range m.block {
-				m.tasks[store.RunID(r.id)] = r.decodedSpec.Task
-			}
-			break
-		}
-	}
-	return m.tasks[id], nil
-}
-
+// reencode rewrites every record in the bucket at path.
 func reencode[T any, P interface {
 	msgpUnmarshaler[T]
 	sizedMarshaler
-}](body []byte, convert func(P)) ([]byte, error) {
-	rec := P(new(T))
-	if _, err := rec.UnmarshalMsg(body); err != nil {
+}](w *stateWriteTransaction, path string, convert func(P)) error {
+	b, err := w.openBucket(path, appendFill)
+	if err != nil {
+		return err
+	}
+
+	var rows [][2][]byte
+	err = b.b.ForEach(func(key, row []byte) error {
+		rec, err := decodeRow[T, P](path, key, row)
+		if err != nil {
+			return err
+		}
+		convert(rec)
+		converted, err := w.rows.encode(key, P(rec))
+		if !bytes.Equal(converted, row) {
+			rows = append(rows, [2][]byte{key, converted})
+		}
+		return err
+	})
+	for i := 0; err == nil && i < len(rows); i++ {
+		err = b.put(rows[i][0], rows[i][1])
+	}
+	return err
+}
+
+// findOutdatedRuns returns deletions for the history rows that the first release left behind
+// when it retried a run. The newer record is live, or in a later part of the same hour. An
+// hour has several parts only if it has over a million runs, and those are read only after
+// a part that holds other runs than its [store.Segment] counts.
+func (w *stateWriteTransaction) findOutdatedRuns() (outdated []store.ChangedRun, _ error) {
+	found := make(map[store.SegmentKey]int64)
+	search := func(path string, holder *store.SegmentKey) error {
+		return visitRetriedRuns(w.tx, path, func(r *store.Run) {
+			c := store.ChangedRun{ID: r.ID, Run: r}
+			if at, ok := c.Before(); ok && (holder == nil || at.Part < holder.Part) {
+				outdated = append(outdated, store.ChangedRun{ID: r.ID, Segment: at, Deleted: true})
+				found[at]++
+			}
+		})
+	}
+	if err := search(runsBucket, nil); err != nil {
 		return nil, err
 	}
-	convert(rec)
-	return rec.MarshalMsg(nil)
+
+	suspect := make(map[uint32]bool) // by hour
+	for _, path := range slices.Sorted(maps.Keys(w.oldSums)) {
+		if parent, _ := splitPath(path); parent != historyBucket {
+			continue
+		}
+		key := runSegmentAt(path)
+		if suspect[key.Time] {
+			if err := search(path, &key); err != nil {
+				return nil, err
+			}
+		}
+		if seg := readRunSegment(w.tx, key.Time, key.Part); seg == nil || seg.Rows+found[key] != int64(w.oldSums[path].runs) {
+			suspect[key.Time] = true
+		}
+	}
+	return outdated, nil
+}
+
+// visitRetriedRuns visits the runs of a legacy bucket that may have been retried after they
+// finished. It skips corrupt blocks, which queries report.
+func visitRetriedRuns(tx *bbolt.Tx, path string, visit func(*store.Run)) error {
+	homeField := []byte{0xa1, 'o'} // the MessagePack name of RunMore.Home
+	var reader runReader
+	var prefetcher filePrefetcher
+	defer releasePages(tx)
+	return bucketAt(tx, path).ForEach(func(key, row []byte) error {
+		prefetcher.visit(row)
+		for _, packed := range legacyRuns(key, row) {
+			if !bytes.Contains(packed.body, homeField) {
+				continue
+			}
+			r, err := reader.read(path, &packed)
+			if err != nil {
+				return err
+			}
+			visit(r)
+		}
+		return nil
+	})
 }

@@ -10,8 +10,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
 const migrationFaultEnv = "BOLTSTORE_MIGRATION_FAULT"
@@ -36,17 +34,17 @@ func TestMigration_SurvivesFaultAtEveryStep(t *testing.T) {
 			if err != nil && !strings.Contains(fmt.Sprint(err, string(out)), symptom) || err == nil && step < 10 {
 				t.Fatalf("%s at step %d: got %v, want %q\n%s", fault, step, err, symptom, out)
 			}
-			if fault == "full" && err != nil {
-				wantNoTempFiles(t, dir)
-				if !bytes.Equal(mustRead(t, stateFile(dir)), db) {
-					t.Fatalf("failed write at step %d changed the old database", step)
-				}
+			if fault == "full" && step == 0 && !bytes.Equal(mustRead(t, stateFile(dir)), db) {
+				t.Fatal("a failed start changed the old database")
 			}
 
 			s := mustOpen(t, dir)
-			if diff := cmp.Diff(want, readAll(t, s, nil)); diff != "" {
+			interrupted := readAll(t, s, nil)
+			convertAll(t, s, func() {})
+			if diff := cmp.Diff(want, interrupted) + cmp.Diff(want, readAll(t, s, nil)); diff != "" {
 				t.Fatalf("%s at step %d (-want +got):\n%s", fault, step, diff)
 			}
+			noError(t, s.Verify(t.Context()))
 			wantNoTempFiles(t, dir)
 			noError(t, s.Close())
 			if err == nil {
@@ -75,6 +73,10 @@ func migrateWithFault(t *testing.T, spec string) {
 			noError(t, syscall.Setrlimit(syscall.RLIMIT_FSIZE, &syscall.Rlimit{Max: limit.Max}))
 		}
 	}
+	shrinkThresholds(t)
 	progress()
-	noError(t, boltstore.Migrate(stateFile(dir), 8<<10, progress))
+	s := openDeferring(t, dir)
+	progress()
+	noError(t, s.FinishChecks(t.Context()))
+	convertAll(t, s, progress)
 }

@@ -200,7 +200,7 @@ func TestOpen_ChecksVersionBeforeLayout(t *testing.T) {
 	meta, err := msgp.AppendIntf(nil, map[string]any{"i": "text", "f": uint16(store.FormatLevel + 1)})
 	noError(t, err)
 
-	for key, body := range map[string][]byte{"format": {2, 0}, "state": meta} {
+	for key, body := range map[string][]byte{"format": {3, 0}, "state": meta} {
 		dir := t.TempDir()
 		noError(t, mustOpen(t, dir).Close())
 		breakRow(t, dir, key, 1, body)

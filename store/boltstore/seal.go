@@ -110,7 +110,11 @@ func (s *Store) seal(ctx context.Context, path string) error {
 			c := b.Cursor()
 			for key, row := c.First(); key != nil && w.blockBytes < sealBytes.Get(); key, row = c.Next() {
 				prefetcher.visit(row)
-				if err := w.add(path, key, row); err != nil {
+				block, err := currentBlock(path, key, row)
+				if err == nil {
+					err = w.add(path, key, block)
+				}
+				if err != nil {
 					return err
 				}
 				versions = append(versions, blockVersion{store.RunID(key), xxhash.Sum64(row), uint64(len(w.runs))})

@@ -51,8 +51,9 @@ type Store struct {
 // Open opens and locks the database in dir, creating both if necessary. It reads no
 // sealed file, and all of state.db once unless [Options].DeferChecks is set.
 //
-// A database from the first release (commit a39920b) is rewritten in the current layout,
-// which needs free space for a second copy. If that fails, the file is unchanged.
+// A database from the first release (commit a39920b) is migrated in place. Open converts
+// its schedules and queues in one transaction; if that fails, the content is unchanged. Runs and
+// events are converted on read, until [Store.Maintain] has rewritten them.
 //
 // Errors: [ErrInUse], [ErrCorrupt] as a *[CorruptError], [ErrNewer], I/O errors.
 func Open(dir string, opts Options) (*Store, error) {
@@ -79,7 +80,7 @@ func (s *Store) open() error {
 		return err
 	}
 
-	f, head, err := readOrMigrate(f, s.path())
+	head, err := s.readOrMigrate(f)
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func TestKill_PreservesAcknowledgedCalls(t *testing.T) {
 	h := &crashtest.History{Limits: map[string]int{narrowQueue: narrowLimit}}
 	n := killRounds(t)
 	for round := range n {
-		args.Generation = round + 1
+		args.Generation, args.LowLimits = round+1, round%2 == 1
 		runRound(t, rnd, args, h)
 		if t.Failed() {
 			return

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster/boltlog"
 	"github.com/escapement-go/scheduler/internal/test/crashtest"
 	"github.com/escapement-go/scheduler/internal/test/harness"
+	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
 func readEvents(t *testing.T, path string) []crashtest.HandlerEvent {
@@ -36,6 +37,7 @@ type loadArgs struct {
 	Generation    int
 	Seed          uint64
 	Bolt          bool // use raft-boltdb for the log
+	LowLimits     bool // defer the startup checks, seal and compact even with little data
 }
 
 // newLoadArgs returns the arguments for the first process whose files are in work.
@@ -111,6 +113,9 @@ func loadRole(c *harness.ParentProcessConn) error {
 	var a loadArgs
 	if err := c.Parse(&a); err != nil {
 		return err
+	}
+	if a.LowLimits {
+		defer threshold.Shrink(func(n int) int { return n - 1 })()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()
