@@ -1,0 +1,36 @@
+package remote_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+	"github.com/escapement-go/scheduler/worker/remote"
+)
+
+func TestLookup_UsesCodecAndExistingPermissions(t *testing.T) {
+	var accesses apitest.LineRecorder
+	withNode(t, func(t *testing.T, w *fixture) { // the node has no codec
+		workerCfg, clientCfg := w.config("worker"), w.config("client")
+		workerCfg.Codec, clientCfg.Codec = reverseCodec{}, reverseCodec{}
+		w.startWorker(workerCfg, scheduler.WithHandler(echo, func(ctx context.Context, in string) (string, error) {
+			return in, scheduler.Publish(ctx, in)
+		}))
+		c, ctx := w.clientWith(clientCfg), apitest.Context(t)
+		started, err := echo.Enqueue(ctx, c, "a secret", scheduler.Unique("k"))
+		apitest.NoError(t, err)
+		apitest.Wait(t, started)
+		accesses.Take()
+
+		found, err := echo.Find(ctx, c, "k")
+		apitest.NoError(t, err)
+		apitest.WantLines(t, "values", apitest.Collect(t, scheduler.Watch[string](ctx, c, found.ID())), "a secret")
+		apitest.WantLines(t, "accesses", accesses.Take(), "List", "Get")
+	}, remote.Authorize(func(_ context.Context, a remote.Access) error {
+		if a.Worker == "" {
+			accesses.Add("%s", a.Method)
+		}
+		return nil
+	}))
+}
