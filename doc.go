@@ -40,7 +40,8 @@
 //     [WithMiddleware], and [Scheduler.Add] to register them after New
 //   - Enqueueing: [Task.Enqueue], [Scheduler.EnqueueMany], [Future.Wait], [In],
 //     [Unique], [Debounce], [Scheduler.Reschedule]
-//   - Failures: [Retry], [Timeout], [Permanent], [NewError], [AtMostOnce], [WithOnFailed]
+//   - Failures: [Retry], [Timeout], [HeartbeatTimeout], [Permanent], [NewError],
+//     [AtMostOnce], [WithOnFailed]
 //   - Inside a handler: [Current], [Execution.IdempotencyKey], [Execution.Progress],
 //     [Execution.Checkpoint], [Execution.Logger]
 //   - Schedules: [WithCron], [WithSchedule], [WithScheduleFile], [Cron], [Every],
@@ -49,6 +50,7 @@
 //     [Undo], [Finally], [StrictRetry], [PauseOnFailure], [Version], [WithGraph]
 //   - Output while a run executes: [NewStream], [Stream.Append], [Stream.Read]
 //   - Requests to a workflow: [NewUpdate], [Update.Call], [Request.Reply]
+//   - Replay: [Now], [Signal.Step], [WorkflowLogger]
 //
 // To control where and when it runs:
 //

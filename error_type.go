@@ -24,7 +24,7 @@ import (
 //   - an [Update.Call] that was rejected with it
 //
 // The payload is stored as JSON, and encoded by [WithCodec]. Until the cluster is at format
-// level 3, a failed run stores only the message, followed by that of [ErrFormatLevel].
+// level 3, a failed run stores only the message, with a note on [ErrFormatLevel].
 type ErrorType[T any] struct{ name string }
 
 // NewError declares an error type. The name identifies it in stored runs, so keep it
@@ -38,7 +38,7 @@ func (t ErrorType[T]) Name() string { return t.name }
 // type's name. Like any error, it is retried unless it is wrapped by [Permanent].
 //
 // If the name is invalid, payload cannot be encoded, or the two exceed 2 KiB, With returns
-// an ordinary error that says so and wraps [ErrInvalid] or [ErrPayloadTooLarge].
+// an ordinary error that wraps [ErrInvalid] or [ErrPayloadTooLarge].
 func (t ErrorType[T]) With(payload T) error {
 	set, err := t.encode(payload)
 	if err != nil {
@@ -65,8 +65,8 @@ func (t ErrorType[T]) encode(payload T) (typederr.Set, error) {
 	return set, nil
 }
 
-// Match returns the payload of the first error of this type in err's tree. ok is false if
-// there is none, or if its payload does not decode as T, so change T only compatibly.
+// Match returns the payload of the first error of this type in err's tree. ok is false
+// without one, or if its payload does not decode as T, so change T only compatibly.
 //
 // An error may wrap several types, as with [errors.Join]. Each matches, except for those
 // that would take their total size over 2 KiB.

@@ -3,6 +3,7 @@ package scheduler
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -224,6 +225,9 @@ func newRunError(r Run) *RunError {
 		e.Err = fmt.Errorf("%w: %s", ErrTimeout, node.FirstLine(r.Error))
 	default:
 		e.Err = errors.New(node.FirstLine(r.Error)) // omit panic stacks, which remain in Run.Error
+	}
+	if slices.Contains(r.ErrorTypes, store.HeartbeatTimeoutType) {
+		e.Err = heartbeatTimeoutError{e.Err}
 	}
 	if r.OutcomeUnknown {
 		e.Err = unknownOutcomeError{e.Err}

@@ -332,7 +332,8 @@ func (x *Execution) runWithoutOptions() Run {
 
 // Progress reports the completed fraction, from 0 to 1, and a note that is
 // truncated to 1 KiB. [Scheduler.Get], [Scheduler.Runs] and [Scheduler.Explain]
-// show both until the attempt ends. They are not persisted; see Checkpoint.
+// show both until the attempt ends. They are not persisted; see Checkpoint. Each call
+// restarts the [HeartbeatTimeout].
 func (x *Execution) Progress(fraction float64, note string) { x.attempt.Progress(fraction, note) }
 
 // Checkpoint durably stores v as JSON for later attempts to read with Resume. It
@@ -388,7 +389,8 @@ func (x *Execution) String() string { return x.attempt.String() }
 // duration, and a shutdown returns it to the queue without using an attempt.
 //
 // A batch occupies one [WithConcurrency] slot, but each run counts toward its queue's
-// limit. Only runs with equal [Timeout] and [Priority] share a batch. ctx is canceled
+// limit. Only runs with equal [Timeout], [HeartbeatTimeout] and [Priority] share a batch,
+// and progress on one counts for all. ctx is canceled
 // once every run in the batch has been stopped. If runs allow only one attempt, the
 // batch size is limited to about the worker's concurrency; see [Backoff].
 //

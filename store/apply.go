@@ -150,7 +150,7 @@ func (s *State) execute(c *Command) Result {
 	case KindAddSteps:
 		return s.steps.add(c.Steps)
 	case KindSignal:
-		return s.steps.signal(c.Signal, c.By)
+		return s.steps.signalOnce(c.Signal, c.By)
 	case KindPauseRun:
 		return s.finalizer.pauseRun(c.Run, true)
 	case KindResumeRun:

@@ -124,6 +124,7 @@ func (h *enqueueCommandHandler) retryPaused(c *RunCommand) Result {
 	h.finalizer.keepChildDeadline(&n, r)
 	st := n.editSteps()
 	st.FailurePause, st.Follow, st.Failed, st.FailedTyped = nil, RunID{}, "", nil
+	st.Logged = 0 // the handler may take another path
 	w, requested := *r.Waits(), c.Row.Waits()
 	w.Causes, w.Forced, w.ForcedIn = requested.Causes, requested.Forced, requested.ForcedIn
 	st.Waits = w.cloneForRetry()

@@ -1,6 +1,10 @@
 package store
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // workflowStepCommandHandler adds workflow steps, suspends handlers and delivers signals.
 type workflowStepCommandHandler struct {
@@ -236,6 +240,9 @@ func (h *workflowStepCommandHandler) suspend(r, n *Run, rep *Report) {
 	})
 	if r.Waits().Misuse != nil { // the code has been fixed
 		st.editWaits().Misuse = nil
+	}
+	if format.WorkflowLogPosition.Open(h) {
+		st.Logged = max(st.Logged, rep.Logged) // a replay may be suspended before it has caught up
 	}
 	n.More.ExpireAt = 0 // it met its start deadline
 	n.Clock, n.Due = Elapsed, Never

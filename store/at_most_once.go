@@ -1,6 +1,10 @@
 package store
 
-import "github.com/escapement-go/scheduler/internal/format"
+import (
+	"slices"
+
+	"github.com/escapement-go/scheduler/internal/format"
+)
 
 // OutcomeUnknown reports whether r is an at-most-once run that ended without an answer
 // from its handler, so that its side effects may or may not have happened. That is so if
@@ -27,7 +31,8 @@ func (r *Run) effectsOf(rep *Report) Effects {
 	// A report has no field for a timeout, but workers of every release send the times.
 	timeout, _ := r.Timeout()
 	timedOut := rep.Outcome == OutcomeFailed && timeout > 0 && rep.Started != 0 && rep.Finished-rep.Started >= timeout
-	if timedOut || rep.Outcome.abandoned() || rep.Panicked && rep.Started != 0 {
+	stalled := rep.Typed != nil && slices.Contains(rep.Typed.Names, HeartbeatTimeoutType)
+	if timedOut || stalled || rep.Outcome.abandoned() || rep.Panicked && rep.Started != 0 {
 		return EffectsUnknown
 	}
 	return EffectsKnown

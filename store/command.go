@@ -272,6 +272,8 @@ type Report struct {
 	Followed bool  `msg:"x,omitempty"`
 
 	Typed *TypedErrors `msg:"te,omitempty"` // of Error; requires format level 3
+
+	Logged uint32 `msg:"lg,omitempty"` // OutcomeWaits: see [Steps]; ignored below format level 3
 }
 
 // EndLease revokes the lease of a lost worker. The attempt counts as a crash, or as

@@ -85,6 +85,7 @@ var features = append([]versionGatedFeature{
 		return c.Queue != nil && (c.Queue.KeyBreaker.Min > 0 || c.QueuePart == QueueKeyShut)
 	}},
 	{"storing a typed error", format.TypedErrors.Level(), usesTypedErrors},
+	{"recording the sender of a signal", format.SignalSender.Level(), func(c *Command) bool { return c.Signal != nil && !c.Signal.Sender.IsZero() }},
 	{"deleting a queue", format.QueueDeletion.Level(), func(c *Command) bool { return c.Queue != nil && c.QueuePart == QueueDelete }},
 	{"appending to a stream", format.Streams.Level(), func(c *Command) bool { return c.Kind == KindAppendItems }},
 	{"deleting runs", format.Erasure.Level(), func(c *Command) bool { return c.Kind == KindDeleteRuns }},

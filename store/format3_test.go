@@ -90,6 +90,10 @@ func format3Records() map[string]record {
 	records["typed-report"] = &store.Report{Run: id, Typed: typed}
 	records["typed-step"] = &store.NewStep{Typed: typed, Step: store.Step{More: &store.StepMore{Inherited: &store.InheritedOutcome{Typed: typed}}}}
 
+	records["heartbeat-run"] = &store.Run{ID: id, Spec: &store.Spec{Task: "t", HeartbeatTimeout: 1}}
+	records["sender-waits"], records["sender-signal"] = &store.Waits{SentKeys: []uint64{1}}, &store.SendSignal{Run: id, Sender: id}
+	records["logged-steps"], records["logged-report"] = &store.Steps{Logged: 1}, &store.Report{Run: id, Logged: 2}
+
 	return records
 }
 

@@ -74,6 +74,8 @@ type Spec struct {
 	Retain         int64 `json:",omitempty"` // ns that it is kept after finishing; 0 means the cluster's setting; level 3
 	RetainFailed   int64 `json:",omitempty"` // replaces Retain, if set, for a run that did not succeed; level 3
 
+	HeartbeatTimeout int64 `json:",omitempty"` // ns that an attempt may report no progress; 0 = no limit; level 3
+
 	Retry  Retry
 	Labels []Pair // sorted; a worker must match one pair per key, and "" matches any value
 	Uses   []Use  // worker resources required, sorted by name
@@ -86,31 +88,32 @@ type Spec struct {
 // encodedRunSpec is the encoded form of a Spec's fields. It is a type of its own so
 // that a Spec can be written as one opaque, comparable blob.
 type encodedRunSpec struct {
-	Task            string   `msg:"t"`
-	Queue           string   `msg:"q"`
-	Tenant          string   `msg:"n,omitempty"`
-	Key             string   `msg:"k,omitempty"`
-	Priority        Priority `msg:"p"`
-	Within          int64    `msg:"w,omitempty"`
-	Exclusive       bool     `msg:"v,omitempty"`
-	Preemptible     bool     `msg:"g,omitempty"`
-	AtMostOnce      bool     `msg:"ao,omitempty"`
-	UniquePerTenant bool     `msg:"ut,omitempty"`
-	StrictRetry     bool     `msg:"sr,omitempty"`
-	SharedTrace     bool     `msg:"sh,omitempty"`
-	Cost            uint32   `msg:"co,omitempty"`
-	Timeout         int64    `msg:"o,omitempty"`
-	ExpireAfter     int64    `msg:"x,omitempty"`
-	EndAfter        int64    `msg:"e,omitempty"`
-	UniqueFor       int64    `msg:"u,omitempty"`
-	PauseOnFailure  int64    `msg:"pf,omitempty"`
-	Retain          int64    `msg:"rt,omitempty"`
-	RetainFailed    int64    `msg:"rf,omitempty"`
-	Retry           Retry    `msg:"r"`
-	Labels          []Pair   `msg:"l,omitempty"`
-	Uses            []Use    `msg:"us,omitempty"`
-	Zone            string   `msg:"z,omitempty"`
-	raw             []byte
+	Task             string   `msg:"t"`
+	Queue            string   `msg:"q"`
+	Tenant           string   `msg:"n,omitempty"`
+	Key              string   `msg:"k,omitempty"`
+	Priority         Priority `msg:"p"`
+	Within           int64    `msg:"w,omitempty"`
+	Exclusive        bool     `msg:"v,omitempty"`
+	Preemptible      bool     `msg:"g,omitempty"`
+	AtMostOnce       bool     `msg:"ao,omitempty"`
+	UniquePerTenant  bool     `msg:"ut,omitempty"`
+	StrictRetry      bool     `msg:"sr,omitempty"`
+	SharedTrace      bool     `msg:"sh,omitempty"`
+	Cost             uint32   `msg:"co,omitempty"`
+	Timeout          int64    `msg:"o,omitempty"`
+	ExpireAfter      int64    `msg:"x,omitempty"`
+	EndAfter         int64    `msg:"e,omitempty"`
+	UniqueFor        int64    `msg:"u,omitempty"`
+	PauseOnFailure   int64    `msg:"pf,omitempty"`
+	Retain           int64    `msg:"rt,omitempty"`
+	RetainFailed     int64    `msg:"rf,omitempty"`
+	HeartbeatTimeout int64    `msg:"hb,omitempty"`
+	Retry            Retry    `msg:"r"`
+	Labels           []Pair   `msg:"l,omitempty"`
+	Uses             []Use    `msg:"us,omitempty"`
+	Zone             string   `msg:"z,omitempty"`
+	raw              []byte
 }
 
 // specFeatures lists the run options added after [Level1]. A run, step or schedule
@@ -129,6 +132,7 @@ var specFeatures = []struct {
 	{"RetainFailed", format.RetentionClasses.Level(), "rf", func(s *Spec) bool { return s.RetainFailed > 0 }},
 	{"StrictRetry", format.StrictRetry.Level(), "sr", func(s *Spec) bool { return s.StrictRetry }},
 	{"SharedTrace", format.SharedTrace.Level(), "sh", func(s *Spec) bool { return s.SharedTrace }},
+	{"HeartbeatTimeout", format.HeartbeatTimeout.Level(), "hb", func(s *Spec) bool { return s.HeartbeatTimeout != 0 }},
 	{"Broadcast", Level2, BroadcastLabel, (*Spec).broadcasts},
 }
 

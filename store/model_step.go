@@ -116,6 +116,8 @@ type Steps struct {
 
 	FailurePause *FailurePause `msg:"fp,omitempty"`
 	FailedTyped  *TypedErrors  `msg:"te,omitempty"` // of the step that Failed describes
+
+	Logged uint32 `msg:"lg,omitempty"` // log records that the handler had written, or replayed, when it was last suspended
 }
 
 // A FailurePause is the state of a workflow that has failed, and waits for a retry
@@ -238,6 +240,10 @@ func (n *NewStep) Open() []RunID { return n.Step.Needs[min(int(n.Met), len(n.Ste
 type SendSignal struct {
 	Run    RunID  `msg:"i"`
 	Signal Signal `msg:"s"`
+
+	// Sender is the workflow that sends the signal from an inline step, under a key that it
+	// uses for nothing else. It remembers the key in [Waits].SentKeys. It requires level 3.
+	Sender RunID `msg:"f,omitzero"`
 }
 
 // InheritMeta merges a workflow's metadata with a step's own, which takes

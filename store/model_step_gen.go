@@ -984,20 +984,42 @@ func (z *RevokedLease) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SendSignal) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 2
-	// string "i"
-	o = append(o, 0x82, 0xa1, 0x69)
-	o, err = z.Run.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Run")
-		return
+	// check for omitted fields
+	zb0001Len := uint32(3)
+	var zb0001Mask uint8 /* 3 bits */
+	_ = zb0001Mask
+	if z.Sender.IsZero() {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
-	// string "s"
-	o = append(o, 0xa1, 0x73)
-	o, err = z.Signal.MarshalMsg(o)
-	if err != nil {
-		err = msgp.WrapError(err, "Signal")
-		return
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o, err = z.Run.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Run")
+			return
+		}
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o, err = z.Signal.MarshalMsg(o)
+		if err != nil {
+			err = msgp.WrapError(err, "Signal")
+			return
+		}
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "f"
+			o = append(o, 0xa1, 0x66)
+			o, err = z.Sender.MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "Sender")
+				return
+			}
+		}
 	}
 	return
 }
@@ -1032,6 +1054,12 @@ func (z *SendSignal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Signal")
 				return
 			}
+		case "f":
+			bts, err = z.Sender.UnmarshalMsg(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Sender")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -1046,7 +1074,7 @@ func (z *SendSignal) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *SendSignal) Msgsize() (s int) {
-	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Signal.Msgsize()
+	s = 1 + 2 + z.Run.Msgsize() + 2 + z.Signal.Msgsize() + 2 + z.Sender.Msgsize()
 	return
 }
 
@@ -1712,8 +1740,8 @@ func (z StepWhen) Msgsize() (s int) {
 func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(22)
-	var zb0001Mask uint32 /* 22 bits */
+	zb0001Len := uint32(23)
+	var zb0001Mask uint32 /* 23 bits */
 	_ = zb0001Mask
 	if z.Awaits == nil {
 		zb0001Len--
@@ -1794,6 +1822,10 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.FailedTyped == nil {
 		zb0001Len--
 		zb0001Mask |= 0x200000
+	}
+	if z.Logged == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x400000
 	}
 	// variable map header, size zb0001Len
 	o = msgp.AppendMapHeader(o, zb0001Len)
@@ -2011,6 +2043,11 @@ func (z *Steps) MarshalMsg(b []byte) (o []byte, err error) {
 					return
 				}
 			}
+		}
+		if (zb0001Mask & 0x400000) == 0 { // if not omitted
+			// string "lg"
+			o = append(o, 0xa2, 0x6c, 0x67)
+			o = msgp.AppendUint32(o, z.Logged)
 		}
 	}
 	return
@@ -2374,6 +2411,12 @@ func (z *Steps) UnmarshalMsg(bts []byte) (o []byte, err error) {
 					return
 				}
 			}
+		case "lg":
+			z.Logged, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Logged")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -2432,5 +2475,6 @@ func (z *Steps) Msgsize() (s int) {
 	} else {
 		s += z.FailedTyped.Msgsize()
 	}
+	s += 3 + msgp.Uint32Size
 	return
 }

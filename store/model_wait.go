@@ -45,6 +45,8 @@ type Waits struct {
 
 	Requests *Requests `msg:"uq,omitempty"` // nil until the run gets an update; level 3
 
+	SentKeys []uint64 `msg:"sk,omitempty"` // like SignalKeys, for the signals that the run has sent; level 3
+
 	Origin      RunID         `msg:"o,omitzero"`  // first run of the chain that this run continues
 	Next        *Continuation `msg:"n,omitempty"` // pending continue-as-new request
 	ContinuedAs RunID         `msg:"s,omitzero"`  // replaces Next once the successor exists

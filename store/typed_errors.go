@@ -2,6 +2,10 @@ package store
 
 import "slices"
 
+// HeartbeatTimeoutType is the name under which [TypedErrors] records that an attempt failed
+// by its [Spec].HeartbeatTimeout. It has no payload.
+const HeartbeatTimeoutType = "$heartbeat_timeout"
+
 // TypedErrors returns the typed errors that belong to the run's error, or nil.
 func (r *Run) TypedErrors() *TypedErrors {
 	if r.More == nil {

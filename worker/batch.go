@@ -41,6 +41,7 @@ func NewBatch[In, Out any](size int, wait time.Duration, call func(ctx context.C
 type batchGroupingKey struct {
 	class     store.Priority
 	timeout   int64
+	heartbeat int64
 	exclusive bool
 }
 
@@ -71,6 +72,8 @@ type batchItem[In, Out any] struct {
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	m := &batchItem[In, Out]{x: Current(ctx), in: in}
 	m.x.endPreparing(ctx)
+	resume := m.x.PauseHeartbeat() // while the batch collects
+	defer resume()
 	g := b.join(m)
 	if g == nil {
 		m.x.end(ErrShutdown)
@@ -108,7 +111,7 @@ func (b *Batch[In, Out]) join(m *batchItem[In, Out]) *batchHandlerCall[In, Out] 
 	}
 
 	timeout, _ := x.run.Timeout()
-	like, alone := batchGroupingKey{x.class, timeout, x.run.Spec.Exclusive}, x.lastTry()
+	like, alone := batchGroupingKey{x.class, timeout, x.run.Spec.HeartbeatTimeout, x.run.Spec.Exclusive}, x.lastTry()
 	g := b.open[like]
 	if g != nil && !alone {
 		p.yieldSlotLocked(x, now)
@@ -260,8 +263,9 @@ func (g *batchHandlerCall[In, Out]) start() error {
 			return err
 		}
 	}
-	now := g.call.pool.now()
+	now, shared := g.call.pool.now(), new(pulse)
 	for _, m := range g.members {
+		m.x.usePulse(shared, now.at) // ends the pause
 		m.x.receive(now)
 	}
 	return nil

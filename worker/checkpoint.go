@@ -22,6 +22,8 @@ import (
 // the handler's context is canceled for another reason, Checkpoint keeps working for
 // Config.Grace.
 func (x *Execution) Checkpoint(v any) error {
+	resume := x.PauseHeartbeat()
+	defer resume()
 	plain, err := json.Marshal(v)
 	data := plain
 	if err == nil {

@@ -12,7 +12,8 @@ import (
 // handlers run until ctx is done. It then cancels them and waits up to twice
 // Config.Grace. It returns nil if every attempt finished and was reported, and a
 // [*DrainError] otherwise. Concurrent calls obey the first context to be done, and
-// return the same result.
+// return the same result. It does not wait for handlers that were abandoned after a
+// heartbeat timeout.
 //
 // Handlers that wait in [Execution.Yield] are canceled at once, since the runs they await
 // may never start, and they lose nothing by executing again. An at-most-once handler
@@ -29,14 +30,14 @@ func (p *Pool) Drain(ctx context.Context) error {
 	}
 
 	settled := func() bool { // closes under the same lock, so nothing is assigned in between
-		done := p.running.n == 0 && p.reporter.lenLocked() == 0
+		done := p.running.n+p.unreported == 0 && p.reporter.lenLocked() == 0
 		return p.state == closed || done && closeLocked()
 	}
 
 	if !p.awaitHandlers(ctx, settled) {
 		p.stop(ErrShutdown, func(*Execution) bool { return true })
 		grace := int64(p.cfg.Grace)
-		p.waitFor(func() bool { return p.running.n == 0 || p.state == closed }, nil, grace)
+		p.waitFor(func() bool { return p.running.n+p.unreported == 0 || p.state == closed }, nil, grace)
 		p.waitFor(func() bool { return p.reporter.lenLocked() == 0 || p.state == closed }, nil, grace)
 		p.waitFor(closeLocked, nil, never)
 	}
@@ -191,7 +192,7 @@ func (p *Pool) lossLocked() error {
 
 // awaitSlots waits for the executor goroutines to exit, except those stuck in a handler.
 func (p *Pool) awaitSlots() {
-	p.waitFor(func() bool { return p.executors.goroutines <= p.running.n }, nil, never)
+	p.waitFor(func() bool { return p.executors.goroutines <= p.running.n+p.abandoned.n }, nil, never)
 }
 
 // waitFor blocks until ok returns true. It gives up and returns false if stop is

@@ -39,8 +39,9 @@ type Execution struct {
 	yieldedFor int64 // total of earlier yields, ns
 	stuckAt    int64 // when it counts as stuck, or 0
 	g          *executor
-	prev       *Execution // in pool.running
-	next       *Execution // in pool.running, or in a queue before it starts
+	heartbeat  *heartbeatMonitor // nil if it has no heartbeat timeout
+	prev       *Execution        // in pool.running
+	next       *Execution        // in pool.running, or in a queue before it starts
 
 	batch      atomic.Pointer[batchMember] // nil unless its handler is a Batch
 	progress   atomic.Pointer[progressReport]
@@ -89,6 +90,9 @@ func newExecution(p *Pool, a *Assignment, now int64) *Execution {
 // requires pool.mu.
 func (x *Execution) begin(g *executor, now clockReading) {
 	x.state, x.started, x.g = stateRunning, now, g
+	if x.run.Spec.HeartbeatTimeout > 0 {
+		x.watchHeartbeat(now.at)
+	}
 	switch t := x.timeout(); {
 	case x.pool.cfg.Batched[x.Task()]:
 		x.beginBatched(t)
@@ -210,6 +214,9 @@ func (x *Execution) String() string { return fmt.Sprintf("run %v, attempt %d", x
 // Due returns the attempt's due time on the local wall clock.
 func (x *Execution) Due() time.Time { return time.Unix(0, x.started.wall-(x.started.at-x.due)) }
 
+// Now returns the time on the wall clock of [Config].Now.
+func (x *Execution) Now() time.Time { return time.Unix(0, x.pool.now().wall) }
+
 // maxNote limits a progress note, in bytes.
 const maxNote = 1 << 10
 
@@ -219,6 +226,7 @@ func (x *Execution) Progress(fraction float64, note string) {
 	if !(fraction >= 0) { // NaN too
 		fraction = 0
 	}
+	x.beat()
 	x.progress.Store(&progressReport{min(fraction, 1), cutText(note, maxNote)})
 }
 

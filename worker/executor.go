@@ -244,9 +244,16 @@ func (p *Pool) execute(x *Execution) (result []byte, err error) {
 // result. It returns the next attempt for g, the goroutine that ran x. If that goroutine
 // is exiting, the caller passes a nil g and finish returns nil.
 func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Execution {
+	abandoned := x.heartbeat != nil && p.stopHeartbeat(x)
 	x.closeLog()
 	err = x.closeStreams(err)
 	now := p.now()
+	if abandoned { // it has been reported
+		_ = x.close(now.at)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		return p.continueLocked(g, now)
+	}
 	rep := x.conclude(result, err, now)
 	if f := p.cfg.Observer.Finished; f != nil {
 		f(x, rep, err)
@@ -283,7 +290,12 @@ func (p *Pool) finish(g *executor, x *Execution, result []byte, err error) *Exec
 	}
 	p.notifyLocked()
 	p.resumeLocked(now.at)
+	return p.continueLocked(g, now)
+}
 
+// continueLocked returns the next attempt for g, whose handler has ended. If g is nil, it
+// leaves that to another goroutine.
+func (p *Pool) continueLocked(g *executor, now clockReading) *Execution {
 	if g == nil {
 		p.wakeGoroutineLocked(now.at)
 		return nil

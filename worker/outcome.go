@@ -51,6 +51,9 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	if x.steps != nil {
 		if x.steps.waits(verdict) {
 			rep.Outcome, rep.Awaits, rep.AwaitsAny = store.OutcomeWaits, x.steps.awaits, x.steps.awaitsAny
+			if flow, ok := x.steps.flow.(interface{ LoggedRecords() uint32 }); ok {
+				rep.Logged = flow.LoggedRecords()
+			}
 			return rep
 		}
 		if x.steps.left {
@@ -78,6 +81,9 @@ func (x *Execution) conclude(result []byte, err error, now clockReading) store.R
 	if err != nil && rep.Outcome != store.OutcomeSnoozed {
 		rep.Panicked, rep.Typed = errors.Is(err, ErrPanic), typed
 		rep.Error = x.errorText(err, verdict, rep.Outcome)
+		if errors.Is(verdict, ErrHeartbeatTimeout) {
+			markHeartbeatTimeout(&rep)
+		}
 	}
 	return rep
 }

@@ -51,22 +51,24 @@ type Pool struct {
 	run     bool          // Run was called
 	changed chan struct{} // see waitFor; nil without waiters
 
-	live      map[uint64]*Execution // assigned and not yet acknowledged, by fence
-	seen      recentFencingTokens
-	delayed   delayQueue
-	ready     readyQueue
-	joining   unstartedAttemptQueue // due attempts that start without a slot
-	running   runningAttemptList    // includes handlers that have yielded
-	slots     slotManager
-	prefetch  prefetchEstimator
-	resources resourceAllocator
-	health    goroutineLatencySampler // has its own lock
-	timers    poolWakeupTimes
-	executors handlerGoroutinePool
-	deadline  attemptStartCutoff
-	watchdog  stuckHandlerWatchdog
-	reporter  resultReporter
-	drainErr  error
+	live       map[uint64]*Execution // assigned and not yet acknowledged, by fence
+	seen       recentFencingTokens
+	delayed    delayQueue
+	ready      readyQueue
+	joining    unstartedAttemptQueue // due attempts that start without a slot
+	running    runningAttemptList    // includes handlers that have yielded
+	abandoned  runningAttemptList    // handlers that outlive their attempts; see [heartbeatMonitor]
+	unreported int                   // abandoned attempts whose reports are not queued yet
+	slots      slotManager
+	prefetch   prefetchEstimator
+	resources  resourceAllocator
+	health     goroutineLatencySampler // has its own lock
+	timers     poolWakeupTimes
+	executors  handlerGoroutinePool
+	deadline   attemptStartCutoff
+	watchdog   stuckHandlerWatchdog
+	reporter   resultReporter
+	drainErr   error
 }
 
 type poolState uint8
@@ -105,6 +107,7 @@ func New(cfg Config) (*Pool, error) {
 	p.streams = streamSender{cfg: &p.cfg, wake: make(chan struct{}, 1), writers: make(map[*Execution]*streamWriter)}
 	p.resources = newUnits(cfg.Has)
 	p.running.init()
+	p.abandoned.init()
 	p.prefetch.slots = cfg.Slots
 	p.prefetch.offered = cfg.Slots
 	p.timers = poolWakeupTimes{alarmAt: never, overdueAt: never}

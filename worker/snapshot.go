@@ -70,10 +70,11 @@ func (p *Pool) Find(run store.RunID) (found Running, ok bool) {
 }
 
 // Stuck returns the handlers that have ignored cancellation for Config.StuckAfter,
-// oldest first. It is O(running).
+// oldest first, after those abandoned for a heartbeat timeout. It is O(running).
 func (p *Pool) Stuck() (all []Running) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.abandoned.all(func(x *Execution) { all = append(all, x.snapshotLocked()) })
 	p.running.all(func(x *Execution) {
 		if x.logged {
 			all = append(all, x.snapshotLocked())

@@ -59,6 +59,8 @@ type streamWriter struct {
 //
 // An item without a Step is skipped if a replayed handler has appended it before.
 func (x *Execution) Append(ctx context.Context, item store.StreamItem) error {
+	resume := x.PauseHeartbeat()
+	defer resume()
 	s := &x.pool.streams
 	if err := s.checkSupported(ctx, x); err != nil {
 		return err

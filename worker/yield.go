@@ -52,8 +52,12 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	p.yieldSlotLocked(x, now)
 
 	var once sync.Once
+	resumeHeartbeat := x.PauseHeartbeat()
 	return func(ctx context.Context) (err error) {
-		once.Do(func() { err = x.resume(ctx) })
+		once.Do(func() {
+			defer resumeHeartbeat()
+			err = x.resume(ctx)
+		})
 		return err
 	}, p.state == closed || p.state == draining && !x.waitsThroughDrain()
 }

@@ -114,3 +114,15 @@ const Streams Gate = 3
 // TypedErrors stores the names and payloads of declared errors with a failed run, the
 // steps that it skips and the graph that it fails. Before, only the message was stored.
 const TypedErrors Gate = 3
+
+// HeartbeatTimeout allows the run option of that name, with which a worker fails an
+// attempt that reports no progress. Before, only a fixed timeout could end a hung attempt.
+const HeartbeatTimeout Gate = 3
+
+// WorkflowLogPosition stores how many records a suspended workflow has logged, so that its
+// replay can omit them. Before, that field of a report was ignored.
+const WorkflowLogPosition Gate = 3
+
+// SignalSender lets a workflow remember the idempotency keys of the signals that it sends.
+// Before, only the recipient did, and many senders could make it forget one.
+const SignalSender Gate = 3

@@ -8,7 +8,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -20,6 +22,10 @@ import (
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or the
 // step has already received its signal.
 func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+	sender, err := r.signalSender(ctx)
+	if err != nil {
+		return id, err
+	}
 	for {
 		if next := r.liveSuccessor(id); next != nil {
 			id = next.ID
@@ -30,7 +36,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		if err := r.checkEncodedSignal(ctx, id, &signal); err != nil {
 			return id, err
 		}
-		err := r.replica.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal}})
+		err := r.replica.Call(ctx, store.Command{Kind: store.KindSignal, Signal: &store.SendSignal{Run: id, Signal: signal, Sender: sender}})
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
 			return id, err
 		}
@@ -72,6 +78,20 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		}
 		return id, err
 	}
+}
+
+// signalSender returns the workflow on whose behalf ctx sends a signal. It is zero if there
+// is none, or if the cluster can only deduplicate signals at their recipient.
+func (r *RunService) signalSender(ctx context.Context) (store.RunID, error) {
+	sender := workflow.SenderOf(ctx)
+	if sender.IsZero() {
+		return sender, nil
+	}
+	err := r.replica.RequireLevel(ctx, format.SignalSender.Level(), "recording the sender of a signal")
+	if errors.Is(err, store.ErrFormatLevel) {
+		return store.RunID{}, nil
+	}
+	return sender, err
 }
 
 // checkEncodedSignal checks that a signal's value has the type that the run expects.

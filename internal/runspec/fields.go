@@ -110,6 +110,10 @@ var Fields = []RunOptionField{
 		"shared_trace", true, boolCodec(func(t *RunTemplate) *bool { return &t.SharedTrace }),
 		"The run's attempts and steps share one trace, which is the caller's if it has one.",
 	},
+	{
+		"heartbeat_timeout", "2m", durationCodec(func(t *RunTemplate) *int64 { return &t.HeartbeatTimeout }),
+		"Time after which an attempt that reports no progress fails. Only Go workers enforce it. Defaults to the task's setting.",
+	},
 }
 
 var enqueueOnlyFields = []RunOptionField{

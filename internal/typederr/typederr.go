@@ -33,7 +33,7 @@ func (s Set) Size() (n int) {
 
 func entrySize(name string, payload []byte) int { return len(name) + len(payload) + len(`"":,`) }
 
-// A Carrier is an error with typed errors. They replace those of the errors that it wraps.
+// A Carrier is an error with typed errors. They hide any in the errors that it wraps.
 type Carrier interface {
 	error
 	TypedErrors() Set

@@ -32,7 +32,8 @@ type StepTracker struct {
 	order      replayOrder
 	misuse     atomic.Pointer[error] // the latest; see [StepTracker.NoteMisuse]
 	undeclared undeclaredSteps
-	replied    atomic.Bool // this attempt has stored the reply to an update
+	replied    atomic.Bool   // this attempt has stored the reply to an update
+	logged     atomic.Uint32 // see [StepTracker.LoggedRecords]
 
 	mu          chansync.Locker        // guards all below; held during calls to the log
 	declared    map[store.RunID]string // step names used by this attempt
@@ -54,6 +55,7 @@ type StepTracker struct {
 	publisher  queryableStatePublisher
 	versions   map[string]int
 
+	addedWork      bool  // the handler has added or resumed a step, so it is no longer repeating itself
 	usesInline     bool  // as stored in [store.Waits].Inline
 	wroteCleanup   bool  // a cleanup step was written without buffering
 	interruption   error // why the attempt ended early, once a write has failed
@@ -142,6 +144,7 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	if resume {
 		found.id = found.previous.ID
 		t.declared[found.id] = n.Step.Name
+		t.addedWork = true
 		t.batch.addResume(found.previous, n.Step.Needs)
 		t.endStreamReplayLocked()
 	} else {
@@ -167,6 +170,7 @@ func (t *StepTracker) addLocked(n store.NewStep, spec *store.Spec) {
 		n.Step.More.Precedes = later
 	}
 	n.Step.Rerun |= store.RerunRecorded
+	t.addedWork = t.addedWork || !n.Step.Marker && (n.Step.When == store.StepNow || !t.history.replaying())
 	t.outcomes.markListed(&n.Step)
 	t.batch.add(n, spec, t.run.Spec)
 	t.endStreamReplayLocked()
@@ -276,6 +280,7 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
 		defer t.order.beginCall()()
+		defer t.attempt.PauseHeartbeat()()
 		group := t.goroutines.group()
 		group.Pause()
 		defer group.Resume()

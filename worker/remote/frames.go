@@ -52,7 +52,7 @@ func toLeader(f session.Frame) *pb.FromWorker {
 	switch f := f.(type) {
 	case *session.WorkerHandshakeRequest:
 		a := &pb.Attach{
-			Session: f.Session, Term: f.Term, Records: true, Fragments: true,
+			Session: f.Session, Term: f.Term, Records: true, Fragments: true, HeartbeatTimeouts: true,
 			Credit: &pb.Credit{Any: uint32(f.Capacity), Critical: uint32(f.Reserved)},
 		}
 		for _, h := range f.Held {

@@ -50,6 +50,9 @@ func (c *Client) signalRequest(ctx context.Context, req *scheduler.SignalRequest
 		q.Name = req.Name
 	} else {
 		q.Extended = &pb.ExtendedSignal{Name: req.Name, Key: req.Key}
+		if sender := workflow.SenderOf(ctx); !sender.IsZero() {
+			q.Extended.Sender = sender[:]
+		}
 	}
 	if err := checkOptionalName("idempotency key", req.Key); err != nil {
 		return nil, err
@@ -85,6 +88,9 @@ func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.Signal
 	}
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
+	if q.Extended.GetKey() != "" {
+		ctx = workflow.WithSender(ctx, runID(q.Extended.Sender))
+	}
 	id, err := r.s.SendSignal(ctx, req)
 	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
 		return &pb.SignalResponse{Again: true}, nil

@@ -93,11 +93,15 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 	}
 	ctx, end := context.WithCancelCause(stream.Context())
 	records := new(atomic.Bool)
+	heartbeats := &heartbeatWarner{log: w.node.Logger()}
 	out := &fragmentingStream{Workers_WorkServer: stream}
 	l := &grpcStreamConn[pb.FromWorker, pb.FromLeader]{
 		stream:    out,
 		sendGrace: out.sendGrace,
-		pack:      func(f session.Frame) *pb.FromLeader { return toWorker(f, records.Load()) },
+		pack: func(f session.Frame) *pb.FromLeader {
+			heartbeats.check(f)
+			return toWorker(f, records.Load())
+		},
 		unpack: func(m *pb.FromWorker) (session.Frame, error) {
 			f := fromWorker(m)
 			hello, ok := f.(*session.WorkerHandshakeRequest)
@@ -119,6 +123,9 @@ func (w workersServer) Work(stream grpc.BidiStreamingServer[pb.FromWorker, pb.Fr
 				return nil, err
 			}
 			hello.Tasks, hello.Slots = ses.Tasks, int(ses.Slots)
+			if !m.GetAttach().HeartbeatTimeouts {
+				heartbeats.worker.Store(&ses.Node)
+			}
 			records.Store(m.GetAttach().Records)
 			out.enabled.Store(m.GetAttach().Fragments)
 			return f, nil

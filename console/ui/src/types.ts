@@ -233,6 +233,7 @@ export type Fields = {
   exclusive?: boolean;
   expire_after?: string;
   hash_key?: string;
+  heartbeat_timeout?: string;
   id?: string;
   input?: unknown;
   jitter?: string;
@@ -286,6 +287,7 @@ export type FieldsPatch = {
   exclusive?: unknown;
   expire_after?: unknown;
   hash_key?: unknown;
+  heartbeat_timeout?: unknown;
   id?: unknown;
   input?: unknown;
   jitter?: unknown;
@@ -905,6 +907,7 @@ export type StepFields = {
   expire_after?: Fields['expire_after'];
   finally?: boolean;
   from?: string;
+  heartbeat_timeout?: Fields['heartbeat_timeout'];
   input?: Fields['input'];
   keep_dependents?: boolean;
   key?: Fields['key'];
@@ -942,6 +945,7 @@ export type Submission = {
   debounce_max_delay?: string;
   exclusive?: boolean;
   expire_after?: string;
+  heartbeat_timeout?: string;
   id?: string;
   in?: string;
   input?: unknown;

@@ -121,7 +121,8 @@ class Attach(_Message):
     records: _b.bool
     cluster: _b.str
     fragments: _b.bool
-    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ...) -> None: ...
+    heartbeat_timeouts: _b.bool
+    def __init__(self, *, session: _b.int = ..., term: _b.int = ..., credit: Credit = ..., held: _abc.Iterable[Lease] = ..., records: _b.bool = ..., cluster: _b.str = ..., fragments: _b.bool = ..., heartbeat_timeouts: _b.bool = ...) -> None: ...
 
 class Credit(_Message):
     any: _b.int
@@ -402,7 +403,8 @@ class ExtendedSignal(_Message):
     name: _b.str
     key: _b.str
     start: _b.bytes
-    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., start: _b.bytes = ...) -> None: ...
+    sender: _b.bytes
+    def __init__(self, *, name: _b.str = ..., key: _b.str = ..., start: _b.bytes = ..., sender: _b.bytes = ...) -> None: ...
 
 class SignalResponse(_Message):
     run: _b.bytes

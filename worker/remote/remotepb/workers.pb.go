@@ -548,7 +548,7 @@ type OpenRequest struct {
 	//
 	//	queue, tenant, key, priority, timeout, total_timeout, expire_after, exclusive,
 	//	at_most_once, attempts, backoff, max_backoff, backoff_factor, backoff_jitter, meta,
-	//	cost, retain, retain_failed, pause_on_failure, strict_retry, shared_trace
+	//	cost, retain, retain_failed, pause_on_failure, strict_retry, shared_trace, heartbeat_timeout
 	//
 	// These are also accepted:
 	//
@@ -1451,16 +1451,17 @@ func (x *Fragment) GetLast() bool {
 
 // Attach binds the stream to a session.
 type Attach struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Session       uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
-	Term          uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen in this session
-	Credit        *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
-	Held          []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`             // assigned but not yet reported
-	Records       bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`      // request Assign.records; Go workers only
-	Cluster       string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`       // OpenResponse.cluster; another cluster answers NO_SESSION. Empty: not checked
-	Fragments     bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"` // the worker accepts Fragment messages
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Session           uint64                 `protobuf:"varint,1,opt,name=session,proto3" json:"session,omitempty"`
+	Term              uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"` // highest Attached.term seen in this session
+	Credit            *Credit                `protobuf:"bytes,3,opt,name=credit,proto3" json:"credit,omitempty"`
+	Held              []*Lease               `protobuf:"bytes,4,rep,name=held,proto3" json:"held,omitempty"`                                                      // assigned but not yet reported
+	Records           bool                   `protobuf:"varint,5,opt,name=records,proto3" json:"records,omitempty"`                                               // request Assign.records; Go workers only
+	Cluster           string                 `protobuf:"bytes,6,opt,name=cluster,proto3" json:"cluster,omitempty"`                                                // OpenResponse.cluster; another cluster answers NO_SESSION. Empty: not checked
+	Fragments         bool                   `protobuf:"varint,20,opt,name=fragments,proto3" json:"fragments,omitempty"`                                          // the worker accepts Fragment messages
+	HeartbeatTimeouts bool                   `protobuf:"varint,40,opt,name=heartbeat_timeouts,json=heartbeatTimeouts,proto3" json:"heartbeat_timeouts,omitempty"` // the worker enforces that run option, which it finds in records; otherwise the node logs a warning
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Attach) Reset() {
@@ -1538,6 +1539,13 @@ func (x *Attach) GetCluster() string {
 func (x *Attach) GetFragments() bool {
 	if x != nil {
 		return x.Fragments
+	}
+	return false
+}
+
+func (x *Attach) GetHeartbeatTimeouts() bool {
+	if x != nil {
+		return x.HeartbeatTimeouts
 	}
 	return false
 }
@@ -4173,8 +4181,9 @@ func (x *SignalRequest) GetExtended() *ExtendedSignal {
 type ExtendedSignal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`     // idempotency key; makes a request for a run safe to repeat
-	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"` // in place of run: one call, as in EnqueueRequest, to enqueue unless its run exists
+	Key           string                 `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`       // idempotency key; makes a request for a run safe to repeat
+	Start         []byte                 `protobuf:"bytes,3,opt,name=start,proto3" json:"start,omitempty"`   // in place of run: one call, as in EnqueueRequest, to enqueue unless its run exists
+	Sender        []byte                 `protobuf:"bytes,4,opt,name=sender,proto3" json:"sender,omitempty"` // the sending workflow, which then remembers the key too; Go workers only
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4226,6 +4235,13 @@ func (x *ExtendedSignal) GetKey() string {
 func (x *ExtendedSignal) GetStart() []byte {
 	if x != nil {
 		return x.Start
+	}
+	return nil
+}
+
+func (x *ExtendedSignal) GetSender() []byte {
+	if x != nil {
+		return x.Sender
 	}
 	return nil
 }
@@ -4865,7 +4881,7 @@ const file_workers_proto_rawDesc = "" +
 	"\x05frame\"2\n" +
 	"\bFragment\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x12\n" +
-	"\x04last\x18\x02 \x01(\bR\x04last\"\xe1\x01\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\"\x90\x02\n" +
 	"\x06Attach\x12\x18\n" +
 	"\asession\x18\x01 \x01(\x04R\asession\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12-\n" +
@@ -4873,7 +4889,8 @@ const file_workers_proto_rawDesc = "" +
 	"\x04held\x18\x04 \x03(\v2\x14.escapement.v1.LeaseR\x04held\x12\x18\n" +
 	"\arecords\x18\x05 \x01(\bR\arecords\x12\x18\n" +
 	"\acluster\x18\x06 \x01(\tR\acluster\x12\x1c\n" +
-	"\tfragments\x18\x14 \x01(\bR\tfragments\"L\n" +
+	"\tfragments\x18\x14 \x01(\bR\tfragments\x12-\n" +
+	"\x12heartbeat_timeouts\x18( \x01(\bR\x11heartbeatTimeouts\"L\n" +
 	"\x06Credit\x12\x10\n" +
 	"\x03any\x18\x01 \x01(\rR\x03any\x12\x1a\n" +
 	"\bcritical\x18\x02 \x01(\rR\bcritical\x12\x14\n" +
@@ -5090,11 +5107,12 @@ const file_workers_proto_rawDesc = "" +
 	"\x03run\x18\x01 \x01(\fR\x03run\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x03 \x01(\fR\x05value\x129\n" +
-	"\bextended\x18\x14 \x01(\v2\x1d.escapement.v1.ExtendedSignalR\bextended\"L\n" +
+	"\bextended\x18\x14 \x01(\v2\x1d.escapement.v1.ExtendedSignalR\bextended\"d\n" +
 	"\x0eExtendedSignal\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
-	"\x05start\x18\x03 \x01(\fR\x05start\"8\n" +
+	"\x05start\x18\x03 \x01(\fR\x05start\x12\x16\n" +
+	"\x06sender\x18\x04 \x01(\fR\x06sender\"8\n" +
 	"\x0eSignalResponse\x12\x10\n" +
 	"\x03run\x18\x14 \x01(\fR\x03run\x12\x14\n" +
 	"\x05again\x18\x15 \x01(\bR\x05again\"\"\n" +

@@ -73,6 +73,7 @@ func (w *world) checkTimes() {
 func (w *world) checkContexts() {
 	for _, x := range w.executions {
 		timeout, lasted := x.call.opts.duration("timeout"), min(x.to, x.stopAt)-x.from
+		w.checkHeartbeat(x)
 		total := false
 		for r := x.run; r != nil; r = r.parent {
 			total = total || r.last.Options["total_timeout"] != nil
@@ -81,7 +82,7 @@ func (w *world) checkContexts() {
 		case x.killed():
 		case timeout > 0 && lasted > timeout+slack:
 			w.violateLocked("contexts", "%v continued for %v with a timeout of %v", x, lasted, timeout)
-		case errors.Is(x.cause, scheduler.ErrTimeout) && !total && lasted < cmp.Or(timeout, time.Hour)-slack:
+		case errors.Is(x.cause, scheduler.ErrTimeout) && !errors.Is(x.cause, scheduler.ErrHeartbeatTimeout) && !total && lasted < cmp.Or(timeout, time.Hour)-slack:
 			w.violateLocked("contexts", "%v timed out after %v with a timeout of %v", x, lasted, timeout)
 		case errors.Is(x.cause, scheduler.ErrPreempted) && (!x.call.opts.has("Preemptible") || lasted < 10*time.Second-slack-x.process.batchWait):
 			w.violateLocked("contexts", "%v was preempted after %v", x, lasted)

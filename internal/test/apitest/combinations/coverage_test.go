@@ -43,8 +43,8 @@ const (
 var guarantees = map[string]guarantee{
 	// Run options with a text form.
 	"queue": checkedBy("identity"), "tenant": checkedBy("identity"), "key": checkedBy("identity"), "meta": checkedBy("identity"),
-	"priority":      checkedBy("fairness"),
-	"timeout":       checkedBy("contexts"),
+	"priority": checkedBy("fairness"),
+	"timeout":  checkedBy("contexts"), "heartbeat_timeout": checkedBy("contexts"),
 	"total_timeout": checkedBy("times"), "expire_after": checkedBy("times"),
 	"exclusive":    checkedBy("exclusive"),
 	"at_most_once": checkedBy("at most once"),

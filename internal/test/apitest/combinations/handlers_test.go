@@ -216,7 +216,7 @@ func (w *world) conclude(ctx context.Context, x *execution, o outcome) error {
 	case panics:
 		panic(errScripted)
 	case givesUp:
-		return scheduler.Permanent(errScripted)
+		return scheduler.Permanent(scriptedFailure(x.call))
 	case asksToRetry:
 		return scheduler.RetryAfter(errScripted, askedDelay)
 	case snoozes:
@@ -338,6 +338,7 @@ func declare(ctx context.Context, x *execution, name string, s step, previous []
 
 func (w *world) awaitStep(ctx context.Context, x *execution, s step, f scheduler.Future[result]) error {
 	got, err := f.Wait(ctx)
+	w.checkTypedError(ctx, x, s, f, err)
 	if err == nil && !s.call.opts.has("broadcast") && string(got) != string(s.call.result()) {
 		w.violate("workflows", "%v got the result %s from step #%d", x, got, s.call.n)
 	}

@@ -97,7 +97,9 @@ func (d declaredTasks) options(o *op) []scheduler.StepOption {
 func (x *execution) block(ctx context.Context, ops []*op) error {
 	tasks := make(declaredTasks)
 	for _, o := range ops {
+		x.logStatement(ctx, o)
 		err := x.statement(ctx, o, tasks)
+		x.checkTypedError(o, err)
 		if err != nil && o.handled && (o.kind != opInline || errors.Is(err, errBroken)) {
 			err = x.block(ctx, o.fallback)
 		}
@@ -122,6 +124,9 @@ func (x *execution) statement(ctx context.Context, o *op, tasks declaredTasks) (
 			_, err = lateSignal(o).Next(ctx).Wait(ctx)
 		}
 	case opSleep:
+		if err := x.reportTime(ctx, o); err != nil {
+			return err
+		}
 		return scheduler.Sleep(ctx, o.name(), 2*o.takes)
 	case opReceive:
 		return x.receive(ctx, o)
@@ -132,7 +137,7 @@ func (x *execution) statement(ctx context.Context, o *op, tasks declaredTasks) (
 	case opUpdate:
 		return x.serveUpdate(ctx, o)
 	case opChild:
-		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, tasks.options(o)...).Wait(ctx)
+		_, err = workflowTask.Step(ctx, o.name(), ref{Seed: x.seed, Op: o.id}, append(tasks.options(o), x.level3Options()...)...).Wait(ctx)
 	}
 	return err
 }
@@ -241,7 +246,7 @@ func (x *execution) perform(ctx context.Context, o *op, effect string) error {
 		return errTransient
 	}
 	if o.broken && !x.repaired.Load() {
-		return scheduler.Permanent(errBroken)
+		return scheduler.Permanent(x.brokenError(o))
 	}
 	if o.flaky {
 		if _, before := x.flaked.LoadOrStore(o, true); !before {

@@ -10,9 +10,16 @@ import (
 	"github.com/escapement-go/scheduler"
 )
 
-// This file replaces level2_test.go and retries_test.go for a release that lacks those features.
+// This file replaces level2_test.go, retries_test.go and replay_helpers_test.go for a
+// release that lacks those features.
 
 func level2Options(*op) []scheduler.StepOption { return nil }
+
+func (*execution) level3Options() []scheduler.StepOption { return nil }
+func (*execution) brokenError(*op) error                 { return errBroken }
+func (*execution) checkTypedError(*op, error)            {}
+func (*execution) logStatement(context.Context, *op)     {}
+func (*execution) reportTime(context.Context, *op) error { return nil }
 
 func receiveNamed(context.Context, *op) (int, error) { return 0, errors.ErrUnsupported }
 

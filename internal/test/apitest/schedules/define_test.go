@@ -53,7 +53,7 @@ func options() []scheduler.ScheduleOption {
 
 		scheduler.Timeout(time.Minute), scheduler.Timeout(scheduler.NoTimeout), scheduler.TotalTimeout(time.Hour), scheduler.ExpireAfter(time.Hour), scheduler.Exclusive(), scheduler.StrictRetry(), scheduler.Key("customer"),
 		scheduler.PauseOnFailure(time.Hour), scheduler.Cost(500), scheduler.InQueue("slow"), scheduler.ForTenant("acme"), scheduler.Priority(scheduler.Low), scheduler.Priority(scheduler.Critical),
-		scheduler.SharedTrace(), scheduler.Retain(2160 * time.Hour), scheduler.RetainFailed(2160 * time.Hour),
+		scheduler.SharedTrace(), scheduler.HeartbeatTimeout(time.Minute), scheduler.Retain(2160 * time.Hour), scheduler.RetainFailed(2160 * time.Hour),
 		scheduler.Retry(scheduler.Backoff{Initial: time.Minute, Jitter: scheduler.NoJitter, Attempts: scheduler.Unlimited}),
 		scheduler.Retry(scheduler.Backoff{Initial: 2 * time.Hour, Factor: 1.1, Jitter: 1.0 / 3, Attempts: 1}),
 		scheduler.Meta("order", "4711"), scheduler.Meta("said", "\u2028 😀 \u007f \x01"),
