@@ -364,6 +364,12 @@ func (s *Store) checkpoint(ctx context.Context) error {
 	return s.interrupted(ctx)
 }
 
+// checkpointUntilClose is [Store.checkpoint] for work that has no context.
+func (s *Store) checkpointUntilClose() error {
+	s.reportStep()
+	return s.checkOpen()
+}
+
 func (s *Store) reportStep() {
 	if s.onStep != nil {
 		s.onStep()

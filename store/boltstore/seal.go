@@ -95,8 +95,13 @@ type blockVersion struct {
 // before one transaction lists it and deletes the blocks, so a crash leaves at most an unlisted
 // file. Commits wait only for that transaction. The caller holds s.maintenance.
 func (s *Store) seal(ctx context.Context, path string) error {
+	return s.sealInSteps(path, func() error { return s.checkpoint(ctx) })
+}
+
+// sealInSteps is [Store.seal]. It calls checkpoint after each step, and stops if that fails.
+func (s *Store) sealInSteps(path string, checkpoint func() error) error {
 	var versions []blockVersion
-	f, counts, err := s.writeSealed(ctx, runSegmentAt(path), func(w *sealedWriter) error {
+	f, counts, err := s.writeSealed(checkpoint, runSegmentAt(path), func(w *sealedWriter) error {
 		return s.longView(func(tx *bbolt.Tx, h *databaseHeader) error {
 			b := bucketAt(tx, path)
 			if b == nil {
@@ -136,7 +141,7 @@ func (s *Store) seal(ctx context.Context, path string) error {
 		releasePages(w.tx)
 		return w.addSealed(f, counts)
 	})
-	return cmp.Or(err, s.checkpoint(ctx))
+	return cmp.Or(err, checkpoint())
 }
 
 // deleteSealedBlocks deletes from the bucket at path the runs that f holds in the same version.
@@ -196,16 +201,16 @@ func (d *sealedDir) runsIn(f *sealedFile, low, high []byte) (runs []encodedRun, 
 
 // writeSealed durably writes an unlisted file with the blocks that fill adds, and returns it with
 // its encoded run counts. It returns nil if there are no blocks.
-func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill func(*sealedWriter) error) (_ *sealedFile, counts []byte, _ error) {
+func (s *Store) writeSealed(checkpoint func() error, segment store.SegmentKey, fill func(*sealedWriter) error) (_ *sealedFile, counts []byte, _ error) {
 	w, err := s.files.newWriter(segment)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer w.discard()
-	if err := cmp.Or(fill(w), s.checkpoint(ctx)); err != nil || w.file.stored == 0 {
+	if err := cmp.Or(fill(w), checkpoint()); err != nil || w.file.stored == 0 {
 		return nil, nil, err
 	}
-	if err := cmp.Or(w.finish(), s.checkpoint(ctx)); err != nil {
+	if err := cmp.Or(w.finish(), checkpoint()); err != nil {
 		return nil, nil, err
 	}
 	if err := s.files.install(w.temp.Name(), w.file.id); err != nil {
@@ -218,7 +223,7 @@ func (s *Store) writeSealed(ctx context.Context, segment store.SegmentKey, fill 
 		s.files.clearCorruption(w.file.id)
 		return nil, nil, fmt.Errorf("read back a new file: %v", err) // not ErrCorrupt: the stored data is intact
 	}
-	if err := s.checkpoint(ctx); err != nil {
+	if err := checkpoint(); err != nil {
 		return nil, nil, err
 	}
 	f := w.file
@@ -257,7 +262,8 @@ func (s *Store) rewrite(ctx context.Context, f *sealedFile) error {
 	if err := s.checkRoom(int64(f.size)); err != nil {
 		return err
 	}
-	next, counts, err := s.writeSealed(ctx, f.segment(), func(w *sealedWriter) error { return s.files.copyCurrent(w, f) })
+	checkpoint := func() error { return s.checkpoint(ctx) }
+	next, counts, err := s.writeSealed(checkpoint, f.segment(), func(w *sealedWriter) error { return s.files.copyCurrent(w, f) })
 	if err != nil {
 		return err
 	}

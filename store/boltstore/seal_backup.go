@@ -1,7 +1,6 @@
 package boltstore
 
 import (
-	"context"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -21,15 +20,17 @@ const backupSealWait = 5 * time.Second
 // backed up once, instead of first as rows and again in the backup that follows their sealing.
 // The backup is complete either way, so errors are left for [Store.Maintain] to report.
 func (s *Store) sealForBackup() {
-	wait, cancel := context.WithTimeout(context.Background(), backupSealWait)
-	defer cancel()
-	if s.maintenance.Lock(wait) != nil {
+	select {
+	case s.maintenance <- struct{}{}:
+		defer s.maintenance.Unlock()
+	case <-time.After(backupSealWait):
+		return
+	case <-s.closed:
 		return
 	}
-	defer s.maintenance.Unlock()
 
 	for _, path := range s.dueBeforeBackup() {
-		_ = s.seal(context.Background(), path) // Close interrupts it
+		_ = s.sealInSteps(path, s.checkpointUntilClose)
 	}
 }
 

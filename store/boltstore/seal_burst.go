@@ -1,7 +1,6 @@
 package boltstore
 
 import (
-	"context"
 	"slices"
 
 	"github.com/escapement-go/scheduler/store"
@@ -44,7 +43,7 @@ func (b *burstSealer) seal(path string, changes []runChange, packer *runBlockUpd
 
 		files := int(int64(len(changes))*mean/full) + 1
 		part, n := changes[:(len(changes)+files-1)/files], 0
-		f, counts, _ := b.store.writeSealed(context.Background(), runSegmentAt(path), func(w *sealedWriter) (err error) {
+		f, counts, _ := b.store.writeSealed(b.store.checkpointUntilClose, runSegmentAt(path), func(w *sealedWriter) (err error) {
 			n, err = w.addChanges(path, part, packer)
 			return err
 		})
