@@ -322,7 +322,7 @@ func (r *Run) storedSize() int64 {
 	n := 128 + r.PayloadBytes() + len(r.Key) + len(r.Worker)
 	if m := r.More; m != nil {
 		n += len(m.Result) + len(m.Error) + len(m.Unique) + len(m.Schedule) + m.Typed.Size()
-		if r.Spec.SharedTrace { // it includes baggage
+		if m.Trace != "" && r.Spec.SharedTrace { // it includes baggage
 			n += len(m.Trace)
 		}
 		for i := range m.Attempts {

@@ -30,7 +30,7 @@ func (q *KeyQuery) Validate() error {
 	return runspec.CheckName("unique key", q.Key)
 }
 
-// FindByKey returns the unfinished run that holds a unique key or, if there is none,
+// FindByKey returns the unfinished run that holds a unique key, or else
 // the run with that key that finished last. It catches up with the leader before it
 // searches finished runs, unless ctx is [Relaxed].
 //
@@ -60,7 +60,7 @@ func (r *RunService) FindByKey(ctx context.Context, q KeyQuery) (store.RunID, er
 	return search.lastFinished(ctx)
 }
 
-// A keySearch answers a [KeyQuery] from the local state.
+// A keySearch evaluates a [KeyQuery] against the local state.
 type keySearch struct {
 	KeyQuery
 	runs  *RunService

@@ -22,7 +22,7 @@ func cursorAt(run *store.Run) WatchCursor {
 	return c
 }
 
-// A StateChange is what happened after a [WatchCursor]. R is a representation of a run.
+// A StateChange describes the changes after a [WatchCursor]. R is a representation of a run.
 type StateChange[R any] struct {
 	Cursor    WatchCursor // the next position
 	Publisher *R          // the run with the latest published value, or nil if that is not new
@@ -32,7 +32,7 @@ type StateChange[R any] struct {
 // NextState waits until the chain of after.Run has published a value, continued as new
 // or finished. Values that were replaced in the meantime are skipped.
 //
-// Errors: those of [RunService.Await].
+// Errors: [store.ErrNotFound]; [store.ErrCorrupt]; the node has stopped; the cause of ctx.
 func (r *RunService) NextState(ctx context.Context, after WatchCursor) (change StateChange[store.Run], err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return change, err
@@ -75,7 +75,7 @@ func (r *RunService) stateAfter(ctx context.Context, after WatchCursor) (change 
 }
 
 // lastPublisher returns the last run with a published value in the part of a chain
-// from id up to, but excluding, end. It returns nil if there is none, or if one of the
+// from id up to, but excluding, end. It returns nil if no run has one, or if one of the
 // runs was deleted.
 func (r *RunService) lastPublisher(ctx context.Context, id, end store.RunID) (last *store.Run, _ error) {
 	for id != end {

@@ -21,7 +21,7 @@ const (
 	maxTraceStateBytes = 512
 )
 
-// A traceContext is what a run with [store.Spec].SharedTrace stores in
+// A traceContext is the value that a run with [store.Spec].SharedTrace stores in
 // [store.RunMore].Trace. Either field may be empty.
 type traceContext struct {
 	parent  trace.SpanContext
