@@ -210,7 +210,7 @@ var Escapement = ImportPolicy{
 		{"github.com/klauspost/compress", []string{"internal/backup/objstore"}, "confined to off-site backups"},
 		{"filippo.io/age", []string{"internal/backup/crypt/agecipher"}, "confined to backup encryption"},
 		{"code.dny.dev/ssrf", []string{"worker/exec"}, "confined to worker/exec"},
-		{"github.com/openai/openai-go", []string{"ai/openai"}, "confined to ai/openai"},
+		{"github.com/openai/openai-go", []string{"ai/openai", "ai/examples/agent"}, "confined to ai/openai"},
 		{"github.com/modelcontextprotocol/go-sdk", []string{"ai/mcp"}, "confined to ai/mcp"},
 		// Raft itself links both template packages, through its codec and net/rpc, so the root's dependencies cannot
 		// be free of them; our own code can.
