@@ -111,6 +111,10 @@ schemathesis: ## test the HTTP API against its OpenAPI document, with SEED and E
 python: ## lint, install and test the Python package, and run the worker conformance suite (needs Python)
 	@scripts/python-check.sh
 
+.PHONY: live-model
+live-model: ## test the advisor and the agent example against llama.cpp and a small model, in STAGES (needs micromamba)
+	@scripts/live-model/run.sh $(STAGES)
+
 .PHONY: examples
 examples: ## build and run every example program
 	@scripts/examples.sh

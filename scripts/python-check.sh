@@ -32,8 +32,8 @@ fi
 echo 'lint'
 typed=(python/src examples/remote/worker.py scripts/schemathesis/hooks.py)
 tests=(python/tests internal/test/conformance/testdata)
-"$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}"
-"$venv/bin/ruff" format --config python/pyproject.toml --diff python examples/remote "${tests[@]}"
+"$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
+"$venv/bin/ruff" format --config python/pyproject.toml --diff python examples/remote scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
 
 echo 'install HEAD from a Git URL'
