@@ -90,7 +90,7 @@ func (w *contextWindow) observe(size promptSize, tokens int) (truncated bool) {
 	return true
 }
 
-// reject lowers the window after the server refused a prompt and its reply limit.
+// reject lowers the window after the server rejected a prompt and its reply limit.
 func (w *contextWindow) reject(size promptSize, limit int, e *overflow.Error) {
 	if e.Prompt > 0 {
 		w.latest = measurement{size, e.Prompt}

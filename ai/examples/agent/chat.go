@@ -170,7 +170,7 @@ func (c *conversation) startTool(ctx context.Context, step string, call Call) (s
 }
 
 // askApproval waits for the decision on a. It rejects decisions on other calls, so
-// that a stale page cannot approve what it does not show.
+// that a stale page cannot approve a different call.
 func (c *conversation) askApproval(ctx context.Context, a Approval) (approved bool, err error) {
 	if err := c.publish(ctx, View{Approval: &a}); err != nil {
 		return false, err

@@ -104,7 +104,10 @@ func TestChat_RejectsBadRequestsAndHonorsDenial(t *testing.T) {
 
 func TestChat_ReportsBadCallsToModel(t *testing.T) {
 	calls := [][2]string{{"rm", `{}`}, {"refund", `{"order":`}, {"refund", `{}`}, {"get_order", `{"order":7}`}}
-	server := func(w http.ResponseWriter, _ *http.Request) {
+	server := func(w http.ResponseWriter, r *http.Request) {
+		if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `"{\"order\":"`) {
+			t.Errorf("malformed arguments were sent back: %s", body)
+		}
 		for i, c := range calls {
 			sendChunk(w, object{"delta": object{"tool_calls": []object{{"index": i, "function": object{"name": c[0], "arguments": c[1]}}}}})
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -110,6 +111,9 @@ func (m *model) newRequest(system string, messages []Message) openai.ChatComplet
 		case roleAssistant:
 			reply := openai.AssistantMessage(message.Text)
 			for _, c := range message.Calls {
+				if !json.Valid([]byte(c.Arguments)) { // llama.cpp would reject every later request
+					c.Arguments = "{}"
+				}
 				reply.OfAssistant.ToolCalls = append(reply.OfAssistant.ToolCalls, openai.ChatCompletionMessageToolCallUnionParam{
 					OfFunction: &openai.ChatCompletionMessageFunctionToolCallParam{
 						ID: c.ID, Function: openai.ChatCompletionMessageFunctionToolCallFunctionParam{Name: c.Tool, Arguments: c.Arguments},

@@ -17,7 +17,7 @@ type scriptedRequest struct {
 	}
 }
 
-// reply returns the script's next message. Whatever the user says, it examines both
+// reply returns the script's next message. For any user message, it examines both
 // complaints, refunds one order and reports the outcome.
 func (r scriptedRequest) reply() (text string, calls []Call) {
 	last := r.Messages[len(r.Messages)-1]

@@ -52,7 +52,7 @@ func parseCall(c Call) (_ tool, order int, _ error) {
 
 type order struct{ goods, price, complaint string }
 
-// orders stands in for the shop's database.
+// orders replaces the shop's database.
 var orders = map[int]order{
 	1001: {"a desk lamp", "$35", "The lamp came two days late. It works, but I would have liked to be told."},
 	1002: {"a teapot", "$48", "The box was crushed and the teapot is in pieces. I want my money back."},
