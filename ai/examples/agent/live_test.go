@@ -45,7 +45,7 @@ func TestLiveTools_AgentCallsToolAndAnswers(t *testing.T) {
 			// In the test's chat template "@" starts a call, and token 2 ends the reply.
 			return object{"tool_choice": "required", "logit_bias": [][]any{{"@", 100}, {2, 200}}, "n_predict": 100}
 		}
-		return object{"n_predict": 24}
+		return object{"logit_bias": [][]any{{"@", -100}}, "n_predict": 24} // or it imitates the call
 	}))
 	p.post("messages", `{"text": "What is in order 1002?"}`, http.StatusNoContent)
 	view := p.awaitView(func(v View) bool {
