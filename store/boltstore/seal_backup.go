@@ -20,10 +20,12 @@ const backupSealWait = 5 * time.Second
 // backed up once, instead of first as rows and again in the backup that follows their sealing.
 // The backup is complete either way, so errors are left for [Store.Maintain] to report.
 func (s *Store) sealForBackup() {
+	timeout := time.NewTimer(backupSealWait)
+	defer timeout.Stop()
 	select {
 	case s.maintenance <- struct{}{}:
 		defer s.maintenance.Unlock()
-	case <-time.After(backupSealWait):
+	case <-timeout.C:
 		return
 	case <-s.closed:
 		return
