@@ -53,6 +53,7 @@ func TestConsole_CommandsWork(t *testing.T) {
 			answer, err := GoLive.Next(ctx).Wait(ctx)
 			return answer.By, err
 		}),
+		scheduler.WithHandler(Shopping, fillCart),
 		scheduler.WithSchedule("digest", scheduler.Cron("0 9 * * *"), send.With(struct{ To string }{"team@example.com"})),
 	)
 	if err != nil {
@@ -68,6 +69,10 @@ func TestConsole_CommandsWork(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	cart, err := Shopping.Enqueue(t.Context(), s, Cart{})
+	if err != nil {
+		t.Fatal(err)
+	}
 
 	page, err := os.ReadFile("console.md")
 	if err != nil {
@@ -78,7 +83,7 @@ func TestConsole_CommandsWork(t *testing.T) {
 		script := strings.ReplaceAll(blocks[0][1]+"\n"+found[1], "http://localhost:8080/admin/jobs", server.URL)
 		script = strings.ReplaceAll(script, "curl -s", "curl -s --fail-with-body --noproxy '*'")
 		command := exec.CommandContext(t.Context(), "sh", "-e", "-c", script)
-		command.Env = append(os.Environ(), "CONSOLE_TOKEN=secret", "ID="+waiting.ID().String())
+		command.Env = append(os.Environ(), "CONSOLE_TOKEN=secret", "ID="+waiting.ID().String(), "CART="+cart.ID().String())
 		out, err := command.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s\n%v: %s", found[1], err, out)
