@@ -29,7 +29,7 @@ var (
 // An Update is a type of request to a running workflow, with input type In and reply
 // type Out. The caller blocks until the workflow replies or ends.
 //
-// Requests are delivered like those of a [Signal]: in order, each to exactly one call
+// Requests are delivered like a [Signal]: in order, each to exactly one call
 // of [Update.Receive], and buffered until then. An update and a signal of the same name
 // are unrelated. Updates require data format level 3; see [ErrFormatLevel].
 type Update[In, Out any] struct {
@@ -200,8 +200,8 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 	return id, err
 }
 
-// A Request is one call of an [Update], as the workflow's handler receives it. Its JSON
-// form is that of Value, so a copy that was passed to another run cannot reply.
+// A Request is one call of an [Update], as the workflow's handler receives it. Only Value
+// is encoded as JSON, so a copy that was passed to another run cannot reply.
 type Request[In, Out any] struct {
 	Value In
 
@@ -263,7 +263,7 @@ func (r *Request[In, Out]) bind(wait *store.Run) {
 }
 
 // bindRequest returns out, the decoded result of a step that received a request, with
-// what [Request.Reply] needs.
+// the request's identity set for [Request.Reply].
 func bindRequest[T any](out T, wait *store.Run) T {
 	if request, ok := any(&out).(interface{ bind(*store.Run) }); ok {
 		request.bind(wait)

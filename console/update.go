@@ -40,7 +40,7 @@ func (h *runHTTPHandler) update(q *apiRequest, in updateInput) (UpdateReply, err
 	return UpdateReply{Run: step.Parent, Step: step.ID, Value: value}, nil
 }
 
-// rejectionProblem describes a rejected update. result is that of the reply step. It has
+// rejectionProblem describes a rejected update. result is the reply step's. It has
 // no details if the caller may not read it, or if a codec has encoded it.
 func rejectionProblem(update string, result json.RawMessage) *Problem {
 	var stored struct {

@@ -13,7 +13,7 @@ import (
 //
 // The records in this file require format level 3.
 
-// updatePrefix separates the names of updates from those of plain signals.
+// updatePrefix keeps update names distinct from plain signal names.
 const updatePrefix = "$update "
 
 // Limits of [Requests].
@@ -127,7 +127,7 @@ func (q *Requests) withOutcome(outcome ClosedRequest) *Requests {
 }
 
 // forSuccessor returns the requests of a run that continues q's run and inherits the
-// unread signals. No other open request can get a reply any more.
+// unread signals. No other open request can still get a reply.
 func (q *Requests) forSuccessor(unread []Signal) *Requests {
 	if q == nil {
 		return nil

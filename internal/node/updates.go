@@ -21,7 +21,7 @@ var (
 // Request sends the request of an update, and returns the ID of its recipient. If start
 // is not nil, it replaces id, as in [RunService.SignalOrStart].
 //
-// Errors: [ErrRunEnded]; a [*store.LevelError]; those of Signal and SignalOrStart.
+// Errors: [ErrRunEnded]; a [*store.LevelError]; any from Signal and SignalOrStart.
 func (r *RunService) Request(ctx context.Context, id store.RunID, task string, start *store.Enqueue, request store.Signal) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, format.Updates.Level(), "calling a workflow update"); err != nil {
 		return id, err
