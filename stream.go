@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"iter"
 
@@ -98,10 +99,11 @@ func appendItem(ctx context.Context, stream string, v any) error {
 	}
 
 	// A replay counts the calls, so one must not fail in only some executions.
-	if err := add(context.WithoutCancel(ctx)); err != nil {
-		return f.Check(ctx, err)
+	// An attempt that has lost its run is exempt, since it may still declare cleanup steps.
+	if err = add(context.WithoutCancel(ctx)); err == nil || errors.Is(err, ErrCanceled) || errors.Is(err, ErrLeaseLost) {
+		return err
 	}
-	return nil
+	return f.Check(ctx, err)
 }
 
 // Read yields a run's items from offset on, and waits for new ones until the run has
