@@ -41,6 +41,7 @@ var traceCheckers = map[string]func(*world){
 	"placement":      (*world).checkPlacement,
 	"rates":          (*world).checkRates,
 	"slots":          (*world).checkSlots,
+	"streams":        (*world).checkStreams,
 	"strict":         (*world).checkStrictRetries,
 	"times":          (*world).checkTimes,
 	"traces":         (*world).checkTraces,

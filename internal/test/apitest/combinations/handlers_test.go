@@ -146,6 +146,7 @@ func (w *world) nextAct(x *execution) (a act, ok bool) {
 func (w *world) work(ctx context.Context, p *process, in input) (result, error) {
 	x, end := w.begin(ctx, p, scheduler.Current(ctx), in)
 	defer end()
+	w.appendChunks(ctx, x)
 	return w.perform(ctx, x)
 }
 

@@ -95,6 +95,8 @@ type execution struct {
 	resumed int // the checkpoint that it read
 	saved   int // the checkpoint that it stored
 
+	appended bool // Append accepted all its chunks
+
 	busy    []span // the periods outside of waits
 	acted   bool   // it has used up an act of the script
 	outcome outcome

@@ -184,5 +184,8 @@ func (x *execution) await(ctx context.Context, s *scheduler.Scheduler, id schedu
 	} else {
 		x.emit(run.State.String())
 	}
+	if err := x.checkStream(ctx, s, run); err != nil {
+		return run, err
+	}
 	return run, x.checkUnread(run)
 }

@@ -18,6 +18,12 @@ const sameKey = " with the same key"
 // reaction prefixes the name of a step that a workflow runs before it returns an error.
 const reaction = "react to "
 
+// The prefixes of the stream items that precede each statement and each effect.
+const (
+	reaches  = "reaches "
+	performs = "performs "
+)
+
 // A ref is the input of every task.
 type ref struct {
 	Seed   uint64
@@ -98,6 +104,7 @@ func (x *execution) block(ctx context.Context, ops []*op) error {
 	tasks := make(declaredTasks)
 	for _, o := range ops {
 		x.logStatement(ctx, o)
+		x.narrate(ctx, reaches+o.name())
 		err := x.statement(ctx, o, tasks)
 		x.checkTypedError(o, err)
 		if err != nil && o.handled && (o.kind != opInline || errors.Is(err, errBroken)) {
@@ -230,6 +237,7 @@ func (x *execution) deadline(ctx context.Context, o *op) (err error) {
 // that was cut short: any other repetition shows in the trace, with a suffix if it
 // reuses the key.
 func (x *execution) perform(ctx context.Context, o *op, effect string) error {
+	x.narrate(ctx, performs+effect)
 	crashes := x.batch.crashes.Load()
 	crashed := func() bool {
 		return x.batch.crashes.Load() != crashes || errors.Is(context.Cause(ctx), scheduler.ErrLeaseLost)

@@ -34,6 +34,10 @@ func (*execution) serveUpdate(context.Context, *op) error { return errors.ErrUns
 
 func (*execution) checkUnread(scheduler.Run) error { return nil }
 
+func (*execution) narrate(context.Context, string) {}
+
+func (*execution) checkStream(context.Context, *scheduler.Scheduler, scheduler.Run) error { return nil }
+
 func (*execution) retryCleanup(context.Context, *scheduler.Scheduler, scheduler.Run, bool) error {
 	return nil
 }
