@@ -26,7 +26,7 @@ func headerParameters(r *apiRoute) (params []any) {
 	if upsert {
 		add("If-None-Match", "string", "* to fail if the schedule exists")
 	}
-	if r.path == "runs/{id}/watch" || r.path == "events" {
+	if r.path == "runs/{id}/watch" || r.path == "runs/{id}/streams/{name}" || r.path == "events" {
 		add("Last-Event-ID", "string", "ID of the last event received, when reconnecting")
 	}
 	return params

@@ -213,6 +213,9 @@ func (d *document) operation(r *apiRoute) object {
 			response["content"] = object{"application/jsonl": object{}}
 		case "runs/{id}/watch":
 			response["content"] = object{"text/event-stream": object{"schema": d.schema(reflect.TypeFor[publishedState]())}}
+		case "runs/{id}/streams/{name}":
+			item := object{"schema": d.schema(reflect.TypeFor[runStreamItem]())}
+			response["content"] = object{"application/jsonl": item, "text/event-stream": item}
 		case "runs/{id}/log":
 			line := object{"schema": d.schema(reflect.TypeFor[scheduler.LogLine]())}
 			response["content"] = object{"application/jsonl": line, "text/event-stream": line, "text/plain": object{}}

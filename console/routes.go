@@ -51,6 +51,8 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("GET runs/{id}/explain", Read, "Explain why a run is waiting or how it finished.", h.runs.explain),
 		newRoute("GET runs/{id}/log", ReadInput, "Download or follow a run's log.", h.logs.get),
 		newRoute("GET runs/{id}/watch", ReadInput, "Stream a run's published state as server-sent events, following ContinueAsNew.", h.logs.watch),
+		newRoute("GET runs/{id}/streams", Read, "List a run's streams.", h.streams.list),
+		newRoute("GET runs/{id}/streams/{name}", ReadInput, "Download or follow the items of a run's stream. Supports Last-Event-ID.", h.streams.read),
 		newRoute("GET runs/{id}/retry-plan", Read, "Show what a retry would do with each step of a workflow.", h.runs.planRetry),
 		newRoute("POST runs/{id}/retry", Retry, "Retry a run now, resetting its attempts.", h.runs.retry),
 		newRoute("POST runs/{id}/retry-steps", Retry, "Retry a workflow, repeating failed steps that it had handled.", h.runs.retrySteps),

@@ -22,6 +22,7 @@ type apiHandlers struct {
 	meta      *metadataHTTPHandler
 	events    *eventHTTPHandler
 	logs      *runLogHTTPHandler
+	streams   *runStreamHTTPHandler
 	overview  *overviewHTTPHandler
 	reports   *statsHTTPHandler
 	runs      *runHTTPHandler
@@ -66,6 +67,7 @@ func newView(s *scheduler.Scheduler, c *Config, now func() time.Time) *apiHandle
 		meta:      &metadataHTTPHandler{sched: s, now: now, config: c},
 		events:    &eventHTTPHandler{sched: s, shutdown: shutdown, feed: changeFeed{sched: s, subscribers: make(map[*feedSubscriber]bool)}},
 		logs:      &runLogHTTPHandler{sched: s, shutdown: shutdown},
+		streams:   &runStreamHTTPHandler{sched: s, shutdown: shutdown},
 		reports:   &statsHTTPHandler{sched: s, now: now, stats: stats},
 		runs:      &runHTTPHandler{sched: s, now: now, stats: stats},
 		enqueues:  &enqueueHTTPHandler{sched: s, keys: newIdempotencyTable(s)},

@@ -45,6 +45,8 @@ func (a *app) runsCommand() *cobra.Command {
 		a.findRunCommand(),
 		a.watchRunCommand(),
 		a.logsCommand(),
+		a.streamsCommand(),
+		a.streamCommand(),
 		a.buildEnqueue(apiCommand{
 			use: "enqueue TASK [INPUT]", route: "POST runs", argFields: []string{"task", "input"}, hidden: []string{"name", "payload"},
 			example: `  escapement runs enqueue email.send '{"to": "a@example.com"}' --in 10m` + "\n  escapement runs enqueue report @input.json --wait",

@@ -22,11 +22,11 @@ func (r *Replica) AppendItems(ctx context.Context, session uint64, appends []sto
 	return res.Each, callError(err)
 }
 
-// Streams returns a run's streams, and whether the run has finished, without waiting for
-// this node to catch up. Errors: [store.ErrNotFound]; [store.ErrInvalid] for a step.
-func (r *RunService) Streams(id store.RunID) (all []store.Stream, finished bool, err error) {
-	finished, err = r.viewStreams(id, func(list []store.Stream) { all = slices.Clone(list) })
-	return all, finished, err
+// Streams returns a run's streams, without waiting for this node to catch up. Errors:
+// [store.ErrNotFound]; [store.ErrInvalid] for a step.
+func (r *RunService) Streams(id store.RunID) (all []store.Stream, err error) {
+	_, err = r.viewStreams(id, func(list []store.Stream) { all = slices.Clone(list) })
+	return all, err
 }
 
 // viewStreams passes a run's streams to read, which must be quick and not keep the slice.

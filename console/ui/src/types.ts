@@ -764,6 +764,23 @@ export type RunPage = {
   total?: number;
 };
 
+export type RunStream = {
+  items: number;
+  name: string;
+};
+
+export type RunStreamItem = {
+  attempt: number;
+  offset: number;
+  run: string;
+  step?: string;
+  value?: unknown;
+};
+
+export type RunStreamList = {
+  streams: Array<RunStream>;
+};
+
 export type Runs = {
   results?: Array<EnqueueResult>;
   runs: Array<Run>;

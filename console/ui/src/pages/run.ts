@@ -23,6 +23,7 @@ import { retryPlanButton, retryWithPlan } from './retryplan';
 import { retryStepsButton } from './retrysteps';
 import { isFinal, kindOf } from './runrow';
 import { stepKind } from './stepkind';
+import { Streams } from './streams';
 import { Timeline } from './timeline';
 import { awaitedUpdate, updateButton } from './update';
 import { continuation, publishedState, UnreadSignals } from './workflowstate';
@@ -73,6 +74,7 @@ export function Run({ id }: { id: string }) {
         h('div.section-head', h('h2', t('Attempts')), attempts.length > 1 && h('span.small.faint', t('A break in a bar marks a compressed time span.'))),
         h(Timeline, { run: r, attempts: attempts.slice(-12), end }),
       ),
+    can('read_input') && !r.parent && h(Streams, { key: `streams ${r.id}`, id: r.id, final: isFinal(r) }),
     can('read_input') && h(Log, { key: r.id, id: r.id, final: isFinal(r) }),
     h(
       'div.cols.section',
