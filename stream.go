@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"iter"
 
+	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -52,13 +53,17 @@ func (s Stream[T]) Name() string { return s.name }
 // Errors: [ErrInvalid] outside of a handler or if v has no JSON form,
 // [ErrPayloadTooLarge], [ErrLeaseLost], [ErrCanceled], [ErrFormatLevel].
 func (s Stream[T]) Append(ctx context.Context, v T) error {
-	if err := appendItem(ctx, s.name, v); err != nil {
+	value, err := fastjson.Marshal(v)
+	if err != nil {
+		return opError(fmt.Errorf("encode value: %w: %w", ErrInvalid, err), "append to stream %q", s.name)
+	}
+	if err := appendItem(ctx, s.name, value); err != nil {
 		return opError(err, "append to stream %q", s.name)
 	}
 	return nil
 }
 
-func appendItem(ctx context.Context, stream string, v any) error {
+func appendItem(ctx context.Context, stream string, value []byte) error {
 	x := worker.Current(ctx)
 	if x == nil {
 		return errNoHandler
@@ -74,10 +79,6 @@ func appendItem(ctx context.Context, stream string, v any) error {
 	}
 	if err := runspec.CheckName("stream name", stream); err != nil {
 		return err
-	}
-	value, err := json.Marshal(v)
-	if err != nil {
-		return fmt.Errorf("encode value: %w: %w", ErrInvalid, err)
 	}
 
 	item := store.StreamItem{Stream: stream}
@@ -100,7 +101,8 @@ func appendItem(ctx context.Context, stream string, v any) error {
 
 	// A replay counts the calls, so one must not fail in only some executions.
 	// An attempt that has lost its run is exempt, since it may still declare cleanup steps.
-	if err = add(context.WithoutCancel(ctx)); err == nil || errors.Is(err, ErrCanceled) || errors.Is(err, ErrLeaseLost) {
+	err := add(context.WithoutCancel(ctx))
+	if err == nil || errors.Is(err, ErrCanceled) || errors.Is(err, ErrLeaseLost) {
 		return err
 	}
 	return f.Check(ctx, err)
@@ -124,6 +126,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 		}
 
 		var owner Run // for the codec
+		decode, item := fastjson.Decoder[T](), new(StreamItem[T])
 		for raw, err := range reader.ReadStream(ctx, run, s.name, offset) {
 			if err == nil && owner.ID != run && c.Codec() != nil {
 				owner, err = c.Get(ctx, run)
@@ -133,17 +136,17 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				return
 			}
 
-			item := StreamItem[T]{Offset: raw.Offset, Run: raw.Run, Step: raw.Step, Attempt: raw.Attempt}
+			*item = StreamItem[T]{Offset: raw.Offset, Run: raw.Run, Step: raw.Step, Attempt: raw.Attempt}
 			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
 			if err != nil {
 				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
 				return
 			}
-			if err := json.Unmarshal(plain, &item.Value); err != nil {
+			if _, err := decode(plain, &item.Value); err != nil {
 				fail(fmt.Errorf("decode item %d: %w: %w", raw.Offset, ErrInvalid, err))
 				return
 			}
-			if !yield(item, nil) {
+			if !yield(*item, nil) {
 				return
 			}
 		}

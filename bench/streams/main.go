@@ -34,14 +34,14 @@ type pace struct {
 
 var (
 	produce = scheduler.NewJob[pace]("produce")
-	stamps  = scheduler.NewStream[time.Duration]("stamps") // each item is the time of its Append call
+	stamps  = scheduler.NewStream[int]("stamps") // each item is the time of its Append call, in µs
 	epoch   = time.Now()
 )
 
 func appendStamps(ctx context.Context, p pace) error {
 	for i := range p.Items {
 		time.Sleep(p.First + time.Duration(i)*p.Every - time.Since(epoch))
-		if err := stamps.Append(ctx, time.Since(epoch)); err != nil {
+		if err := stamps.Append(ctx, int(time.Since(epoch).Microseconds())); err != nil {
 			return err
 		}
 	}
@@ -107,7 +107,7 @@ func measure(ctx context.Context, s *scheduler.Scheduler, n int, d time.Duration
 				return fmt.Errorf("run %v has offset %d after %d of %d items", ids[i], item.Offset, read, items)
 			}
 			last[i] = time.Since(epoch)
-			delays[i*items+read] = last[i] - item.Value
+			delays[i*items+read] = last[i] - time.Duration(item.Value)*time.Microsecond
 			read++
 		}
 		if read != items {

@@ -30,7 +30,7 @@ type RunService struct {
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
 
-	streamWaiters runWaiters // also woken by appends
+	streamWaiters streamWaiters
 }
 
 // Get returns a run, after catching up as [Replica.Read] does. Errors:

@@ -62,6 +62,7 @@ func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (fin
 type StreamReader struct {
 	runs   *RunService
 	run    store.RunID
+	waiter streamWaiter
 	name   string
 	cursor store.StreamCursor
 	items  []store.StoredItem // backs the result of Poll
@@ -82,6 +83,7 @@ func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string
 
 	// A reader that comes from another node may be ahead of this one.
 	reader := &StreamReader{runs: r, run: id, name: name, cursor: store.StreamCursor{Offset: offset}}
+	reader.waiter = streamWaiter{run: id, wake: make(chan *store.Run, 1)}
 	stream, finished, err := reader.state()
 	if errors.Is(err, store.ErrNotFound) || finished && offset > int64(stream.Length) {
 		if err = r.replica.AwaitAllWrites(ctx); err == nil {
@@ -119,13 +121,13 @@ func (r *StreamReader) Poll() (items []store.StoredItem, ended bool, err error) 
 // Next is like Poll, but blocks until there are items or the stream has ended.
 func (r *StreamReader) Next(ctx context.Context) (items []store.StoredItem, ended bool, err error) {
 	for ctx.Err() == nil {
-		changed := r.runs.streamWaiters.add(r.run) // subscribe before reading
+		r.runs.streamWaiters.add(&r.waiter) // subscribe before reading
 		if items, ended, err = r.Poll(); err == nil && len(items) == 0 && !ended {
-			if _, err = r.runs.receive(ctx, changed, nil); err == nil {
+			if _, err = r.runs.receive(ctx, r.waiter.wake, nil); err == nil {
 				continue
 			}
 		}
-		r.runs.streamWaiters.remove(r.run, changed)
+		r.runs.streamWaiters.remove(&r.waiter)
 		return items, ended, err
 	}
 	return nil, false, context.Cause(ctx)
@@ -149,30 +151,5 @@ func (r *StreamReader) All(ctx context.Context) iter.Seq2[store.StoredItem, erro
 				return
 			}
 		}
-	}
-}
-
-// notifyAppends wakes the waiters of the runs whose streams a log entry has extended.
-func (w *runWaiters) notifyAppends(b *store.Batch, results []store.Result) {
-	if w.count.Load() == 0 {
-		return
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for i := range results {
-		if b.Commands[i].Kind == store.KindAppendItems {
-			for _, id := range results[i].Runs {
-				w.sendLocked(id, nil)
-			}
-		}
-	}
-}
-
-// notifyAll wakes every waiter with a nil run.
-func (w *runWaiters) notifyAll() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for id := range w.byRun {
-		w.sendLocked(id, nil)
 	}
 }

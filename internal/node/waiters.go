@@ -81,6 +81,15 @@ func (w *runWaiters) notify(events []store.Event) {
 	}
 }
 
+// notifyAll wakes every waiter with a nil run.
+func (w *runWaiters) notifyAll() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for id := range w.byRun {
+		w.sendLocked(id, nil)
+	}
+}
+
 func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
 	for _, ch := range w.byRun[id] {
 		ch <- run
