@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 var errFlaky = errors.New("flaky")
@@ -253,6 +254,24 @@ func TestStream_LostItemsFailTheAttempt(t *testing.T) {
 				t.Errorf("a handler that %s ended with %v, want the limit", in, err)
 			}
 		}
+	})
+}
+
+func TestStream_LimitsTheSizeOfARun(t *testing.T) {
+	thorough.Only(t)
+	synctest.Test(t, func(t *testing.T) {
+		const fitting = 160
+		item := strings.Repeat("x", 32<<20/fitting-32-len(`""`))
+		s := apitest.Start(t, handle(flow, func(ctx context.Context) (err error) {
+			for err == nil {
+				err = errors.Join(say(ctx, item), scheduler.Current(ctx).Checkpoint(0)) // commits each item separately
+			}
+			apitest.WantErr(t, "append", err, scheduler.ErrPayloadTooLarge)
+			return nil
+		}))
+		id := apitest.Enqueue(t, s, flow, "").ID()
+		apitest.WantEqual(t, "last items", len(read(t, s, id, fitting-1)), 1)
+		apitest.WantState(t, s, id, scheduler.Failed)
 	})
 }
 
