@@ -28,7 +28,8 @@ func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
 // A StreamItem is an item of a [Stream].
 //
 // The items of a failed attempt stay in the stream. When Run or Attempt differs from that
-// of the same step's previous item, the step was retried.
+// of the same step's previous item, the step was retried and has started over. A workflow
+// is the exception: its next attempt continues after the items appended outside of steps.
 type StreamItem[T any] struct {
 	Offset  int64  `json:"offset"`         // position in the stream, from 0 and without gaps
 	Run     RunID  `json:"run"`            // the run or task step whose handler appended it
