@@ -251,7 +251,7 @@ func TestBackup_ReservesDiskSpace(t *testing.T) {
 		n, err = ballast.Write(make([]byte, 4096))
 		written += int64(n)
 	}
-	if err := ballast.Truncate(written - int64(whole.Len())*5/4); err != nil { // the backup alone would fit
+	if err := ballast.Truncate(written - int64(whole.Len()) - pageSize); err != nil { // the backup alone would fit
 		t.Fatalf("truncate %d bytes for a backup of %d: %v", written, whole.Len(), err)
 	}
 
