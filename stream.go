@@ -28,8 +28,8 @@ func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
 // A StreamItem is an item of a [Stream].
 //
 // The items of a failed attempt stay in the stream. When Run or Attempt differs from that
-// of the same step's previous item, the step was retried and has started over. A workflow
-// is the exception: its next attempt continues after the items appended outside of steps.
+// of the same step's previous item, the step was retried and has started over. A replayed
+// workflow continues after the items that it appended outside of steps, and keeps their Attempt.
 type StreamItem[T any] struct {
 	Offset  int64  `json:"offset"`         // position in the stream, from 0 and without gaps
 	Run     RunID  `json:"run"`            // the run or task step whose handler appended it
@@ -128,7 +128,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 
 		var owner Run // for the codec
 		decode, item := fastjson.Decoder[T](), new(StreamItem[T])
-		for raw, err := range reader.ReadStream(ctx, run, s.name, offset) {
+		for raw, err := range withoutHeartbeatTimeout(ctx, reader.ReadStream(ctx, run, s.name, offset)) {
 			if err == nil && owner.ID != run && c.Codec() != nil {
 				owner, err = c.Get(ctx, run)
 			}
@@ -150,6 +150,26 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 			if !yield(*item, nil) {
 				return
 			}
+		}
+	}
+}
+
+// withoutHeartbeatTimeout stops a calling handler's heartbeat clock while it waits for an item.
+func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, error]) iter.Seq2[T, error] {
+	x := worker.Current(ctx)
+	if x == nil {
+		return items
+	}
+	return func(yield func(T, error) bool) {
+		resume := x.PauseHeartbeat()
+		defer func() { resume() }()
+		for item, err := range items {
+			resume()
+			resume = func() {} // in case yield panics
+			if !yield(item, err) {
+				return
+			}
+			resume = x.PauseHeartbeat()
 		}
 	}
 }

@@ -30,6 +30,10 @@ func (s *State) appendOne(session uint64, a *Append) (owner *Run, _ Code) {
 		return nil, OK
 	}
 
+	if own.Position == 0 {
+		own.Attempt = r.Attempt
+	}
+
 	// A cleanup step can outlive its workflow, whose streams have then ended. Rejecting
 	// its items would keep the cleanup from ever succeeding, so they are discarded.
 	if owner = s.streamOwner(r); owner != nil {
@@ -37,7 +41,7 @@ func (s *State) appendOne(session uint64, a *Append) (owner *Run, _ Code) {
 		if !st.fits(a.Items) {
 			return nil, CodeFull
 		}
-		s.addItems(owner, st, r, a.Items)
+		s.addItems(owner, st, r, own.Attempt, a.Items)
 	}
 	own.Fence, own.Seq, own.Position, own.Epoch = a.Fence, a.Seq, a.Position, r.StreamEpoch()
 	return owner, OK
@@ -66,8 +70,9 @@ func (st *Streams) fits(items []StreamItem) bool {
 	return true
 }
 
-// addItems appends the items of writer's attempt to st, the streams of owner.
-func (s *State) addItems(owner *Run, st *Streams, writer *Run, items []StreamItem) {
+// addItems appends the items of writer's attempt to st, the streams of owner. Those
+// from outside of inline steps are labeled with firstAttempt; see [Streams].Attempt.
+func (s *State) addItems(owner *Run, st *Streams, writer *Run, firstAttempt uint32, items []StreamItem) {
 	for i := range items {
 		item := &items[i]
 		stream := st.find(item.Stream)
@@ -77,8 +82,11 @@ func (s *State) addItems(owner *Run, st *Streams, writer *Run, items []StreamIte
 		}
 
 		source := ItemSource{Run: writer.ID, Attempt: writer.Attempt, Step: item.Step}
-		if source.Step == "" && writer.Step != nil {
-			source.Step = writer.Step.Name
+		if item.Step == "" {
+			source.Attempt = firstAttempt
+			if writer.Step != nil {
+				source.Step = writer.Step.Name
+			}
 		}
 		stream.add(source, item.Value)
 		st.Bytes += int64(item.Size())

@@ -29,6 +29,10 @@ type Streams struct {
 	// [Run.StreamEpoch] of the attempt that stored it.
 	Position uint64 `msg:"p,omitempty"`
 	Epoch    uint32 `msg:"e,omitempty"`
+
+	// Attempt is the attempt that made the first of those appends. Replays label their
+	// items with it, so that a reader sees a new number only if the output starts over.
+	Attempt uint32 `msg:"a,omitempty"`
 }
 
 // A Stream is an append-only list of items, numbered from 0.

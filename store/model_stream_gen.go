@@ -522,8 +522,8 @@ func (z *StreamItem) Msgsize() (s int) {
 func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(6)
-	var zb0001Mask uint8 /* 6 bits */
+	zb0001Len := uint32(7)
+	var zb0001Mask uint8 /* 7 bits */
 	_ = zb0001Mask
 	if z.List == nil {
 		zb0001Len--
@@ -548,6 +548,10 @@ func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 	if z.Epoch == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x20
+	}
+	if z.Attempt == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x40
 	}
 	// variable map header, size zb0001Len
 	o = append(o, 0x80|uint8(zb0001Len))
@@ -590,6 +594,11 @@ func (z *Streams) MarshalMsg(b []byte) (o []byte, err error) {
 			// string "e"
 			o = append(o, 0xa1, 0x65)
 			o = msgp.AppendUint32(o, z.Epoch)
+		}
+		if (zb0001Mask & 0x40) == 0 { // if not omitted
+			// string "a"
+			o = append(o, 0xa1, 0x61)
+			o = msgp.AppendUint32(o, z.Attempt)
 		}
 	}
 	return
@@ -662,6 +671,12 @@ func (z *Streams) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Epoch")
 				return
 			}
+		case "a":
+			z.Attempt, bts, err = msgp.ReadUint32Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Attempt")
+				return
+			}
 		default:
 			bts, err = msgp.Skip(bts)
 			if err != nil {
@@ -680,6 +695,6 @@ func (z *Streams) Msgsize() (s int) {
 	for za0001 := range z.List {
 		s += z.List[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size
+	s += 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint64Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size
 	return
 }

@@ -75,6 +75,32 @@ func TestStream_StepsAppendToTheOutermostWorkflowOnce(t *testing.T) {
 	})
 }
 
+func TestStream_WaitingForItemsIsNotSilence(t *testing.T) {
+	localAndRemote(t, func(t *testing.T, start starter) {
+		type target struct {
+			c  scheduler.Client
+			id scheduler.RunID
+		}
+		var source atomic.Pointer[target]
+		s, c := start(
+			handle(speak, func(ctx context.Context) error {
+				time.Sleep(time.Minute)
+				return say(ctx, "late")
+			}),
+			handle(flow, func(ctx context.Context) error {
+				for item, err := range tokens.Read(ctx, source.Load().c, source.Load().id, 0) {
+					if err := errors.Join(err, say(ctx, item.Value)); err != nil {
+						return err
+					}
+				}
+				return nil
+			}))
+		source.Store(&target{c, apitest.Enqueue(t, s, speak, "").ID()})
+		relay := apitest.Enqueue(t, s, flow, "", scheduler.HeartbeatTimeout(5*time.Second)).ID()
+		apitest.WantEqual(t, "items", transcript(t, c, relay), "/1:late")
+	})
+}
+
 func TestStream_Retries(t *testing.T) {
 	failOnce := func(ctx context.Context) error {
 		if scheduler.Current(ctx).Attempt() == 1 {
@@ -100,7 +126,7 @@ func TestStream_Retries(t *testing.T) {
 				}
 				return say(ctx, "c")
 			},
-			"/1:a /1:b /2:c",
+			"/1:a /1:b /1:c",
 		},
 		"a workflow that failed before its first step": {
 			func(ctx context.Context) error {
@@ -122,7 +148,7 @@ func TestStream_Retries(t *testing.T) {
 				nap(ctx, "second")
 				return say(ctx, "done")
 			},
-			"/1:start ask/1:a /1:failed ask/2:a /2:done",
+			"/1:start ask/1:a /1:failed ask/2:a /1:done",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
