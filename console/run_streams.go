@@ -112,7 +112,7 @@ func (r *itemResponse) writeCommitted(w io.Writer, flush func() error) (err erro
 func (r *itemResponse) follow(ctx context.Context, w io.Writer, flush func() error) error {
 	r.q.w.WriteHeader(http.StatusOK) // after a bare flush, echo and chi would send it twice
 	for {
-		if err := errors.Join(r.write(w), flush()); err != nil || r.ended {
+		if err := errors.Join(r.write(w), flush()); err != nil || r.ended { //nolint:contextcheck // permissions are checked with the context of the request
 			return err
 		}
 

@@ -151,7 +151,7 @@ func (s *streamSender) awaitLocked(ctx context.Context, w *streamWriter) error {
 	case <-changed:
 		return nil
 	case <-w.x.pool.writes.Done():
-		return context.Cause(w.x.pool.writes)
+		return context.Cause(w.x.pool.writes) //nolint:contextcheck // the pool has closed
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}

@@ -128,6 +128,20 @@ func results(t *testing.T, st *store.State, e store.Entry) (codes []string) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
+	// The sizes of stream items decide when pages enter the history. Redaction hides them
+	// on purpose, since the lengths of a model's tokens reveal much of its text.
+	for _, c := range b.Commands {
+		if c.Append == nil {
+			continue
+		}
+		for _, a := range c.Append.Appends {
+			for i := range a.Items {
+				a.Items[i].Value = nil
+			}
+		}
+	}
+
 	all, _ := st.Apply(e.Index, e.Term, b)
 	for _, r := range all {
 		codes = append(codes, fmt.Sprint(r.Code, r.Each))
