@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -267,9 +268,11 @@ func (s *streamSender) run(ctx context.Context) {
 func (s *streamSender) take() (writers []*streamWriter, appends []store.Append) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	appends = make([]store.Append, 0, min(len(s.queue), maxBatch))
-	for size := 0; len(s.queue) > 0 && len(appends) < maxBatch; s.queue[0], s.queue = nil, s.queue[1:] {
-		w := s.queue[0]
+	n := min(len(s.queue), maxBatch)
+	writers, appends = make([]*streamWriter, 0, n), make([]store.Append, 0, n)
+	taken := 0
+	for size := 0; taken < len(s.queue) && len(appends) < maxBatch; taken++ {
+		w := s.queue[taken]
 		if size += w.bytes; len(appends) > 0 && size > maxBatchBytes.Get() {
 			break
 		}
@@ -281,6 +284,7 @@ func (s *streamSender) take() (writers []*streamWriter, appends []store.Append) 
 		w.items, w.bytes, w.queued = nil, 0, false
 		w.notifyLocked()
 	}
+	s.queue = slices.Delete(s.queue, 0, taken) // keeps the array for reuse
 	return writers, appends
 }
 
