@@ -115,7 +115,8 @@ func loadRole(c *harness.ParentProcessConn) error {
 		return err
 	}
 	if a.LowLimits {
-		defer threshold.Shrink(func(n int) int { return n - 1 })()
+		restore := threshold.Shrink(func(n int) int { return n - 1 })
+		defer restore()
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	defer stop()

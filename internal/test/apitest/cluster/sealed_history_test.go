@@ -173,7 +173,8 @@ func TestSealedHistory_IsKeptByFollowerThatInstallsSnapshot(t *testing.T) {
 }
 
 func TestStart_ReportsCorruptEventsLater(t *testing.T) {
-	defer threshold.Shrink(func(n int) int { return n - 1 })()
+	restore := threshold.Shrink(func(n int) int { return n - 1 })
+	defer restore()
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
 		opts := []scheduler.Option{echoHandler, scheduler.WithDataDir(dir)}
