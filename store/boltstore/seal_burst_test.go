@@ -47,10 +47,10 @@ func TestCommit_SealsBurstsWhileMaintained(t *testing.T) {
 
 func TestCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
 	shrinkThresholds(t)
+	sealed := 0 // over all seeds, since some generate no commit that is large enough
 	for seed := range uint64(thorough.Rounds(t, 1, 10)) {
 		m := newMirror(t, t.TempDir(), 30+seed)
 		m.s.SealBursts()
-		sealed := 0
 		for round := range 6 {
 			before := len(sealedPaths(m.dir))
 			m.advance(120)
@@ -60,9 +60,9 @@ func TestCommit_SealedBurstsMatchUnsealedHistory(t *testing.T) {
 				noError(t, m.s.MaintainNow(t.Context()))
 			}
 		}
-		if sealed == 0 {
-			t.Errorf("seed %d: no commit sealed runs", seed)
-		}
+	}
+	if sealed == 0 {
+		t.Error("no commit sealed runs")
 	}
 }
 
