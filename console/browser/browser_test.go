@@ -151,7 +151,8 @@ func open(t *testing.T, base string) *page {
 		prereq.Missing(t, "a browser; looked for chromium and chrome")
 	}
 	p := &page{t: t, base: base}
-	ctx, end := chromedp.NewContext(browser, chromedp.WithListener(p.recordError))
+	// A context of its own gives the page an empty cache and local storage.
+	ctx, end := chromedp.NewContext(browser, chromedp.WithNewBrowserContext(), chromedp.WithListener(p.recordError))
 	t.Cleanup(end)
 	p.ctx = ctx
 	// The tab lives as long as the context of the first call, so that call has no timeout.

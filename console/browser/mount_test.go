@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"path"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -66,4 +67,23 @@ func TestMount_BehindTimeoutAndCSRFMiddleware(t *testing.T) {
 	p.visit("queues")
 	p.press("Pause")
 	p.waitForText("If the application has CSRF middleware, exempt /jobs/ from it")
+}
+
+// The system reuses ports, so a test can get the origin of an earlier one.
+func TestOpen_SharesNoCacheWithEarlierPages(t *testing.T) {
+	t.Parallel()
+	h := console.New(start(t), console.Config{})
+	var scripts atomic.Int32
+	server := listen(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/app.js" {
+			scripts.Add(1)
+		}
+		h.ServeHTTP(w, r)
+	}))
+	for range 2 {
+		open(t, server.URL+"/").visit("queues")
+	}
+	if got := scripts.Load(); got != 2 {
+		t.Errorf("two pages requested the script %d times", got)
+	}
 }
