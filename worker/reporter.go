@@ -53,6 +53,9 @@ func (r *resultReporter) sendLocked(rep store.Report) {
 // delivery goroutine. The queue needs no limit, because unacknowledged attempts count
 // against the pool's capacity.
 func (r *resultReporter) gatherLocked(rep store.Report) (first bool) {
+	if len(r.out) == cap(r.out) { // append grows by a quarter, and would copy a burst five times
+		r.out = slices.Grow(r.out, len(r.out))
+	}
 	r.out = append(r.out, rep)
 	return len(r.out) == 1
 }

@@ -31,6 +31,8 @@ type readyQueue struct {
 	strays      bool // see strayLocks
 	specs       store.Specs
 	looseKeys   keyInterner
+
+	candidate runStartCandidate // scratch space for front, since a local variable would escape to the gates
 }
 
 // clear removes all runs, and updates the queues, tenants and keys that count them.
@@ -240,20 +242,21 @@ func (b *readyQueue) front(t *priorityTier, st *store.State, now clockReading) (
 		if s := &w.partition.queue.rateShare; s.active(now.elapsed) {
 			w = s.first(t.groups[0])
 		}
-		lk := b.headInput(w, now)
+		lk := &b.candidate
+		*lk = b.headInput(w, now)
 		g := lk.blocked()
 		if g != nil && lk.reservesAt(g) {
 			switch g = lk.lastingGate(g); {
 			case st == nil && g.reserve != nil:
-				return w, lk, nil
-			case st != nil && b.removeUnready(w, st, &lk):
+				return w, *lk, nil
+			case st != nil && b.removeUnready(w, st, lk):
 				continue
 			}
 		}
 		if g == nil || g.blocker == nil || lk.left() > releaseAhead {
-			return w, lk, g
+			return w, *lk, g
 		}
-		b.limits.block(w, &lk, g)
+		b.limits.block(w, lk, g)
 	}
 	return nil, runStartCandidate{}, nil
 }
