@@ -13,7 +13,10 @@ from schemathesis import (
     Response,
 )
 
-OVERLOADED = "urn:escapement:problem:overloaded"
+EXPECTED_PROBLEMS = {
+    503: "urn:escapement:problem:overloaded",
+    504: "urn:escapement:problem:no-reply",
+}
 
 MINIMAL_BODIES: dict[str, dict[str, object]] = {
     "POST /runs": {"task": "send"},
@@ -42,14 +45,16 @@ def map_body(ctx: HookContext, body: object) -> object:
 def no_unexpected_server_error(
     _ctx: CheckContext, response: Response, _case: Case[Any]
 ) -> None:
-    """Fail on any 5xx except backpressure.
+    """Fail on any 5xx except backpressure and an unanswered update.
 
     A generated request may lower a queue's max_waiting, and later enqueues must
-    then be rejected with 503.
+    then be rejected with 503. An update times out with 504 if its run is paused
+    or does not receive updates.
     """
     if response.status_code < 500:
         return
-    if response.status_code == 503 and response.json().get("type") == OVERLOADED:
+    expected = EXPECTED_PROBLEMS.get(response.status_code)
+    if expected and response.json().get("type") == expected:
         return
     raise AssertionError(f"server error {response.status_code}")
 

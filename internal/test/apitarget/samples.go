@@ -16,6 +16,9 @@ var (
 	charge  = scheduler.NewJob[json.RawMessage]("charge", scheduler.ForTenant("acme"))
 	release = scheduler.NewJob[json.RawMessage]("release")
 	payroll = scheduler.NewJob[json.RawMessage]("payroll")
+	desk    = scheduler.NewJob[json.RawMessage]("desk", scheduler.InQueue("desk"))
+
+	ask = scheduler.NewUpdate[json.RawMessage, int]("ask")
 
 	sampleInput = json.RawMessage(`{"order": 4711, "card": "4242"}`)
 )
@@ -39,6 +42,7 @@ func sampleOptions() []scheduler.Option {
 			_, err := charge.Step(ctx, "pay", sampleInput).Wait(ctx)
 			return err
 		}),
+		scheduler.WithFunc(desk, replyToUpdates),
 
 		scheduler.WithQueue("mail", scheduler.Queue{Limit: 4, Rate: scheduler.Rate{N: 100, Per: time.Second}}),
 		scheduler.WithTenant("acme", scheduler.Tenant{Weight: 2}),
@@ -49,8 +53,24 @@ func sampleOptions() []scheduler.Option {
 	}
 }
 
-// enqueueSamples creates a scheduled run, a waiting workflow, and finished runs and
-// workflows. Their IDs are fixed, and end in 1 to 5.
+// replyToUpdates accepts and rejects updates in turn.
+func replyToUpdates(ctx context.Context, _ json.RawMessage) error {
+	for i := 0; ; i++ {
+		req, err := ask.Receive(ctx, fmt.Sprint("question ", i)).Wait(ctx)
+		if err != nil {
+			return err
+		}
+		if i%2 == 1 {
+			err = errors.New("ask again")
+		}
+		if err := req.Reply(ctx, i, err); err != nil {
+			return err
+		}
+	}
+}
+
+// enqueueSamples creates a scheduled run, waiting workflows, and finished runs and
+// workflows. Their IDs are fixed, and end in 1 to 6.
 func enqueueSamples(ctx context.Context, s *scheduler.Scheduler) error {
 	for i, sample := range []struct {
 		with     func(json.RawMessage, ...scheduler.RunOption) scheduler.Call
@@ -62,6 +82,7 @@ func enqueueSamples(ctx context.Context, s *scheduler.Scheduler) error {
 		{with: send.With, finishes: true},
 		{with: charge.With, finishes: true},
 		{with: payroll.With, finishes: true},
+		{with: desk.With},
 	} {
 		id, err := scheduler.ParseRunID(fmt.Sprintf("01900000-0000-7000-8000-%012d", i+1))
 		if err == nil {
