@@ -311,8 +311,8 @@ func publicRun(r *store.Run, wall, elapsed int64) Run {
 		switch reply := r.Step.Reply(); {
 		case reply != nil:
 			v.Update, v.Rejected = reply.Update, reply.Rejected
-		case r.IsUpdateWait():
-			v.Update, _ = store.UpdateName(r.Spec.Task)
+		case r.Step.IsUpdateWait():
+			v.Update = r.Spec.Task
 		case r.IsSignalWait():
 			v.Signal = r.Spec.Task
 		}

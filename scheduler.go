@@ -306,6 +306,10 @@ var _ = bridge.Register(bridge.PublicTypeConverters[*Scheduler, Option, Call, Ru
 	SendRequest: func(ctx context.Context, s *Scheduler, req any) (store.RunID, error) {
 		return s.sendRequest(ctx, req.(SignalRequest))
 	},
+	SendUpdate: func(ctx context.Context, s *Scheduler, req any) (store.RunID, Run, error) {
+		id, reply, err := s.sendUpdate(ctx, req.(SignalRequest))
+		return store.RunID(id), reply, err
+	},
 	Task:        func(name string, d *store.TaskDefaults) any { return taskWithDefaults(name, d) },
 	Defaults:    func(name string, opts any) (*store.TaskDefaults, error) { return defaultsOf(name, opts.([]RunOption)) },
 	Reconciler:  func(s *Scheduler) *reconcile.Reconciler { return componentsOf(s).reconciler },

@@ -62,16 +62,17 @@ func (sig Signal[T]) Receive(ctx context.Context, name string, opts ...StepOptio
 	if err != nil {
 		return Future[T]{err: opError(err, "signal %q", sig.name)}
 	}
-	id, err := sig.declare(ctx, f, name, opts)
+	id, err := sig.declare(ctx, f, name, false, opts)
 	if err != nil {
 		return Future[T]{err: f.NoteUndeclared(ctx, opError(err, "signal %q", sig.name))}
 	}
 	return Future[T]{client: f.client, id: id}
 }
 
-func (sig Signal[T]) declare(ctx context.Context, f *workflowAttempt, name string, opts []StepOption) (RunID, error) {
+// declare adds the step that waits for the signal, or for the update of the same name.
+func (sig Signal[T]) declare(ctx context.Context, f *workflowAttempt, name string, update bool, opts []StepOption) (RunID, error) {
 	o := newStepSettings(opts)
-	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape}
+	o.step.Kind, o.step.More = store.StepSignal, &store.StepMore{Shape: sig.shape, Update: update}
 	n, spec, err := f.newStep(ctx, name, Call{settings: newSettings(sig.name).with(o.run)}, o)
 	if err != nil {
 		return RunID{}, err
@@ -232,7 +233,7 @@ func encodeSignal(ctx context.Context, c Client, id RunID, value []byte) ([]byte
 	return worker.Seal(ctx, c.Codec(), run, value)
 }
 
-// A SignalRequest sends an untyped signal or update to an existing or new run. Exactly
+// A SignalRequest sends an untyped signal to an existing or new run. Exactly
 // one of Run and Start is set.
 type SignalRequest struct {
 	Run   RunID // see [Signal.Send]
@@ -271,9 +272,6 @@ func (s *Scheduler) SendSignal(ctx context.Context, req SignalRequest) (RunID, e
 }
 
 func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id store.RunID, err error) {
-	if update, ok := store.UpdateName(req.Name); ok {
-		return id, fmt.Errorf("the name is reserved for update %q, which must be called instead: %w", update, ErrInvalid)
-	}
 	start, err := s.prepareSignal(ctx, req)
 	if err != nil {
 		return id, err
@@ -358,8 +356,7 @@ func unreadSignals(r *store.Run) (list []UnreadSignal) {
 			s.Value = nil
 		}
 		budget -= len(s.Value)
-		name, update := store.UpdateName(s.Name)
-		list = append(list, UnreadSignal{name, s.Value, s.By, timeFromNanos(s.At), i >= len(r.Steps().Signals), update})
+		list = append(list, UnreadSignal{s.Name, s.Value, s.By, timeFromNanos(s.At), i >= len(r.Steps().Signals), s.Request != 0})
 	}
 	return list
 }

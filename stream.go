@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -161,7 +162,7 @@ func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, erro
 		return items
 	}
 	return func(yield func(T, error) bool) {
-		resume := x.PauseHeartbeat()
+		resume := workerbridge.PauseHeartbeat(x)
 		defer func() { resume() }()
 		for item, err := range items {
 			resume()
@@ -169,7 +170,7 @@ func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, erro
 			if !yield(item, err) {
 				return
 			}
-			resume = x.PauseHeartbeat()
+			resume = workerbridge.PauseHeartbeat(x)
 		}
 	}
 }

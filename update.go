@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -59,11 +60,11 @@ func (u Update[In, Out]) Receive(ctx context.Context, name string, opts ...StepO
 	}
 
 	var id RunID
-	if err = runspec.CheckUpdateName(u.name); err == nil {
+	if err = runspec.CheckName("update name", u.name); err == nil {
 		err = f.RequireLevel(ctx, format.Updates.Level(), "receiving a workflow update")
 	}
 	if err == nil {
-		id, err = Signal[In]{name: store.UpdateSignal(u.name), shape: u.shape, exact: u.exact}.declare(ctx, f, name, opts)
+		id, err = Signal[In]{name: u.name, shape: u.shape, exact: u.exact}.declare(ctx, f, name, true, opts)
 	}
 	if err != nil {
 		return Future[Request[In, Out]]{err: f.NoteUndeclared(ctx, opError(err, "update %q", u.name))}
@@ -92,8 +93,9 @@ func (u Update[In, Out]) WithKey(key string) Update[In, Out] {
 // is not recorded, so a workflow should make it inside a [Step] and with a key.
 //
 // Errors: [ErrRejected]; [ErrRunEnded]; [ErrNotFound]; [ErrInvalid] if the workflow
-// cannot decode in, or is the caller; [ErrConflict] if 1,000 requests are waiting for a
-// reply; [ErrFormatLevel]; the common write errors listed in the package documentation.
+// cannot decode in or is the caller, or if c neither is nor embeds a [Scheduler] or a
+// client of package remote or schedulertest; [ErrConflict] if 1,000 requests are waiting for
+// a reply; [ErrFormatLevel]; the common write errors listed in the package documentation.
 func (u Update[In, Out]) Call(ctx context.Context, c Client, run RunID, in In) (Out, error) {
 	out, _, err := u.call(ctx, c, SignalRequest{Run: run}, in)
 	return out, err
@@ -111,11 +113,11 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 	ctx = callerContext(ctx, c)
 	req.Name, req.Key = u.name, u.key
 	req.Value, err = marshalSignal(ctx, c, in)
-	sender, ok := c.(UpdateSender)
+	sender := updateSenderOf(c)
 	switch x := worker.Current(ctx); {
 	case err != nil:
-	case !ok:
-		err = fmt.Errorf("client %T does not implement UpdateSender: %w", c, ErrInvalid)
+	case sender == nil:
+		err = fmt.Errorf("client %T does not support updates; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid)
 	case x != nil && RunID(x.ID()) == req.Run:
 		err = fmt.Errorf("a handler cannot wait for its own reply: %w", ErrInvalid)
 	default:
@@ -137,29 +139,31 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 
 // sendUpdateYielding releases a calling handler's worker slot during the call, since the
 // recipient may need it to reply.
-func sendUpdateYielding(ctx context.Context, sender UpdateSender, req SignalRequest) (RunID, Run, error) {
+func sendUpdateYielding(ctx context.Context, send updateSender, req SignalRequest) (RunID, Run, error) {
 	x := worker.Current(ctx)
 	if x == nil {
-		return sender.SendUpdate(ctx, req)
+		return send(ctx, req)
 	}
 	resume := x.Yield() //nolint:contextcheck // the pool cancels handlers with its own contexts
-	id, reply, err := sender.SendUpdate(ctx, req)
+	id, reply, err := send(ctx, req)
 	if resumeErr := resume(ctx); err == nil && resumeErr != nil {
 		err = opError(fmt.Errorf("%w: %w", ErrOutcomeUnknown, resumeErr), "update %q of run %v", req.Name, id)
 	}
 	return id, reply, err
 }
 
-// An UpdateSender is a [Client] that supports [Update.Call], as [Scheduler] and the
-// remote client do.
-type UpdateSender interface {
-	SendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error)
+type updateSender = bridge.UpdateSender[SignalRequest, RunID, Run]
+
+// updateSenderOf returns the implementation of [Update.Call] for c, or nil if it has none.
+func updateSenderOf(c Client) updateSender {
+	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
+		return local.embedded().sendUpdate
+	}
+	return bridge.UpdateSenderOf[SignalRequest, RunID, Run](c)
 }
 
-// SendUpdate sends an untyped request of the update req.Name, and waits for the reply.
-// That is the Result of the returned step. A rejection is not an error here: the step is
-// marked as Rejected. For errors, see [Update.Call] and [Update.CallOrStart].
-func (s *Scheduler) SendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {
+// sendUpdate is the [updateSender] of a scheduler's own node.
+func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {
 	ctx = callerContext(ctx, s)
 	if req.Key == "" {
 		req.Key = rand.Text()
@@ -168,14 +172,14 @@ func (s *Scheduler) SendUpdate(ctx context.Context, req SignalRequest) (recipien
 	if err != nil {
 		return RunID(id), Run{}, err
 	}
-	step, err := componentsOf(s).node.Runs.AwaitReply(ctx, id, req.Name, store.RequestID(req.Name, req.Key))
+	step, err := componentsOf(s).node.Runs.AwaitReply(ctx, id, req.Name, node.RequestID(req.Name, req.Key))
 	if err != nil {
 		return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
 	}
 	return RunID(id), s.view(step), nil
 }
 
-// sendRequest is the first half of [Scheduler.SendUpdate]. req.Key must be set.
+// sendRequest is the first half of [Scheduler.sendUpdate]. req.Key must be set.
 func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id store.RunID, err error) {
 	var task string
 	if req.Start == nil {
@@ -184,7 +188,7 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 		task = req.Start.Task()
 		defer annotate(&err, "update %q of task %q", req.Name, task)
 	}
-	if err := runspec.CheckUpdateName(req.Name); err != nil {
+	if err := runspec.CheckName("update name", req.Name); err != nil {
 		return id, err
 	}
 	start, err := s.prepareSignal(ctx, &req)
@@ -192,7 +196,7 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 		return id, err
 	}
 
-	request := store.Signal{Name: store.UpdateSignal(req.Name), Value: req.Value, Request: store.RequestID(req.Name, req.Key)}
+	request := store.Signal{Name: req.Name, Value: req.Value, Request: node.RequestID(req.Name, req.Key)}
 	id, err = componentsOf(s).node.Runs.Request(ctx, store.RunID(req.Run), task, start, request)
 	if err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrRunEnded) {
 		id = store.RunID{}
@@ -258,7 +262,7 @@ func (r *Request[In, Out]) UnmarshalJSON(data []byte) (err error) {
 }
 
 func (r *Request[In, Out]) bind(wait *store.Run) {
-	r.reply.Update, _ = store.UpdateName(wait.Spec.Task)
+	r.reply.Update = wait.Spec.Task
 	r.reply.Request, r.run = wait.Answer().Request, wait.Step.Parent
 }
 

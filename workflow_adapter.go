@@ -352,7 +352,7 @@ func stepKind(r *store.Run) string {
 	switch s := r.Step; {
 	case s.Reply() != nil:
 		return "reply"
-	case r.IsUpdateWait():
+	case r.Step.IsUpdateWait():
 		return "update"
 	case s.Marker:
 		return "marker"

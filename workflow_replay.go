@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -17,7 +18,7 @@ import (
 func Now(ctx context.Context, name string) (time.Time, error) {
 	return Step(ctx, name, func(ctx context.Context) (time.Time, error) {
 		if x := worker.Current(ctx); x != nil {
-			return x.Now().UTC(), nil
+			return workerbridge.Now(x).UTC(), nil
 		}
 		return time.Now().UTC(), nil
 	})
@@ -46,7 +47,7 @@ func (sig Signal[T]) Step(ctx context.Context, name string, run RunID, v T) erro
 	}
 
 	_, err = Step(ctx, name, func(ctx context.Context) (None, error) {
-		resume := f.attempt.PauseHeartbeat()
+		resume := workerbridge.PauseHeartbeat(f.attempt)
 		defer resume()
 		sending, cancel := f.attempt.Lasting(ctx) // the caller's deadline must not change the outcome
 		defer cancel()

@@ -70,7 +70,7 @@ func waitForStep[Out any](ctx context.Context, f *workflowAttempt, id RunID) (ou
 	if out, err = decodeResult[Out](value); err != nil {
 		return out, f.abortUndecodable(r.Step.Name, err)
 	}
-	if r.IsUpdateWait() {
+	if r.Step.IsUpdateWait() {
 		out = bindRequest(out, r)
 	}
 	return out, nil

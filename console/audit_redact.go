@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // filterTerm matches one name=value pair in the run filter recorded with an audit
@@ -27,11 +25,8 @@ func redactEvent(q *apiRequest, e scheduler.Event) scheduler.Event {
 
 	// Redact a signal's value under two task names: the receiving run's, and the
 	// signal's own (e.Detail), which is the task of the step that returns the value.
-	value, waitTask := json.RawMessage(e.Value), e.Detail
-	if e.Action == message.AuditUpdate {
-		waitTask = store.UpdateSignal(e.Detail)
-	}
-	for _, task := range []string{e.Task, waitTask} {
+	value := json.RawMessage(e.Value)
+	for _, task := range []string{e.Task, e.Detail} {
 		if len(value) > 0 {
 			_, value = q.payloads(&scheduler.Run{Task: task, Queue: e.Queue, Tenant: e.Tenant, Schedule: e.Schedule, Result: value})
 		}

@@ -24,7 +24,7 @@ type UpdateReply struct {
 
 func (h *runHTTPHandler) update(q *apiRequest, in updateInput) (UpdateReply, error) {
 	req := scheduler.SignalRequest{Run: in.ID, Name: in.Name, Value: withApprover(in.Value, q.user), Key: q.signalKey()}
-	_, step, err := h.sched.SendUpdate(q.ctx(), req)
+	_, step, err := internals.SendUpdate(q.ctx(), h.sched, req)
 	if err != nil {
 		return UpdateReply{}, err
 	}

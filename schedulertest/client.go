@@ -21,8 +21,11 @@ import (
 //
 // It is backed by an in-memory scheduler without workers, so it rejects the same calls
 // with the same errors, and applies [scheduler.Unique] and [scheduler.Debounce].
+// [scheduler.Update.Call] adds its request to the run's UnreadSignals, and then returns
+// [scheduler.ErrInvalid], since nothing would reply.
 type Client struct {
 	lookupProvider
+	updateProvider
 
 	tb      testing.TB
 	sched   *scheduler.Scheduler
@@ -36,8 +39,9 @@ type Client struct {
 var (
 	_ scheduler.Client       = (*Client)(nil)
 	_ scheduler.SignalSender = (*Client)(nil)
-	_ scheduler.UpdateSender = (*Client)(nil)
 )
+
+type updateProvider = bridge.UpdateProvider
 
 // NewClient returns a client that is closed when the test ends.
 //
@@ -60,7 +64,9 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 
 	anyTask := slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithTasks" && o.Usual })
 	lookup := bridge.ProvideLookup[scheduler.Run](recordedLookup{internals.Lookup(s), s})
-	return &Client{lookupProvider: lookup, tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
+	c := &Client{lookupProvider: lookup, tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
+	c.updateProvider = bridge.ProvideUpdates(c.sendUpdate)
+	return c
 }
 
 // Runs returns the runs that were enqueued, oldest first, with their inputs decoded by
@@ -160,9 +166,9 @@ func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (s
 	return id, err
 }
 
-// SendUpdate implements [scheduler.UpdateSender]. It adds the request to a recorded run's
+// sendUpdate is the client's [bridge.UpdateSender]. It adds the request to a recorded run's
 // UnreadSignals, and returns [scheduler.ErrInvalid] instead of waiting forever for a reply.
-func (c *Client) SendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
+func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
 	if req.Start != nil {
 		c.declareTasks(ctx, *req.Start)
 	}

@@ -99,9 +99,8 @@ func (f *runFinalizer) expire(e *Expire) Result {
 		// A sleep step's start deadline is its wake-up time.
 		case r.Step != nil && r.Step.Kind == StepSleep:
 			n.State, n.More.Error = Succeeded, ""
-		case r.IsUpdateWait():
-			update, _ := UpdateName(r.Spec.Task)
-			n.More.Error = "timed out waiting for update " + strconv.Quote(update)
+		case r.Step.IsUpdateWait():
+			n.More.Error = "timed out waiting for update " + strconv.Quote(r.Spec.Task)
 		case r.Step != nil && r.Step.Kind == StepSignal:
 			n.More.Error = "signal " + strconv.Quote(r.Spec.Task) + " did not come in time"
 		}

@@ -63,6 +63,8 @@ func (h *workflowStepCommandHandler) enqueueWithSignal(e *Enqueue, author *Autho
 func (h *workflowStepCommandHandler) deliver(r *Run, message Signal) Result {
 	if r.IsSignalWait() {
 		switch {
+		case r.Step.IsUpdateWait():
+			return Result{Code: CodeInvalid, Run: r.ID, Text: fmt.Sprintf("it waits for update %q, not for a signal", r.Spec.Task)}
 		case r.Spec.Task != message.Name:
 			return Result{Code: CodeInvalid, Run: r.ID, Text: fmt.Sprintf("it waits for signal %q", r.Spec.Task)}
 		case r.Answer() != nil:
@@ -76,7 +78,7 @@ func (h *workflowStepCommandHandler) deliver(r *Run, message Signal) Result {
 		return h.buffer(r, message)
 	}
 
-	step, st := h.findWait(r.ID, message.Name), r.Steps()
+	step, st := h.findWait(r.ID, &message), r.Steps()
 	switch {
 	case step == nil && st != nil && st.Ending != 0 && (!r.continuesAsNew() || r.Waits().Next.Canceled != ""): // nothing will read it
 		return Result{Code: CodeFinal, Run: r.ID, N: uint64(st.Ending)}
@@ -100,19 +102,24 @@ func (h *workflowStepCommandHandler) bypassesHandler(run, wait *Run) bool {
 // codec, so call CheckSignal with the plain value first. On success, set
 // [Signal].CheckedFor to the returned [Result].Run, so that Apply can rely on the check.
 func (s *State) CheckSignal(id RunID, name string, value []byte) Result {
+	return s.CheckMessage(id, &Signal{Name: name, Value: value})
+}
+
+// CheckMessage is [State.CheckSignal] for a signal that may carry an update.
+func (s *State) CheckMessage(id RunID, message *Signal) Result {
 	wait := s.runTable.LiveRun(id)
 	if run := wait; run != nil && !run.IsSignalWait() {
 		// Leave the check to the handler where possible, because a deploy may change
 		// the type that it expects.
-		if wait = s.steps.findWait(id, name); wait != nil && !s.steps.bypassesHandler(run, wait) {
+		if wait = s.steps.findWait(id, message); wait != nil && !s.steps.bypassesHandler(run, wait) {
 			return Result{}
 		}
 	}
 	switch {
-	case wait == nil || wait.Spec.Task != name:
-	case !wait.Step.acceptsSignal(value):
+	case wait == nil || !wait.waitsFor(message):
+	case !wait.Step.acceptsSignal(message.Value):
 		return typeMismatch(wait)
-	case wait.Step.Guard() != GuardNone && shapeCheckSuffices(value):
+	case wait.Step.Guard() != GuardNone && shapeCheckSuffices(message.Value):
 		return Result{Run: wait.ID}
 	}
 	return Result{}
@@ -141,16 +148,16 @@ func (h *workflowStepCommandHandler) buffer(r *Run, message Signal) Result {
 	return Result{}
 }
 
-// findWait returns the run's first step that waits for the named signal, or nil. It
+// findWait returns the run's first step that waits for a signal like message, or nil. It
 // returns a step with unmet dependencies only if there is no other.
-func (h *workflowStepCommandHandler) findWait(run RunID, name string) (blocked *Run) {
+func (h *workflowStepCommandHandler) findWait(run RunID, message *Signal) (blocked *Run) {
 	group := h.stepIndex.byParent[run]
 	if group == nil || group.signals == 0 {
 		return nil
 	}
 	for _, id := range group.steps {
 		step := h.stepIndex.liveStep(id)
-		if step == nil || step.Step.Kind != StepSignal || step.Spec.Task != name || step.Answer() != nil {
+		if step == nil || !step.waitsFor(message) || step.Answer() != nil {
 			continue
 		}
 		if step.Step.node.unmet == 0 {
@@ -170,7 +177,7 @@ func (f *runFinalizer) receiveBuffered(r *Run) {
 	}
 	for {
 		parent := f.runs.LiveRun(r.Step.Parent)
-		at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return o.Name == r.Spec.Task })
+		at := slices.IndexFunc(parent.Steps().Signals, func(o Signal) bool { return r.waitsFor(&o) })
 		if at < 0 {
 			return
 		}
@@ -199,6 +206,11 @@ func (f *runFinalizer) completeWait(r *Run, message Signal) {
 
 // IsSignalWait reports whether the run is a step that waits for a signal.
 func (r *Run) IsSignalWait() bool { return r.Step != nil && r.Step.Kind == StepSignal }
+
+// waitsFor reports whether the run is a step that waits for signals of message's name and kind.
+func (r *Run) waitsFor(message *Signal) bool {
+	return r.IsSignalWait() && r.Spec.Task == message.Name && r.Step.IsUpdateWait() == (message.Request != 0)
+}
 
 // Answer returns the signal that the waiting step r has received, or nil. Once the step
 // has succeeded, the signal's Value is empty: it has become the step's result.

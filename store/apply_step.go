@@ -106,7 +106,7 @@ func (h *workflowStepCommandHandler) validateSteps(r *Run, a *AddSteps, specs []
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "the ID of a step has the time of its run"}
 		case !n.Run.ID.Valid() || n.Step.Name == "" || n.Run.Unique != "" || n.Run.Debounce != nil || n.Step.When != StepNow && n.Step.Kind != StepTask:
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
-		case !n.Step.validInheritance(), !n.validContinuation(), !n.validReply():
+		case !n.Step.validInheritance(), !n.validContinuation(), !n.validUpdateRole():
 			return Result{Code: CodeInvalid, Run: n.Run.ID, Text: "no step: " + n.Step.Name}
 		case n.Step.Kind == StepTask && known != specs[n.Run.Spec] && !h.sessions.KnownTask(specs[n.Run.Spec].Task):
 			return Result{Code: CodeUnknownTask, Text: specs[n.Run.Spec].Task}

@@ -39,8 +39,12 @@ func (st *Steps) recordReplies(steps []NewStep) {
 	}
 }
 
-// validReply reports whether n, if it is a reply, is created with its result.
-func (n *NewStep) validReply() bool {
+// validUpdateRole reports whether n, if it waits for a request, is a signal wait, and if it
+// is a reply, is created with its result.
+func (n *NewStep) validUpdateRole() bool {
+	if n.Step.IsUpdateWait() && n.Step.Kind != StepSignal {
+		return false
+	}
 	return n.Step.Reply() == nil || n.Step.Kind == StepValue && n.Error == "" && n.Skipped == ""
 }
 

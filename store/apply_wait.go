@@ -132,7 +132,7 @@ func (h *workflowStepCommandHandler) updateWaitSteps(run RunID, u *WaitUpdate) {
 	}
 	for _, w := range u.Withdraw {
 		if w.Signal != nil {
-			if step := h.findWait(run, w.Signal.Name); step != nil && step.Step.node.unmet == 0 {
+			if step := h.findWait(run, w.Signal); step != nil && step.Step.node.unmet == 0 {
 				h.finalizer.receiveBuffered(step)
 			}
 		}

@@ -73,6 +73,7 @@ var features = append([]versionGatedFeature{
 	{"resuming a workflow step from its checkpoint", format.StepKeepsCheckpoint.Level(), addsNewStep(func(n *NewStep) bool { return len(n.Checkpoint) > 0 })},
 	{"StrictRetry", format.StrictRetry.Level(), addsNewStep((*NewStep).continuesStrictly)},
 	{"calling a workflow update", format.Updates.Level(), usesUpdates},
+	{"receiving a workflow update", format.Updates.Level(), addsStep((*Step).IsUpdateWait)},
 	{"replying to a workflow update", format.Updates.Level(), addsStep(func(s *Step) bool { return s.Reply() != nil })},
 	{"Debounce", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.debounces() }},
 	{"skipping duplicate runs in a batch enqueue", Level2, func(c *Command) bool { return c.Enqueue != nil && c.Enqueue.SkipDuplicates }},

@@ -45,9 +45,9 @@ func format3Records() map[string]record {
 
 	records["updated_run"] = &store.Run{
 		ID: id(1), Spec: run.Spec,
-		Step: &store.Step{Parent: id(2), Name: "s", More: &store.StepMore{Reply: &store.Reply{Update: "add", Request: 2, Rejected: true}}},
+		Step: &store.Step{Parent: id(2), Name: "s", More: &store.StepMore{Update: true, Reply: &store.Reply{Update: "add", Request: 2, Rejected: true}}},
 		More: &store.RunMore{Steps: &store.Steps{
-			Signals: []store.Signal{{Name: store.UpdateSignal("add"), Value: []byte("1"), Request: store.RequestID("add", "k")}},
+			Signals: []store.Signal{{Name: "add", Value: []byte("1"), Request: 1}},
 			Waits:   &store.Waits{Requests: &store.Requests{Open: []uint64{1}, Closed: []store.ClosedRequest{{ID: 2, Reply: id(3), Undecodable: true}}}},
 		}},
 	}

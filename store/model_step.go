@@ -170,7 +170,8 @@ type Signal struct {
 	// value; see [State.CheckSignal].
 	CheckedFor RunID `msg:"wc,omitzero"`
 
-	// Request is the [RequestID] of a signal that carries an update. It requires format level 3.
+	// Request is nonzero if the signal carries an update. It derives from the update's name
+	// and idempotency key, and requires format level 3.
 	Request uint64 `msg:"uq,omitempty"`
 }
 

@@ -1,39 +1,21 @@
 package store
 
-import (
-	"crypto/sha256"
-	"encoding/binary"
-	"slices"
-	"strings"
-)
+import "slices"
 
 // An update is a signal that expects a reply. The handler receives it in a step like
 // any signal, and stores the reply as the result of a marker step. The run only tracks
 // which requests are open, and where the replies to the others are.
 //
+// A signal and an update may have the same name. [Signal].Request marks a request, and
+// [StepMore].Update a step that waits for one.
+//
 // The records in this file require format level 3.
-
-// updatePrefix keeps update names distinct from plain signal names.
-const updatePrefix = "$update "
 
 // Limits of [Requests].
 const (
 	maxOpenRequests   = 1000
 	maxClosedRequests = 1000
 )
-
-// UpdateSignal returns the name of the signals that carry the requests of an update.
-func UpdateSignal(update string) string { return updatePrefix + update }
-
-// UpdateName reverses [UpdateSignal]. It returns any other signal's name, and false.
-func UpdateName(signal string) (name string, ok bool) { return strings.CutPrefix(signal, updatePrefix) }
-
-// RequestID returns the nonzero ID of an update's request with the given idempotency key.
-// The hash is cryptographic, because a collision would return another caller's reply.
-func RequestID(update, key string) uint64 {
-	sum := sha256.Sum256([]byte(update + "\x00" + key))
-	return max(binary.BigEndian.Uint64(sum[:]), 1)
-}
 
 // Requests tracks the updates that a run has accepted. It passes to the run's successor
 // on continue-as-new, and is immutable.
@@ -67,10 +49,8 @@ func (s *Step) Reply() *Reply {
 	return s.More.Reply
 }
 
-// IsUpdateWait reports whether the run is a step that waits for an update's request.
-func (r *Run) IsUpdateWait() bool {
-	return r.IsSignalWait() && strings.HasPrefix(r.Spec.Task, updatePrefix)
-}
+// IsUpdateWait reports whether the step waits for an update's request. s may be nil.
+func (s *Step) IsUpdateWait() bool { return s != nil && s.More != nil && s.More.Update }
 
 // HasEnded reports whether the run's outcome is decided, and no successor will continue
 // its work. Only a manual retry can then execute its handler again.

@@ -193,6 +193,8 @@ type StepMore struct {
 	// execution that the step continues.
 	Due   int64 `msg:"cd,omitempty"`
 	EndBy int64 `msg:"ce,omitempty"`
+	// Update is set on a [StepSignal] that waits for an update's request, not for a plain signal.
+	Update bool `msg:"uw,omitempty"`
 	// Reply is set on the marker that holds the reply to an update.
 	Reply *Reply `msg:"ur,omitempty"`
 }

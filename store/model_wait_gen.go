@@ -658,8 +658,8 @@ func (z SignalVerdict) Msgsize() (s int) {
 func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Shape == "" {
 		zb0001Len--
@@ -717,12 +717,16 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Reply == nil {
+	if z.Update == false {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Reply == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -825,6 +829,11 @@ func (z *StepMore) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.EndBy)
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "uw"
+			o = append(o, 0xa2, 0x75, 0x77)
+			o = msgp.AppendBool(o, z.Update)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "ur"
 			o = append(o, 0xa2, 0x75, 0x72)
 			if z.Reply == nil {
@@ -1013,6 +1022,12 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "EndBy")
 				return
 			}
+		case "uw":
+			z.Update, bts, err = msgp.ReadBoolBytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Update")
+				return
+			}
 		case "ur":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -1044,7 +1059,7 @@ func (z *StepMore) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *StepMore) Msgsize() (s int) {
-	s = 1 + 2 + msgp.StringPrefixSize + len(z.Shape) + 2 + msgp.Int64Size + 2 + z.Replaces.Msgsize() + 2 + msgp.ArrayHeaderSize
+	s = 3 + 2 + msgp.StringPrefixSize + len(z.Shape) + 2 + msgp.Int64Size + 2 + z.Replaces.Msgsize() + 2 + msgp.ArrayHeaderSize
 	for za0001 := range z.Positions {
 		s += 1 + 2 + msgp.StringPrefixSize + len(z.Positions[za0001].Sequence) + 2 + msgp.Uint32Size
 	}
@@ -1054,7 +1069,7 @@ func (z *StepMore) Msgsize() (s int) {
 	} else {
 		s += z.Inherited.Msgsize()
 	}
-	s += 3 + msgp.ArrayHeaderSize + (len(z.AfterFailures) * (msgp.Uint32Size)) + 3 + z.Winner.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3
+	s += 3 + msgp.ArrayHeaderSize + (len(z.AfterFailures) * (msgp.Uint32Size)) + 3 + z.Winner.Msgsize() + 3 + msgp.Int64Size + 3 + msgp.Int64Size + 3 + msgp.BoolSize + 3
 	if z.Reply == nil {
 		s += msgp.NilSize
 	} else {

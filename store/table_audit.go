@@ -103,9 +103,7 @@ func (c *Command) isRoutine() bool {
 }
 
 func (n *Change) setSignal(signal *Signal, to *Run) {
-	if n.Detail = signal.Name; n.Action == auditUpdate {
-		n.Detail, _ = UpdateName(signal.Name)
-	}
+	n.Detail = signal.Name
 	if n.ValueOmitted = to == nil || len(signal.Value) > maxAuditValue; n.ValueOmitted {
 		return
 	}

@@ -22,25 +22,32 @@ type stepIndex struct {
 	revokedBySession map[uint64]int               // number of entries in revoked
 	leasesForOwner   map[RunID][]RevokedLease     // left by finished steps for their owners; empty between commands
 
-	shapes map[string]*StepMore // see internShape
+	shapes map[waitType]*StepMore // see internShape
 }
 
 var maxSharedShapes = threshold.New(256, 1)
 
-// internShape returns a shared copy of m if only m.Shape (a signal's expected type) is
-// set, and otherwise m. This saves memory when many steps wait for the same signal.
+// A waitType holds the fields of [StepMore] that describe what a signal wait expects.
+type waitType struct {
+	shape  string
+	update bool
+}
+
+// internShape returns a shared copy of m if only its [waitType] is set, and otherwise m.
+// This saves memory when many steps wait for the same signal.
 func (s *stepIndex) internShape(m *StepMore) *StepMore {
-	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape}) {
+	if m == nil || m.Shape == "" || !reflect.DeepEqual(m, &StepMore{Shape: m.Shape, Update: m.Update}) {
 		return m
 	}
-	if shared := s.shapes[m.Shape]; shared != nil {
+	key := waitType{m.Shape, m.Update}
+	if shared := s.shapes[key]; shared != nil {
 		return shared
 	}
 	if s.shapes == nil || len(s.shapes) >= maxSharedShapes.Get() {
-		s.shapes = make(map[string]*StepMore)
+		s.shapes = make(map[waitType]*StepMore)
 	}
-	m = &StepMore{Shape: m.Shape} // the command may still belong to its caller
-	s.shapes[m.Shape] = m
+	m = &StepMore{Shape: m.Shape, Update: m.Update} // the command may still belong to its caller
+	s.shapes[key] = m
 	return m
 }
 

@@ -72,7 +72,7 @@ type batchItem[In, Out any] struct {
 func (b *Batch[In, Out]) Do(ctx context.Context, in In) (Out, error) {
 	m := &batchItem[In, Out]{x: Current(ctx), in: in}
 	m.x.endPreparing(ctx)
-	resume := m.x.PauseHeartbeat() // while the batch collects
+	resume := m.x.pauseHeartbeat() // while the batch collects
 	defer resume()
 	g := b.join(m)
 	if g == nil {

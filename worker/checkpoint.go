@@ -22,7 +22,7 @@ import (
 // the handler's context is canceled for another reason, Checkpoint keeps working for
 // Config.Grace.
 func (x *Execution) Checkpoint(v any) error {
-	resume := x.PauseHeartbeat()
+	resume := x.pauseHeartbeat()
 	defer resume()
 	plain, err := json.Marshal(v)
 	data := plain

@@ -214,9 +214,6 @@ func (x *Execution) String() string { return fmt.Sprintf("run %v, attempt %d", x
 // Due returns the attempt's due time on the local wall clock.
 func (x *Execution) Due() time.Time { return time.Unix(0, x.started.wall-(x.started.at-x.due)) }
 
-// Now returns the time on the wall clock of [Config].Now.
-func (x *Execution) Now() time.Time { return time.Unix(0, x.pool.now().wall) }
-
 // maxNote limits a progress note, in bytes.
 const maxNote = 1 << 10
 

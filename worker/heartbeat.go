@@ -66,9 +66,9 @@ func (x *Execution) beat() {
 	}
 }
 
-// PauseHeartbeat suspends the attempt's heartbeat timeout, if any, while the handler
+// pauseHeartbeat suspends the attempt's heartbeat timeout, if any, while the handler
 // waits for the scheduler. Call resume once; it counts as progress.
-func (x *Execution) PauseHeartbeat() (resume func()) {
+func (x *Execution) pauseHeartbeat() (resume func()) {
 	if x == nil || x.heartbeat == nil {
 		return func() {}
 	}

@@ -60,7 +60,7 @@ type streamWriter struct {
 //
 // An item without a Step is skipped if a replayed handler has appended it before.
 func (x *Execution) Append(ctx context.Context, item store.StreamItem) error {
-	resume := x.PauseHeartbeat()
+	resume := x.pauseHeartbeat()
 	defer resume()
 	s := &x.pool.streams
 	if err := s.checkSupported(ctx, x); err != nil {

@@ -52,7 +52,7 @@ func (x *Execution) yield() (resume func(ctx context.Context) error, over bool) 
 	p.yieldSlotLocked(x, now)
 
 	var once sync.Once
-	resumeHeartbeat := x.PauseHeartbeat()
+	resumeHeartbeat := x.pauseHeartbeat()
 	return func(ctx context.Context) (err error) {
 		once.Do(func() {
 			defer resumeHeartbeat()

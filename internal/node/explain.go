@@ -219,7 +219,7 @@ func (r *RunService) dependencyReason(run *store.Run) string {
 	case steps != nil && len(steps.Awaits) > 0:
 		return fmt.Sprintf(message.WaitingFor, description)
 	case run.Step.Kind == store.StepSignal && first == nil:
-		return describeSignal(message.WaitingForSignal, message.WaitingForUpdate, run.Spec.Task)
+		return describeSignal(message.WaitingForSignal, message.WaitingForUpdate, nameOfWait(run))
 	case run.Answer() != nil:
 		return fmt.Sprintf(message.SignalReceived, cmp.Or(run.Answer().By, "an unnamed sender"), description)
 	case run.Step.Kind == store.StepSleep:
@@ -236,7 +236,7 @@ func describeSteps(first *store.Run, more int) string {
 	if first != nil {
 		description, retryNote = fmt.Sprintf(message.NamedStep, first.Step.Name), retryReason(first)
 		if first.Step.Kind == store.StepSignal {
-			description = describeSignal(message.NamedSignal, message.NamedUpdate, first.Spec.Task)
+			description = describeSignal(message.NamedSignal, message.NamedUpdate, nameOfWait(first))
 		}
 	}
 	if more > 0 {
@@ -267,13 +267,15 @@ func (r *RunService) unreadSignalReason(run *store.Run) string {
 		return ""
 	}
 
-	awaited := make(map[string]bool) // includes waits still blocked by dependencies
+	awaited := make(map[signalName]bool) // includes waits still blocked by dependencies
 	for step := range r.liveSteps(run.ID) {
-		awaited[step.Spec.Task] = awaited[step.Spec.Task] || step.Step.Kind == store.StepSignal
+		if step.IsSignalWait() {
+			awaited[nameOfWait(step)] = true
+		}
 	}
 	for _, signal := range run.Steps().Signals {
-		if !awaited[signal.Name] {
-			return "; " + describeSignal(message.UnreadSignal, message.UnreadUpdate, signal.Name)
+		if name := nameOfSignal(&signal); !awaited[name] {
+			return "; " + describeSignal(message.UnreadSignal, message.UnreadUpdate, name)
 		}
 	}
 	return ""
@@ -283,7 +285,7 @@ func (r *RunService) unreadSignalReason(run *store.Run) string {
 // It checks the given run first, and then that run's steps.
 func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 	open := func(step *store.Run) bool {
-		return step.Step.Kind == store.StepSignal && !step.IsUpdateWait() && !step.State.Final() && step.Answer() == nil
+		return step.Step.Kind == store.StepSignal && !step.Step.IsUpdateWait() && !step.State.Final() && step.Answer() == nil
 	}
 	if run.Step != nil && open(run) {
 		return run.ID

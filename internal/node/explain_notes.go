@@ -50,18 +50,27 @@ func signalNotes(run *store.Run) (notes string) {
 		notes += fmt.Sprintf("; "+message.RunContinued, w.ContinuedAs)
 	}
 	if st := run.Steps(); st != nil && len(st.Signals) > 0 && run.State.Final() && !run.IsSignalWait() {
-		notes += "; " + describeSignal(message.SignalNeverRead, message.UpdateNeverRead, st.Signals[0].Name)
+		notes += "; " + describeSignal(message.SignalNeverRead, message.UpdateNeverRead, nameOfSignal(&st.Signals[0]))
 	}
 	if n := len(w.Rejected); n > 0 {
-		notes += "; " + describeSignal(message.SignalSetAside, message.UpdateSetAside, w.Rejected[n-1].Name)
+		notes += "; " + describeSignal(message.SignalSetAside, message.UpdateSetAside, nameOfSignal(&w.Rejected[n-1]))
 	}
 	return notes
 }
 
-// describeSignal formats a message about the named signal, or about the update that it carries.
-func describeSignal(signalFormat, updateFormat, signal string) string {
-	if update, ok := store.UpdateName(signal); ok {
-		return fmt.Sprintf(updateFormat, update)
+// A signalName identifies a type of signal or update, which may share a name.
+type signalName struct {
+	name   string
+	update bool
+}
+
+func nameOfSignal(s *store.Signal) signalName { return signalName{s.Name, s.Request != 0} }
+func nameOfWait(r *store.Run) signalName      { return signalName{r.Spec.Task, r.Step.IsUpdateWait()} }
+
+// describeSignal formats a message about a signal or an update.
+func describeSignal(signalFormat, updateFormat string, signal signalName) string {
+	if signal.update {
+		return fmt.Sprintf(updateFormat, signal.name)
 	}
-	return fmt.Sprintf(signalFormat, signal)
+	return fmt.Sprintf(signalFormat, signal.name)
 }

@@ -108,7 +108,9 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 	var res store.Result
 	if run := r.inMemory(id); run != nil && !run.HasReceived(signal) {
 		if value, err := worker.Open(ctx, r.codec, run, signal.Value); err == nil {
-			r.replica.View(func(st *store.State) { res = st.CheckSignal(id, signal.Name, value) })
+			plain := *signal
+			plain.Value = value
+			r.replica.View(func(st *store.State) { res = st.CheckMessage(id, &plain) })
 		}
 	}
 	if res.Code != store.OK {

@@ -2,6 +2,8 @@ package node
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 
@@ -17,6 +19,14 @@ var (
 	// ErrNoReplyYet means that a run accepted a request, and the wait for the reply failed.
 	ErrNoReplyYet = fmt.Errorf("the request was accepted and has no reply yet: %w", cluster.ErrOutcomeUnknown)
 )
+
+// RequestID returns the nonzero ID of an update's request with the given idempotency key.
+// The hash is cryptographic, because a collision would return another caller's reply. It
+// is a storage format.
+func RequestID(update, key string) uint64 {
+	sum := sha256.Sum256([]byte(update + "\x00" + key))
+	return max(binary.BigEndian.Uint64(sum[:]), 1)
+}
 
 // Request sends the request of an update, and returns the ID of its recipient. If start
 // is not nil, it replaces id, as in [RunService.SignalOrStart].
@@ -118,10 +128,12 @@ func (r *RunService) findForgottenReply(run *store.Run, update string, request u
 		return nil, nil
 	}
 	records, err := retryplan.AppendRecords(nil, r.Find, run, retryplan.ReplyName(update, request))
-	if len(records) == 0 {
-		return nil, err
+	for _, step := range records {
+		if step.Step.Reply() != nil { // the handler may give any step that name
+			return step, nil
+		}
 	}
-	return records[0], nil
+	return nil, err
 }
 
 // hasForgottenReply reports whether signal repeats a request that run id has replied to,
@@ -137,7 +149,6 @@ func (r *RunService) hasForgottenReply(ctx context.Context, id store.RunID, sign
 	if err != nil {
 		return false, err
 	}
-	update, _ := store.UpdateName(signal.Name)
-	reply, err := r.findForgottenReply(run, update, signal.Request)
+	reply, err := r.findForgottenReply(run, signal.Name, signal.Request)
 	return reply != nil, err
 }

@@ -52,14 +52,6 @@ func CheckUnreservedName(what, name string) error {
 	return CheckName(what, name)
 }
 
-// CheckUpdateName is [CheckName] for an update, whose name gets a prefix when it is stored.
-func CheckUpdateName(name string) error {
-	if limit := maxName - len(store.UpdateSignal("")); len(name) > limit {
-		return fmt.Errorf("update name of %d bytes is longer than %d: %w", len(name), limit, store.ErrInvalid)
-	}
-	return CheckName("update name", name)
-}
-
 // CheckRequirements checks that a run's labels, resources and start deadline are in
 // canonical form, so that equal requirements have equal encodings.
 func CheckRequirements(spec *store.Spec) (err error) {

@@ -132,7 +132,7 @@ func (t *StepTracker) inMemoryTimeout(runs []*store.Run) time.Duration {
 
 func (t *StepTracker) mayFinishSoon(r *store.Run) bool {
 	// Requests tend to come in bursts, and their callers would wait for each replay.
-	if r.IsUpdateWait() {
+	if r.Step.IsUpdateWait() {
 		return t.replied.Load()
 	}
 	return r.Step.Kind == store.StepTask || r.Step.Kind == store.StepSleep && r.Spec.ExpireAfter <= int64(suspendAfter)

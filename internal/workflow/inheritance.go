@@ -125,7 +125,7 @@ func (h *stepInheritance) inheritOutcome(ctx context.Context, step *store.Step, 
 		return nil
 	}
 	r, err := h.find(ctx, step.Name, found)
-	if r == nil || r.Step.Kind != step.Kind || r.Spec.Task != spec.Task {
+	if r == nil || !sameKind(r.Step, step) || r.Spec.Task != spec.Task {
 		return err
 	}
 	received := r.State == store.Succeeded && r.Answer() != nil

@@ -20,6 +20,9 @@ func (t *StepTracker) Reply(ctx context.Context, reply store.Reply, result []byt
 		if errors.Is(err, store.ErrDuplicate) {
 			return fmt.Errorf("the request already has a reply: %w", store.ErrDuplicate)
 		}
+		if err == nil && found.record != nil && found.record.Step.Reply() == nil {
+			return mismatchErrorf("step %q was declared by the handler, but the current code needs its name for a reply", name)
+		}
 		if err != nil || found.record != nil {
 			return err
 		}

@@ -36,9 +36,12 @@ func (t *StepTracker) prepareRerunLocked(ctx context.Context, n *store.NewStep, 
 	return t.inheritance.inheritOutcome(ctx, &n.Step, spec, found)
 }
 
+// sameKind reports whether step b can take over the outcome or the progress of step a.
+func sameKind(a, b *store.Step) bool { return a.Kind == b.Kind && a.IsUpdateWait() == b.IsUpdateWait() }
+
 // resumeLocked makes the new step n continue its previous execution r.
 func (t *StepTracker) resumeLocked(ctx context.Context, n *store.NewStep, r *store.Run) error {
-	if r.More == nil || r.Step.Kind != n.Step.Kind {
+	if r.More == nil || !sameKind(r.Step, &n.Step) {
 		return nil
 	}
 	strict := retryplan.IsStrict(t.run, r)

@@ -122,7 +122,9 @@ func (s *signalWaiterSet) renew(w *signalWaiter) { w.index = len(s.all) }
 
 // withdrawOlder withdraws the abandoned waits that would take a signal ahead of w.
 func (s *signalWaiterSet) withdrawOlder(w *signalWaiter) {
-	s.withdrawAbandoned(func(old *signalWaiter) bool { return old.spec.Task == w.spec.Task && old.abandonedAt <= w.index })
+	s.withdrawAbandoned(func(old *signalWaiter) bool {
+		return old.spec.Task == w.spec.Task && old.template.Step.IsUpdateWait() == w.template.Step.IsUpdateWait() && old.abandonedAt <= w.index
+	})
 }
 
 // withdrawScope withdraws the abandoned waits of an inline step that has returned,

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/telemetry"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -130,6 +131,9 @@ func (t *StepTracker) declareLocked(ctx context.Context, n store.NewStep, spec *
 	if r := found.record; r != nil {
 		if r.Spec.Task != spec.Task {
 			return found, mismatchErrorf("step %q was a run of task %q, but the current code declares task %q", n.Step.Name, r.Spec.Task, spec.Task)
+		}
+		if r.Step.IsUpdateWait() != n.Step.IsUpdateWait() {
+			return found, mismatchErrorf("step %q waits for update %q in only one of the recorded run and the current code", n.Step.Name, spec.Task)
 		}
 		t.history.noteRepeatedNeeds(r, n.Step.Needs, t.declared)
 		return found, nil
@@ -280,7 +284,7 @@ func (t *StepTracker) withLock(ctx context.Context, do func(logCtx context.Conte
 func (t *StepTracker) locked(ctx context.Context, do func(logCtx context.Context) error) error {
 	return t.Check(ctx, func() error {
 		defer t.order.beginCall()()
-		defer t.attempt.PauseHeartbeat()()
+		defer workerbridge.PauseHeartbeat(t.attempt)()
 		group := t.goroutines.group()
 		group.Pause()
 		defer group.Resume()

@@ -90,6 +90,10 @@ func (g *Generator) newStep(run store.RunID, known []store.RunID) store.NewStep 
 	if g.Level >= format.Updates.Level() && n.Step.Kind == store.StepValue && n.Error == "" && g.oneIn(2) {
 		n.Step.More = &store.StepMore{Reply: &store.Reply{Update: "add", Request: 1 + g.rng.Uint64N(3)}}
 	}
+	if g.Level >= format.Updates.Level() && n.Step.Kind == store.StepSignal && g.oneIn(2) {
+		n.Step.More = n.Step.More.Clone()
+		n.Step.More.Update = true
+	}
 	return n
 }
 

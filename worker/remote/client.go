@@ -35,6 +35,7 @@ import (
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
 	lookupProvider
+	updateProvider
 
 	nodes       *failoverConn
 	ids         *node.IDGenerator
@@ -58,6 +59,7 @@ func NewClient(cfg Config) (*Client, error) {
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
 	c.lookupProvider = bridge.ProvideLookup[scheduler.Run](lookupClient{nodes})
+	c.updateProvider = bridge.ProvideUpdates(c.sendUpdate)
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))
 	}

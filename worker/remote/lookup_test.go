@@ -34,3 +34,27 @@ func TestLookup_UsesCodecAndExistingPermissions(t *testing.T) {
 		return nil
 	}))
 }
+
+func TestUpdate_UsesExistingPermissions(t *testing.T) {
+	var accesses apitest.LineRecorder
+	withNode(t, func(t *testing.T, w *fixture) {
+		ask := scheduler.NewUpdate[int, string]("ask")
+		w.startWorker(w.config("worker"), scheduler.WithHandler(echo, func(ctx context.Context, in string) (string, error) {
+			req, err := ask.Receive(ctx, "question").Wait(ctx)
+			if err != nil {
+				return "", err
+			}
+			return in, req.Reply(ctx, in, nil)
+		}))
+		wrapped := struct{ *remote.Client }{w.clientWith(w.config("client"))}
+		reply, _, err := ask.CallOrStart(apitest.Context(t), wrapped, echo.With("answer", scheduler.Unique("k")), 1)
+		apitest.NoError(t, err)
+		apitest.WantEqual(t, "reply", reply, "answer")
+		apitest.WantLines(t, "accesses", accesses.Take(), "Signal []", "Signal ["+echo.Name()+"]", "Await []")
+	}, remote.Authorize(func(_ context.Context, a remote.Access) error {
+		if a.Worker == "" {
+			accesses.Add("%s %v", a.Method, a.Tasks)
+		}
+		return nil
+	}))
+}

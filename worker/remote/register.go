@@ -51,7 +51,7 @@ type ServerOption func(*service)
 
 // An Access describes a request to authorize.
 type Access struct {
-	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; WorkflowUpdates service: Update, AwaitReply; Streams service: AppendItems, ReadStream; Declarations service: Declare
+	Method string   // Workers service: Open, Work, Report, Checkpoint, Say, Wait, Steps, Close; Runs service: Enqueue, Get, Await, List, Cancel, Signal, Logs; RunUpdates service: Reschedule; Streams service: AppendItems, ReadStream; Declarations service: Declare
 	Worker string   // worker name; "" for a client
 	Tasks  []string // tasks that the worker executes, or that the request enqueues or schedules
 }
@@ -62,6 +62,7 @@ type Access struct {
 // authorized under the name of the worker that opened it. Default: allow all.
 //
 // [scheduler.Task.Find] is authorized as List, and [scheduler.Watch] as Get.
+// [scheduler.Update.Call] is authorized as Signal, and its wait for the reply as Await.
 //
 // Permission to Open includes registering the defaults of the worker's tasks. With this
 // option, workers cannot declare schedules or queues unless [AuthorizeDeclarations] is set.

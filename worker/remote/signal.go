@@ -101,12 +101,14 @@ func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.Signal
 	return &pb.SignalResponse{Run: id[:]}, nil
 }
 
+// readSignal decodes a signal or an update's request. It authorizes both as Signal, so
+// that existing policies cover updates.
 func (r runsServer) readSignal(ctx context.Context, q *pb.SignalRequest) (scheduler.SignalRequest, error) {
 	req := scheduler.SignalRequest{Run: scheduler.RunID(runID(q.Run)), Name: q.Name, Value: q.Value}
 	if q.Extended != nil {
 		req.Name, req.Key = q.Extended.Name, q.Extended.Key
 	}
-	if err := r.admit(ctx, ""); err != nil || len(q.Extended.GetStart()) == 0 {
+	if err := r.admitAs(ctx, Access{Method: "Signal"}); err != nil || len(q.Extended.GetStart()) == 0 {
 		return req, err
 	}
 
@@ -122,5 +124,5 @@ func (r runsServer) readSignal(ctx context.Context, q *pb.SignalRequest) (schedu
 		return req, err
 	}
 	req.Start = new(root.Call(spec, &e.Runs[0]))
-	return req, r.admit(ctx, "", tasks...)
+	return req, r.admitAs(ctx, Access{Method: "Signal", Tasks: tasks})
 }

@@ -12,19 +12,18 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
-	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-var _ scheduler.UpdateSender = (*Client)(nil)
+type updateProvider = bridge.UpdateProvider
 
-// SendUpdate sends a request and waits for its reply; see [scheduler.Scheduler.SendUpdate].
+// sendUpdate is the client's [bridge.UpdateSender].
 // It retries on other nodes without delivering the request twice, even if req.Key is
 // empty. With req.Start, it returns [scheduler.ErrOutcomeUnknown] rather than repeat a
 // try that may have taken effect.
-func (c *Client) SendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
-	ctx = c.member.BatchContext(ctx)
+func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
 	req.Key = cmp.Or(req.Key, rand.Text())
 	q, err := c.signalRequest(ctx, &req)
 	if err != nil {
@@ -103,12 +102,12 @@ func (u updateServer) Update(ctx context.Context, q *pb.SignalRequest) (*pb.Upda
 }
 
 func (u updateServer) AwaitReply(ctx context.Context, q *pb.AwaitReplyRequest) (*pb.AwaitReplyResponse, error) {
-	if err := u.admit(ctx, ""); err != nil {
+	if err := u.admitAs(ctx, Access{Method: "Await"}); err != nil {
 		return nil, statusOf(err)
 	}
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
-	step, err := u.node.Runs.AwaitReply(waiting, runID(q.Run), q.Name, store.RequestID(q.Name, q.Key))
+	step, err := u.node.Runs.AwaitReply(waiting, runID(q.Run), q.Name, node.RequestID(q.Name, q.Key))
 	if errors.Is(err, node.ErrNoReplyYet) && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.AwaitReplyResponse), nil // the client polls again
 	}

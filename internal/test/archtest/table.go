@@ -39,7 +39,7 @@ var Escapement = ImportPolicy{
 		// The public API.
 		{Path: ".", May: []string{
 			"internal/backup", "internal/backup/crypt", "internal/node", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
-			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid", "internal/typederr",
+			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid", "internal/typederr", "internal/workerbridge",
 		}},
 
 		// The node wires the components together.
@@ -53,7 +53,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
-		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr"}},
+		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge"}},
 
 		// Pure cores.
 		{Path: "engine", Pure: true},
@@ -80,7 +80,8 @@ var Escapement = ImportPolicy{
 		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry"}},
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
-		{Path: "worker", May: []string{"store", "internal/typederr", "internal/runlog", "internal/telemetry"}},
+		{Path: "internal/workerbridge"},
+		{Path: "worker", May: []string{"store", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
 		{Path: "internal/backup/archive", May: []string{"store", "store/frames", "internal/backup/crypt"}},

@@ -15,7 +15,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/schedulertest"
-	"github.com/escapement-go/scheduler/store"
 )
 
 // A tillOrder adds to a till's total, and then selects what the workflow does.
@@ -302,10 +301,9 @@ func TestUpdate_RejectsBadRequests(t *testing.T) {
 		apitest.WantErr(t.T, "buffered wrong type", apitest.ErrOf(wrongType.Call(t.Context(), t.c, id, "x")), scheduler.ErrInvalid)
 		t.wantResult(slow, 0)
 
-		for _, name := range []string{"", strings.Repeat("n", 250)} {
+		for _, name := range []string{"", strings.Repeat("n", 256)} {
 			apitest.WantErr(t.T, "bad name", apitest.ErrOf(scheduler.NewUpdate[int, int](name).Call(t.Context(), t.c, id, 1)), scheduler.ErrInvalid)
 		}
-		apitest.WantErr(t.T, "reserved name", t.c.Signal(t.Context(), id, store.UpdateSignal("ring"), []byte("{}")), scheduler.ErrInvalid)
 		apitest.NoError(t.T, scheduler.NewSignal[tillOrder]("ring").Send(t.Context(), t.c, id, tillOrder{Add: 100}))
 
 		t.want(id, "a", tillOrder{Add: 1}, 1)
@@ -313,6 +311,7 @@ func TestUpdate_RejectsBadRequests(t *testing.T) {
 		wait := apitest.Steps(t.T, t.s, id)["order 2"]
 		apitest.WantEqual(t.T, "wait", []string{wait.StepKind, wait.Update, wait.Signal}, []string{"update", "ring", ""})
 		t.wantErr(wait.ID, "", tillOrder{}, scheduler.ErrInvalid)
+		apitest.WantErr(t.T, "signal to the wait", t.c.Signal(t.Context(), wait.ID, "ring", []byte("{}")), scheduler.ErrInvalid)
 	})
 }
 

@@ -83,7 +83,7 @@ var writes = map[string]write{
 	"Scheduler.Purge":           {(*fx).canceledRun, func(c ctx, f *fx) error { return f.follower.Purge(c) }},
 	"Scheduler.Signal":          {(*fx).pendingRun, func(c ctx, f *fx) error { return proceed.Send(c, f.follower, f.run, 1) }},
 	"Scheduler.SendSignal":      {(*fx).revivedRun, func(c ctx, f *fx) error { return apitest.ErrOf(f.follower.SendSignal(c, f.signal())) }},
-	"Scheduler.SendUpdate":      {(*fx).revivedDesk, func(c ctx, f *fx) error { return apitest.ErrOf(ask.Call(c, f.follower, f.run, 1)) }},
+	"Update.Call, on a node":    {(*fx).revivedDesk, func(c ctx, f *fx) error { return apitest.ErrOf(ask.Call(c, f.follower, f.run, 1)) }},
 	"Scheduler.SendSignal, or start": {(*fx).pendingRun, func(c ctx, f *fx) error {
 		id, err := proceed.SendOrStart(c, f.follower, job.With("", scheduler.Unique(f.name)), 1)
 		if err == nil && id != f.run {
@@ -130,14 +130,14 @@ var writes = map[string]write{
 	}},
 	"Space.Delete": {(*fx).record, func(c ctx, f *fx) error { return records.Open[int](f.follower, "space").Delete(c, f.name, f.version) }},
 
-	"Client.Enqueue":     {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.Enqueue(c, f.call())) }},
-	"Client.EnqueueMany": {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.EnqueueMany(c, []scheduler.Call{f.call()})) }},
-	"Client.EnqueueEach": {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.EnqueueEach(c, []scheduler.Call{f.call()})) }},
-	"Client.Cancel":      {(*fx).pendingRun, func(c ctx, f *fx) error { return f.client.Cancel(c, f.run) }},
-	"Client.Signal":      {(*fx).pendingRun, func(c ctx, f *fx) error { return proceed.Send(c, f.client, f.run, 1) }},
-	"Client.SendSignal":  {(*fx).revivedRun, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.SendSignal(c, f.signal())) }},
-	"Client.SendUpdate":  {(*fx).revivedDesk, func(c ctx, f *fx) error { return apitest.ErrOf(ask.Call(c, f.client, f.run, 1)) }},
-	"Client.Reschedule":  {(*fx).revivedRun, func(c ctx, f *fx) error { return f.client.Reschedule(c, f.run, scheduler.In(time.Hour)) }},
+	"Client.Enqueue":      {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.Enqueue(c, f.call())) }},
+	"Client.EnqueueMany":  {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.EnqueueMany(c, []scheduler.Call{f.call()})) }},
+	"Client.EnqueueEach":  {(*fx).freedQuota, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.EnqueueEach(c, []scheduler.Call{f.call()})) }},
+	"Client.Cancel":       {(*fx).pendingRun, func(c ctx, f *fx) error { return f.client.Cancel(c, f.run) }},
+	"Client.Signal":       {(*fx).pendingRun, func(c ctx, f *fx) error { return proceed.Send(c, f.client, f.run, 1) }},
+	"Client.SendSignal":   {(*fx).revivedRun, func(c ctx, f *fx) error { return apitest.ErrOf(f.client.SendSignal(c, f.signal())) }},
+	"Update.Call, remote": {(*fx).revivedDesk, func(c ctx, f *fx) error { return apitest.ErrOf(ask.Call(c, f.client, f.run, 1)) }},
+	"Client.Reschedule":   {(*fx).revivedRun, func(c ctx, f *fx) error { return f.client.Reschedule(c, f.run, scheduler.In(time.Hour)) }},
 
 	"POST runs/{id}/updates/{name}": {(*fx).revivedDesk, func(c ctx, f *fx) error { return f.request(c, "POST runs/{id}/updates/ask", "", "1", nil) }},
 	"POST runs/retry":               {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},

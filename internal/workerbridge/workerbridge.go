@@ -1,0 +1,32 @@
+// Package workerbridge gives the root package and internal/workflow access to operations
+// on a worker.Execution that applications do not need, and keeps them out of the public API.
+//
+// The type parameter E stands for *worker.Execution, since importing it would be a cycle.
+// The functions panic for any other type.
+package workerbridge
+
+import "time"
+
+// Operations implements the functions of the same names.
+type Operations[E any] struct {
+	PauseHeartbeat func(E) (resume func())
+	Now            func(E) time.Time
+}
+
+var registered any
+
+// Register installs ops. Package worker calls it once, as "var _ = Register(...)", hence
+// the empty result.
+func Register[E any](ops Operations[E]) struct{} {
+	registered = &ops
+	return struct{}{}
+}
+
+func operations[E any]() *Operations[E] { return registered.(*Operations[E]) }
+
+// PauseHeartbeat suspends the heartbeat timeout of attempt x, if any, while its handler
+// waits for the scheduler. Call resume once; it counts as progress. x may be nil.
+func PauseHeartbeat[E any](x E) (resume func()) { return operations[E]().PauseHeartbeat(x) }
+
+// Now returns the time on the wall clock of the pool that executes attempt x.
+func Now[E any](x E) time.Time { return operations[E]().Now(x) }

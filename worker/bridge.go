@@ -1,0 +1,12 @@
+package worker
+
+import (
+	"time"
+
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+)
+
+var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
+	PauseHeartbeat: (*Execution).pauseHeartbeat,
+	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
+})
