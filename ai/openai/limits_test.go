@@ -53,9 +53,9 @@ func TestChat_BoundsLimitRetriesAndNamesParameter(t *testing.T) {
 		body, want string
 		requests   int
 	}{
-		"unexplained":      {errorBody("", ""), "400 Bad Request", 4},
+		"unexplained":      {errorBody("", ""), "400 Bad Request", 12},
 		"other parameter":  {errorBody("top_k", "unknown_parameter"), "code unknown_parameter, parameter top_k", 1},
-		"message in param": {errorBody("Be brief. Why?", ""), "400 Bad Request", 4},
+		"message in param": {errorBody("Be brief. Why?", ""), "400 Bad Request", 12},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, requests := server(t, func(w http.ResponseWriter, _ request) { writeJSON(w, 400, tc.body) })

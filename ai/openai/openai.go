@@ -114,11 +114,11 @@ func (t *chatCompletionAttempt) intercept(r *http.Request, next option.Middlewar
 		return res, err
 	}
 
-	var body io.Reader = &limitedReader{res.Body, baseResponseBytes + bytesPerToken*t.request.Most}
+	var body io.Reader = &limitedReader{res.Body, baseResponseBytes + bytesPerToken*t.limit}
 	if res.StatusCode >= http.StatusBadRequest {
 		data, _ := io.ReadAll(body) // the status is meaningful even with a partial body
 		body, t.rejection = bytes.NewReader(data), parseServerError(res.StatusCode, data)
-		if t.workaround() != t.quirks && res.Header != nil {
+		if res.StatusCode >= http.StatusInternalServerError && t.rejection.blamesRequest() && res.Header != nil {
 			res.Header.Set("X-Should-Retry", "false") // the SDK would repeat a 500 unchanged
 		}
 	}
@@ -148,8 +148,9 @@ func (l *limitedReader) Read(p []byte) (int, error) {
 // Chat implements [ai.Model]. If the server rejects a feature, such as streaming, or
 // returns a malformed tool call, Chat retries without that feature. If that resolves
 // a rejection, later calls avoid the feature for 15 minutes. If the server may have
-// rejected the reply's token limit, Chat halves it, down to 1,024. After five
-// consecutive failures or timeouts, calls fail immediately for a minute.
+// rejected the reply's token limit, Chat halves it, down to 1,024. If an error names no
+// parameter, Chat tries these changes in turn. After five consecutive failures or
+// timeouts, calls fail immediately for a minute.
 func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) bool) (ai.Reply, error) {
 	if m.invalid != nil {
 		return ai.Reply{}, m.invalid
@@ -159,25 +160,38 @@ func (m *Model) Chat(ctx context.Context, r ai.Request, text func(chunk string) 
 		return ai.Reply{}, err
 	}
 
-	quirks, discarded, badCalls := known, 0, 0
+	// A lowered limit is not remembered, because the bound may depend on the prompt.
+	next, discarded, badCalls := variant{known, r.Most}, 0, 0
+	var probes []variant
+	var unexplained error // the rejection that is being probed
 	for {
-		t := &chatCompletionAttempt{request: &r, extraBody: m.extraBody, quirks: quirks, text: text}
+		t := &chatCompletionAttempt{variant: next, request: &r, extraBody: m.extraBody, text: text}
 		reply, err := t.send(ctx, m)
-		quirks = t.workaround()
+		rejected := t.rejection.blamesRequest()
+		if !rejected || unexplained == nil { // otherwise the error may be about the probe itself
+			next = t.workaround()
+		}
+		if rejected && unexplained == nil && next == t.variant {
+			probes, unexplained = t.probes(), err
+		}
+
 		switch {
 		case t.rejection.isBadCall() && badCalls < maxBadCalls:
 			badCalls++
-		case quirks == t.quirks && t.mayLowerLimit():
-			// This is not remembered, because the bound may depend on the prompt.
-			r.Most = max(r.Most/2, minReplyLimit)
-		case quirks == t.quirks:
+		case next != t.variant:
+		case rejected && len(probes) > 0:
+			next, probes = probes[0], probes[1:]
+		default:
+			if rejected && ctx.Err() == nil {
+				err = unexplained
+			}
 			m.record(err)
 			reply.Discarded = discarded
 			if err != nil {
 				return reply, fmt.Errorf("openai: %w", err)
 			}
-			if quirks != known && !t.malformed {
-				m.remember(quirks)
+			if t.quirks != known && !t.malformed {
+				m.remember(t.quirks)
 			}
 			return reply, nil
 		}

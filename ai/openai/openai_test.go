@@ -98,7 +98,7 @@ func TestChat_AdaptsToServerQuirks(t *testing.T) {
 		"call in text": {1, func(w http.ResponseWriter, _ request) {
 			stream(w, `{"content":"<tool_call>\n{\"name\": \"get_run\","}`, `{"content":" \"arguments\": {\"id\": \"b\"}}\n</tool_call>"}`)
 		}},
-		"no tool support": {2, func(w http.ResponseWriter, r request) {
+		"no tool support": {4, func(w http.ResponseWriter, r request) {
 			if len(r.Tools) > 0 {
 				writeError(w, http.StatusBadRequest, "registry.ollama.ai/library/x does not support tools")
 				return
@@ -115,7 +115,7 @@ func TestChat_AdaptsToServerQuirks(t *testing.T) {
 			}
 			stream(w, `{"tool_calls":[{"index":0,"id":"2","function":{"name":"get_run","arguments":"{\"id\":\"b\""}}]}`)
 		}},
-		"max_completion_tokens": {2, func(w http.ResponseWriter, r request) {
+		"max_completion_tokens": {3, func(w http.ResponseWriter, r request) {
 			if r.MaxCompletionTokens == 0 {
 				writeError(w, http.StatusBadRequest, "Unsupported parameter: 'max_tokens' is not supported with this model. Use 'max_completion_tokens' instead.")
 				return

@@ -19,9 +19,9 @@ import (
 )
 
 type chatCompletionAttempt struct {
+	variant
 	request   *ai.Request
 	extraBody map[string]any
-	quirks    serverQuirks
 	text      func(chunk string) bool
 
 	sentExtras   bool         // the request had vendor-specific fields
@@ -33,7 +33,7 @@ type chatCompletionAttempt struct {
 
 func (t *chatCompletionAttempt) send(ctx context.Context, m *Model) (ai.Reply, error) {
 	p := openai.ChatCompletionNewParams{Model: m.name, Messages: t.messages()}
-	if limit := int64(t.request.Most); limit > 0 && t.quirks.completionTokens {
+	if limit := int64(t.limit); limit > 0 && t.quirks.completionTokens {
 		p.MaxCompletionTokens = param.NewOpt(limit)
 	} else if limit > 0 {
 		p.MaxTokens = param.NewOpt(limit)

@@ -155,7 +155,7 @@ func TestAsk_FollowsVendorProtocols(t *testing.T) {
 			default:
 				respond(w, r, pollAnswer, "stop", 7)
 			}
-		}, 3},
+		}, 4}, // a lower limit is tried first
 	} {
 		for _, rounds := range []int{1, 2} { // one round forces the final request
 			t.Run(fmt.Sprint(name, "/", rounds), func(t *testing.T) {
@@ -216,35 +216,47 @@ func TestAsk_HandlesTokenLimits(t *testing.T) {
 	}
 }
 
-// The server fails only the first request.
 func TestChat_ClassifiesErrors(t *testing.T) {
-	type features struct{ Tools, Stream bool }
-	all, noTools, noStream := features{true, true}, features{Stream: true}, features{Tools: true}
+	type features struct{ Tools, Stream, MaxTokens bool }
+	all, noTools, noStream := features{true, true, true}, features{false, true, true}, features{true, false, true}
+	const opaque = `{"error":{"message":"请求无效"}}`
 	for name, tc := range map[string]struct {
-		status int
-		body   string
-		want   features
+		status   int
+		body     string
+		want     features // what the server supports; if that is all, it fails only once
+		requests int      // of the first call
 	}{
-		"Groq bad call":           {400, badCall, all},
-		"Groq bad call in stream": {200, badCall, all},
-		"llama.cpp without jinja": {500, `{"error":{"code":500,"message":"tools param requires --jinja flag","type":"server_error"}}`, noTools},
-		"llama.cpp without tools": {500, `{"error":{"code":500,"message":"Unsupported param: tools","type":"server_error"}}`, noTools},
-		"llama.cpp with stream":   {500, `{"error":{"code":500,"message":"Cannot use tools with stream","type":"server_error"}}`, noStream},
-		"OpenAI unverified":       {400, streamsForbidden, noStream},
-		"OpenRouter":              {400, fmt.Sprintf(`{"error":{"message":"Provider returned error","code":400,"metadata":{"raw":%q}}}`, streamsForbidden), noStream},
-		"param only":              {400, `{"error":{"message":"Invalid value.","param":"stream"}}`, noStream},
-		"array":                   {400, `[{"error":{"code":400,"message":"This is required for tools to work correctly"}}]`, noTools},
-		"string":                  {400, `{"error":"x does not support tools"}`, noTools},
-		"rate limit":              {429, `{"error":{"message":"Rate limit reached for model x-tool-use"}}`, all},
-		"crash":                   {500, `{"error":{"message":"tool parser crashed"}}`, all},
+		"Groq bad call":           {400, badCall, all, 2},
+		"Groq bad call in stream": {200, badCall, all, 2},
+		"llama.cpp without jinja": {500, `{"error":{"code":500,"message":"tools param requires --jinja flag","type":"server_error"}}`, noTools, 4},
+		"llama.cpp without tools": {500, `{"error":{"code":500,"message":"Unsupported param: tools","type":"server_error"}}`, noTools, 4},
+		"llama.cpp with stream":   {500, `{"error":{"code":500,"message":"Cannot use tools with stream","type":"server_error"}}`, noStream, 2},
+		"OpenAI unverified":       {400, streamsForbidden, noStream, 2},
+		"OpenAI reasoning model":  {400, errorBody("max_tokens", "unsupported_parameter"), features{true, true, false}, 2},
+		"OpenRouter":              {400, fmt.Sprintf(`{"error":{"message":"Provider returned error","code":400,"metadata":{"raw":%q}}}`, streamsForbidden), noStream, 2},
+		"not found":               {404, `{"error":{"message":"No endpoint supports tool use","code":404}}`, noTools, 4},
+		"stream param":            {400, errorBody("stream", ""), noStream, 2},
+		"tools param":             {400, errorBody("tools[0].function", ""), noTools, 2},
+		"messages param":          {400, errorBody("messages[3].role", "unsupported_value"), noTools, 4},
+		"array":                   {400, `[{"error":{"code":400,"message":"This is required for tools to work correctly"}}]`, noTools, 4},
+		"string":                  {400, `{"error":"x does not support tools"}`, noTools, 4},
+		"misleading message":      {400, `{"error":"stream-7b does not support tools"}`, noTools, 4},
+		"opaque, stream":          {400, opaque, noStream, 2},
+		"opaque, tools":           {422, opaque, noTools, 4},
+		"opaque, two features":    {400, opaque, features{MaxTokens: true}, 6},
+		"opaque, three features":  {400, opaque, features{}, 8},
+		"rate limit":              {429, `{"error":{"message":"Rate limit reached for model x-tool-use"}}`, all, 2},
+		"crash":                   {500, `{"error":{"message":"tool parser crashed"}}`, all, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var got []features
 				m := serve(t, func(w http.ResponseWriter, r request, n int) {
-					got = append(got, features{len(r.Tools) > 0, r.Stream})
+					f := features{len(r.Tools) > 0, r.Stream, r.MaxTokens > 0}
+					got = append(got, f)
+					unsupported := f.Tools && !tc.want.Tools || f.Stream && !tc.want.Stream || f.MaxTokens && !tc.want.MaxTokens
 					switch {
-					case n > 1:
+					case n > 1 && !unsupported:
 						respond(w, r, pollAnswer, "stop", 7)
 					case tc.status == 200:
 						w.Header().Set("Content-Type", "text/event-stream")
@@ -253,14 +265,23 @@ func TestChat_ClassifiesErrors(t *testing.T) {
 						writeJSON(w, tc.status, tc.body)
 					}
 				})
-				for range 3 { // the workaround expires before the last call
+				chat := func() []features {
+					got = nil
 					if _, err := m.Chat(t.Context(), conversation(), nil); err != nil {
 						t.Fatal(err)
 					}
 					time.Sleep(10 * time.Minute)
+					return got
 				}
-				if diff := cmp.Diff([]features{all, tc.want, tc.want, all}, got); diff != "" {
-					t.Errorf("requests (-want +got):\n%s", diff)
+
+				if first := chat(); len(first) != tc.requests || first[len(first)-1] != tc.want {
+					t.Errorf("first call sent %+v, want %d requests that end with %+v", first, tc.requests, tc.want)
+				}
+				if diff := cmp.Diff([]features{tc.want}, chat()); diff != "" {
+					t.Errorf("second call (-want +got):\n%s", diff)
+				}
+				if third := chat(); third[0] != all {
+					t.Errorf("third call began with %+v, want the workaround to have expired", third[0])
 				}
 			})
 		})
