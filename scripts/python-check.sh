@@ -35,6 +35,8 @@ tests=(python/tests internal/test/conformance/testdata)
 "$venv/bin/ruff" check --config python/pyproject.toml "${typed[@]}" "${tests[@]}" scripts/live-model
 "$venv/bin/ruff" format --config python/pyproject.toml --diff python examples/remote scripts/live-model "${tests[@]}"
 "$venv/bin/mypy" --config-file python/pyproject.toml "${typed[@]}"
+# The converter's libraries are too large to install for their types alone.
+"$venv/bin/mypy" --config-file python/pyproject.toml --ignore-missing-imports scripts/live-model
 
 echo 'install HEAD from a Git URL'
 rm -rf "$cache/git" "$cache/wheel"

@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Lints (Biome) and type-checks (tsc) the TypeScript files added after commit
-# d5bda56b. Tests are linted only. Older and vendored files are exempt.
-# Requires Node.js and npm.
+# d5bda56b. Tests and JavaScript are linted only. Older, vendored and generated
+# files are exempt. Requires Node.js and npm.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
 exempt_through=d5bda56b
 tools=$PWD/scripts/typescript
 
-paths=('*.ts' '*.tsx' '*.mts' '*.cts' ':!*/third_party/*')
+paths=('*.ts' '*.tsx' '*.mts' '*.cts' '*.js' '*.mjs' ':!*/third_party/*' ':!console/dist')
 added=$(
   git diff --name-only --find-renames --diff-filter=A "$exempt_through" -- "${paths[@]}" &&
     git ls-files --others --exclude-standard -- "${paths[@]}"
@@ -22,7 +22,7 @@ files=() sources=()
 while read -r file; do
   files+=("$file")
   case $file in
-  *[._]test.* | *.spec.* | */test/* | */tests/* | */testdata/*) ;;
+  *.js | *.mjs | *[._]test.* | *.spec.* | */test/* | */tests/* | */testdata/*) ;;
   *) sources+=("$file") ;;
   esac
 done <<<"$added"
