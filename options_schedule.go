@@ -62,7 +62,8 @@ func WithZone(name string) Option {
 // WithApp names the application that owns the declared schedules. generation is a
 // release number, which must increase with every release, even a rollback. If a node
 // of an older generation restarts during a rollout, it does not overwrite the newer
-// generation's declarations, and logs the ones it skips.
+// generation's declarations, and logs the ones it skips. Nor does it recreate a schedule
+// that the newer generation may have renamed; [Scheduler.Health] reports those.
 //
 // The generation also selects among a task's defaults during a rollout; see [NewTask].
 //

@@ -135,6 +135,26 @@ func TestDeclarations_RollingDeploy(t *testing.T) {
 	})
 }
 
+func TestDeclarations_OlderWorkerAfterRename(t *testing.T) {
+	withNode(t, func(t *testing.T, w *fixture) {
+		cron := func(id string) scheduler.Option { // its task is renamed with it
+			return scheduler.WithCron(id, "@daily", func(context.Context) error { return nil })
+		}
+		first := append(shop(1, "payroll"), scheduler.WithPrune(), cron("backup"))
+		apitest.NoError(t, w.startWorker(w.config("old"), first...).stop())
+		next := w.startWorker(w.config("new"), append(shop(2, "salaries"), scheduler.WithPrune(), cron("dump"))...)
+		time.Sleep(time.Minute)
+
+		w.startWorker(w.config("old"), first...)
+		time.Sleep(time.Minute)
+		wantSchedules(t, w.s, "while both releases run", "dump", "salaries")
+
+		apitest.NoError(t, next.stop())
+		time.Sleep(time.Minute)
+		wantSchedules(t, w.s, "after the rollback", "backup", "dump", "salaries")
+	})
+}
+
 func TestDeclarations_PruneAfterFailover(t *testing.T) {
 	apitest.RunSimCluster(t, func(string) []scheduler.Option { return nil }, func(c *apitest.SimCluster) {
 		t, w := c.T, &fixture{t: c.T, net: c.Net}

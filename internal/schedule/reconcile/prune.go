@@ -84,7 +84,12 @@ const maxUndeclaredWarnings = 20
 func (r *Reconciler) pruneOnce(ctx context.Context, files *DeclaredSchedules, sources []*cachedScheduleFile, warn bool) (deferred bool, err error) {
 	olderNodeRunning := r.olderNodeRunning()
 
-	list := findUndeclared(r.declaredSchedules(), r.cfg.InCode(), files)
+	stored := slices.Collect(r.declaredSchedules())
+	if warn {
+		r.warnOfNewer(findNewer(stored, r.cfg.InCode(), files))
+	}
+
+	list := findUndeclared(slices.Values(stored), r.cfg.InCode(), files)
 	if (len(sources) > 0 || r.cfg.File != "") && slices.ContainsFunc(list, func(orphan orphanedSchedule) bool { return orphan.owner.Prune }) {
 		if list, err = r.confirmUndeclared(ctx, list, sources); err != nil {
 			return true, nil //nolint:nilerr // delete nothing on incomplete input; watchFiles reports the error

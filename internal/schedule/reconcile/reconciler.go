@@ -136,21 +136,30 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 }
 
 // isRetryable reports whether a rejected definition may succeed unchanged: its
-// custom trigger is unavailable, or its tenant or the cluster is at capacity.
+// custom trigger is unavailable, its tenant or the cluster is at capacity, or a newer
+// release's schedule is in its place.
 func isRetryable(err error) bool {
 	_, busy := errors.AsType[*node.OverloadedError](err)
-	return node.IsTriggerUnavailable(err) || busy
+	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errMaybeRenamed)
 }
 
 // declareAll stores the declared schedules. It returns those that failed with a
 // retryable error, and records their errors in status.
 func (r *Reconciler) declareAll(ctx context.Context, defs []*ScheduleDefinition, status *atomic.Pointer[error]) (deferred []*ScheduleDefinition, err error) {
+	renamed, err := r.findRenamed(ctx, defs)
+	if err != nil {
+		return nil, err
+	}
+
 	timeout := triggereval.Timeout
 	var errs []error
 	for _, d := range defs {
 		attempt := *d
 		attempt.Timeout = timeout
-		if err = r.declare(ctx, &attempt); err == nil {
+		if err = renamed[d.Schedule.ID]; err == nil {
+			err = r.declare(ctx, &attempt)
+		}
+		if err == nil {
 			continue
 		}
 		if err = fmt.Errorf("schedule %q: %w", d.Schedule.ID, err); d.At.File != "" {

@@ -191,7 +191,6 @@ func (q *WorkerRequest) Apply(ctx context.Context) (pending string, err error) {
 	if _, err := r.declareAll(ctx, defs, &r.codeDeferred); err != nil {
 		return "", err
 	}
-	q.warnOfNewerSchedules()
 
 	waits, err := r.pruneOnce(ctx, q.files, r.sources, true)
 	if err == nil && r.reviewQueues() {
@@ -208,23 +207,6 @@ func (q *WorkerRequest) Apply(ctx context.Context) (pending string, err error) {
 		return "nothing is pruned while an older release of the application is running", nil
 	}
 	return "", nil
-}
-
-// warnOfNewerSchedules logs the active schedules that only a newer generation declares.
-// After a rollback, they keep firing, possibly beside the ones that they replaced.
-func (q *WorkerRequest) warnOfNewerSchedules() {
-	own, _ := q.Schedules()
-	var ids []string
-	for sc := range q.r.declaredSchedules() {
-		_, declared := slices.BinarySearch(own, sc.ID)
-		if !declared && sc.App == q.r.cfg.App && sc.Gen > q.r.cfg.Generation && sc.Next != 0 && !sc.Paused {
-			ids = append(ids, sc.ID)
-		}
-	}
-	slices.Sort(ids)
-	for _, id := range ids[:min(len(ids), maxUndeclaredWarnings)] {
-		q.r.log.Warn("schedule of a newer generation stays active; to roll back, raise the generation number in WithApp", keyScheduleID, id)
-	}
 }
 
 // Warnings returns what [WorkerRequest.Apply] has logged for the attention of the

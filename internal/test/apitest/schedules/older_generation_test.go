@@ -1,0 +1,93 @@
+package schedules_test
+
+import (
+	"context"
+	"log/slog"
+	"path/filepath"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/test/apitest"
+)
+
+func hasUnappliedSchedules(t *testing.T, s *scheduler.Scheduler) bool {
+	t.Helper()
+	return slices.ContainsFunc(s.Health(t.Context()).Problems, func(p scheduler.HealthProblem) bool { return p.Kind == "schedules_not_applied" })
+}
+
+func TestWithApp_RollbackKeepsRenamedScheduleSingle(t *testing.T) {
+	for name, declare := range map[string]func(t *testing.T, id string) scheduler.Option{
+		"code": func(_ *testing.T, id string) scheduler.Option {
+			return scheduler.WithSchedule(id, scheduler.Cron("@hourly"), apitest.Echo.With(""))
+		},
+		"file": func(t *testing.T, id string) scheduler.Option {
+			path := filepath.Join(t.TempDir(), "schedules.yaml")
+			writeFile(t, path, "schedules:\n  - {id: "+id+", cron: '@hourly', task: echo, input: ''}\n")
+			return scheduler.WithScheduleFile(path)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				var starts apitest.LineRecorder
+				release := func(generation uint64, id string) *scheduler.Scheduler {
+					return apitest.Start(t, scheduler.WithDataDir(dir), recordStarts(&starts), scheduler.WithApp("app", generation), scheduler.WithPrune(), declare(t, id))
+				}
+				apitest.Shutdown(t, release(1, "payroll"))
+				apitest.Shutdown(t, release(2, "salaries"))
+
+				s := release(1, "payroll")
+				time.Sleep(61 * time.Minute)
+				apitest.WantLines(t, "starts", starts.Take(), "1h0m0s")
+				apitest.WantEqual(t, "reported", hasUnappliedSchedules(t, s), true)
+
+				apitest.NoError(t, s.PauseSchedule(t.Context(), "salaries"))
+				time.Sleep(time.Minute)
+				apitest.WantLines(t, "after a pause", scheduleIDs(t, s), "salaries")
+
+				apitest.NoError(t, s.DeleteSchedule(t.Context(), "salaries"))
+				time.Sleep(time.Minute)
+				apitest.WantLines(t, "after the deletion", scheduleIDs(t, s), "payroll")
+				apitest.WantEqual(t, "still reported", hasUnappliedSchedules(t, s), false)
+				apitest.Shutdown(t, s)
+
+				apitest.Shutdown(t, release(2, "salaries"))
+				apitest.WantLines(t, "with a higher generation", scheduleIDs(t, release(3, "payroll")), "payroll")
+			})
+		})
+	}
+}
+
+func TestWithApp_RollbackRestoresRemovedSchedule(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dir := t.TempDir()
+		var log apitest.LogBuffer
+		release := func(generation uint64, id string) *scheduler.Scheduler {
+			return apitest.Start(t, scheduler.WithDataDir(dir), scheduler.WithApp("app", generation), scheduler.WithPrune(), log.Capture(slog.LevelWarn),
+				scheduler.WithCron(id, "@daily", func(context.Context) error { return nil }))
+		}
+		apitest.Shutdown(t, release(1, "removed"))
+		apitest.Shutdown(t, release(2, "added"))
+
+		s := release(1, "removed")
+		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "added", "removed")
+		apitest.Shutdown(t, s)
+		apitest.WantEqual(t, "warnings", log.CountLines("stays active"), 1)
+	})
+}
+
+// A release's own files are not a newer release, whatever their generation.
+func TestWithApp_FilesWithHigherGeneration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		path := filepath.Join(t.TempDir(), "schedules.yaml")
+		writeFile(t, path, "generation: 100\nschedules:\n  - {id: file, cron: '@daily', task: echo}\n")
+		opts := []scheduler.Option{scheduler.WithDataDir(t.TempDir()), scheduler.WithTasks("echo"), scheduler.WithScheduleFile(path)}
+		apitest.Shutdown(t, apitest.Start(t, append(opts, scheduler.WithApp("app", 1))...))
+
+		s := apitest.Start(t, append(opts, scheduler.WithApp("app", 2), scheduler.WithSchedule("code", scheduler.Cron("@daily"), apitest.Echo.With("")))...)
+		apitest.WantLines(t, "schedules", scheduleIDs(t, s), "code", "file")
+	})
+}
