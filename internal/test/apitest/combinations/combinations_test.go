@@ -5,6 +5,7 @@ package combinations_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"runtime/debug"
@@ -40,6 +41,7 @@ var traceCheckers = map[string]func(*world){
 	"pauses":         (*world).checkPauses,
 	"placement":      (*world).checkPlacement,
 	"rates":          (*world).checkRates,
+	"replays":        (*world).checkReplays,
 	"slots":          (*world).checkSlots,
 	"streams":        (*world).checkStreams,
 	"strict":         (*world).checkStrictRetries,
@@ -65,10 +67,23 @@ func TestCombinations_Seeds(t *testing.T) {
 	if info, ok := debug.ReadBuildInfo(); ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
 		n = max(n/5, 1)
 	}
+	total := make(map[string]int)
 	for seed := range envInt(t, seedsEnv, n) {
-		runSeed(t, uint64(first+seed))
+		for name, count := range runSeed(t, uint64(first+seed)) {
+			total[name] += count
+		}
+	}
+	t.Log("coverage:", total)
+	for _, name := range wantedCoverage {
+		if total["seeds"] >= quickSeeds && total[name] == 0 {
+			t.Errorf("the seeds checked no %s", name)
+		}
 	}
 }
+
+// wantedCoverage lists events that the default seeds must produce, because their checkers
+// would otherwise pass without checking anything.
+var wantedCoverage = []string{"awaited replies", "stored replies", "stored rejections", "replayed Now and Signal.Step", "omitted log lines"}
 
 // These seeds have found bugs. Changing how plans are drawn changes what they do, so
 // each bug also has a test of its own.
@@ -91,13 +106,15 @@ func TestCombinations_RegressionSeeds(t *testing.T) {
 	}
 }
 
-func runSeed(t *testing.T, seed uint64) {
+func runSeed(t *testing.T, seed uint64) (coverage map[string]int) {
 	t.Helper()
 	t.Run(fmt.Sprint(seed), func(t *testing.T) {
 		defer threshold.Shrink(rand.New(rand.NewPCG(seed, 2)).IntN)()
 		synctest.Test(t, func(t *testing.T) {
 			w := newWorld(t, seed, newPlan(seed))
 			w.play()
+			w.locked(func() { coverage = maps.Clone(w.coverage) })
+			coverage["seeds"] = 1
 			if err := invariant.TakeFault(); err != nil {
 				w.violate("indexes", "%v", err)
 			}
@@ -106,6 +123,7 @@ func runSeed(t *testing.T, seed uint64) {
 			}
 		})
 	})
+	return coverage
 }
 
 // violationPrefix starts the first line of each violation in a report.

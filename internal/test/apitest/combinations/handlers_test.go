@@ -277,7 +277,11 @@ func (w *world) workflow(ctx context.Context, p *process, in input) (result, err
 func (w *world) runSteps(ctx context.Context, x *execution) error {
 	var previous []interface{ ID() scheduler.RunID }
 	var later []func() error
+	if err := w.beginWorkflow(ctx, x); err != nil {
+		return err
+	}
 	for i, s := range x.call.steps {
+		w.logPosition(ctx, x)
 		name := fmt.Sprint("step ", i)
 		var await func() error
 		switch s.kind {
@@ -293,7 +297,7 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 			received := nudge.Receive(ctx, name, scheduler.ExpireAfter(s.delay))
 			await = func() error { _, err := received.Wait(ctx); return ignore(err, scheduler.ErrExpired) }
 		case "update":
-			await = serveUpdate(ctx, name, s)
+			await = w.serveUpdate(ctx, x, name, s)
 		case "race":
 			f, timer := declare(ctx, x, name, s, previous), scheduler.Timer(ctx, name+" timer", s.delay)
 			await = func() error {
@@ -319,10 +323,12 @@ func (w *world) runSteps(ctx context.Context, x *execution) error {
 		}
 	}
 	for _, await := range later {
+		w.logPosition(ctx, x)
 		if err := w.wait(x, await); err != nil {
 			return err
 		}
 	}
+	w.logPosition(ctx, x)
 	return nil
 }
 

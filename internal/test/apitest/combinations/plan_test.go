@@ -153,6 +153,7 @@ func newPlan(seed uint64) *plan {
 	p.first = p.drawRelease()
 	p.drawActions()
 	p.rivals = p.drawContest()
+	p.drawUpdates()
 	return p
 }
 

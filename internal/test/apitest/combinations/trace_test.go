@@ -47,8 +47,10 @@ type trace struct {
 	notes      []note
 	logs       []string // warnings and errors, with -v
 	violations []violation
-	changes    int  // counts what handlers do, to detect progress
-	uncertain  bool // the outcome of a call by the client is unknown
+	replies    []inquiryReply // that handlers have stored
+	coverage   map[string]int // how often a checker had something to check; see [wantedCoverage]
+	changes    int            // counts what handlers do, to detect progress
+	uncertain  bool           // the outcome of a call by the client is unknown
 }
 
 // A run collects the observations about one run.
@@ -96,6 +98,7 @@ type execution struct {
 	saved   int // the checkpoint that it stored
 
 	appended bool // Append accepted all its chunks
+	replay   replayTrace
 
 	busy    []span // the periods outside of waits
 	acted   bool   // it has used up an act of the script

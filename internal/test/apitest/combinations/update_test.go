@@ -17,16 +17,32 @@ type inquiryReply struct {
 	Step string
 }
 
-var inquiry = scheduler.NewUpdate[string, inquiryReply]("inquiry")
+var (
+	inquiry = scheduler.NewUpdate[string, inquiryReply]("inquiry")
+	refusal = scheduler.NewError[inquiryReply]("refusal")
+)
+
+// isRefused reports whether handlers reject the request with the given key.
+func isRefused(key string) bool { return key[len(key)-1] < '4' }
 
 // serveUpdate declares the wait of step s, and returns a function that replies to its request.
-func serveUpdate(ctx context.Context, name string, s step) (await func() error) {
+func (w *world) serveUpdate(ctx context.Context, x *execution, name string, s step) (await func() error) {
 	received := inquiry.Receive(ctx, name, scheduler.ExpireAfter(s.delay))
 	return func() error {
 		req, err := received.Wait(ctx)
-		if err == nil {
-			err = req.Reply(ctx, inquiryReply{req.Value, scheduler.Current(ctx).ID(), name}, nil)
+		reply := inquiryReply{req.Value, x.view.ID, name}
+		switch {
+		case err != nil:
+		case isRefused(req.Value):
+			err = req.Reply(ctx, inquiryReply{}, refusal.With(reply))
+		default:
+			err = req.Reply(ctx, reply, nil)
 		}
+		w.locked(func() {
+			if err == nil && !slices.Contains(w.replies, reply) {
+				w.replies = append(w.replies, reply)
+			}
+		})
 		if errors.Is(err, scheduler.ErrFormatLevel) {
 			return nil
 		}
@@ -34,12 +50,23 @@ func serveUpdate(ctx context.Context, name string, s step) (await func() error) 
 	}
 }
 
-// drawCallUpdate enqueues a run, which serves an update if it is a workflow, and calls it.
-func drawCallUpdate(p *plan) func(*world) {
-	c := p.drawCall(byClient, 0)
-	if len(c.steps) > 0 {
-		c.steps = slices.Insert(c.steps, pick(p, 0, 0, 1), step{kind: "update", delay: 20 * time.Second})
+// drawUpdates adds calls of updates to half of the plans. As an operation alone they
+// would be too rare, since few runs start in time to reply.
+func (p *plan) drawUpdates() {
+	for range pick(p, 0, 2) {
+		p.actions = slices.Insert(p.actions, p.rng.IntN(len(p.actions)), action{do: drawCallUpdate(p)})
 	}
+}
+
+// drawCallUpdate enqueues a workflow that serves an update, and calls it.
+func drawCallUpdate(p *plan) func(*world) {
+	p.enabled("workflows")
+	odds := p.odds["workflows"]
+	p.odds["workflows"] = 1
+	c := p.drawCall(byClient, 0)
+	p.odds["workflows"] = odds
+
+	c.steps = slices.Insert(c.steps, pick(p, 0, 0, 1), step{kind: "update", delay: 20 * time.Second})
 	return func(w *world) {
 		before := len(w.enqueues)
 		if w.enqueue([]*call{c}); len(w.enqueues) > before {
@@ -60,7 +87,7 @@ func (w *world) callUpdate(r *run) {
 	var first inquiryReply
 	for range 2 {
 		ctx, cancel := context.WithTimeout(w.context(), 730*time.Millisecond)
-		reply, err := inquiry.WithKey(key).Call(ctx, w.client(), r.id, key)
+		reply, err := w.inquire(ctx, r.id, key)
 		gaveUp := ctx.Err() != nil
 		cancel()
 
@@ -74,6 +101,39 @@ func (w *world) callUpdate(r *run) {
 			w.violate("workflows", "the call of %v with key %s got the reply to %s", r, key, reply.Key)
 		default:
 			first = reply
+			w.locked(func() { w.coverage["awaited replies"]++ })
 		}
+	}
+}
+
+// inquire calls the update, and returns the reply or the payload of the rejection.
+func (w *world) inquire(ctx context.Context, id scheduler.RunID, key string) (inquiryReply, error) {
+	reply, err := inquiry.WithKey(key).Call(ctx, w.client(), id, key)
+	payload, refused := refusal.Match(err)
+	if refused && errors.Is(err, scheduler.ErrRejected) {
+		reply, err = payload, nil
+	}
+	if err == nil && refused != isRefused(key) {
+		w.violate("workflows", "the call of run %v with key %s was refused: %t", id, key, refused)
+	}
+	return reply, err
+}
+
+// checkReplies checks that the finished runs still return every reply that they stored.
+func (w *world) checkReplies() {
+	var replies []inquiryReply
+	w.locked(func() { replies = slices.Clone(w.replies) })
+	for _, want := range replies {
+		got, err := w.inquire(w.context(), want.Run, want.Key)
+		w.locked(func() {
+			switch {
+			case got != want || err != nil:
+				w.violateLocked("workflows", "%v replied %+v, but a later call returned %+v, %v", w.runLocked(want.Run), want, got, err)
+			case isRefused(want.Key):
+				w.coverage["stored rejections"]++
+			default:
+				w.coverage["stored replies"]++
+			}
+		})
 	}
 }

@@ -106,7 +106,7 @@ var errAborted = errors.New("aborted")
 func newWorld(t *testing.T, seed uint64, p *plan) *world {
 	t.Helper()
 	w := &world{
-		plan: p, trace: trace{runs: make(map[scheduler.RunID]*run)}, observed: make(map[string]string),
+		plan: p, trace: trace{runs: make(map[scheduler.RunID]*run), coverage: make(map[string]int)}, observed: make(map[string]string),
 		t: t, choices: rand.New(rand.NewPCG(seed, 1)), net: sim.NewNetwork(seed, sim.LinkConfig{Latency: time.Millisecond}),
 		disks: make(map[string]*sim.Disk), processes: make([]*process, len(p.hosts)), poisoned: make(chan *process),
 		taskDefaults: seed&1 == 0, workersDeclare: seed&2 == 0,
@@ -140,6 +140,7 @@ func (w *world) play() {
 	w.contest()
 	w.list()
 	w.checkLookups()
+	w.checkReplies()
 	w.locked(func() {
 		for _, name := range slices.Sorted(maps.Keys(traceCheckers)) {
 			traceCheckers[name](w)
@@ -210,6 +211,9 @@ func (w *world) newProcess(h *host) (*process, []scheduler.Option) {
 	p := &process{host: h, release: w.release, endpoint: w.net.Host(h.name), stoppedAt: never, killedAt: never}
 	opts := []scheduler.Option{scheduler.WithApp("app", w.generation), scheduler.WithConcurrency(h.slots), scheduler.WithDrainTimeout(h.drain)}
 	opts = append(opts, scheduler.WithLogger(slog.New(apitest.LogHandler(func(r slog.Record) {
+		if r.Message == positionMessage {
+			w.notePosition(r)
+		}
 		if r.Level >= slog.LevelWarn && testing.Verbose() {
 			r.Attrs(func(a slog.Attr) bool { r.Message += fmt.Sprintf(" %.80s", a); return true })
 			w.locked(func() { w.logs = append(w.logs, fmt.Sprintf("%12v %s: %s", now(), h.name, r.Message)) })
