@@ -57,6 +57,7 @@ var exampleBodies = map[string]string{
 	"POST runs":                      `{"task": "greet", "input": "Mei"}`,
 	"POST runs/many":                 `{"runs": [{"task": "greet", "input": "Mei"}]}`,
 	"POST runs/{id}/signals/{name}":  `{"approved": true}`,
+	"POST updates/{name}":            `{"start": {"task": "greet", "input": "Mei", "unique": "Mei"}}`,
 	"POST runs/{id}/reschedule":      `{"priority": "high"}`,
 	"POST schedules":                 `{"id": "new", "task": "greet", "every": "24h"}`,
 	"POST schedules/{id}/backfill":   `{"from": "1999-12-01T00:00:00Z", "to": "1999-12-02T00:00:00Z"}`,
@@ -78,9 +79,9 @@ func TestRoutes_ServeAuthorizedUser(t *testing.T) {
 	wantStatus := map[string]int{
 		"POST runs/{id}/retry": http.StatusConflict, "POST runs/{id}/reschedule": http.StatusConflict, "POST runs/{id}/cancel": http.StatusConflict, "POST runs/{id}/pause": http.StatusConflict,
 		"POST runs/{id}/resume": http.StatusConflict, "POST runs/{id}/signals/{name}": http.StatusConflict, // the run has finished
-		"POST runs/{id}/updates/{name}": http.StatusConflict,
-		"POST runs/{id}/retry-steps":    http.StatusBadRequest,                                                  // no steps
-		"POST schedules/{id}/promote":   http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
+		"POST runs/{id}/updates/{name}": http.StatusConflict, "POST updates/{name}": http.StatusConflict,
+		"POST runs/{id}/retry-steps":  http.StatusBadRequest,                                                  // no steps
+		"POST schedules/{id}/promote": http.StatusConflict, "POST schedules/{id}/revert": http.StatusConflict, // no canary
 		"GET operations/{id}": http.StatusNotFound, "DELETE operations/{id}": http.StatusNotFound, "POST schedules/{id}/bring-back": http.StatusNotFound,
 		"GET runs/find": http.StatusNotFound,
 		"GET backup":    http.StatusConflict,                                           // no data directory
@@ -140,7 +141,7 @@ func TestRoutes_HideOutOfScopeResources(t *testing.T) {
 	withConsole(t, console.Config{Scope: acme, AllowDelete: true}, func(w *fixture) {
 		run := w.greet("Mei") // no tenant, default queue
 		for _, r := range console.Routes() {
-			if !strings.Contains(r.Path, "{") || strings.HasPrefix(r.Path, "calendars") || strings.HasPrefix(r.Path, "nodes") {
+			if !strings.Contains(r.Path, "{") || strings.HasPrefix(r.Path, "calendars") || strings.HasPrefix(r.Path, "nodes") || strings.HasPrefix(r.Path, "updates") {
 				continue
 			}
 			time.Sleep(time.Second) // stay below the write rate limit

@@ -32,7 +32,7 @@ type Problem struct {
 
 	Key        string           `json:"key,omitempty"`         // unique: the conflicting key
 	Holder     *scheduler.RunID `json:"holder,omitempty"`      // unique: the run that holds the key
-	Run        *scheduler.RunID `json:"run,omitempty"`         // outcome-unknown: the run to look up later
+	Run        *scheduler.RunID `json:"run,omitempty"`         // outcome-unknown, no-reply: the run to look up later
 	Tenant     string           `json:"tenant,omitempty"`      // overloaded: the tenant whose quota is exhausted, if any
 	What       string           `json:"what,omitempty"`        // overloaded: the exhausted resource
 	RetryAfter string           `json:"retry_after,omitempty"` // overloaded: suggested delay

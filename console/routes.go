@@ -64,6 +64,7 @@ func routeTable(h *apiHandlers) []apiRoute {
 		newRoute("POST runs/{id}/again", Enqueue, "Enqueue a new run with the same input and options.", h.enqueues.runAgain),
 		newRoute("POST runs/{id}/signals/{name}", Approve, "Send a signal, such as an approval, to a run.", h.runs.signal),
 		newRoute("POST runs/{id}/updates/{name}", Approve, "Send an update to a workflow and wait for its reply. Supports Idempotency-Key.", h.runs.update),
+		newRoute("POST updates/{name}", Enqueue, "Send an update to the run with a unique key or ID, enqueueing it if there is none. Also requires approve. Supports Idempotency-Key.", h.enqueues.updateOrStart),
 
 		newRoute("GET runs/preview", Read, "Preview a bulk retry, cancel or delete.", h.bulk.preview),
 		newRoute("POST runs/retry", Bulk, "Retry all matching runs.", h.bulk.retry),

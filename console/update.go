@@ -28,14 +28,17 @@ func (h *runHTTPHandler) update(q *apiRequest, in updateInput) (UpdateReply, err
 	if err != nil {
 		return UpdateReply{}, err
 	}
+	return q.updateReply(in.run, step)
+}
 
+// updateReply returns the response for the step that holds a workflow's reply.
+func (q *apiRequest) updateReply(workflow, step scheduler.Run) (UpdateReply, error) {
 	// The caller must be allowed to read the results of both the step and its workflow.
-	workflow := in.run
 	workflow.Input = nil
 	_, workflow.Result = q.payloads(&step)
 	_, value := q.payloads(&workflow)
 	if step.Rejected {
-		return UpdateReply{}, rejectionProblem(in.Name, value)
+		return UpdateReply{}, rejectionProblem(step.Update, value)
 	}
 	return UpdateReply{Run: step.Parent, Step: step.ID, Value: value}, nil
 }

@@ -109,3 +109,104 @@ func TestUpdate_HidesReplyWithoutReadInput(t *testing.T) {
 		}
 	}, withHelpDesk)
 }
+
+func TestUpdate_StartsWorkflowOnDemand(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		body := func(unique, value string) string {
+			return fmt.Sprintf(`{"start": {"task": "help desk", "input": 0, "unique": %q}, "value": %q}`, unique, value)
+		}
+		ask := func(unique, key string, calls int) scheduler.RunID {
+			w.Helper()
+			var reply console.UpdateReply
+			w.mustDo(&reply, "POST updates/ask", body(unique, "hello"), "Idempotency-Key: "+key)
+			if want := fmt.Sprintf(`{"calls":%d,"password":"••••"}`, calls); string(reply.Value) != want {
+				w.Errorf("%s, key %s: got %s, want %s", unique, key, reply.Value, want)
+			}
+			return reply.Run
+		}
+
+		first := ask("desk 1", "a", 1)
+		if ask("desk 1", "a", 1) != first || ask("desk 1", "b", 2) != first || ask("desk 2", "a", 1) == first {
+			w.Error("the unique key did not select the run")
+		}
+		if n, _ := rudeness.Match(w.problem("POST updates/ask", body("desk 1", "rude"))); n != 3 {
+			w.Errorf("typed error = %d, want 3", n)
+		}
+		if p := w.problem("POST updates/ask", body("desk 1", "slow")); p.Status != http.StatusGatewayTimeout || p.Run == nil || *p.Run != first {
+			w.Errorf("got %+v, want a timeout that names run %v", p, first)
+		}
+
+		w.mustDo(nil, "POST runs/"+first.String()+"/cancel", "")
+		if ask("desk 1", "c", 1) == first || ask("desk 1", "a", 1) != first {
+			w.Error("after the run ended, a new request must start another, and a repeated one must not")
+		}
+	}, withHelpDesk)
+}
+
+func TestUpdate_RejectsBadStart(t *testing.T) {
+	withConsole(t, console.Config{}, func(w *fixture) {
+		wantClientError := func(call, body string) {
+			w.Helper()
+			time.Sleep(time.Second) // stay below the write rate limit
+			if p := w.problem(call, body, "Idempotency-Key: k"); p.Status < 400 || p.Status > 499 {
+				w.Errorf("%s %.80s: got %d %s", call, body, p.Status, p.Detail)
+			}
+		}
+		for _, body := range []string{
+			``, `null`, `[]`, `{}`, `{"start": null}`, `{"start": 1}`, `{"start": {"unique": "k"}}`, `{"start": {"task": "help desk"}}`,
+			`{"start": {"task": "unknown", "unique": "k"}}`, `{"start": {"task": "\u0000", "unique": "k"}}`,
+			`{"start": {"task": "help desk", "unique": "k"}, "value": "••••"}`, `{"start": {"task": "help desk", "unique": "k"}, "valeu": 1}`,
+			`{"start": {"task": "` + scheduler.StepsTask + `", "unique": "k"}}`,
+		} {
+			wantClientError("POST updates/ask", body)
+		}
+		for _, field := range []string{
+			`"debounce": "d"`, `"id": "7"`, `"id": "00000000-0000-4000-8000-000000000001"`, `"in": "soon"`, `"queue": " q"`, `"tenant": "\n"`, `"attempts": -1`,
+			`"priority": "top"`, `"colour": 1`, `"unique_for": "-1s"`, `"key": "` + strings.Repeat("k", 300) + `"`,
+		} {
+			wantClientError("POST updates/ask", `{"start": {"task": "help desk", "unique": "k", `+field+`}, "value": "hello"}`)
+		}
+		for _, name := range []string{"%00", "%FF", strings.Repeat("n", 256)} {
+			wantClientError("POST updates/"+name, `{"start": {"task": "help desk", "unique": "k"}}`)
+		}
+
+		var runs console.Runs
+		if w.mustDo(&runs, "GET runs", ""); len(runs.Runs) > 0 {
+			w.Errorf("the requests started %d runs", len(runs.Runs))
+		}
+	}, withHelpDesk)
+}
+
+func TestUpdate_AuthorizesStartAndRecipient(t *testing.T) {
+	cfg := console.Config{
+		Authorize: func(r *http.Request, action console.Action, on console.Target) error {
+			if r.Header.Get("Deny") == fmt.Sprint(action, " ", on.Tenant) {
+				return errors.New("denied")
+			}
+			return nil
+		},
+		Scope: func(r *http.Request) console.Scope { return console.Scope{Tenants: r.Header.Values("Tenant")} },
+	}
+	withConsole(t, cfg, func(w *fixture) {
+		var theirs console.Run
+		w.mustDo(&theirs, "POST runs", `{"task": "help desk", "input": 0, "tenant": "theirs", "unique": "taken"}`)
+		for _, c := range []struct{ header, identity string }{
+			{"Deny: enqueue ours", `"unique": "free"`},
+			{"Deny: approve ours", `"unique": "free"`},
+			{"Tenant: theirs", `"unique": "free"`},
+			{"Deny: approve theirs", `"unique": "taken"`},
+			{"Tenant: ours", `"unique": "taken"`},
+			{"Tenant: ours", `"id": "` + theirs.ID.String() + `"`},
+		} {
+			body := `{"start": {"task": "help desk", "input": 0, "tenant": "ours", ` + c.identity + `}, "value": "hello"}`
+			if p := w.problem("POST updates/ask", body, c.header); p.Status != http.StatusForbidden {
+				w.Errorf("%s, %s: got %d %s, want 403", c.header, c.identity, p.Status, p.Detail)
+			}
+		}
+
+		var reply console.UpdateReply
+		if w.mustDo(&reply, "POST runs/"+theirs.ID.String()+"/updates/ask", `"hello"`); !strings.Contains(string(reply.Value), `"calls":1,`) {
+			w.Errorf("got reply %s: a denied request was delivered", reply.Value)
+		}
+	}, withHelpDesk)
+}

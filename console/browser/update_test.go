@@ -41,3 +41,21 @@ func TestWorkflow_SendsUpdate(t *testing.T) {
 	p.waitForText("Rejection")
 	p.checkAccessibleOnPhone()
 }
+
+func TestRun_ShowsTypedErrorPayload(t *testing.T) {
+	charge, declined := scheduler.NewJob[int]("charge"), scheduler.NewError[map[string]string]("<i>declined</i>")
+	s, address := serve(t, console.Config{}, scheduler.WithFunc(charge, func(context.Context, int) error {
+		return scheduler.Permanent(declined.With(map[string]string{"reason": "<b>expired</b>", "password": "hidden"}))
+	}))
+	run := enqueue(t, s, charge, 0)
+	if _, err := s.Await(t.Context(), run.ID()); err != nil {
+		t.Fatal(err)
+	}
+
+	p := open(t, address)
+	p.visit("runs/" + run.ID().String())
+	p.waitForText(`"<i>declined</i>": {`)
+	p.waitForText(`"reason": "<b>expired</b>"`)
+	p.waitForText(`"password": "••••"`)
+	p.checkAccessibleOnPhone()
+}

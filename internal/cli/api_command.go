@@ -105,12 +105,14 @@ func (a *app) fillPath(ctx context.Context, r *apiRequest, args []string) (rest 
 				return nil, err
 			}
 		}
-		// Unescaped, the name ".." would address another route.
-		segments[i], args = strings.ReplaceAll(url.PathEscape(name), ".", "%2E"), args[1:]
+		segments[i], args = escapeSegment(name), args[1:]
 	}
 	r.path = strings.Join(segments, "/")
 	return args, nil
 }
+
+// escapeSegment escapes dots too, because the name ".." would address another route.
+func escapeSegment(name string) string { return strings.ReplaceAll(url.PathEscape(name), ".", "%2E") }
 
 // resolveRunIDFlag expands abbreviated run IDs in the flag that sets the named request
 // field. Empty values and JSON arrays are left for fillFields to reject or parse.

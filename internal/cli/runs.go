@@ -78,6 +78,12 @@ func (a *app) runsCommand() *cobra.Command {
 			use: "update RUN NAME [VALUE]", route: "POST runs/{id}/updates/{name}", idempotent: true, run: a.callUpdate,
 			example: `  escapement runs update 178f35 add '{"sku": "tea", "quantity": 2}'`,
 		}),
+		a.buildCommand(apiCommand{
+			use: "update-or-start TASK NAME [VALUE]", route: "POST runs", idempotent: true, run: a.callUpdateOrStart,
+			short:     "Send an update to the run with a unique key or ID, enqueueing it if there is none",
+			argFields: []string{"task"}, hidden: []string{"name", "payload", "debounce", "debounce_delay", "debounce_max_delay"},
+			example: `  escapement runs update-or-start cart add '{"sku": "tea"}' --unique customer-7 --input '{}'`,
+		}),
 		a.buildEnqueue(apiCommand{use: "again RUN", route: "POST runs/{id}/again"}),
 	)...)
 }

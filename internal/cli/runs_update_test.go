@@ -27,6 +27,14 @@ func TestRuns_UpdateWaitsForReply(t *testing.T) {
 		sh.run("runs explain "+id, 0, `waiting for update "add"`)
 		sh.run("runs cancel --yes "+id, 0)
 		sh.run("runs update "+id+" add 1", 4, `run ended without a reply`)
+
+		start := "runs update-or-start counter add "
+		for range 2 {
+			sh.run(start+"2 --unique c --input 1000 --idempotency-key k", 0, `^1002\b`)
+		}
+		sh.run(start+"100 --unique c --input 0", 0, `Waiting for its reply`, `1102`)
+		sh.run(start+"1", 2, `unique`)
+		sh.run(start+"{ --unique c", 2, `invalid value`)
 	}, scheduler.WithFunc(counter, func(ctx context.Context, total int) error {
 		for i := 0; ; i++ {
 			req, err := add.Receive(ctx, fmt.Sprint("add ", i)).Wait(ctx)

@@ -139,6 +139,25 @@ func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
 // SignalOrStart waits for such a run to finish, and returns this error if waiting fails.
 var ErrStillFinishing = errors.New("a run with the same unique key or ID is still finishing")
 
+type recipientCheckKey struct{}
+
+// WithRecipientCheck returns a context with which [RunService.SignalOrStart] calls check
+// before it signals an existing run, and fails with its error. The holder of a unique key
+// may belong to another tenant or queue than the run that the caller asked to start.
+func WithRecipientCheck(ctx context.Context, check func(store.RunID) error) context.Context {
+	return context.WithValue(ctx, recipientCheckKey{}, check)
+}
+
+// signalExisting is [RunService.Signal], subject to the context's [WithRecipientCheck].
+func (r *RunService) signalExisting(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+	if check, ok := ctx.Value(recipientCheckKey{}).(func(store.RunID) error); ok {
+		if err := check(id); err != nil {
+			return id, err
+		}
+	}
+	return r.Signal(ctx, id, signal)
+}
+
 // SignalOrStart sends e.Signal to the existing run with the same unique key or ID
 // as e.Runs[0]. If there is none, it enqueues e.Runs[0] with the signal.
 func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
@@ -168,7 +187,7 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 			return id, err
 		}
 
-		recipient, err := r.Signal(ctx, id, *e.Signal)
+		recipient, err := r.signalExisting(ctx, id, *e.Signal)
 		if errors.Is(err, store.ErrNotFound) && id != finished { // deleted since the lookup
 			finished = id
 			continue

@@ -23,6 +23,7 @@ MINIMAL_BODIES: dict[str, dict[str, object]] = {
     "POST /runs/{id}/reschedule": {"priority": "high"},
     "POST /schedules": {"id": "digest", "task": "send", "cron": "@daily"},
     "POST /triggers/preview": {"cron": "@daily"},
+    "POST /updates/{name}": {"start": {"task": "desk", "unique": "on demand"}},
     "PUT /schedules/{id}": {"note": "tuning"},
 }
 

@@ -1102,6 +1102,11 @@ export type UnreadSignal = {
   value?: unknown;
 };
 
+export type UpdateOrStartRequest = {
+  start: Submission;
+  value?: unknown;
+};
+
 export type UpdateReply = {
   run: string;
   step: string;

@@ -382,6 +382,7 @@ export const zh = {
   'Canceling runs: {n} of {m}': '正在取消：{n} / {m} 个运行',
   'Retrying runs: {n} of {m}': '正在重试：{n} / {m} 个运行',
   'Show earlier': '显示更早的记录',
+  'Error payloads': '错误携带的数据',
   'Errors by attempt': '各次尝试的错误',
   'First seen {a}, last seen {b}. Errors are grouped ignoring numbers, IDs and quoted text.': '首次 {a}，最近 {b}。比较原因时忽略数字、ID 和引号中的文本。',
   'Delete filter': '删除此筛选',

@@ -201,6 +201,7 @@ function failure(r: Answer, failures: Attempt[]) {
       last && h('span.faint.small', hms(ms(last.finished))),
     ),
     errorText(text),
+    r.error_payloads !== undefined && h('div.gap-above', h('p.small.faint', t('Error payloads')), json(r.error_payloads)),
     r.cause && h(Alike, { run: r }),
     failures.length > 1 &&
       failures.some(a => a.error !== text) &&

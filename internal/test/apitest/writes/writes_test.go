@@ -140,9 +140,12 @@ var writes = map[string]write{
 	"Client.Reschedule":   {(*fx).revivedRun, func(c ctx, f *fx) error { return f.client.Reschedule(c, f.run, scheduler.In(time.Hour)) }},
 
 	"POST runs/{id}/updates/{name}": {(*fx).revivedDesk, func(c ctx, f *fx) error { return f.request(c, "POST runs/{id}/updates/ask", "", "1", nil) }},
-	"POST runs/retry":               {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
-	"POST runs/delete":              {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
-	"POST runs/cancel":              {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
+	"POST updates/{name}": {(*fx).revivedDesk, func(c ctx, f *fx) error {
+		return f.request(c, "POST updates/ask", "", fmt.Sprintf(`{"start": {"task": "desk", "id": "%v"}, "value": 1}`, f.run), nil)
+	}},
+	"POST runs/retry":  {(*fx).canceledRun, bulk("POST runs/retry", "queue=NAME&state=canceled")},
+	"POST runs/delete": {(*fx).canceledRun, bulk("POST runs/delete", "queue=NAME")},
+	"POST runs/cancel": {(*fx).pendingRun, bulk("POST runs/cancel", "queue=NAME")},
 	"GET runs, resolving an ID for a write": {(*fx).pendingRun, func(c ctx, f *fx) error {
 		var page console.Runs
 		err := f.request(c, "GET runs", "id="+f.run.String()[28:], "", &page)
