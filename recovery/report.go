@@ -80,6 +80,9 @@ func (r *Report) fillFromDB(db *boltstore.Store) error {
 	}
 
 	r.UnfinishedRuns, r.FinishedRuns, r.Schedules = int64(state.Live()), db.Stats().FinalRuns, int64(state.NumSchedules())
+	for seg := range state.Segments() {
+		r.FinishedRuns = max(r.FinishedRuns-seg.Pages, 0) // the database counts rows
+	}
 	for range state.LeasedRuns() {
 		r.RunningRuns++
 	}

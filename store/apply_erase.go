@@ -10,6 +10,7 @@ import (
 // [DeleteRuns] command.
 func (r *Run) AsDeleted(at SegmentKey) DeletedRun {
 	d := DeletedRun{ID: r.ID, Part: at.Part, Bytes: r.storedSize(), Steps: r.stepRows(), IsStep: r.Step != nil}
+	d.Pages, d.IsPage = uint32(r.Streams().pages()), r.Spec.IsStreamPage()
 	d.Signaled = r.Steps() != nil || r.Step != nil && r.Step.Kind == StepSignal
 	return d
 }

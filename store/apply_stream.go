@@ -1,12 +1,6 @@
 package store
 
-import (
-	"slices"
-	"strconv"
-)
-
-// streamPageTask is the task of pages, which they share with inline steps and markers.
-const streamPageTask = "step"
+import "slices"
 
 func (s *State) appendItems(c *AppendItems) Result {
 	var res Result
@@ -98,12 +92,11 @@ func (s *State) addItems(owner *Run, st *Streams, writer *Run, firstAttempt uint
 
 // addPage moves a stream's tail to the history.
 func (s *State) addPage(owner *Run, stream *Stream) {
-	number := len(stream.Pages)
 	page := &Run{
-		ID:    stream.pageID(owner.ID, number),
-		Spec:  s.specs.internSpec(&Spec{Task: streamPageTask, Queue: owner.Spec.Queue, Tenant: owner.Spec.Tenant}),
+		ID:    stream.pageID(owner.ID, len(stream.Pages)),
+		Spec:  s.specs.internSpec(&Spec{Task: StreamPageTask}),
 		State: Succeeded, Created: s.meta.Wall, Finished: s.meta.Wall, Index: s.meta.Index,
-		Step: &Step{Parent: owner.ID, Name: "stream " + stream.Name + " #" + strconv.Itoa(number+1), Kind: StepValue, Marker: true},
+		Step: &Step{Parent: owner.ID, Kind: StepValue},
 		More: &RunMore{Streams: &Streams{List: []Stream{{Name: stream.Name, Tail: stream.Tail}}}},
 	}
 	s.rearchive(page, s.historySegmentTable.addRun(page, s.retentionOf(page)))

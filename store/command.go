@@ -516,8 +516,10 @@ type DeletedRun struct {
 	ID       RunID
 	Part     uint32 // of its segment
 	Bytes    int64
-	Steps    uint32 // [Steps].Added, plus the pages of its streams
+	Steps    uint32 // [Steps].Added, plus Pages
+	Pages    uint32 // of its streams
 	IsStep   bool
+	IsPage   bool // see [Spec.IsStreamPage]; IsStep is then set too
 	Signaled bool // it may have received signals
 }
 

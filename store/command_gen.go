@@ -3006,8 +3006,8 @@ func (z DeleteSchedule) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *DeletedRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// array header, size 6
-	o = append(o, 0x96)
+	// array header, size 8
+	o = append(o, 0x98)
 	o, err = z.ID.MarshalMsg(o)
 	if err != nil {
 		err = msgp.WrapError(err, "ID")
@@ -3016,7 +3016,9 @@ func (z *DeletedRun) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.AppendUint32(o, z.Part)
 	o = msgp.AppendInt64(o, z.Bytes)
 	o = msgp.AppendUint32(o, z.Steps)
+	o = msgp.AppendUint32(o, z.Pages)
 	o = msgp.AppendBool(o, z.IsStep)
+	o = msgp.AppendBool(o, z.IsPage)
 	o = msgp.AppendBool(o, z.Signaled)
 	return
 }
@@ -3029,8 +3031,8 @@ func (z *DeletedRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err)
 		return
 	}
-	if zb0001 != 6 {
-		err = msgp.ArrayError{Wanted: 6, Got: zb0001}
+	if zb0001 != 8 {
+		err = msgp.ArrayError{Wanted: 8, Got: zb0001}
 		return
 	}
 	bts, err = z.ID.UnmarshalMsg(bts)
@@ -3053,9 +3055,19 @@ func (z *DeletedRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 		err = msgp.WrapError(err, "Steps")
 		return
 	}
+	z.Pages, bts, err = msgp.ReadUint32Bytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "Pages")
+		return
+	}
 	z.IsStep, bts, err = msgp.ReadBoolBytes(bts)
 	if err != nil {
 		err = msgp.WrapError(err, "IsStep")
+		return
+	}
+	z.IsPage, bts, err = msgp.ReadBoolBytes(bts)
+	if err != nil {
+		err = msgp.WrapError(err, "IsPage")
 		return
 	}
 	z.Signaled, bts, err = msgp.ReadBoolBytes(bts)
@@ -3069,7 +3081,7 @@ func (z *DeletedRun) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *DeletedRun) Msgsize() (s int) {
-	s = 1 + z.ID.Msgsize() + msgp.Uint32Size + msgp.Int64Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize
+	s = 1 + z.ID.Msgsize() + msgp.Uint32Size + msgp.Int64Size + msgp.Uint32Size + msgp.Uint32Size + msgp.BoolSize + msgp.BoolSize + msgp.BoolSize
 	return
 }
 

@@ -57,8 +57,8 @@ func format3Records() map[string]record {
 	retained := store.Spec{Task: "payroll", Queue: "default", Retain: 1, RetainFailed: 2}
 	records["retained_step"] = &store.Run{ID: id, Spec: &retained, Step: &store.Step{Parent: id, Name: "s", Root: id}}
 	records["classified_segment"] = &store.Segment{
-		Time: 1, Rows: 2, Opened: 3, Class: store.ClassFailed, Retain: 4, KeptFor: 5, KeptAt: 6,
-		Workflows: &store.SegmentWorkflows{IDs: []store.RunID{id}, Steps: 7, Sum: 8},
+		Time: 1, Rows: 2, Opened: 3, Class: store.ClassFailed, Retain: 4, KeptFor: 5, KeptAt: 6, Pages: 1,
+		Workflows: &store.SegmentWorkflows{IDs: []store.RunID{id}, Steps: 7, Pages: 2, Sum: 8},
 	}
 	defaults := store.TaskDefaults{
 		Task: "payroll", Spec: &retained, Meta: []store.Pair{{Key: "k", Value: "v"}}, Unique: "u", Clock: store.Wall, Due: 1, Debounce: &store.Debounce{Key: "d"},
@@ -67,7 +67,7 @@ func format3Records() map[string]record {
 	batch.Commands = append(batch.Commands,
 		store.Command{Kind: store.KindReschedule, Reschedule: &store.Reschedule{ID: id}},
 		store.Command{Kind: store.KindDeleteRuns, DeleteRuns: &store.DeleteRuns{
-			AsOf: 1, Runs: []store.DeletedRun{{ID: id, Part: 2, Bytes: 3, Steps: 4, IsStep: true, Signaled: true}},
+			AsOf: 1, Runs: []store.DeletedRun{{ID: id, Part: 2, Bytes: 3, Steps: 4, Pages: 1, IsStep: true, IsPage: true, Signaled: true}},
 		}},
 		store.Command{Kind: store.KindPurge, Purge: &store.Purge{Delay: 1}},
 		store.Command{Kind: store.KindSetDefaults, Defaults: setDefaults},

@@ -493,9 +493,13 @@ type Segment struct {
 	Retain  int64          `msg:"r,omitempty"` // ns for which its runs are kept; 0 means the cluster's setting
 	KeptFor uint64         `msg:"h,omitempty"` // if it holds only moved steps, a nonzero hash of their workflows
 	KeptAt  int64          `msg:"a,omitempty"` // ns elapsed at which those steps were moved
+	Pages   int64          `msg:"g,omitempty"` // how many of Rows, and of Steps, are stream pages
 
 	Workflows *SegmentWorkflows `msg:"w,omitempty"` // immutable; may be nil
 }
+
+// Records returns the number of runs or ticks in the segment, which excludes stream pages.
+func (s *Segment) Records() int64 { return s.Rows - s.Pages }
 
 // RetentionClass specifies the outcomes of the runs in a [Segment].
 type RetentionClass uint8
@@ -511,8 +515,9 @@ const (
 // Retention keeps those steps for as long as their workflows.
 type SegmentWorkflows struct {
 	IDs   []RunID `msg:"i"`
-	Steps int64   `msg:"s"` // total of their [Steps].Added
-	Sum   uint64  `msg:"h"` // sum of the hashes of IDs
+	Steps int64   `msg:"s"`           // total of their [Steps].Added, plus Pages
+	Pages int64   `msg:"g,omitempty"` // total of their stream pages
+	Sum   uint64  `msg:"h"`           // sum of the hashes of IDs
 }
 
 // SegmentKind specifies whether a history [Segment] holds runs or schedule ticks.

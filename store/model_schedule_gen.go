@@ -2139,8 +2139,8 @@ func (z *ScheduleVersion) Msgsize() (s int) {
 func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
 	// check for omitted fields
-	zb0001Len := uint32(15)
-	var zb0001Mask uint16 /* 15 bits */
+	zb0001Len := uint32(16)
+	var zb0001Mask uint16 /* 16 bits */
 	_ = zb0001Mask
 	if z.Steps == 0 {
 		zb0001Len--
@@ -2174,12 +2174,16 @@ func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 		zb0001Len--
 		zb0001Mask |= 0x2000
 	}
-	if z.Workflows == nil {
+	if z.Pages == 0 {
 		zb0001Len--
 		zb0001Mask |= 0x4000
 	}
+	if z.Workflows == nil {
+		zb0001Len--
+		zb0001Mask |= 0x8000
+	}
 	// variable map header, size zb0001Len
-	o = append(o, 0x80|uint8(zb0001Len))
+	o = msgp.AppendMapHeader(o, zb0001Len)
 
 	// skip if no fields are to be emitted
 	if zb0001Len != 0 {
@@ -2242,6 +2246,11 @@ func (z *Segment) MarshalMsg(b []byte) (o []byte, err error) {
 			o = msgp.AppendInt64(o, z.KeptAt)
 		}
 		if (zb0001Mask & 0x4000) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendInt64(o, z.Pages)
+		}
+		if (zb0001Mask & 0x8000) == 0 { // if not omitted
 			// string "w"
 			o = append(o, 0xa1, 0x77)
 			if z.Workflows == nil {
@@ -2368,6 +2377,12 @@ func (z *Segment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "KeptAt")
 				return
 			}
+		case "g":
+			z.Pages, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pages")
+				return
+			}
 		case "w":
 			if msgp.IsNil(bts) {
 				bts, err = msgp.ReadNilBytes(bts)
@@ -2399,7 +2414,7 @@ func (z *Segment) UnmarshalMsg(bts []byte) (o []byte, err error) {
 
 // Msgsize returns an upper bound estimate of the number of bytes occupied by the serialized message
 func (z *Segment) Msgsize() (s int) {
-	s = 1 + 2 + msgp.Uint8Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2
+	s = 3 + 2 + msgp.Uint8Size + 2 + msgp.Uint32Size + 2 + msgp.Uint32Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.BoolSize + 2 + msgp.Uint64Size + 2 + msgp.Uint8Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size + 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2
 	if z.Workflows == nil {
 		s += msgp.NilSize
 	} else {
@@ -2513,23 +2528,41 @@ func (z SegmentKind) Msgsize() (s int) {
 // MarshalMsg implements msgp.Marshaler
 func (z *SegmentWorkflows) MarshalMsg(b []byte) (o []byte, err error) {
 	o = msgp.Require(b, z.Msgsize())
-	// map header, size 3
-	// string "i"
-	o = append(o, 0x83, 0xa1, 0x69)
-	o = msgp.AppendArrayHeader(o, uint32(len(z.IDs)))
-	for za0001 := range z.IDs {
-		o, err = z.IDs[za0001].MarshalMsg(o)
-		if err != nil {
-			err = msgp.WrapError(err, "IDs", za0001)
-			return
-		}
+	// check for omitted fields
+	zb0001Len := uint32(4)
+	var zb0001Mask uint8 /* 4 bits */
+	_ = zb0001Mask
+	if z.Pages == 0 {
+		zb0001Len--
+		zb0001Mask |= 0x4
 	}
-	// string "s"
-	o = append(o, 0xa1, 0x73)
-	o = msgp.AppendInt64(o, z.Steps)
-	// string "h"
-	o = append(o, 0xa1, 0x68)
-	o = msgp.AppendUint64(o, z.Sum)
+	// variable map header, size zb0001Len
+	o = append(o, 0x80|uint8(zb0001Len))
+
+	// skip if no fields are to be emitted
+	if zb0001Len != 0 {
+		// string "i"
+		o = append(o, 0xa1, 0x69)
+		o = msgp.AppendArrayHeader(o, uint32(len(z.IDs)))
+		for za0001 := range z.IDs {
+			o, err = z.IDs[za0001].MarshalMsg(o)
+			if err != nil {
+				err = msgp.WrapError(err, "IDs", za0001)
+				return
+			}
+		}
+		// string "s"
+		o = append(o, 0xa1, 0x73)
+		o = msgp.AppendInt64(o, z.Steps)
+		if (zb0001Mask & 0x4) == 0 { // if not omitted
+			// string "g"
+			o = append(o, 0xa1, 0x67)
+			o = msgp.AppendInt64(o, z.Pages)
+		}
+		// string "h"
+		o = append(o, 0xa1, 0x68)
+		o = msgp.AppendUint64(o, z.Sum)
+	}
 	return
 }
 
@@ -2576,6 +2609,12 @@ func (z *SegmentWorkflows) UnmarshalMsg(bts []byte) (o []byte, err error) {
 				err = msgp.WrapError(err, "Steps")
 				return
 			}
+		case "g":
+			z.Pages, bts, err = msgp.ReadInt64Bytes(bts)
+			if err != nil {
+				err = msgp.WrapError(err, "Pages")
+				return
+			}
 		case "h":
 			z.Sum, bts, err = msgp.ReadUint64Bytes(bts)
 			if err != nil {
@@ -2600,7 +2639,7 @@ func (z *SegmentWorkflows) Msgsize() (s int) {
 	for za0001 := range z.IDs {
 		s += z.IDs[za0001].Msgsize()
 	}
-	s += 2 + msgp.Int64Size + 2 + msgp.Uint64Size
+	s += 2 + msgp.Int64Size + 2 + msgp.Int64Size + 2 + msgp.Uint64Size
 	return
 }
 

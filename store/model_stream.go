@@ -12,6 +12,14 @@ const (
 // record's key is the run's ID.
 const StreamsSpace = "\x01streams"
 
+// StreamPageTask is the [Spec].Task of the history rows that hold the pages of a [Stream].
+// It has a control character, so it is not a valid task name.
+const StreamPageTask = "\x01stream-page"
+
+// IsStreamPage reports whether rows with this spec are stream pages rather than runs. Pages
+// are excluded from queries, from run counts and from limits on the number of runs.
+func (s *Spec) IsStreamPage() bool { return s.Task == StreamPageTask }
+
 // Streams holds the streams that a run owns, and the progress of its own handler's appends.
 // Only a run that is not a step owns streams, to which its steps append too.
 //
@@ -38,7 +46,7 @@ type Streams struct {
 // A Stream is an append-only list of items, numbered from 0.
 //
 // The newest items are in Tail. Older ones are in pages, which are stored like finished
-// steps of the run. Retention, deletion and backups therefore need no rules of their own.
+// steps of the run, so that retention, deletion and backups cover them; see [Spec.IsStreamPage].
 type Stream struct {
 	Name   string   `msg:"n"`
 	Since  uint64   `msg:"i,omitempty"` // log index of the first item, which makes the IDs of pages unique

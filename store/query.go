@@ -44,6 +44,8 @@ type Query struct {
 	From, To      int64 // ID timestamp in [From, To), in Unix ms; To 0 is unbounded
 	Before        RunID // only runs with an older ID
 	FinishedSince int64 // ns wall; does not exclude runs matched by Retrying
+
+	StreamPages bool // also match the rows that are not runs; see [Spec.IsStreamPage]
 }
 
 // Wants reports whether the query can match runs in any of the given states. If
@@ -65,7 +67,8 @@ func (q *Query) InRange(id *RunID) bool {
 
 // OfSpec reports whether runs with the given options may match the query.
 func (q *Query) OfSpec(s *Spec) bool {
-	return (len(q.Tasks) == 0 || slices.Contains(q.Tasks, s.Task)) &&
+	return (q.StreamPages || !s.IsStreamPage()) &&
+		(len(q.Tasks) == 0 || slices.Contains(q.Tasks, s.Task)) &&
 		(len(q.Queues) == 0 || slices.Contains(q.Queues, s.Queue)) &&
 		(len(q.Tenants) == 0 || slices.Contains(q.Tenants, s.Tenant))
 }
@@ -118,7 +121,7 @@ func (q *Query) matchesRecord(r *Run) bool {
 	if q.Schedule != "" && more.Schedule != q.Schedule ||
 		q.Key != "" && r.Key != q.Key ||
 		q.Unique != "" && more.Unique != q.Unique ||
-		!q.Parent.IsZero() && (!r.isStepOf(q.Parent) || r.isStreamPage()) ||
+		!q.Parent.IsZero() && !r.isStepOf(q.Parent) ||
 		len(q.Workers) > 0 && !q.matchesWorker(r.Worker, more.Attempts) ||
 		q.Took > 0 && r.Took() < q.Took ||
 		q.FinishedSince != 0 && !q.finishedSince(r) ||

@@ -38,6 +38,7 @@ func (k *Keep) Has(r *Run) bool {
 // neededSteps describes the finished steps of one hour that retention must keep.
 type neededSteps struct {
 	steps   int64              // an estimate, which omits nested steps
+	pages   int64              // how many of those are stream pages
 	sum     uint64             // of the hashes of their workflows
 	parents map[RunID]struct{} // their workflows; not collected if nil
 }
@@ -67,6 +68,7 @@ func (s *State) findNeededSteps(byHour map[uint32]*neededSteps) {
 				continue
 			}
 			needed.steps += w.Steps
+			needed.pages += w.Pages
 			needed.sum += w.Sum
 			for i := 0; needed.parents != nil && i < len(w.IDs); i++ {
 				needed.parents[w.IDs[i]] = struct{}{}
@@ -77,15 +79,15 @@ func (s *State) findNeededSteps(byHour map[uint32]*neededSteps) {
 
 // with returns a list that also has the given workflow. w may be nil. It appends in
 // place, which earlier versions of the list cannot observe.
-func (w *SegmentWorkflows) with(id RunID, steps uint32) *SegmentWorkflows {
+func (w *SegmentWorkflows) with(id RunID, steps, pages uint32) *SegmentWorkflows {
 	if w == nil {
 		w = new(SegmentWorkflows)
 	}
-	return &SegmentWorkflows{IDs: append(w.IDs, id), Steps: w.Steps + int64(steps), Sum: w.Sum + xxhash.Sum64(id[:])}
+	return &SegmentWorkflows{IDs: append(w.IDs, id), Steps: w.Steps + int64(steps), Pages: w.Pages + int64(pages), Sum: w.Sum + xxhash.Sum64(id[:])}
 }
 
 // without returns the list without the given workflow, or nil if it is then empty.
-func (w *SegmentWorkflows) without(id RunID, steps uint32) *SegmentWorkflows {
+func (w *SegmentWorkflows) without(id RunID, steps, pages uint32) *SegmentWorkflows {
 	if w == nil {
 		return nil
 	}
@@ -96,7 +98,10 @@ func (w *SegmentWorkflows) without(id RunID, steps uint32) *SegmentWorkflows {
 	case len(w.IDs) == 1:
 		return nil
 	}
-	return &SegmentWorkflows{IDs: slices.Concat(w.IDs[:at], w.IDs[at+1:]), Steps: w.Steps - int64(steps), Sum: w.Sum - xxhash.Sum64(id[:])}
+	return &SegmentWorkflows{
+		IDs:   slices.Concat(w.IDs[:at], w.IDs[at+1:]),
+		Steps: w.Steps - int64(steps), Pages: w.Pages - int64(pages), Sum: w.Sum - xxhash.Sum64(id[:]),
+	}
 }
 
 // keptStepsGrace is how long, in ns, moved steps that are no longer needed may stay in a

@@ -27,7 +27,7 @@ func TestSegmentTable_StartsNewPartWhenFull(t *testing.T) {
 func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 	h := newHistorySegmentTable(newStateMachineContext())
 	id := NewRunID(time.UnixMilli(7*3_600_000), [10]byte{1})
-	step := &Run{ID: id, Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
+	step := &Run{ID: id, Spec: new(Spec), Step: &Step{Parent: id, Name: "a"}, More: &RunMore{Result: make([]byte, 10_000)}}
 	other := &Run{ID: id, Input: make([]byte, 100)}
 
 	first := h.addRun(other, segmentRetention{})
@@ -56,7 +56,7 @@ func TestSegmentTable_AccountsForRetainedSteps(t *testing.T) {
 func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 	rng := rand.New(rand.NewPCG(1, 2))
 	h := newHistorySegmentTable(newStateMachineContext())
-	step := &Run{Step: &Step{Name: "a"}}
+	step := &Run{Spec: new(Spec), Step: &Step{Name: "a"}}
 	for range 3000 {
 		h.meta.Elapsed += rng.Int64N(3)
 		hour := uint32(rng.IntN(20))
@@ -64,7 +64,7 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 		case seg != nil && rng.IntN(20) == 0:
 			h.drop(seg, &neededSteps{steps: rng.Int64N(3)})
 		case seg != nil && rng.IntN(4) == 0:
-			h.removeRun(seg.Key(), &Run{Input: make([]byte, 22)})
+			h.removeRun(seg.Key(), &Run{Spec: new(Spec), Input: make([]byte, 22)})
 		case rng.IntN(2) == 0:
 			h.addRow(TickSegment, hour/10, segmentRetention{}, 10)
 		default:
@@ -79,7 +79,7 @@ func TestSegmentTable_MaintainsOrderAndTotals(t *testing.T) {
 			}
 			last = s.Last
 			n++
-			rows[s.Kind] += s.Rows
+			rows[s.Kind] += s.Records()
 			bytes += s.Bytes
 		}
 		if n != len(h.segments) || bytes != h.HistoryBytes() || rows[RunSegment] != h.HistoryRows(RunSegment) || rows[TickSegment] != h.HistoryRows(TickSegment) {
@@ -95,7 +95,7 @@ func TestRetryNow_RequiresStepHistory(t *testing.T) {
 	hour := func(n byte) *Run {
 		return &Run{ID: RunID{15: n}, Spec: &Spec{Task: "order", Queue: "q"}, State: Failed, More: &RunMore{Steps: &Steps{Added: 1}}}
 	}
-	first := s.historySegmentTable.addRun(&Run{ID: RunID{15: 9}, Step: &Step{Parent: RunID{15: 1}, Name: "charge"}}, segmentRetention{})
+	first := s.historySegmentTable.addRun(&Run{ID: RunID{15: 9}, Spec: new(Spec), Step: &Step{Parent: RunID{15: 1}, Name: "charge"}}, segmentRetention{})
 	s.historySegmentTable.segments[first].Rows = SegmentRows
 	lost := hour(1)
 	second := s.historySegmentTable.addRun(lost, segmentRetention{})

@@ -67,7 +67,7 @@ func (c *StreamCursor) Read(items []StoredItem, owner RunID, s *Stream, find fun
 		if err != nil {
 			return items, err
 		}
-		if !r.isStreamPage() || len(r.Streams().List) != 1 {
+		if !r.Spec.IsStreamPage() || r.Streams() == nil || len(r.Streams().List) != 1 {
 			return items, errMalformedPage
 		}
 		data, end = r.Streams().List[0].Tail, int64(s.Pages[page])

@@ -69,6 +69,9 @@ func (s *State) applyAudited(c *Command) Result {
 	if res.Code != OK || len(s.events) == events && c.Kind != KindRefused {
 		return res
 	}
+	if c.Kind == KindDeleteRuns && c.DeleteRuns.Runs[0].IsPage { // part of a purge, which has its own entry
+		return res
+	}
 
 	n := c.auditEntry()
 	n.Author, n.At, n.Index = *c.By, s.meta.Wall, s.meta.Index

@@ -23,7 +23,7 @@ type historySegmentTable struct {
 
 	order    *list.List                   // segments, least recently written first
 	elements map[SegmentKey]*list.Element // elements of order
-	rows     [2]int64                     // totals by kind
+	rows     [2]int64                     // totals of [Segment.Records], by kind
 	bytes    int64                        // total
 }
 
@@ -42,7 +42,7 @@ func newHistorySegmentTable(shared *stateMachineContext) *historySegmentTable {
 // load adds a history segment read from disk. Call sortByLastWrite afterward.
 func (t *historySegmentTable) load(seg *Segment) {
 	t.segments[seg.Key()] = seg
-	t.count(seg, seg.Rows, seg.Bytes)
+	t.count(seg, seg.Records(), seg.Bytes)
 	bucket := historyTimeBucketKey{seg.Kind, seg.Time}
 	at, _ := slices.BinarySearchFunc(t.parts[bucket], seg.Part, func(s *Segment, part uint32) int { return cmp.Compare(s.Part, part) })
 	t.parts[bucket] = slices.Insert(t.parts[bucket], at, seg)
@@ -139,10 +139,19 @@ func (t *historySegmentTable) addRun(r *Run, retention segmentRetention) Segment
 	case r.Step != nil:
 		seg.Steps++
 		seg.StepBytes += bytes
+		if r.Spec.IsStreamPage() {
+			t.addPages(seg, 1)
+		}
 	case r.stepRows() > 0 && t.outlivesSteps(seg):
-		seg.Workflows = seg.Workflows.with(r.ID, r.stepRows())
+		seg.Workflows = seg.Workflows.with(r.ID, r.stepRows(), uint32(r.Streams().pages()))
 	}
 	return seg.Key()
+}
+
+// addPages changes how many of the rows of seg are stream pages.
+func (t *historySegmentTable) addPages(seg *Segment, n int64) {
+	seg.Pages += n
+	t.count(seg, -n, 0)
 }
 
 // outlivesSteps reports whether a workflow that was just added to seg may have steps in
@@ -169,10 +178,13 @@ func (t *historySegmentTable) removeRow(seg *Segment, r DeletedRun) {
 	t.count(seg, -rows, -bytes)
 	seg.Rows -= rows
 	seg.Bytes -= bytes
+	if seg.Pages > 0 && (r.IsPage || seg.Pages > seg.Rows) { // the counts of moved steps are estimates
+		t.addPages(seg, -1)
+	}
 	if r.IsStep {
 		seg.Steps, seg.StepBytes = max(seg.Steps-1, 0), max(seg.StepBytes-r.Bytes, 0)
 	} else if r.Steps > 0 {
-		seg.Workflows = seg.Workflows.without(r.ID, r.Steps)
+		seg.Workflows = seg.Workflows.without(r.ID, r.Steps, r.Pages)
 	}
 	t.dirtySegments[seg.Key()] = struct{}{}
 }
@@ -191,7 +203,7 @@ func (t *historySegmentTable) drop(seg *Segment, needed *neededSteps) {
 		t.noteDeletion()
 	}
 	delete(t.segments, key)
-	t.count(seg, -seg.Rows, -seg.Bytes)
+	t.count(seg, -seg.Records(), -seg.Bytes)
 	t.markIncomplete(seg)
 	delete(t.dirtySegments, key)
 	t.dirty.Segments[key] = nil
@@ -239,13 +251,14 @@ func (t *historySegmentTable) retainSteps(seg *Segment, needed *neededSteps) Seg
 	bytes := seg.StepBytes * steps / seg.Steps
 	retained := t.addPart(historyTimeBucketKey{seg.Kind, seg.Time}, seg.retention())
 	retained.Last, retained.Rows, retained.Bytes, retained.Steps, retained.StepBytes = seg.Last, steps, bytes, steps, bytes
+	retained.Pages = steps - min(needed.steps-needed.pages, seg.Steps-seg.Pages, steps)
 	if format.RetentionClasses.Open(t) {
 		retained.Class, retained.KeptFor, retained.KeptAt = ClassSucceeded, needed.hash(), t.meta.Elapsed
 	}
 	t.elements[retained.Key()] = t.order.InsertBefore(retained, t.elements[seg.Key()])
 	// The estimate may include steps stored in other segments of the hour. The
 	// totals are then too high until the new segment is deleted.
-	t.count(retained, retained.Rows, retained.Bytes)
+	t.count(retained, retained.Records(), retained.Bytes)
 	t.dirtySegments[retained.Key()] = struct{}{}
 	return retained.Key()
 }

@@ -121,6 +121,7 @@ func (t *streamTable) pagesToRetain(byHour map[uint32]*neededSteps) {
 	for id, st := range t.byRun { // order does not matter: only counted
 		if needed := byHour[id.hour()]; needed != nil {
 			needed.add(id, st.pages())
+			needed.pages += int64(st.pages())
 		}
 	}
 }
@@ -158,8 +159,6 @@ func (r *Run) StreamPages() (ids []RunID) {
 	}
 	return ids
 }
-
-func (r *Run) isStreamPage() bool { return r.Step != nil && r.Step.Marker && r.Streams() != nil }
 
 // stepRows returns the number of rows that have the finished run r as their parent.
 func (r *Run) stepRows() uint32 {

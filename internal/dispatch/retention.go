@@ -150,7 +150,7 @@ type historyUsage struct {
 }
 
 func (u *historyUsage) add(s *store.Segment, sign int64) {
-	u.rows[s.Kind] += sign * s.Rows
+	u.rows[s.Kind] += sign * s.Records()
 	u.bytes += sign * s.Bytes
 }
 

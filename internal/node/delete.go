@@ -147,6 +147,26 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 	return rows, nil
 }
 
+// deleteOrphanedPages deletes the stream pages of expired runs. Like steps, pages can
+// outlast an unsuccessful run with a short retention, but no caller can list them.
+func (r *RunService) deleteOrphanedPages(ctx context.Context) error {
+	var orphans []store.RunID
+	for page, err := range r.List(ctx, &store.Query{States: store.Final, Tasks: []string{store.StreamPageTask}, StreamPages: true}) {
+		switch {
+		case errors.Is(err, store.ErrCorrupt): // must not prevent the purge
+		case err != nil:
+			return err
+		case !r.belongsToWorkflow(page):
+			orphans = append(orphans, page.ID)
+		}
+	}
+	if len(orphans) == 0 {
+		return nil
+	}
+	_, err := r.DeleteBatch(ctx, orphans)
+	return err
+}
+
 // DeletedWithWorkflow reports whether a bulk deletion must skip a step, because it belongs
 // to a workflow or has just been deleted with one.
 func (r *RunService) DeletedWithWorkflow(step store.RunID) bool {

@@ -215,7 +215,7 @@ func (p *peerServer) historyPage(req *historyRequest) (*historyPage, error) {
 	}
 
 	page, size := new(historyPage), 0
-	q := &store.Query{States: store.Final, From: req.First.Time().UnixMilli(), To: req.Last.Time().UnixMilli() + 1, Before: req.Before}
+	q := &store.Query{States: store.Final, From: req.First.Time().UnixMilli(), To: req.Last.Time().UnixMilli() + 1, Before: req.Before, StreamPages: true}
 	for listed, err := range p.replica.storage.Runs(ctx, q) {
 		if err != nil {
 			return nil, err

@@ -159,6 +159,9 @@ func (n *Node) Purge(ctx context.Context) error {
 	if err := n.Replica.RequireLevel(ctx, format.Erasure.Level(), "purging deleted data"); err != nil {
 		return err
 	}
+	if err := n.Runs.deleteOrphanedPages(ctx); err != nil {
+		return err
+	}
 	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: new(store.Purge)})
 	if err == nil {
 		err = ResultError(res)

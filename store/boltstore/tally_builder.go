@@ -61,11 +61,15 @@ func (b *runCountsBuilder) dropOversized() {
 	}
 }
 
-// add counts a finished run. It calls read only if it needs the full record.
+// add counts a finished run, unless it is a stream page. It calls read only if it needs
+// the full record.
 func (b *runCountsBuilder) add(r *encodedRun, read func() (*store.Run, error)) error {
+	if r.decodedSpec != nil && r.decodedSpec.IsStreamPage() {
+		return nil
+	}
 	if r.decodedSpec == nil || r.brief.Failed || r.brief.EverFailed {
 		run, err := read()
-		if err != nil {
+		if err != nil || run.Spec.IsStreamPage() {
 			return err
 		}
 		for i, t := range b.tallies {

@@ -179,7 +179,7 @@ func (rc *runCountsCache) applyCommit(w *stateWriteTransaction) {
 // unfinished and finished runs in one transaction, so each is counted once.
 func (s *runScanner) countHour(tx *bbolt.Tx, hour uint32, parts []*historyBucketCursor) (counted bool) {
 	c := s.counter
-	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.Records() {
+	if c == nil || c.q.Took != 0 || c.q.Retrying || c.q.StreamPages || c.q.Records() {
 		return false
 	}
 	begin, end := runKeyAt(int64(hour)*msPerHour), runKeyAt(int64(hour+1)*msPerHour)

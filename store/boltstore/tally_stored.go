@@ -119,7 +119,9 @@ func (s *runScanner) sealedTally(tx *bbolt.Tx, f *sealedFile, by store.Field) st
 		if err != nil {
 			return nil
 		}
-		t.Of(by.GroupOf(r, 0, 0)).AddRun(-1, r)
+		if !r.Spec.IsStreamPage() { // pages were never counted
+			t.Of(by.GroupOf(r, 0, 0)).AddRun(-1, r)
+		}
 	}
 	s.tallies.putStored(path, version, by, t)
 	return t

@@ -8,7 +8,7 @@ import (
 
 // trimRuns evicts the oldest finished runs. Unsuccessful runs with their steps have a
 // limit of their own, so that successful runs never push them out. The steps of unfinished
-// workflows are exempt.
+// workflows are exempt. Stream pages do not count, and are evicted with their run.
 func (db *database) trimRuns(limit int) {
 	if db.history.rows <= limit {
 		return
@@ -35,6 +35,7 @@ func (db *database) trimRuns(limit int) {
 		seg := db.history.segments[at]
 		for _, id := range db.history.sortedRowKeys(seg) {
 			switch r := seg.rows[id]; {
+			case r.Spec.IsStreamPage():
 			case r.Step != nil && (db.runs[r.Step.Parent] != nil || db.runs[r.Step.Root] != nil):
 			case isFailed[at] || workflows.Has(r):
 				failed = append(failed, row{at, id})
@@ -54,8 +55,17 @@ func (db *database) trimRuns(limit int) {
 		excess++
 	}
 	for _, r := range slices.Concat(failed[:excess], others[:max(len(others)-limit, 0)]) {
-		if db.history.remove(r.at, r.id); len(db.history.segments[r.at].rows) == 0 {
-			db.history.drop(r.at)
+		for _, page := range db.history.segments[r.at].rows[r.id].StreamPages() {
+			if _, at, ok := db.history.newest(store.RunSegment, r.at.Time, page); ok {
+				db.evictRun(at, page)
+			}
 		}
+		db.evictRun(r.at, r.id)
+	}
+}
+
+func (db *database) evictRun(at store.SegmentKey, id store.RunID) {
+	if db.history.remove(at, id); len(db.history.segments[at].rows) == 0 {
+		db.history.drop(at)
 	}
 }

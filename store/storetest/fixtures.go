@@ -141,7 +141,7 @@ func dumpBackend(tb testing.TB, b Backend) backendDump {
 		}
 	}
 
-	c.FinalRuns = collect(tb, b.Runs(tb.Context(), &store.Query{States: store.Final}), func(r *store.Run) string { return encode(r) })
+	c.FinalRuns = collect(tb, b.Runs(tb.Context(), &store.Query{States: store.Final, StreamPages: true}), func(r *store.Run) string { return encode(r) })
 	for schedule := uint64(1); schedule < 10; schedule++ {
 		c.Ticks = append(c.Ticks, collect(tb, b.Ticks(schedule, -1<<62, 1<<62, false), func(t *store.Tick) string { return encode(t) })...)
 		c.Versions = append(c.Versions, collect(tb, b.Versions(schedule), func(v *store.ScheduleVersion) string { return encode(v) })...)

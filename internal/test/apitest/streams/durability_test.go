@@ -127,7 +127,8 @@ func TestStream_IsRetainedExactlyAsLongAsItsRun(t *testing.T) {
 		wantValues(t, read(t, s, failed, 0), words)
 
 		time.Sleep(20 * time.Hour)
-		apitest.WantEqual(t, "rows", len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))), 0)
+		apitest.WantEqual(t, "runs", listed(t, s), nil)
+		apitest.WantEqual(t, "pages", storedPages(t, s), 0)
 	})
 }
 
@@ -160,7 +161,8 @@ func TestStream_IsErasedWithItsRun(t *testing.T) {
 		apitest.Wait(t, f)
 		apitest.NoError(t, s.DeleteRun(t.Context(), f.ID()))
 		apitest.WantErr(t, "read", readError(t, s, f.ID(), 0), scheduler.ErrNotFound)
-		apitest.WantEqual(t, "rows", len(apitest.Collect(t, s.Runs(t.Context(), scheduler.RunFilter{}))), 0)
+		apitest.WantEqual(t, "runs", listed(t, s), nil)
+		apitest.WantEqual(t, "pages", storedPages(t, s), 0)
 		if len(stored()) == 0 {
 			t.Fatal("the search finds no items even before the purge")
 		}
