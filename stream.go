@@ -3,11 +3,11 @@ package scheduler
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"iter"
 
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
@@ -16,8 +16,8 @@ import (
 )
 
 // A Stream is a named, durable list of items that a run produces while it executes, such
-// as the tokens of a model's answer. Each run has its own list. Steps and child workflows
-// append to that of their outermost workflow. The items are deleted with the run.
+// as the tokens of a model's response. Each run has its own list. Steps and child workflows
+// append to their outermost workflow's list. The items are deleted with the run.
 //
 // An item is stored as JSON, encoded by [WithCodec] and limited by [WithMaxPayload]. A run
 // has at most 32 streams, with 32 MiB in all. Each item counts as its size plus 32 bytes.
@@ -28,9 +28,9 @@ func NewStream[T any](name string) Stream[T] { return Stream[T]{name} }
 
 // A StreamItem is an item of a [Stream].
 //
-// The items of a failed attempt stay in the stream. When Run or Attempt differs from that
-// of the same step's previous item, the step was retried and has started over. A replayed
-// workflow continues after the items that it appended outside of steps, and keeps their Attempt.
+// The items of a failed attempt stay in the stream. If Run or Attempt changes between two
+// items of a step, the step was retried and its output starts over. A replayed workflow
+// continues after the items that it appended outside of steps, and keeps their Attempt.
 type StreamItem[T any] struct {
 	Offset  int64  `json:"offset"`         // position in the stream, from 0 and without gaps
 	Run     RunID  `json:"run"`            // the run or task step whose handler appended it
@@ -44,10 +44,11 @@ func (s Stream[T]) Name() string { return s.name }
 
 // Append adds an item. It must be called in a handler, and is safe for concurrent use.
 //
-// Append returns before the item is committed, and blocks only while 256 KiB are waiting.
+// Append returns before the item is committed, and blocks only while 256 KiB are buffered.
 // Items are committed in order, and before the attempt's next checkpoint, step or result.
-// If one is rejected, as at the run's size limit, later calls return the reason and the
-// attempt fails. A crash or cancellation may lose the last items; readers never saw those.
+// If an item is rejected, for example at the run's size limit, later calls return the error
+// and the attempt fails. A crash or cancellation may lose uncommitted items, which are
+// never visible to readers.
 //
 // A replayed workflow skips the calls that it has already made outside of its steps. A
 // retried step, or a retried run without steps, appends its items again.
@@ -115,21 +116,22 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 // which nothing was appended is empty.
 //
 // An error ends the iteration. To resume, on any node, pass the last item's Offset plus
-// one. c must be a [*Scheduler] or a remote client, which fails over by itself.
+// one. c must be, or embed, a [*Scheduler] or a remote client. A remote client fails over
+// automatically.
 //
 // Errors: [ErrNotFound]; [ErrInvalid] if run is a step, or an item does not decode as T.
 func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
 	return func(yield func(StreamItem[T], error) bool) {
 		fail := func(err error) { yield(StreamItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
-		reader, ok := c.(StreamReader)
-		if !ok {
-			fail(fmt.Errorf("the client (%T) does not implement StreamReader: %w", c, ErrInvalid))
+		source := streamSourceOf(c)
+		if source == nil {
+			fail(fmt.Errorf("client %T does not support streams; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid))
 			return
 		}
 
 		var owner Run // for the codec
 		decode, item := fastjson.Decoder[T](), new(StreamItem[T])
-		for raw, err := range withoutHeartbeatTimeout(ctx, reader.ReadStream(ctx, run, s.name, offset)) {
+		for raw, err := range withoutHeartbeatTimeout(ctx, source(ctx, store.RunID(run), s.name, offset)) {
 			if err == nil && owner.ID != run && c.Codec() != nil {
 				owner, err = c.Get(ctx, run)
 			}
@@ -138,7 +140,7 @@ func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) 
 				return
 			}
 
-			*item = StreamItem[T]{Offset: raw.Offset, Run: raw.Run, Step: raw.Step, Attempt: raw.Attempt}
+			*item = StreamItem[T]{Offset: raw.Offset, Run: RunID(raw.Run), Step: raw.Step, Attempt: int(raw.Attempt)}
 			plain, err := worker.Open(ctx, c.Codec(), owner, raw.Value)
 			if err != nil {
 				fail(fmt.Errorf("item %d: %w", raw.Offset, err))
@@ -175,24 +177,23 @@ func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, erro
 	}
 }
 
-// A StreamReader is a [Client] that supports [Stream.Read].
-type StreamReader interface {
-	// ReadStream is like [Stream.Read], but yields the values as they are stored, without
-	// applying the codec.
-	ReadStream(ctx context.Context, run RunID, name string, offset int64) iter.Seq2[StreamItem[json.RawMessage], error]
+// streamSourceOf returns the implementation of Read for c, or nil if c does not support it.
+func streamSourceOf(c Client) bridge.StreamSource {
+	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
+		return local.embedded().readStream
+	}
+	return bridge.StreamSourceOf(c)
 }
 
-// ReadStream implements [StreamReader].
-func (s *Scheduler) ReadStream(ctx context.Context, run RunID, name string, offset int64) iter.Seq2[StreamItem[json.RawMessage], error] {
-	return func(yield func(StreamItem[json.RawMessage], error) bool) {
-		fail := func(err error) {
-			yield(StreamItem[json.RawMessage]{}, opError(err, "read stream %q of run %v", name, run))
-		}
+// readStream is the [bridge.StreamSource] of a scheduler's own node.
+func (s *Scheduler) readStream(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error] {
+	return func(yield func(store.StoredItem, error) bool) {
+		fail := func(err error) { yield(store.StoredItem{}, opError(err, "read stream %q of run %v", name, run)) }
 		if err := s.checkAndSync(ctx); err != nil {
 			fail(err)
 			return
 		}
-		reader, err := componentsOf(s).node.Runs.OpenStream(ctx, store.RunID(run), name, offset)
+		reader, err := componentsOf(s).node.Runs.OpenStream(ctx, run, name, offset)
 		if err != nil {
 			fail(err)
 			return
@@ -202,7 +203,8 @@ func (s *Scheduler) ReadStream(ctx context.Context, run RunID, name string, offs
 				fail(err)
 				return
 			}
-			if !yield(StreamItem[json.RawMessage]{item.Offset, RunID(item.Run), item.Step, int(item.Attempt), bytes.Clone(item.Value)}, nil) {
+			item.Value = bytes.Clone(item.Value) // a codec or decoder may keep or modify it
+			if !yield(item, nil) {
 				return
 			}
 		}

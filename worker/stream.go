@@ -33,9 +33,9 @@ type streamSender struct {
 	wake chan struct{}
 	used atomic.Bool // the cluster supports streams; until then, there are no writers
 
-	mu      sync.Mutex // guards the fields below, and those of the writers
+	mu      sync.Mutex // guards the fields below, and the writers' fields
 	writers map[*Execution]*streamWriter
-	queue   []*streamWriter // those with something to send
+	queue   []*streamWriter // writers with unsent items
 }
 
 // A streamWriter holds the items of one attempt until they are committed.
@@ -45,11 +45,11 @@ type streamWriter struct {
 	bytes int                // of items
 
 	calls uint64 // appends that a replay repeats, so far
-	skip  uint64 // how many of those an earlier attempt has committed
+	skip  uint64 // how many of these appends an earlier attempt committed
 
-	sent, settled uint64 // numbers of the last [store.Append] that was sent, and answered
+	sent, settled uint64 // Seq of the last [store.Append] sent, and of the last acknowledged
 	queued        bool
-	err           error         // why items were rejected; all later ones are too
+	err           error         // the first rejection; it also applies to all later items
 	changed       chan struct{} // closed when sent or settled changes; nil without waiters
 }
 
@@ -212,7 +212,7 @@ func (s *streamSender) flushLocked(ctx context.Context, w *streamWriter) error {
 	return nil
 }
 
-// closeStreams commits the remaining items after the handler has ended with err, and
+// closeStreams commits the remaining items after the handler has returned err, and
 // returns the attempt's error. If items are lost, the attempt neither succeeds nor suspends.
 func (x *Execution) closeStreams(err error) error {
 	x.mu.Lock()

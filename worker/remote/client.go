@@ -34,6 +34,7 @@ import (
 // return [scheduler.ErrOutcomeUnknown], except for a single debounced call. It is safe
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
+	streamProvider
 	lookupProvider
 	updateProvider
 
@@ -58,6 +59,7 @@ func NewClient(cfg Config) (*Client, error) {
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
+	c.streamProvider = bridge.ProvideStreams(c.readStream)
 	c.lookupProvider = bridge.ProvideLookup[scheduler.Run](lookupClient{nodes})
 	c.updateProvider = bridge.ProvideUpdates(c.sendUpdate)
 	if cfg.Codec != nil {

@@ -12,19 +12,19 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
+	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-var _ scheduler.StreamReader = (*Client)(nil)
+type streamProvider = bridge.StreamProvider
 
-// ReadStream implements [scheduler.StreamReader]. If a node fails, it continues on
-// another one without losing or repeating an item.
-func (c *Client) ReadStream(ctx context.Context, run scheduler.RunID, name string, offset int64) iter.Seq2[scheduler.StreamItem[json.RawMessage], error] {
-	type item = scheduler.StreamItem[json.RawMessage]
-	return func(yield func(item, error) bool) {
+// readStream is the client's [bridge.StreamSource]. If a node fails, it resumes on another
+// node without losing or repeating an item.
+func (c *Client) readStream(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error] {
+	return func(yield func(store.StoredItem, error) bool) {
 		err := errors.Join(runspec.CheckName("stream name", name), workflow.Sync(ctx))
 		for next := offset; err == nil; {
 			res := new(pb.ReadStreamResponse)
@@ -33,7 +33,8 @@ func (c *Client) ReadStream(ctx context.Context, run scheduler.RunID, name strin
 				break
 			}
 			for _, got := range res.Items {
-				if !yield(item{Offset: next, Run: scheduler.RunID(runID(got.Run)), Step: got.Step, Attempt: int(got.Attempt), Value: got.Value}, nil) {
+				source := store.ItemSource{Run: runID(got.Run), Attempt: got.Attempt, Step: got.Step}
+				if !yield(store.StoredItem{ItemSource: source, Offset: next, Value: got.Value}, nil) {
 					return
 				}
 				next++
@@ -42,7 +43,7 @@ func (c *Client) ReadStream(ctx context.Context, run scheduler.RunID, name strin
 				return
 			}
 		}
-		yield(item{}, callError(streamError(err), "read stream %q of run %v", name, run))
+		yield(store.StoredItem{}, callError(streamError(err), "read stream %q of run %v", name, run))
 	}
 }
 

@@ -15,6 +15,8 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/worker/remote"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
@@ -331,11 +333,25 @@ func TestStream_PassesThroughTheCodec(t *testing.T) {
 		s := apitest.Start(t, speaks, scheduler.WithCodec(reversingCodec{}))
 		id := apitest.Enqueue(t, s, speak, "secret").ID()
 		apitest.WantEqual(t, "items", transcript(t, s, id), "/1:secret")
-		if stored := apitest.Collect(t, s.ReadStream(t.Context(), id, "tokens", 0))[0].Value; bytes.Contains(stored, []byte("secret")) {
+		streams, err := apitest.Root.Node(s).Runs.Streams(store.RunID(id))
+		apitest.NoError(t, err)
+		if stored := streams[0].Tail; len(stored) == 0 || bytes.Contains(stored, []byte("secret")) {
 			t.Errorf("the item is stored as %s", stored)
 		}
 		if plain, _ := remotetest.NewClient(t, s); readError(t, plain, id, 0) == nil {
 			t.Error("a client without the codec read the item")
 		}
+	})
+}
+
+func TestStream_ReadsThroughEmbeddedClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := apitest.Start(t, speaks)
+		c, _ := remotetest.NewClient(t, s)
+		id := apitest.Enqueue(t, s, speak, "hello").ID()
+		apitest.WantEqual(t, "embedded scheduler", transcript(t, struct{ *scheduler.Scheduler }{s}, id), "/1:hello")
+		apitest.WantEqual(t, "embedded remote client", transcript(t, struct{ *remote.Client }{c}, id), "/1:hello")
+		apitest.WantErr(t, "embedded interface", readError(t, struct{ scheduler.Client }{s}, id, 0), scheduler.ErrInvalid)
+		apitest.WantErr(t, "no client", readError(t, nil, id, 0), scheduler.ErrInvalid)
 	})
 }

@@ -216,7 +216,7 @@ Scheduler.Count Scheduler.Demand Scheduler.Events Scheduler.Explain Scheduler.Ex
 Scheduler.Get Scheduler.Health Scheduler.Lint Scheduler.LivenessHandler Scheduler.Logs Scheduler.Nodes Scheduler.PreviewSchedule
 Scheduler.ReadinessHandler Scheduler.Ready Scheduler.Run Scheduler.Runs Scheduler.ScheduleVersions Scheduler.Schedules
 Scheduler.Add Scheduler.Shutdown Scheduler.Start Scheduler.Stats Scheduler.Ticks Scheduler.Workers Space.All Space.Get
-Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.ReadStream Scheduler.ReadStream Client.Runs`)
+Client.Await Client.Close Client.Codec Client.Get Client.Logs Client.Runs`)
 
 func TestWrites_AreClassified(t *testing.T) {
 	classified := map[string]bool{"POST triggers/preview": true}
