@@ -93,7 +93,7 @@ func lockAndCheck(f *os.File) error {
 	if err != nil || info.Size() == 0 {
 		return err // bbolt initializes an empty file
 	}
-	content, err := disk.CheckBolt(f)
+	content, err := disk.CheckBolt(f, nil)
 	if err == nil && content.Behind {
 		err = &disk.CorruptError{Reason: "a bbolt metadata page is unreadable, so the latest Raft log entries may be lost"}
 	}

@@ -39,11 +39,16 @@ const (
 
 var byteOrder = binary.NativeEndian
 
+// A RowVisitor receives each row that a check reads. It must not retain key or value.
+// It may be nil.
+type RowVisitor func(path string, key, value []byte)
+
 type pageChecker struct {
 	pages *pageCache
 	end   uint64          // pages from here on are not in use
 	seen  []atomic.Uint64 // bit set of the pages that are referred to
 	rows  map[string]uint64
+	visit RowVisitor
 
 	// skipped receives the root pages of nested buckets, by path. If it is nil, they are checked.
 	skipped map[string]uint64
@@ -51,12 +56,13 @@ type pageChecker struct {
 	keyMismatch bool // see BoltFileSummary
 }
 
-func newPageChecker(f *os.File, m boltMetaPage, blockSize int64) *pageChecker {
+func newPageChecker(f *os.File, m boltMetaPage, blockSize int64, visit RowVisitor) *pageChecker {
 	c := &pageChecker{
 		pages: &pageCache{f: f, pageSize: m.pageSize, blockSize: blockSize},
 		end:   m.end,
 		seen:  make([]atomic.Uint64, m.end/64+1),
 		rows:  make(map[string]uint64),
+		visit: visit,
 	}
 	c.seen[0].Store(0b11) // the meta pages
 	return c
@@ -81,12 +87,12 @@ type BoltFileSummary struct {
 
 // CheckBolt validates every page in use, and returns a summary, a [*CorruptError]
 // or an I/O error. The caller must hold the [Lock].
-func CheckBolt(f *os.File) (BoltFileSummary, error) {
+func CheckBolt(f *os.File, visit RowVisitor) (BoltFileSummary, error) {
 	m, err := findMeta(f)
 	if err != nil {
 		return BoltFileSummary{}, err
 	}
-	c := newPageChecker(f, m, denseBlockSize)
+	c := newPageChecker(f, m, denseBlockSize, visit)
 	if err := c.checkTree("", m.root, nil, nil); err != nil {
 		return BoltFileSummary{}, err
 	}
@@ -300,6 +306,9 @@ func (c *pageChecker) checkElement(path string, flags uint32, key, value []byte)
 	switch {
 	case flags == 0 && path != "":
 		c.rows[path]++
+		if c.visit != nil {
+			c.visit(path, key, value)
+		}
 		return nil
 	case flags != bucketFlag || len(value) < bucketHeader:
 		return corruptf("bucket %q: invalid element with flags %#x and %d bytes", path, flags, len(value))

@@ -58,7 +58,7 @@ func check(t *testing.T, path string) (disk.BoltFileSummary, error) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	return disk.CheckBolt(f)
+	return disk.CheckBolt(f, nil)
 }
 
 // change flips a bit in the file.

@@ -28,12 +28,12 @@ type PartialBoltCheck struct {
 
 // CheckBoltPartly is like [CheckBolt], but skips the nested buckets that have pages of their
 // own, and the stored freelist.
-func CheckBoltPartly(f *os.File) (*PartialBoltCheck, error) {
+func CheckBoltPartly(f *os.File, visit RowVisitor) (*PartialBoltCheck, error) {
 	m, err := findMeta(f)
 	if err != nil {
 		return nil, err
 	}
-	c := newPageChecker(f, m, sparseBlockSize)
+	c := newPageChecker(f, m, sparseBlockSize, visit)
 	c.skipped = make(map[string]uint64)
 	if err := c.checkTree("", m.root, nil, nil); err != nil {
 		return nil, err
@@ -46,10 +46,10 @@ func (p *PartialBoltCheck) Skipped() []string { return slices.Sorted(maps.Keys(p
 
 // CheckBucket validates a skipped bucket in f and counts its rows. Call it once for each path;
 // different paths may be checked concurrently. Errors: [*CorruptError], I/O errors.
-func (p *PartialBoltCheck) CheckBucket(f *os.File, path string) (rows uint64, err error) {
+func (p *PartialBoltCheck) CheckBucket(f *os.File, path string, visit RowVisitor) (rows uint64, err error) {
 	c := &pageChecker{
 		pages: &pageCache{f: f, pageSize: p.meta.pageSize, blockSize: sparseBlockSize},
-		end:   p.meta.end, seen: p.seen, rows: make(map[string]uint64),
+		end:   p.meta.end, seen: p.seen, rows: make(map[string]uint64), visit: visit,
 	}
 	err = c.checkTree(path, p.roots[path], nil, nil)
 	return c.rows[path], err

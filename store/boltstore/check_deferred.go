@@ -33,9 +33,10 @@ const ampleDiskBytes = 1 << 30
 // Finding the free pages takes reading every bucket, so bbolt starts with none; see
 // [disk.PartialBoltCheck]. Those pages stay idle until a compaction or a reopening.
 type deferredChecks struct {
-	pages   *disk.PartialBoltCheck
-	f       *os.File
-	buckets map[string]*deferredBucket // constant
+	pages    *disk.PartialBoltCheck
+	contents foundContents // of the buckets that were not skipped
+	f        *os.File
+	buckets  map[string]*deferredBucket // constant
 
 	failure  atomic.Pointer[error] // the first one
 	finished atomic.Bool           // every bucket has passed
@@ -43,7 +44,7 @@ type deferredChecks struct {
 }
 
 type deferredBucket struct {
-	rows uint64 // expected
+	want bucketChecksum
 	once sync.Once
 	err  error
 }
@@ -95,11 +96,12 @@ func inspect(path string) (*deferredChecks, error) {
 	}
 	defer f.Close() //nolint:errcheck // bbolt may have closed it
 
-	pages, err := disk.CheckBoltPartly(f)
+	contents := make(foundContents)
+	pages, err := disk.CheckBoltPartly(f, contents.add)
 	if err != nil {
 		return nil, checkError("", err)
 	}
-	d := &deferredChecks{pages: pages, buckets: make(map[string]*deferredBucket)}
+	d := &deferredChecks{pages: pages, contents: contents, buckets: make(map[string]*deferredBucket)}
 	for _, path := range pages.Skipped() {
 		d.buckets[path] = new(deferredBucket)
 	}
@@ -108,19 +110,19 @@ func inspect(path string) (*deferredChecks, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err = readHeader(&databaseFile{db: db, rows: pages.Rows, deferred: d}); errors.Is(err, errLegacy) {
+	if _, err = readHeader(&databaseFile{db: db, rows: pages.Rows, contents: contents, deferred: d}); errors.Is(err, errLegacy) {
 		err = nil
 	}
 	return d, errors.Join(err, db.Close())
 }
 
-// expect stores the row counts that the skipped buckets must have, and adds them to found.
+// expect stores the checksums that the skipped buckets must have, and adds their row counts to found.
 func (d *deferredChecks) expect(sums map[string]bucketChecksum, found map[string]uint64) {
 	if d == nil {
 		return
 	}
 	for path, b := range d.buckets {
-		b.rows, found[path] = sums[path].rows, sums[path].rows
+		b.want, found[path] = sums[path], sums[path].rows
 	}
 }
 
@@ -130,7 +132,7 @@ func (d *deferredChecks) open(path string, mapSize int, deferring bool) (_ *data
 	if d.f, err = openLocked(path); err != nil {
 		return nil, err
 	}
-	file := &databaseFile{f: d.f, rows: d.pages.Rows}
+	file := &databaseFile{f: d.f, rows: d.pages.Rows, contents: d.contents}
 
 	switch {
 	case !d.pages.Describes(d.f): // it was unlocked for a moment
@@ -166,8 +168,9 @@ func (d *deferredChecks) check(path string) error {
 		return nil
 	}
 	b.once.Do(func() {
-		rows, err := d.pages.CheckBucket(d.f, path)
-		if b.err = cmp.Or(checkError(path, err), checkRowCount(path, rows, b.rows)); b.err != nil {
+		found := make(foundContents)
+		rows, err := d.pages.CheckBucket(d.f, path, found.add)
+		if b.err = cmp.Or(checkError(path, err), checkRowCount(path, rows, b.want.rows), found.check(path, b.want)); b.err != nil {
 			d.failure.CompareAndSwap(nil, &b.err)
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"iter"
 	"maps"
 	"math/rand/v2"
@@ -252,5 +253,36 @@ func TestStore_SurvivesTruncationWhileOpen(t *testing.T) {
 	}
 	if _, _, err := s.FinalRun(ids[0]); !errors.Is(err, boltstore.ErrCorrupt) {
 		t.Errorf("FinalRun: %v, want ErrCorrupt", err)
+	}
+}
+
+// A corrupt pointer can lead to a free page that holds an older version of the same rows.
+func TestCorruption_DetectsStalePageWithValidRows(t *testing.T) {
+	shrinkThresholds(t)
+	for name, opts := range map[string]boltstore.Options{"at once": {}, "deferred": deferring} {
+		t.Run(name, func(t *testing.T) {
+			dir, _, _, _ := populatedStore(t, 22)
+			file, order := mustRead(t, stateFile(dir)), binary.NativeEndian
+			page := file[nestedRoots(t, dir, "history")[0]:]
+			for order.Uint16(page[8:]) == 1 { // a branch
+				page = file[order.Uint64(page[24:])*pageSize:]
+			}
+
+			// Change the first row, and give it a valid checksum.
+			key := page[16+order.Uint32(page[20:]):][:order.Uint32(page[24:])]
+			row := key[len(key):cap(key)][:order.Uint32(page[28:])]
+			row[len(row)-1]++
+			table := crc32.MakeTable(crc32.Castagnoli)
+			binary.LittleEndian.PutUint32(row, crc32.Update(crc32.Checksum(key, table), table, row[4:]))
+
+			s, err := boltstore.Open(dirWith(t, file), opts)
+			if err == nil {
+				err = s.FinishChecks(t.Context())
+				noError(t, s.Close())
+			}
+			if !errors.Is(err, boltstore.ErrCorrupt) {
+				t.Errorf("got %v, want ErrCorrupt", err)
+			}
+		})
 	}
 }

@@ -34,9 +34,9 @@
 // # Integrity
 //
 // Every row has a checksum of its key and content, and every bucket a row count and
-// an order-independent digest. Open validates the page tree and the row counts
-// before bbolt reads any data; with [Options].DeferChecks, a nested bucket is
-// validated before its first use. Loading an image verifies the digests of live
+// an order-independent digest. Open validates the page tree, the row counts and
+// the digests of history before bbolt reads any data; with [Options].DeferChecks, a
+// nested bucket is validated before its first use. Loading an image verifies the digests of live
 // buckets. Versions and history rows are verified on read, along with the rows next
 // to the range, since a corrupt key may have moved a row out of it. A corrupt block
 // makes its few dozen runs unreadable, and fails any commit that modifies it.

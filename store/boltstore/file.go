@@ -38,6 +38,8 @@ type databaseFile struct {
 	pageSize int
 	// rows holds the row count of each bucket when the file was opened.
 	rows map[string]uint64
+	// contents describes the buckets that were validated when the file was opened.
+	contents foundContents
 	// deferred is nil if every bucket was validated when the file was opened.
 	deferred *deferredChecks
 	// stuck is set if [Store.editUnshared] left bbolt's locks held.
@@ -96,7 +98,8 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 		return nil, err
 	}
 
-	summary, err := checkFile(f)
+	contents := make(foundContents)
+	summary, err := checkFile(f, contents.add)
 	if err != nil {
 		_ = f.Close()
 		return nil, err
@@ -107,7 +110,7 @@ func openMapped(path string, mapSize int) (*databaseFile, error) {
 		_ = f.Close()
 		return nil, err
 	}
-	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: summary.Rows}, nil
+	return &databaseFile{db: db, f: f, pageSize: db.Info().PageSize, rows: summary.Rows, contents: contents}, nil
 }
 
 // openBolt opens f as a bbolt database. The database takes ownership of f.

@@ -76,7 +76,7 @@ func (h *databaseHeader) appendTotals(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(h.config, castagnoli))
 }
 
-// readHeader reads the database's metadata and checks each bucket's key count against it.
+// readHeader reads the database's metadata and checks each bucket against it.
 // For the first release's layout, it returns the header with errLegacy.
 func readHeader(f *databaseFile) (databaseHeader, error) {
 	var h databaseHeader
@@ -112,7 +112,7 @@ func readHeader(f *databaseFile) (databaseHeader, error) {
 		return databaseHeader{}, err
 	}
 	f.deferred.expect(h.sums, f.rows)
-	return h, cmp.Or(h.checkRowCounts(f.rows), layout)
+	return h, cmp.Or(h.checkBuckets(f.rows, f.contents), layout)
 }
 
 func checkFormat(tx *bbolt.Tx) error {
@@ -186,10 +186,10 @@ func (h *databaseHeader) readChecksums(tx *bbolt.Tx) error {
 	return nil
 }
 
-func (h *databaseHeader) checkRowCounts(found map[string]uint64) error {
+func (h *databaseHeader) checkBuckets(found map[string]uint64, contents foundContents) error {
 	found = maps.Clone(found)
 	for path, sum := range h.sums {
-		if err := checkRowCount(path, found[path], sum.rows); err != nil {
+		if err := cmp.Or(checkRowCount(path, found[path], sum.rows), contents.check(path, sum)); err != nil {
 			return err
 		}
 		delete(found, path)

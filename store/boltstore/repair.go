@@ -38,7 +38,7 @@ func (s *Store) RepairRuns(cause error, index uint64, rebuild func(after, before
 	err := s.view(func(tx *bbolt.Tx) error {
 		releasePages(tx) // only the cached copy may be corrupt
 		disk.DropPageCache(s.path())
-		summary, err := checkFile(s.file.f)
+		summary, err := checkFile(s.file.f, nil)
 		if err != nil {
 			return err
 		}
