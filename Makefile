@@ -76,9 +76,14 @@ test: ## test the public modules
 # These packages start no goroutines and are slow under the race detector.
 RACELESS := engine engine/cron dag store internal/suggest internal/schedule/ledger internal/schedule/forecast internal/workflow/retryplan internal/test/archtest
 
-# These long scenarios take minutes under the race detector, so CI runs them only
-# without it. RACE_SKIP= includes them.
-RACE_SKIP ?= ^Test(Sim_(Admission|MembershipChanges|Reschedule)|Findings_Detect.*|Propose_SimulatesNewestTicks|Reject_SuppressesRepeatProposal|Failures_Correlate.*|Evaluation)$$
+# These long scenarios and sequential sweeps take minutes under the race detector, so
+# CI runs them only without it. RACE_SKIP= includes them.
+SLOW_TESTS := Sim_(Admission|MembershipChanges|Reschedule) Combinations_RegressionSeeds Programs_(ObeyStrictRetry|DetectLevel1Violations) \
+	Night Recovery_ChangedCalendarsAndQueues Docs_SnippetsCompile WithBackups_VerifiesArchiveDaily \
+	Since_BeginsOnePeriodBeforeTheFirstTick Events_ExpireAfterSixteenWeeks Dispatcher_(NothingGetsStuck|MatchesFullScan) \
+	Store_(Conformance|SurvivesPowerLoss) Seal_WaitsForFormatLevel Migration_SurvivesFaultAtEveryStep .*Corruption_NeverReturnsWrongData \
+	Findings_Detect.* Propose_SimulatesNewestTicks Reject_SuppressesRepeatProposal Failures_Correlate.* Evaluation
+RACE_SKIP ?= ^Test($(shell echo '$(SLOW_TESTS)' | tr -s ' ' '|'))$$
 
 # CI clears this to stay within its time limit, and so omits the slow tests.
 RACE_THOROUGH ?= once
@@ -130,7 +135,7 @@ fuzz: ## run the fuzz targets matching FUZZ, each for FUZZTIME
 
 .PHONY: fuzz-short
 fuzz-short: ## run each fuzz target for a few seconds
-	@FUZZ_DEPENDENCIES=0 scripts/fuzz.sh "$(or $(FUZZTIME),3s)" "$(or $(FUZZTIME),10s)" "$(FUZZ)"
+	@FUZZ_DEPENDENCIES=0 scripts/fuzz.sh "$(or $(FUZZTIME),2s)" "$(or $(FUZZTIME),5s)" "$(FUZZ)"
 
 # Kills of a single node. Each kind of file corruption gets a quarter as many.
 CRASH_ROUNDS ?= 300

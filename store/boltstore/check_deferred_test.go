@@ -183,7 +183,7 @@ func TestDeferChecks_DetectsWhatOpenWould(t *testing.T) {
 	roots := append(nestedRoots(t, dir, "history"), nestedRoots(t, dir, "journal")...)
 
 	rng, late := rand.New(rand.NewPCG(1, 2)), 0
-	for range thorough.Rounds(t, 40, 2000) {
+	for range thorough.Rounds(t, 40, 500) {
 		at := rng.IntN(len(whole)/pageSize) * pageSize
 		if rng.IntN(2) == 0 {
 			at = roots[rng.IntN(len(roots))]

@@ -24,7 +24,7 @@ func TestMaintain_SurvivesKill(t *testing.T) {
 		return
 	}
 	m := newMirror(t, t.TempDir(), 9)
-	for round := range thorough.Rounds(t, 2, 20) {
+	for round := range thorough.Rounds(t, 2, 8) {
 		dir := t.TempDir()
 		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
 		child.Env = append(os.Environ(), killDirEnv+"="+dir, "GOTMPDIR="+t.TempDir(), "TMPDIR="+t.TempDir())

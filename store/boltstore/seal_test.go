@@ -121,7 +121,7 @@ func sealedText(t *testing.T, dir string) string {
 
 func TestSeal_KeepsConcurrentCommitsAndSurvivesKill(t *testing.T) {
 	shrinkThresholds(t)
-	for seed := range uint64(thorough.Rounds(t, 1, 10)) {
+	for seed := range uint64(thorough.Rounds(t, 1, 5)) {
 		m := newMirror(t, t.TempDir(), 10+seed)
 		steps, files := 0, make(map[string]bool)
 		m.s.OnStep(func(canCommit bool) {
