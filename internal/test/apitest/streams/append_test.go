@@ -15,9 +15,9 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
+	"github.com/escapement-go/scheduler/internal/test/thorough"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker/remote"
-	"github.com/escapement-go/scheduler/internal/test/thorough"
 )
 
 var errFlaky = errors.New("flaky")
