@@ -92,7 +92,7 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 		if len(item.Value) > limit {
 			return runspec.PayloadTooLarge("item", len(item.Value), limit)
 		}
-		return x.Append(ctx, item)
+		return workerbridge.AppendItem(ctx, x, item)
 	}
 	f, isWorkflow := x.Flow(nil).(*workflowAttempt)
 	if !isWorkflow {

@@ -9,4 +9,8 @@ import (
 var _ = workerbridge.Register(workerbridge.Operations[*Execution]{
 	PauseHeartbeat: (*Execution).pauseHeartbeat,
 	Now:            func(x *Execution) time.Time { return time.Unix(0, x.pool.now().wall) },
+
+	AppendItem:      (*Execution).appendItem,
+	FlushStreams:    (*Execution).flushStreams,
+	EndStreamReplay: (*Execution).endStreamReplay,
 })

@@ -38,7 +38,7 @@ func (x *Execution) Checkpoint(v any) error {
 
 	ctx, cancel := x.writeContext()
 	defer cancel()
-	if err = x.FlushStreams(ctx); err == nil && ctx.Err() == nil {
+	if err = x.flushStreams(ctx); err == nil && ctx.Err() == nil {
 		err = x.pool.cfg.Checkpoint(ctx, store.Checkpoint{Run: x.run.ID, Fence: x.fence, Data: data})
 		if err == nil {
 			x.checkpoint.Store(&decodedCheckpoints{initial: x.initialCheckpoint(), latest: plain})

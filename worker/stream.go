@@ -53,13 +53,13 @@ type streamWriter struct {
 	changed       chan struct{} // closed when sent or settled changes; nil without waiters
 }
 
-// Append queues an item for a stream of the run, or of its outermost workflow. It blocks
+// appendItem queues an item for a stream of the run, or of its outermost workflow. It blocks
 // only while many items are queued. The items are committed in order, and before the
 // attempt's checkpoints and outcome. If they are rejected, later calls return the reason
 // and the attempt cannot succeed.
 //
 // An item without a Step is skipped if a replayed handler has appended it before.
-func (x *Execution) Append(ctx context.Context, item store.StreamItem) error {
+func (x *Execution) appendItem(ctx context.Context, item store.StreamItem) error {
 	resume := x.pauseHeartbeat()
 	defer resume()
 	s := &x.pool.streams
@@ -165,9 +165,9 @@ func (w *streamWriter) notifyLocked() {
 	}
 }
 
-// EndStreamReplay notes that the handler has declared a new step. After a failed attempt,
+// endStreamReplay notes that the handler has declared a new step. After a failed attempt,
 // it may now take another path, so none of its further appends are skipped.
-func (x *Execution) EndStreamReplay() {
+func (x *Execution) endStreamReplay() {
 	if x.pool == nil || x.pool.cfg.Append == nil {
 		return
 	}
@@ -184,9 +184,9 @@ func (x *Execution) EndStreamReplay() {
 	}
 }
 
-// FlushStreams blocks until the items that the attempt has appended so far are committed
+// flushStreams blocks until the items that the attempt has appended so far are committed
 // or rejected. It returns an error only if ctx is done or the pool closes first.
-func (x *Execution) FlushStreams(ctx context.Context) error {
+func (x *Execution) flushStreams(ctx context.Context) error {
 	if x.pool == nil || !x.pool.streams.used.Load() {
 		return nil
 	}

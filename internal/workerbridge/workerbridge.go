@@ -5,12 +5,21 @@
 // The functions panic for any other type.
 package workerbridge
 
-import "time"
+import (
+	"context"
+	"time"
+
+	"github.com/escapement-go/scheduler/store"
+)
 
 // Operations implements the functions of the same names.
 type Operations[E any] struct {
 	PauseHeartbeat func(E) (resume func())
 	Now            func(E) time.Time
+
+	AppendItem      func(E, context.Context, store.StreamItem) error
+	FlushStreams    func(E, context.Context) error
+	EndStreamReplay func(E)
 }
 
 var registered any
@@ -30,3 +39,14 @@ func PauseHeartbeat[E any](x E) (resume func()) { return operations[E]().PauseHe
 
 // Now returns the time on the wall clock of the pool that executes attempt x.
 func Now[E any](x E) time.Time { return operations[E]().Now(x) }
+
+// AppendItem queues a stream item of attempt x. It blocks only while many items are queued.
+func AppendItem[E any](ctx context.Context, x E, item store.StreamItem) error {
+	return operations[E]().AppendItem(x, ctx, item)
+}
+
+// FlushStreams blocks until the queued items of attempt x are committed or rejected.
+func FlushStreams[E any](ctx context.Context, x E) error { return operations[E]().FlushStreams(x, ctx) }
+
+// EndStreamReplay stops a retried attempt x from skipping the items of earlier attempts.
+func EndStreamReplay[E any](x E) { operations[E]().EndStreamReplay(x) }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/workerbridge"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -173,7 +174,7 @@ func (t *StepTracker) sendLocked(ctx context.Context, add *store.AddSteps) (outd
 	if len(add.Steps) == 0 && add.Waits == nil && add.Publish == nil {
 		return false, nil
 	}
-	if err := t.attempt.FlushStreams(ctx); err != nil { // a replay does not repeat a stored step's items
+	if err := workerbridge.FlushStreams(ctx, t.attempt); err != nil { // a replay does not repeat a stored step's items
 		return false, err
 	}
 	for resends := 0; ; resends++ {

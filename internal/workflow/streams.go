@@ -1,6 +1,10 @@
 package workflow
 
-import "context"
+import (
+	"context"
+
+	"github.com/escapement-go/scheduler/internal/workerbridge"
+)
 
 // InlineStepName returns the name of the innermost inline step that the caller is running
 // in, or "".
@@ -21,6 +25,6 @@ func (t *StepTracker) InlineStepName(ctx context.Context) string {
 // change has inserted before recorded ones does not end the replay.
 func (t *StepTracker) endStreamReplayLocked() {
 	if t.history.generation > 0 || t.history.laterStep() == 0 {
-		t.attempt.EndStreamReplay()
+		workerbridge.EndStreamReplay(t.attempt)
 	}
 }

@@ -80,7 +80,7 @@ var Escapement = ImportPolicy{
 		{Path: "cluster", May: []string{"store", "cluster/seglog", "internal/telemetry"}},
 		{Path: "cluster/seglog"},
 		{Path: "internal/typederr", May: []string{"store"}},
-		{Path: "internal/workerbridge"},
+		{Path: "internal/workerbridge", May: []string{"store"}},
 		{Path: "worker", May: []string{"store", "internal/typederr", "internal/workerbridge", "internal/runlog", "internal/telemetry"}},
 		{Path: "internal/dispatch", May: []string{"store", "engine", "internal/runspec", "internal/telemetry"}},
 		{Path: "internal/backup", May: []string{"cluster", "store", "store/boltstore", "store/frames", "internal/backup/archive", "internal/backup/crypt", "internal/backup/parts", "internal/runspec", "internal/throttle"}},
