@@ -1,7 +1,7 @@
 package format
 
-// Level 3 is unreleased. Declare each of its changes as a constant of type [Gate]
-// with the value 3, and describe the old and the new behavior in its comment.
+// Declare each change of format as a constant of type [Gate], whose value is the first level
+// that no release has written. Describe the old and the new behavior in its comment.
 
 // AtMostOnceEffects records whether the side effects of an at-most-once run are known
 // each time an attempt ends. Before, an attempt that timed out looked like one that
