@@ -85,7 +85,7 @@ func (found foundContents) check(path string, want bucketChecksum) error {
 	// Only blocks of runs are verified before they are replaced. Replacing another
 	// corrupt row leaves a wrong digest, but loses nothing.
 	if parent, _ := splitPath(path); c.sum.bytes != want.bytes || parent == historyBucket && c.sum.digest != want.digest {
-		return &CorruptError{Bucket: displayPath(path), Reason: "rows do not match the bucket's checksum"}
+		return checksumMismatch(path)
 	}
 	return nil
 }

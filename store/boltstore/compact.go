@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
+	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/threshold"
 )
 
@@ -72,6 +73,13 @@ func (s *Store) compact(ctx context.Context) error {
 		more = round < maxCatchUps && changes.rows() > blockingRows.Get()
 	}
 
+	// This descriptor outlives source, so that closing it does not free all blocks at once.
+	var replaced *os.File
+	if canRenameOpenFiles {
+		replaced, _ = os.OpenFile(s.path(), os.O_WRONLY, 0) // only an optimization
+		defer replaced.Close()                              //nolint:errcheck // nothing was written
+	}
+
 	installed := false
 	if err == nil {
 		installed, err = s.installCopy(c, source)
@@ -82,7 +90,10 @@ func (s *Store) compact(ctx context.Context) error {
 	}
 
 	// This waits for backups that still read the old file, so it must hold no lock.
-	_ = source.close(false) // already unlinked
+	closeErr := source.close(false) // already unlinked
+	if err == nil && closeErr == nil && replaced != nil && !source.stuck {
+		disk.CloseDeleted(replaced, func() error { return s.interrupted(ctx) })
+	}
 	return err
 }
 

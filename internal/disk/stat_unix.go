@@ -19,3 +19,8 @@ func Owner(path string) (uid int, ok bool) {
 	}
 	return int(stat.Uid), true
 }
+
+func isUnlinked(info os.FileInfo) bool {
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && stat.Nlink == 0
+}
