@@ -34,9 +34,10 @@ import (
 // return [scheduler.ErrOutcomeUnknown], except for a single debounced call. It is safe
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
-	streamProvider
+	// Providers of functions are pointers, so that Client stays comparable.
+	*streamProvider
 	lookupProvider
-	updateProvider
+	*updateProvider
 
 	nodes       *failoverConn
 	ids         *node.IDGenerator
@@ -59,9 +60,9 @@ func NewClient(cfg Config) (*Client, error) {
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
-	c.streamProvider = bridge.ProvideStreams(c.readStream)
+	c.streamProvider = new(bridge.ProvideStreams(c.readStream))
 	c.lookupProvider = bridge.ProvideLookup[scheduler.Run](lookupClient{nodes})
-	c.updateProvider = bridge.ProvideUpdates(c.sendUpdate)
+	c.updateProvider = new(bridge.ProvideUpdates(c.sendUpdate))
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))
 	}
