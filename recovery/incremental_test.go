@@ -6,7 +6,6 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -23,7 +22,6 @@ import (
 	"github.com/escapement-go/scheduler/encryption"
 	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/recovery"
 )
@@ -368,25 +366,9 @@ func TestIncrementalBackup_IsDeletedWithItsHistory(t *testing.T) {
 	})
 }
 
-// The fixture must not be regenerated once format level 3 is released.
+// The fixture is a backup of format level 3. Never regenerate it.
 func TestIncrementalBackup_MatchesGolden(t *testing.T) {
-	const fixture = "testdata/incremental3.zip"
-	if *golden.Update {
-		withSite(t, func(t *testing.T, s *site) {
-			s.start()
-			s.work(3, 2)
-			path, index := s.newest()
-			dir := t.TempDir()
-			noError(t, os.CopyFS(filepath.Join(dir, index.Dir), os.DirFS(filepath.Join(filepath.Dir(path), index.Dir))))
-			noError(t, os.Link(path, filepath.Join(dir, "golden.backup")))
-
-			var zipped bytes.Buffer
-			w := zip.NewWriter(&zipped)
-			noError(t, errors.Join(w.AddFS(os.DirFS(dir)), w.Close(), os.MkdirAll("testdata", 0o755), os.WriteFile(fixture, zipped.Bytes(), 0o644)))
-		})
-	}
-
-	zipped, err := zip.OpenReader(fixture)
+	zipped, err := zip.OpenReader("testdata/incremental3.zip")
 	noError(t, err)
 	defer zipped.Close()
 	dir := t.TempDir()

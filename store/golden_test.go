@@ -18,11 +18,6 @@ import (
 	"github.com/escapement-go/scheduler/store"
 )
 
-var update = golden.Update
-
-// frozenLevel is the highest format level whose golden files are immutable.
-const frozenLevel = store.Level2
-
 // record is a type that is stored as a row.
 type record interface {
 	msgp.Marshaler
@@ -193,7 +188,7 @@ func goldenBatch() *store.Batch {
 func goldenFile(t *testing.T, level int, name string, want []byte) []byte {
 	t.Helper()
 	path := filepath.Join("testdata", fmt.Sprintf("format%d", level), name+".hex")
-	if *update && want != nil && level > frozenLevel {
+	if want != nil && golden.UpdatesLevel(level) {
 		var text strings.Builder
 		for line := range chunks(want, 32) {
 			fmt.Fprintln(&text, hex.EncodeToString(line))

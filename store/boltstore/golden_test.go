@@ -4,8 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
-	"errors"
-	"flag"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,35 +12,27 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/escapement-go/scheduler/internal/test/golden"
 	"github.com/escapement-go/scheduler/store"
 )
 
-var update = flag.Bool("update", false, "rewrite the golden files")
+func TestFormat1_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level1) }
+func TestFormat2_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level2) }
+func TestFormat3_DatabaseMatchesGolden(t *testing.T) { checkGolden(t, store.Level3) }
 
-// The databases of released levels are frozen: -update does not rewrite them.
-func TestFormat1_DatabaseMatchesGolden(t *testing.T) {
-	checkGolden(t, filepath.Join("testdata", "format1"))
-}
-
-func TestFormat2_DatabaseMatchesGolden(t *testing.T) {
-	checkGolden(t, filepath.Join("testdata", "format2"))
-}
-
-func TestFormat3_DatabaseMatchesGolden(t *testing.T) {
-	golden := filepath.Join("testdata", "format3")
-	if *update {
-		writeGolden(t, golden)
-	}
-	checkGolden(t, golden)
-}
-
-// checkGolden opens a state.db with rows of every kind and verifies its content.
-func checkGolden(t *testing.T, golden string) {
+// checkGolden opens a state.db with rows of every kind and verifies its content. With
+// -update it first writes the database, unless the level is frozen.
+func checkGolden(t *testing.T, level int) {
 	t.Helper()
+	files := filepath.Join("testdata", fmt.Sprintf("format%d", level))
+	if golden.UpdatesLevel(level) {
+		writeGolden(t, files)
+	}
+
 	dir := t.TempDir()
-	unzip(t, filepath.Join(golden, "state.db.gz"), stateFile(dir))
+	unzip(t, filepath.Join(files, "state.db.gz"), stateFile(dir))
 	var want content
-	noError(t, json.Unmarshal(mustRead(t, filepath.Join(golden, "content.json")), &want))
+	noError(t, json.Unmarshal(mustRead(t, filepath.Join(files, "content.json")), &want))
 	s := mustOpen(t, dir)
 	if diff := cmp.Diff(want, readAll(t, s, nil)); diff != "" {
 		t.Errorf("-want +got\n%s", diff)
@@ -51,7 +42,7 @@ func checkGolden(t *testing.T, golden string) {
 	}
 }
 
-func writeGolden(t *testing.T, golden string) {
+func writeGolden(t *testing.T, files string) {
 	t.Helper()
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -61,8 +52,8 @@ func writeGolden(t *testing.T, golden string) {
 		t.Fatal(err)
 	}
 	noError(t, s.Close())
-	noError(t, os.WriteFile(filepath.Join(golden, "content.json"), append(text, '\n'), 0o644))
-	f, err := os.Create(filepath.Join(golden, "state.db.gz"))
+	noError(t, os.WriteFile(filepath.Join(files, "content.json"), append(text, '\n'), 0o644))
+	f, err := os.Create(filepath.Join(files, "state.db.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,21 +114,16 @@ func TestImage_ReadsRunsWithEitherMapHeader(t *testing.T) {
 	}
 }
 
+// The golden file is a backup of the same order book. It is frozen.
 func TestFormat3_SealedBackupMatchesGolden(t *testing.T) {
-	golden := filepath.Join("testdata", "format3", "sealed.backup.gz")
+	file := filepath.Join("testdata", "format3", "sealed.backup.gz")
 	b := newOrderBook(t, t.TempDir())
 	b.sealFile(1, 200, 2)
 	b.sealFile(2, 200, 2)
 	b.retry(7)
 	b.finish(200, 210, 1)
-	if *update {
-		var zipped bytes.Buffer
-		w := gzip.NewWriter(&zipped)
-		_, err := w.Write(mustBackup(t, b.s))
-		noError(t, errors.Join(err, w.Close(), os.WriteFile(golden, zipped.Bytes(), 0o644)))
-	}
 
-	r, err := gzip.NewReader(bytes.NewReader(mustRead(t, golden)))
+	r, err := gzip.NewReader(bytes.NewReader(mustRead(t, file)))
 	noError(t, err)
 	s := mustOpen(t, t.TempDir())
 	noError(t, s.Restore(r))

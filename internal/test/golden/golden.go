@@ -15,6 +15,14 @@ import (
 // Update reports whether golden files should be rewritten.
 var Update = flag.Bool("update", false, "write the golden files")
 
+// FrozenLevel is the newest format level that a release has written. See "Freezing a
+// format level" in docs/releasing.md.
+const FrozenLevel = 3
+
+// UpdatesLevel reports whether the golden files of a format level should be rewritten.
+// Those of a frozen level never are.
+func UpdatesLevel(level int) bool { return *Update && level > FrozenLevel }
+
 // Check compares got with the contents of file.
 func Check(tb testing.TB, file, got string) {
 	tb.Helper()
