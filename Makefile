@@ -189,7 +189,7 @@ soak: ## run three nodes and remote workers under a random mix for SOAK, and che
 
 # The releases to compare with and to upgrade from, newest first. The first release,
 # a39920b, supports neither; its data is tested in internal/test/releasedata.
-BASELINE ?= a098e0ee d5bda56b
+BASELINE ?= ce73d4f1 a098e0ee d5bda56b
 
 .PHONY: compat
 compat: ## fail on changes that break a release in BASELINE

@@ -132,6 +132,7 @@ const golden = "testdata/night.log"
 var recordings = map[string]string{
 	"d5bda56b": golden,
 	"a098e0ee": "testdata/night-a098e0ee.log",
+	"ce73d4f1": "testdata/night-ce73d4f1.log",
 }
 
 func TestReplay_CurrentBuild(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 
 	"github.com/escapement-go/scheduler"
@@ -21,17 +22,23 @@ func TestMain(m *testing.M) { testmain.Run(m) }
 // frozen maps the files written by released builds to their checksum. If one no
 // longer matches, restore the files: users still have data in that format.
 var frozen = map[string]string{
-	"internal/test/releasedata/testdata/a39920b/*":  "fcd1805d36ff71ee",
-	"internal/test/releasedata/testdata/d5bda56b/*": "b083fb41e10b93f0",
-	"internal/test/releasedata/testdata/a098e0ee/*": "8b025946d320c08b",
-	"store/boltstore/testdata/a39920b/*.zip":        "002eb279a38c5e1a",
-	"store/boltstore/testdata/format1/*":            "0f72e3257bd73fd0",
-	"store/boltstore/testdata/format2/*":            "d4cce57ec9232c1b",
-	"store/testdata/format1/*":                      "a2f915af4d1a7b54",
-	"store/testdata/format2/*":                      "fea6cf5963f71b52",
-	"schedulertest/testdata/night-a098e0ee.log":     "dc95102412f0fadf",
-	"cluster/seglog/testdata/v1/*":                  "c7da27687f40b076",
-	"internal/backup/archive/testdata/*":            "74bd4c2f0b10e217",
+	"internal/test/releasedata/testdata/a39920b/*":   "fcd1805d36ff71ee",
+	"internal/test/releasedata/testdata/d5bda56b/*":  "b083fb41e10b93f0",
+	"internal/test/releasedata/testdata/a098e0ee/*":  "8b025946d320c08b",
+	"internal/test/releasedata/testdata/ce73d4f1/*":  "c119bc6751c32c86",
+	"store/boltstore/testdata/a39920b/*.zip":         "002eb279a38c5e1a",
+	"store/boltstore/testdata/format1/*":             "0f72e3257bd73fd0",
+	"store/boltstore/testdata/format2/*":             "d4cce57ec9232c1b",
+	"store/boltstore/testdata/format3/*":             "9278d3706bb2c6af",
+	"store/testdata/format1/*":                       "a2f915af4d1a7b54",
+	"store/testdata/format2/*":                       "fea6cf5963f71b52",
+	"store/testdata/format3/*":                       "a333b54e28bf5a75",
+	"schedulertest/testdata/night-a098e0ee.log":      "dc95102412f0fadf",
+	"schedulertest/testdata/night-ce73d4f1.log":      "fbc58a90c5fbc9a2",
+	"cluster/seglog/testdata/v1/*":                   "c7da27687f40b076",
+	"recovery/testdata/incremental3.zip":             "e0ec6e52458f6c18",
+	"internal/backup/archive/testdata/*":             "74bd4c2f0b10e217",
+	"internal/backup/objstore/testdata/format3.json": "3ab7aa356b6a8e88",
 }
 
 func TestFixtures_AreUnchanged(t *testing.T) {
@@ -57,6 +64,9 @@ func noError(t *testing.T, err error) {
 	}
 }
 
+// snapshots caches the decoded snapshot of each fixture, by file name. Tests only read them.
+var snapshots sync.Map
+
 // extract unpacks a fixture. The returned directory contains the data directory
 // "data" or, for a cluster, "a", "b" and "c".
 func extract(t *testing.T, release, kind string) (dir string, written snapshot) {
@@ -79,7 +89,12 @@ func extract(t *testing.T, release, kind string) (dir string, written snapshot) 
 		case h.Typeflag == tar.TypeDir:
 			noError(t, os.MkdirAll(path, 0o700))
 		case h.Name == "./snapshot.json":
+			if cached, ok := snapshots.Load(f.Name()); ok {
+				written = cached.(snapshot)
+				continue
+			}
 			noError(t, json.NewDecoder(r).Decode(&written))
+			snapshots.Store(f.Name(), written)
 		case h.Name == "./backup":
 			noError(t, scheduler.Restore(filepath.Join(dir, "data"), r, ""))
 		default:

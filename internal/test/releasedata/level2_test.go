@@ -1,6 +1,6 @@
 package releasedata_test
 
-// This file is also compiled into the fixture generator of a098e0ee. The
+// This file is also compiled into the fixture generators from a098e0ee on. The
 // fixtures contain half-done runs of these workflows, so do not change the steps.
 
 import (

@@ -2,7 +2,6 @@ package releasedata_test
 
 import (
 	"context"
-	"maps"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -22,21 +21,25 @@ import (
 )
 
 // releases maps each release to its format level. The first layout counts as 0.
-var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2}
+var releases = map[string]int{"a39920b": 0, "d5bda56b": store.Level1, "a098e0ee": store.Level2, "ce73d4f1": store.Level3}
 
 var phases = []string{"first", "second"} // before and after the generator's last flush
 
 // forEachRelease runs test on a fixture of each release, in virtual time.
 func forEachRelease(t *testing.T, name, kind string, test func(t *testing.T, dir string, a *app)) {
-	for release, level := range releases {
-		t.Run(release+"/"+name, func(t *testing.T) {
-			t.Parallel()
-			dir, written := extract(t, release, kind)
-			synctest.Test(t, func(t *testing.T) {
-				test(t, dir, &app{written: written, level: level, resume: make(chan struct{})})
-			})
-		})
+	for release := range releases {
+		withFixture(t, release, name, kind, test)
 	}
+}
+
+func withFixture(t *testing.T, release, name, kind string, test func(t *testing.T, dir string, a *app)) {
+	t.Run(release+"/"+name, func(t *testing.T) {
+		t.Parallel()
+		dir, written := extract(t, release, kind)
+		synctest.Test(t, func(t *testing.T) {
+			test(t, dir, &app{written: written, level: releases[release], resume: make(chan struct{})})
+		})
+	})
 }
 
 func TestSingleNode_OpensWholeAndFinishesWork(t *testing.T) {
@@ -159,7 +162,8 @@ func (a *app) options(age time.Duration) []scheduler.Option {
 		}
 		return in, nil
 	}
-	return slices.Concat(declarations(), workflows(func(effect string) { a.effects.Add("%s", effect) }), level2Workflows(), []scheduler.Option{
+	did := func(effect string) { a.effects.Add("%s", effect) }
+	return slices.Concat(declarations(), workflows(did), level2Workflows(), level3Workflows(did), []scheduler.Option{
 		apitest.Quiet, apitest.WithClock(apitest.ClockAt(a.written.Taken.Add(age))),
 		scheduler.WithHandler(echo, handle), scheduler.WithHandler(flaky, handle), scheduler.WithHandler(hold, handle),
 		scheduler.WithHandler(email, func(ctx context.Context, in map[string]string) (string, error) { return handle(ctx, in["To"]) }),
@@ -168,7 +172,7 @@ func (a *app) options(age time.Duration) []scheduler.Option {
 
 var (
 	// derived matches fields that are computed from the current clocks or sessions.
-	derived = regexp.MustCompile(`^run/.*/(Due|Worker)$`)
+	derived = regexp.MustCompile(`^run/.*/(Due|PausedUntil|Worker)$`)
 	// volatile matches the fields of a pending run that a restart may change.
 	volatile = regexp.MustCompile(`^(run/[^/]+)/(State|Started|Attempt|Fence|Crashes|FailedAttempts|Interrupts|Error)$`)
 )
@@ -180,20 +184,31 @@ func (a *app) checkContent(t *testing.T, s *scheduler.Scheduler) {
 	noError(t, err)
 
 	want := a.written.Fields
-	for _, path := range slices.Sorted(maps.Keys(want)) {
+	var differing []string
+	for path, written := range want {
+		if value, ok := got.Fields[path]; !ok || value != written {
+			differing = append(differing, path)
+		}
+	}
+	slices.Sort(differing)
+	for _, path := range differing {
 		m := volatile.FindStringSubmatch(path)
 		if derived.MatchString(path) || m != nil && strings.HasPrefix(want[m[1]+"/Finished"], "0001") {
 			continue
 		}
-		if value, ok := got.Fields[path]; !ok || value != want[path] {
-			t.Errorf("%s: got %q, want %q", path, value, want[path])
-		}
+		t.Errorf("%s: got %q, want %q", path, got.Fields[path], want[path])
 	}
 
 	for _, e := range apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{Kinds: []string{"enqueued"}})) {
+		if e.Task == erased.Name() {
+			continue
+		}
 		if r := apitest.Get(t, s, e.Run); e.Task != r.Task {
 			t.Errorf("event %d: got task %q, want %q", e.Index, e.Task, r.Task)
 		}
+	}
+	if a.level >= store.Level3 {
+		checkLevel3Content(t, s)
 	}
 }
 
@@ -225,6 +240,9 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 		finishAuctions(ctx, t, s, runs)
 		resumeOrderedQueue(ctx, t, s)
 	}
+	if a.level >= store.Level3 {
+		finishLevel3Work(ctx, t, s, runs)
+	}
 	for apitest.Live(t, s) > 0 && ctx.Err() == nil {
 		time.Sleep(time.Second)
 	}
@@ -239,6 +257,9 @@ func (a *app) finishWork(t *testing.T, s *scheduler.Scheduler) {
 		if a.level >= store.Level2 {
 			want = append(want, "debounced", "rescheduled", phase+"-withdrawn release")
 			ordered = append(ordered, "ordered "+phase+" 1", "ordered "+phase+" 2", "ordered "+phase+" 3")
+		}
+		if a.level >= store.Level3 {
+			want = append(want, phase+" transfer from halfway", phase+" receipt", phase+" left done", phase+" right done")
 		}
 
 		// Retention may have dropped the oldest of the three ticks.

@@ -3,7 +3,7 @@
 #
 # Builds the generator against a release and writes its missing fixtures to
 # ../COMMIT. Existing fixtures are never replaced. COMMIT.go adapts main.go to
-# the API of the release.
+# the API of the release, and levelN.go uses the features of a format level.
 set -euo pipefail
 
 release=$1
@@ -14,17 +14,20 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/src/generate" "$here/../$release"
 git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$release" | tar -x -C "$work/src"
 cp "$here/main.go" "$here/$release.go" "$work/src/generate"
+kinds=(clean killed killed-bolt killed-early cluster backup)
 case $release in
 a39920b) shared=(snapshot) ;;
 d5bda56b) shared=(snapshot workflow) ;;
-*) shared=(snapshot workflow level2) ;;
+a098e0ee) shared=(snapshot workflow level2) ;;
+*) shared=(snapshot workflow level2 level3) kinds+=(encrypted) ;;
 esac
 for name in "${shared[@]}"; do
-	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/$name.go"
+	sed 's/^package .*/package main/' "$here/../../${name}_test.go" >"$work/src/generate/shared_$name.go"
+	if [ -e "$here/$name.go" ]; then cp "$here/$name.go" "$work/src/generate"; fi
 done
 go -C "$work/src" build -o "$work/generate" ./generate
 
-for kind in clean killed killed-bolt killed-early cluster backup; do
+for kind in "${kinds[@]}"; do
 	fixture=$here/../$release/$kind.tar.gz
 	[ -e "$fixture" ] && continue
 	mkdir "$work/$kind"

@@ -21,11 +21,11 @@ import (
 
 var (
 	ctx, _  = context.WithTimeout(context.Background(), time.Minute)
+	kind    = os.Args[1]
 	holding atomic.Int32 // hold handlers that have checkpointed
 )
 
 func main() {
-	kind := os.Args[1]
 	var s, lagging *scheduler.Scheduler
 	switch kind {
 	case "cluster":
@@ -57,6 +57,9 @@ func main() {
 		check(s.Shutdown(ctx))
 	case "backup":
 		check(s.Backup(ctx, must(os.Create("backup"))))
+		check(s.Shutdown(ctx))
+		check(os.RemoveAll("data"))
+	case "encrypted": // leaves only the periodic backups
 		check(s.Shutdown(ctx))
 		check(os.RemoveAll("data"))
 	case "cluster":
