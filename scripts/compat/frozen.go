@@ -30,10 +30,16 @@ var frozenPaths = []releasedFormatFixture{
 	{commit: "a098e0ee", path: "internal/backup/objstore/testdata/format1.json"},
 	{commit: "a098e0ee", path: "store/boltstore/testdata/format2"},
 	{commit: "a098e0ee", path: "store/testdata/format2"},
+	{commit: "ce73d4f1", path: "recovery/testdata/incremental3.zip"},
+	{commit: "ce73d4f1", path: "store/boltstore/testdata/format3"},
+	{commit: "ce73d4f1", path: "store/testdata/format3"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/a39920b"},
 	{commit: "58c8a142", path: "internal/test/releasedata/testdata/d5bda56b"},
 	{commit: "58e6269b", path: "internal/test/releasedata/testdata/a098e0ee"},
 	{commit: "58e6269b", path: "schedulertest/testdata/night-a098e0ee.log"},
+	{commit: "bb671825", path: "internal/backup/objstore/testdata/format3.json"},
+	{commit: "bb671825", path: "internal/test/releasedata/testdata/ce73d4f1"},
+	{commit: "bb671825", path: "schedulertest/testdata/night-ce73d4f1.log"},
 }
 
 // compareFrozen lists the released test fixtures that are missing or modified in
