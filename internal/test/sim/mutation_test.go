@@ -27,7 +27,7 @@ var mutants = []struct {
 	{"loss of a stopping worker counts as a crash", "./store TestEndLease_StoppingWorkerIsNotACrash", []patch{
 		{"store/apply_attempt.go", `ses != nil && ses.Stops {`, `ses != nil && ses.Slots > 1<<20 {`},
 	}},
-	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/cleanup TestCleanup_WaitsForInterruptedWork", []patch{
+	{"cleanup does not wait for canceled handlers", "./internal/test/apitest/workflows TestCleanup_WaitsForInterruptedWork", []patch{
 		{"store/apply_followup.go", `case len(r.Steps().Revoked) > 0:`, `case false:`},
 	}},
 	{"retried call is applied twice", "./store TestSession_AppliesRetriedCommandOnce", []patch{
@@ -76,7 +76,7 @@ var mutants = []struct {
 	{"ordered run overtakes an older one", admission, []patch{
 		{"store/table_admission_keys.go", `k.active == 0 && k.first.id == run`, `k.first.id == run || k.length == 2`},
 	}},
-	{"retried run bypasses the limits on active runs", "./internal/test/apitest/gates TestAdmission_CountsWaitingWorkflowsButNotTheirSteps", []patch{
+	{"retried run bypasses the limits on active runs", "./internal/test/apitest/runs TestAdmission_CountsWaitingWorkflowsButNotTheirSteps", []patch{
 		{"store/table_admission.go", `n.More != nil && n.More.Revived > 0`, `false`},
 	}},
 	{"rescheduled run gets no timer", "TestSim_Reschedule", []patch{

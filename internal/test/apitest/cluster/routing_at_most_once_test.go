@@ -1,4 +1,4 @@
-package routing_test
+package cluster_test
 
 import (
 	"context"
@@ -16,9 +16,9 @@ func TestBroadcast_DoesNotReassignAtMostOnceStep(t *testing.T) {
 	options := func(string) []scheduler.Option {
 		return []scheduler.Option{
 			scheduler.WithHandler(shard, func(ctx context.Context, d time.Duration) (string, error) {
-				return work.Step(ctx, "pay", d, scheduler.AtMostOnce()).Wait(ctx)
+				return shardWork.Step(ctx, "pay", d, scheduler.AtMostOnce()).Wait(ctx)
 			}),
-			scheduler.WithHandler(work, func(ctx context.Context, d time.Duration) (string, error) {
+			scheduler.WithHandler(shardWork, func(ctx context.Context, d time.Duration) (string, error) {
 				starts.Add(1)
 				return doWork(ctx, d)
 			}),

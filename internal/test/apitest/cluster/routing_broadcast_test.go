@@ -1,4 +1,4 @@
-package routing_test
+package cluster_test
 
 import (
 	"context"
@@ -17,8 +17,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 )
 
-// work sleeps for its input and returns its shard as "index/count".
-var work = scheduler.NewTask[time.Duration, string]("work")
+// shardWork sleeps for its input and returns its shard as "index/count".
+var shardWork = scheduler.NewTask[time.Duration, string]("work")
 
 type shardResults = []scheduler.ShardResult[string]
 
@@ -34,7 +34,7 @@ func doWork(ctx context.Context, d time.Duration) (string, error) {
 
 func workerOptions(id string) []scheduler.Option {
 	return []scheduler.Option{
-		scheduler.WithHandler(work, doWork), scheduler.WithConcurrency(2), apitest.TinyRunCache,
+		scheduler.WithHandler(shardWork, doWork), scheduler.WithConcurrency(2), apitest.TinyRunCache,
 		scheduler.WithLabel("name", id), scheduler.WithResource("gpu", 1),
 	}
 }
@@ -66,7 +66,7 @@ func wantReason(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID, want s
 
 func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
-		t, s, all := c.T, c.Nodes[c.Followers()[0]], scheduler.Broadcast(work, scheduler.FailIfLost)
+		t, s, all := c.T, c.Nodes[c.Followers()[0]], scheduler.Broadcast(shardWork, scheduler.FailIfLost)
 
 		// The coordinating run must not hold the only GPU while its shard needs it.
 		f := apitest.Enqueue(t, s, all, time.Second, scheduler.Uses("gpu", 1), scheduler.TotalTimeout(5*time.Second))
@@ -78,7 +78,7 @@ func TestBroadcast_RunsOnEveryMatchingWorker(t *testing.T) {
 		apitest.WantLines(t, "workers", wantValues(t, f, "0/2", "1/2"), "a", "c")
 
 		wantReason(t, s, apitest.Enqueue(t, s, all, 0, scheduler.Requires("name", "z")).ID(), "the run requires: name = z")
-		if got, err := apitest.Enqueue(t, s, work, 0).Wait(t.Context()); got != "0/1" {
+		if got, err := apitest.Enqueue(t, s, shardWork, 0).Wait(t.Context()); got != "0/1" {
 			t.Errorf("shard of an ordinary run = %q, %v, want 0/1", got, err)
 		}
 	})
@@ -88,7 +88,7 @@ func TestBroadcast_AppliesPolicyWhenLeaderIsKilled(t *testing.T) {
 	apitest.RunSimCluster(t, workerOptions, func(c *apitest.SimCluster) {
 		t, victim, s := c.T, c.Leader(), c.Nodes[c.Followers()[0]]
 		start := func(policy scheduler.BroadcastPolicy, opts ...scheduler.RunOption) scheduler.Future[shardResults] {
-			return apitest.Enqueue(t, s, scheduler.Broadcast(work, policy), 3*time.Second, opts...)
+			return apitest.Enqueue(t, s, scheduler.Broadcast(shardWork, policy), 3*time.Second, opts...)
 		}
 		once := start(scheduler.ReassignIfLost, apitest.ExactBackoff(time.Second, 1))
 		time.Sleep(time.Second)
@@ -128,12 +128,12 @@ func TestBroadcast_WorksAsStepWithOnlyRemoteWorkers(t *testing.T) {
 		s := apitest.Start(t, scheduler.WithConcurrency(scheduler.NoWorkers))
 		flow := scheduler.NewTask[time.Duration, shardResults]("flow")
 		delay := scheduler.NewTask[time.Duration, time.Duration]("delay")
-		remotetest.StartWorker(t, s, scheduler.WithHandler(work, doWork),
+		remotetest.StartWorker(t, s, scheduler.WithHandler(shardWork, doWork),
 			scheduler.WithHandler(delay, func(_ context.Context, d time.Duration) (time.Duration, error) { return d, nil }),
 			scheduler.WithWorkflow(flow, func(ctx context.Context, d time.Duration) (scheduler.Future[shardResults], error) {
-				return scheduler.Broadcast(work, scheduler.SkipIfLost).From(ctx, "all", delay.Step(ctx, "delay", d)), nil
+				return scheduler.Broadcast(shardWork, scheduler.SkipIfLost).From(ctx, "all", delay.Step(ctx, "delay", d)), nil
 			}))
-		partition := remotetest.StartWorker(t, s, scheduler.WithHandler(work, doWork))
+		partition := remotetest.StartWorker(t, s, scheduler.WithHandler(shardWork, doWork))
 
 		for _, tc := range []struct {
 			outage time.Duration
@@ -153,14 +153,14 @@ func TestBroadcast_WorksAsStepWithOnlyRemoteWorkers(t *testing.T) {
 func TestBroadcast_DetectsLossDuringBackoff(t *testing.T) {
 	var calls atomic.Int32
 	apitest.RunSimCluster(t, func(id string) []scheduler.Option {
-		return []scheduler.Option{scheduler.WithHandler(work, func(ctx context.Context, d time.Duration) (string, error) {
+		return []scheduler.Option{scheduler.WithHandler(shardWork, func(ctx context.Context, d time.Duration) (string, error) {
 			if calls.Add(1); id == "b" {
 				return "", errors.New("disk full")
 			}
 			return doWork(ctx, d)
 		})}
 	}, func(c *apitest.SimCluster) {
-		t, s, all := c.T, c.Nodes["a"], scheduler.Broadcast(work, scheduler.SkipIfLost)
+		t, s, all := c.T, c.Nodes["a"], scheduler.Broadcast(shardWork, scheduler.SkipIfLost)
 		_, err := apitest.Enqueue(t, s, all, 0, apitest.ExactBackoff(time.Second, 2)).Wait(t.Context())
 		if !strings.Contains(fmt.Sprint(err), `"shard 1 on b": disk full`) || calls.Load() != 4 {
 			t.Errorf("got %v after %d calls, want b's error after 4", err, calls.Load())
@@ -175,7 +175,7 @@ func TestBroadcast_DetectsLossDuringBackoff(t *testing.T) {
 
 func TestBroadcast_IsAvailableInScheduleDefinitions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithHandler(work, doWork), scheduler.WithNodeID("a"))
+		s := apitest.Start(t, scheduler.WithHandler(shardWork, doWork), scheduler.WithNodeID("a"))
 		const joined = `[{"worker":"a","value":"0/1"}]`
 		for _, tc := range []struct{ patch, want string }{
 			{`{"cron": "0 3 * * *", "task": "work", "broadcast": "skip_if_lost"}`, joined},
@@ -209,8 +209,8 @@ func TestBroadcast_CombinesWithQueueLimitsAndMiddleware(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := apitest.Start(t, scheduler.WithHandler(work, doWork), scheduler.WithConcurrency(1), opt)
-				all := scheduler.Broadcast(work, scheduler.FailIfLost)
+				s := apitest.Start(t, scheduler.WithHandler(shardWork, doWork), scheduler.WithConcurrency(1), opt)
+				all := scheduler.Broadcast(shardWork, scheduler.FailIfLost)
 				first := apitest.Enqueue(t, s, all, time.Second, scheduler.Key("k"))
 				second := apitest.Enqueue(t, s, all, time.Second, scheduler.Key("k"))
 				wantValues(t, first, "0/1")
@@ -229,12 +229,12 @@ func wantConflict(t *testing.T, err error) {
 
 func TestBroadcast_RejectsInvalidUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithHandler(work, doWork), apitest.WithMaxLevel(1))
-		all := scheduler.Broadcast(work, scheduler.SkipIfLost)
+		s := apitest.Start(t, scheduler.WithHandler(shardWork, doWork), apitest.WithMaxLevel(1))
+		all := scheduler.Broadcast(shardWork, scheduler.SkipIfLost)
 
-		_, err := scheduler.Broadcast(work, "").Enqueue(t.Context(), s, 0)
+		_, err := scheduler.Broadcast(shardWork, "").Enqueue(t.Context(), s, 0)
 		apitest.WantErr(t, "empty policy", err, scheduler.ErrInvalid)
-		_, err = work.Enqueue(t.Context(), s, 0, scheduler.Requires("scheduler.broadcast", "1"))
+		_, err = shardWork.Enqueue(t.Context(), s, 0, scheduler.Requires("scheduler.broadcast", "1"))
 		apitest.WantErr(t, "reserved label", err, scheduler.ErrInvalid)
 		_, err = scheduler.Broadcast(all, scheduler.FailIfLost).Enqueue(t.Context(), s, 0)
 		wantConflict(t, err)
@@ -253,12 +253,12 @@ func TestBroadcast_RejectsInvalidUse(t *testing.T) {
 
 func TestBroadcast_CombinesWithDebounceRescheduleAndCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, scheduler.WithHandler(work, doWork), apitest.TinyRunCache,
+		s := apitest.Start(t, scheduler.WithHandler(shardWork, doWork), apitest.TinyRunCache,
 			scheduler.WithQueue(scheduler.DefaultQueue, scheduler.Queue{Ordered: true, MaxActive: 1}))
-		all := scheduler.Broadcast(work, scheduler.SkipIfLost)
+		all := scheduler.Broadcast(shardWork, scheduler.SkipIfLost)
 		opts := []scheduler.RunOption{scheduler.Key("k"), scheduler.Debounce("d", 24*time.Hour)}
 		startNow := func(d time.Duration) scheduler.Future[shardResults] {
-			apitest.Enqueue(t, s, work, time.Hour, opts...) // replaced by the next call
+			apitest.Enqueue(t, s, shardWork, time.Hour, opts...) // replaced by the next call
 			f := apitest.Enqueue(t, s, all, d, opts...)
 			apitest.NoError(t, s.Reschedule(t.Context(), f.ID(), scheduler.In(0)))
 			time.Sleep(time.Second)

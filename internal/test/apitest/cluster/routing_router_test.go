@@ -1,4 +1,4 @@
-package routing_test
+package cluster_test
 
 import (
 	"context"
@@ -27,7 +27,7 @@ func preferLast(_ context.Context, _ string, candidates []scheduler.RouteCandida
 // wantPlacement executes len(want) concurrent runs and checks their sorted workers.
 func wantPlacement(t *testing.T, s *scheduler.Scheduler, want string, opts ...scheduler.RunOption) {
 	t.Helper()
-	futures, err := work.EnqueueMany(t.Context(), s, slices.Repeat([]time.Duration{100 * time.Millisecond}, len(want)), opts...)
+	futures, err := shardWork.EnqueueMany(t.Context(), s, slices.Repeat([]time.Duration{100 * time.Millisecond}, len(want)), opts...)
 	if err == nil {
 		_, err = scheduler.WaitAll(t.Context(), futures)
 	}
@@ -43,7 +43,7 @@ func wantPlacement(t *testing.T, s *scheduler.Scheduler, want string, opts ...sc
 
 func wantRouterGate(t *testing.T, s *scheduler.Scheduler, want string) {
 	t.Helper()
-	e, err := s.Explain(t.Context(), apitest.Enqueue(t, s, work, 0, scheduler.In(time.Hour)).ID())
+	e, err := s.Explain(t.Context(), apitest.Enqueue(t, s, shardWork, 0, scheduler.In(time.Hour)).ID())
 	if !slices.ContainsFunc(e.Gates, func(g scheduler.Gate) bool { return g.Name == "router" && strings.HasSuffix(g.Reason, want) }) {
 		t.Errorf("gates = %+v, %v, want a router gate with %q", e.Gates, err, want)
 	}
@@ -52,7 +52,7 @@ func wantRouterGate(t *testing.T, s *scheduler.Scheduler, want string) {
 func TestRouter_PrefersHighestScoreWithFreeSlot(t *testing.T) {
 	var reported atomic.Int64
 	router := func(ctx context.Context, task string, candidates []scheduler.RouteCandidate) ([]float64, error) {
-		if task != work.Name() {
+		if task != shardWork.Name() {
 			t.Errorf("router was called for task %q", task)
 		}
 		for _, c := range candidates {

@@ -1,4 +1,4 @@
-package writes_test
+package cluster_test
 
 import (
 	"context"
@@ -19,12 +19,12 @@ import (
 )
 
 var (
-	job     = scheduler.NewJob[string]("job")
-	flow    = scheduler.NewJob[string]("flow") // fails after one step
-	proceed = scheduler.NewSignal[int]("proceed")
-	desk    = scheduler.NewJob[string]("desk") // replies to one update
-	ask     = scheduler.NewUpdate[int, int]("ask")
-	yearly  = scheduler.Cron("0 0 1 6 *")
+	job         = scheduler.NewJob[string]("job")
+	failingFlow = scheduler.NewJob[string]("flow") // fails after one step
+	proceed     = scheduler.NewSignal[int]("proceed")
+	desk        = scheduler.NewJob[string]("desk") // replies to one update
+	ask         = scheduler.NewUpdate[int, int]("ask")
+	yearly      = scheduler.Cron("0 0 1 6 *")
 )
 
 // A fixture prepares data on the leader, and writes to it through a follower.
@@ -56,7 +56,7 @@ func withCluster(t *testing.T, test func(f *fixture)) {
 				}
 				return req.Reply(ctx, req.Value, nil)
 			}),
-			scheduler.WithFunc(flow, func(ctx context.Context, _ string) error {
+			scheduler.WithFunc(failingFlow, func(ctx context.Context, _ string) error {
 				_, err := job.Step(ctx, "step", "", scheduler.Requires("node", "none"), scheduler.ExpireAfter(time.Second)).Wait(ctx)
 				return scheduler.Permanent(err)
 			}),
@@ -136,7 +136,7 @@ func (f *fixture) canceledRun() {
 }
 
 func (f *fixture) failedWorkflow() {
-	f.run = apitest.Enqueue(f.T, f.leader, flow, "", scheduler.Requires("node", f.leaderID)).ID()
+	f.run = apitest.Enqueue(f.T, f.leader, failingFlow, "", scheduler.Requires("node", f.leaderID)).ID()
 	f.must(apitest.ErrOf(f.leader.Await(f.T.Context(), f.run)))
 	f.step = apitest.Steps(f.T, f.leader, f.run)["step"].ID
 }

@@ -1,4 +1,4 @@
-package enqueue_test
+package runs_test
 
 import (
 	"context"

@@ -1,4 +1,4 @@
-package enqueue_test
+package runs_test
 
 import (
 	"context"
@@ -9,11 +9,8 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/schedulertest"
 )
-
-func TestMain(m *testing.M) { testmain.Run(m) }
 
 // save takes a minute, and then fails if its input starts with "bad".
 var save = scheduler.NewJob[string]("save", apitest.ExactBackoff(time.Hour, 3))

@@ -1,4 +1,4 @@
-package erasure_test
+package runs_test
 
 import (
 	"sync"
@@ -16,7 +16,7 @@ func eachBackend(t *testing.T, test func(t *testing.T, s *scheduler.Scheduler)) 
 	t.Helper()
 	for name, opts := range map[string][]scheduler.Option{"disk": {scheduler.WithDataDir(t.TempDir())}, "memory": nil} {
 		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) { test(t, apitest.Start(t, new(app).options(opts...)...)) })
+			synctest.Test(t, func(t *testing.T) { test(t, apitest.Start(t, new(erasureApp).options(opts...)...)) })
 		})
 	}
 }
@@ -25,14 +25,14 @@ func TestDeleteRun_DeletesAWorkflowWithItsSteps(t *testing.T) {
 	eachBackend(t, func(t *testing.T, s *scheduler.Scheduler) {
 		ctx := t.Context()
 		kept, id := finish(t, s, outer, "ok"), finish(t, s, outer, "fail")
-		pending := apitest.Enqueue(t, s, job, "", scheduler.In(day)).ID()
+		pending := apitest.Enqueue(t, s, plain, "", scheduler.In(day)).ID()
 		apitest.WantErr(t, "DeleteRun of a pending run", s.DeleteRun(ctx, pending), scheduler.ErrConflict)
 		apitest.WantErr(t, "DeleteRun of a step", s.DeleteRun(ctx, apitest.Steps(t, s, id)["first"].ID), scheduler.ErrConflict)
 		apitest.NoError(t, s.DeleteRun(ctx, id))
 
 		for range 2 { // before and after the flush
 			apitest.WantEqual(t, "deleted run exists", exists(t, s, id), false)
-			apitest.WantEqual(t, "runs and steps", count(t, s, scheduler.RunFilter{}), 6)
+			apitest.WantEqual(t, "runs and steps", countListed(t, s, scheduler.RunFilter{}), 6)
 			apitest.WantEqual(t, "steps of the other workflow", countSteps(t, s, kept), 4)
 			apitest.WantEqual(t, "history", apitest.Stats(t, s).History, 5)
 			apitest.WantErr(t, "RetryNow", s.RetryNow(ctx, id), scheduler.ErrNotFound)
@@ -44,12 +44,12 @@ func TestDeleteRun_DeletesAWorkflowWithItsSteps(t *testing.T) {
 
 func TestDeleteRun_FreesTheID(t *testing.T) {
 	eachBackend(t, func(t *testing.T, s *scheduler.Scheduler) {
-		id := finish(t, s, job, "fail")
+		id := finish(t, s, plain, "fail")
 		apitest.NoError(t, s.DeleteRun(t.Context(), id))
-		finish(t, s, job, "ok", scheduler.WithID(id))
+		finish(t, s, plain, "ok", scheduler.WithID(id))
 		for range 2 {
 			apitest.WantState(t, s, id, scheduler.Succeeded)
-			apitest.WantEqual(t, "runs", count(t, s, scheduler.RunFilter{}), 1)
+			apitest.WantEqual(t, "runs", countListed(t, s, scheduler.RunFilter{}), 1)
 			time.Sleep(time.Minute)
 		}
 	})
@@ -69,7 +69,7 @@ func TestDeleteRun_RacesWithRetry(t *testing.T) {
 				apitest.WantErr(t, "DeleteRun", deleteErr, scheduler.ErrConflict)
 				apitest.NoError(t, s.DeleteRun(t.Context(), id))
 			}
-			apitest.WantEqual(t, "runs and steps", count(t, s, scheduler.RunFilter{}), 0)
+			apitest.WantEqual(t, "runs and steps", countListed(t, s, scheduler.RunFilter{}), 0)
 		}
 	})
 }
@@ -77,10 +77,10 @@ func TestDeleteRun_RacesWithRetry(t *testing.T) {
 func TestDeleteMany_SelectsFinishedRunsAndIsAudited(t *testing.T) {
 	eachBackend(t, func(t *testing.T, s *scheduler.Scheduler) {
 		ctx, acme := scheduler.By(t.Context(), "privacy", "erasure request"), scheduler.ForTenant("acme")
-		enqueueMany(t, s, job, "ok", 300, acme)
+		enqueueMany(t, s, plain, "ok", 300, acme)
 		finish(t, s, outer, "fail", acme)
 		finish(t, s, outer, "ok")
-		apitest.Enqueue(t, s, job, "", acme, scheduler.In(day))
+		apitest.Enqueue(t, s, plain, "", acme, scheduler.In(day))
 		time.Sleep(time.Minute)
 
 		apitest.WantErr(t, "DeleteMany without a filter", apitest.ErrOf(s.DeleteMany(ctx, scheduler.RunFilter{Limit: 1})), scheduler.ErrInvalid)
@@ -96,7 +96,7 @@ func TestDeleteMany_SelectsFinishedRunsAndIsAudited(t *testing.T) {
 			apitest.NoError(t, err)
 			apitest.WantEqual(t, "deleted", n, tt.want)
 		}
-		apitest.WantEqual(t, "runs and steps", count(t, s, scheduler.RunFilter{}), 6)
+		apitest.WantEqual(t, "runs and steps", countListed(t, s, scheduler.RunFilter{}), 6)
 
 		changes := apitest.Collect(t, s.Events(ctx, scheduler.EventFilter{Kinds: []string{"changed"}}))
 		last := changes[len(changes)-1]
@@ -106,8 +106,8 @@ func TestDeleteMany_SelectsFinishedRunsAndIsAudited(t *testing.T) {
 
 func TestDelete_RequiresLevel3(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, new(app).options(apitest.WithMaxLevel(store.Level2))...)
-		id := finish(t, s, job, "ok")
+		s := apitest.Start(t, new(erasureApp).options(apitest.WithMaxLevel(store.Level2))...)
+		id := finish(t, s, plain, "ok")
 		apitest.WantErr(t, "DeleteRun", s.DeleteRun(t.Context(), id), scheduler.ErrFormatLevel)
 		apitest.WantErr(t, "DeleteMany", apitest.ErrOf(s.DeleteMany(t.Context(), scheduler.RunFilter{Tasks: []string{"job"}})), scheduler.ErrFormatLevel)
 		apitest.WantErr(t, "Purge", s.Purge(t.Context()), scheduler.ErrFormatLevel)

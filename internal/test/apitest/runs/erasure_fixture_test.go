@@ -1,6 +1,4 @@
-// Package erasure_test checks retention, the deletion of runs, and that deleted data
-// leaves the nodes' files.
-package erasure_test
+package runs_test
 
 import (
 	"context"
@@ -13,31 +11,28 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
-	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
-
-func TestMain(m *testing.M) { testmain.Run(m) }
 
 const day = 24 * time.Hour
 
 var (
-	job   = scheduler.NewTask[string, string]("job")   // fails if its input starts with "fail"
-	outer = scheduler.NewTask[string, string]("outer") // runs job, then inner
-	inner = scheduler.NewTask[string, string]("inner") // runs job twice; only the second may fail
+	plain = scheduler.NewTask[string, string]("job")   // fails if its input starts with "fail"
+	outer = scheduler.NewTask[string, string]("outer") // runs plain, then inner
+	inner = scheduler.NewTask[string, string]("inner") // runs plain twice; only the second may fail
 	waits = scheduler.NewTask[string, string]("waits") // returns the value of answer
 
 	answer = scheduler.NewSignal[string]("answer")
 )
 
-// app holds the handlers of the tasks above.
-type app struct {
-	fixed atomic.Bool  // job no longer fails
-	calls atomic.Int64 // of job
+// erasureApp holds the handlers of the tasks above.
+type erasureApp struct {
+	fixed atomic.Bool  // plain no longer fails
+	calls atomic.Int64 // of plain
 }
 
-func (a *app) options(more ...scheduler.Option) []scheduler.Option {
+func (a *erasureApp) options(more ...scheduler.Option) []scheduler.Option {
 	return append(more,
-		scheduler.WithHandler(job, func(ctx context.Context, in string) (string, error) {
+		scheduler.WithHandler(plain, func(ctx context.Context, in string) (string, error) {
 			a.calls.Add(1)
 			scheduler.Current(ctx).Logger().Info("processing", "input", in)
 			if strings.HasPrefix(in, "fail") && !a.fixed.Load() {
@@ -47,10 +42,10 @@ func (a *app) options(more ...scheduler.Option) []scheduler.Option {
 		}),
 		scheduler.WithHandler(waits, func(ctx context.Context, _ string) (string, error) { return answer.Receive(ctx, "answer").Wait(ctx) }),
 		scheduler.WithHandler(outer, func(ctx context.Context, in string) (string, error) {
-			return inner.Step(ctx, "inner", in, scheduler.Needs(job.Step(ctx, "first", "first "+in))).Wait(ctx)
+			return inner.Step(ctx, "inner", in, scheduler.Needs(plain.Step(ctx, "first", "first "+in))).Wait(ctx)
 		}),
 		scheduler.WithHandler(inner, func(ctx context.Context, in string) (string, error) {
-			return job.Step(ctx, "last", in, scheduler.Needs(job.Step(ctx, "second", "second "+in))).Wait(ctx)
+			return plain.Step(ctx, "last", in, scheduler.Needs(plain.Step(ctx, "second", "second "+in))).Wait(ctx)
 		}),
 	)
 }
@@ -77,7 +72,7 @@ func exists(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) bool {
 	return err == nil
 }
 
-func count(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter) int {
+func countListed(t *testing.T, s *scheduler.Scheduler, f scheduler.RunFilter) int {
 	t.Helper()
 	return len(apitest.Collect(t, s.Runs(t.Context(), f)))
 }

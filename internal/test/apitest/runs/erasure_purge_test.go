@@ -1,4 +1,4 @@
-package erasure_test
+package runs_test
 
 import (
 	"bytes"
@@ -25,8 +25,8 @@ const marker = "personal-data-7f3a"
 // runWithMarker finishes runs that have the marker in their inputs, results, errors and logs.
 func runWithMarker(t *testing.T, s *scheduler.Scheduler) {
 	t.Helper()
-	pending := apitest.Enqueue(t, s, job, marker, scheduler.In(5*time.Second)) // is stored while it is live
-	finish(t, s, job, "fail "+marker)
+	pending := apitest.Enqueue(t, s, plain, marker, scheduler.In(5*time.Second)) // is stored while it is live
+	finish(t, s, plain, "fail "+marker)
 	finish(t, s, outer, marker)
 	finish(t, s, outer, "fail "+marker)
 	apitest.Wait(t, pending)
@@ -95,8 +95,8 @@ func eachLog(t *testing.T, test func(t *testing.T, opts ...scheduler.Option)) {
 func TestPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
 		dir := t.TempDir()
-		s := apitest.Start(t, new(app).options(append(opts, scheduler.WithDataDir(dir))...)...)
-		kept := finish(t, s, job, "other")
+		s := apitest.Start(t, new(erasureApp).options(append(opts, scheduler.WithDataDir(dir))...)...)
+		kept := finish(t, s, plain, "other")
 		runWithMarker(t, s)
 		signalWithMarker(t, s)
 		deleteMarked(t, s)
@@ -104,10 +104,10 @@ func TestPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 		apitest.NoError(t, s.Purge(t.Context()))
 		wantErased(t, s, dir)
 
-		later := finish(t, s, job, "later")
-		s = apitest.Start(t, new(app).options(append(opts, scheduler.WithDataDir(apitest.CrashCopy(t, dir)))...)...)
+		later := finish(t, s, plain, "later")
+		s = apitest.Start(t, new(erasureApp).options(append(opts, scheduler.WithDataDir(apitest.CrashCopy(t, dir)))...)...)
 		apitest.WantState(t, s, later, scheduler.Succeeded)
-		apitest.WantEqual(t, "runs", count(t, s, scheduler.RunFilter{}), 2)
+		apitest.WantEqual(t, "runs", countListed(t, s, scheduler.RunFilter{}), 2)
 		apitest.WantEqual(t, "log lines of another run", len(apitest.Collect(t, s.Logs(t.Context(), kept, scheduler.LogFilter{}))), 1)
 		if len(apitest.Collect(t, s.Events(t.Context(), scheduler.EventFilter{}))) == 0 {
 			t.Error("the journal is empty")
@@ -118,7 +118,7 @@ func TestPurge_ErasesDeletedRunsOnRequest(t *testing.T) {
 func TestPurge_ErasesExpiredRunsWithinADay(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
 		dir := t.TempDir()
-		opts = new(app).options(append(opts, scheduler.WithDataDir(dir), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))...)
+		opts = new(erasureApp).options(append(opts, scheduler.WithDataDir(dir), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))...)
 		s := apitest.Start(t, opts...)
 		runWithMarker(t, s)
 		time.Sleep(time.Minute)
@@ -135,7 +135,7 @@ func TestPurge_ErasesExpiredRunsWithinADay(t *testing.T) {
 func TestPurge_ErasesRunsThatExpiredBeforeTheUpgrade(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		opts := new(app).options(scheduler.WithDataDir(dir), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
+		opts := new(erasureApp).options(scheduler.WithDataDir(dir), scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
 		s := apitest.Start(t, append(opts, apitest.WithMaxLevel(store.Level2))...)
 		runWithMarker(t, s)
 		time.Sleep(day)
@@ -150,15 +150,15 @@ func TestPurge_ErasesRunsThatExpiredBeforeTheUpgrade(t *testing.T) {
 func TestPurge_RewritesHistoryFiles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(dir))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(dir))...)
 		for range 40 {
-			finish(t, s, job, strings.Repeat("x", 1000))
+			finish(t, s, plain, strings.Repeat("x", 1000))
 		}
 		random := make([]byte, 50_000)
 		_, _ = rand.Read(random) // never fails
-		large := finish(t, s, job, hex.EncodeToString(random))
+		large := finish(t, s, plain, hex.EncodeToString(random))
 		time.Sleep(6 * time.Hour)
-		finish(t, s, job, "ok") // the backend tells that an hour is over from later writes
+		finish(t, s, plain, "ok") // the backend tells that an hour is over from later writes
 		time.Sleep(time.Hour)
 
 		_, before := scan(t, filepath.Join(dir, "history"))
@@ -167,14 +167,14 @@ func TestPurge_RewritesHistoryFiles(t *testing.T) {
 		if _, after := scan(t, filepath.Join(dir, "history")); before < len(random) || after > len(random)/5 {
 			t.Errorf("history files went from %d to %d bytes, want them to lose at least %d", before, after, len(random))
 		}
-		apitest.WantEqual(t, "runs", count(t, s, scheduler.RunFilter{}), 41)
+		apitest.WantEqual(t, "runs", countListed(t, s, scheduler.RunFilter{}), 41)
 	})
 }
 
 func TestPurge_ReportsAndRetriesAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(dir))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(dir))...)
 		runWithMarker(t, s)
 		signalWithMarker(t, s)
 		deleteMarked(t, s)
@@ -196,9 +196,9 @@ func TestPurge_ReportsAndRetriesAFailure(t *testing.T) {
 
 func TestPurge_LeavesNoGapInTheArchive(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(t.TempDir()), scheduler.WithBackups(t.TempDir(), time.Hour, 2))...)
 		time.Sleep(time.Minute)
-		id := finish(t, s, job, "ok")
+		id := finish(t, s, plain, "ok")
 		time.Sleep(time.Millisecond)
 		existed := time.Now()
 		time.Sleep(time.Millisecond)
@@ -217,7 +217,7 @@ func TestPurge_LeavesNoGapInTheArchive(t *testing.T) {
 
 func TestPurge_ReachesEveryNodeOfACluster(t *testing.T) {
 	eachLog(t, func(t *testing.T, opts ...scheduler.Option) {
-		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return new(app).options(opts...) })
+		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option { return new(erasureApp).options(opts...) })
 		var followers []string
 		for id := range c.Nodes {
 			if id != c.Leader() {
@@ -245,7 +245,7 @@ func TestPurge_ReachesEveryNodeOfACluster(t *testing.T) {
 				c.Nodes[down] = c.Start(down)
 				time.Sleep(5 * time.Second)
 			}
-			kept := finish(t, s, job, "other")
+			kept := finish(t, s, plain, "other")
 			for id, node := range c.Nodes {
 				wantErased(t, node, c.Dirs[id])
 				apitest.NoError(t, apitest.ErrOf(node.Get(scheduler.Linearizable(t.Context()), kept)))
@@ -258,7 +258,7 @@ func TestPurge_ReachesEveryNodeOfACluster(t *testing.T) {
 func TestPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := apitest.StartDiskCluster(t, func(string) []scheduler.Option {
-			return new(app).options(scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
+			return new(erasureApp).options(scheduler.WithRetention(scheduler.Retention{MaxAge: time.Hour}))
 		})
 		runWithMarker(t, c.Nodes["a"])
 		for _, downtime := range []time.Duration{2 * time.Hour, 12 * time.Hour, 2 * time.Hour} {
@@ -277,7 +277,7 @@ func TestPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
 				apitest.NoError(t, <-started)
 			}
 			time.Sleep(20 * time.Second)
-			finish(t, c.Nodes["a"], job, "other")
+			finish(t, c.Nodes["a"], plain, "other")
 		}
 		for id, node := range c.Nodes {
 			wantErased(t, node, c.Dirs[id])
@@ -288,14 +288,14 @@ func TestPurge_ErasesExpiredRunsOfAClusterUnasked(t *testing.T) {
 func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := t.TempDir()
-		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(dir))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(dir))...)
 		days, peak := thorough.Rounds(t, 10, 60), 0
 		if thorough.Whole() {
 			days = 365
 		}
 		for range days {
 			for range 100 {
-				finish(t, s, job, strings.Repeat("x", 250))
+				finish(t, s, plain, strings.Repeat("x", 250))
 			}
 			time.Sleep(day)
 			_, size := scan(t, dir)
@@ -310,9 +310,9 @@ func TestDataDir_StaysSmallWithFewRuns(t *testing.T) {
 
 func TestEvents_ExpireAfterSixteenWeeks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, new(app).options(scheduler.WithDataDir(t.TempDir()))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithDataDir(t.TempDir()))...)
 		for range 20 {
-			finish(t, s, job, "x")
+			finish(t, s, plain, "x")
 			time.Sleep(7*day + time.Hour)
 		}
 		for e, err := range s.Events(t.Context(), scheduler.EventFilter{}) {

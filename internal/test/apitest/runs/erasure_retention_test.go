@@ -1,4 +1,4 @@
-package erasure_test
+package runs_test
 
 import (
 	"testing"
@@ -24,16 +24,16 @@ func TestRetention_SuccessesDoNotPushOutFailures(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				var a app
+				var a erasureApp
 				s := apitest.Start(t, a.options(opts...)...)
-				succeeded, failed, workflow := finish(t, s, outer, "ok"), finish(t, s, job, "fail"), finish(t, s, outer, "fail")
+				succeeded, failed, workflow := finish(t, s, outer, "ok"), finish(t, s, plain, "fail"), finish(t, s, outer, "fail")
 				for range 6 {
-					enqueueMany(t, s, job, "routine", 30)
-					enqueueMany(t, s, job, "routine", 30, scheduler.Retain(90*day))
+					enqueueMany(t, s, plain, "routine", 30)
+					enqueueMany(t, s, plain, "routine", 30, scheduler.Retain(90*day))
 					time.Sleep(10 * time.Hour)
 				}
 				apitest.WantEqual(t, "successful workflow exists", exists(t, s, succeeded), false)
-				apitest.WantEqual(t, "its steps", count(t, s, scheduler.RunFilter{Parent: succeeded}), 0)
+				apitest.WantEqual(t, "its steps", countListed(t, s, scheduler.RunFilter{Parent: succeeded}), 0)
 
 				a.fixed.Store(true)
 				a.calls.Store(0)
@@ -51,38 +51,38 @@ func TestRetention_SuccessesDoNotPushOutFailures(t *testing.T) {
 
 func TestRetention_FailuresAreLimitedByNewerFailures(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, new(app).options(scheduler.WithRetention(scheduler.Retention{MaxRuns: 50}))...)
+		s := apitest.Start(t, new(erasureApp).options(scheduler.WithRetention(scheduler.Retention{MaxRuns: 50}))...)
 		oldest := finish(t, s, outer, "fail")
 		for range 5 {
 			time.Sleep(2 * time.Hour)
-			enqueueMany(t, s, job, "fail", 30)
+			enqueueMany(t, s, plain, "fail", 30)
 		}
 		time.Sleep(time.Minute)
-		newest := finish(t, s, job, "ok")
+		newest := finish(t, s, plain, "ok")
 		time.Sleep(3 * time.Hour)
 
 		apitest.WantEqual(t, "oldest failure exists", exists(t, s, oldest), false)
 		apitest.WantEqual(t, "newest success exists", exists(t, s, newest), true)
-		apitest.WantEqual(t, "runs and steps", count(t, s, scheduler.RunFilter{}), 61)
+		apitest.WantEqual(t, "runs and steps", countListed(t, s, scheduler.RunFilter{}), 61)
 	})
 }
 
 func TestRetention_ByOutcomeAndTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		opts := new(app).options(scheduler.WithDataDir(t.TempDir()), scheduler.WithRetention(scheduler.Retention{MaxAge: day, FailedMaxAge: 3 * day}))
+		opts := new(erasureApp).options(scheduler.WithDataDir(t.TempDir()), scheduler.WithRetention(scheduler.Retention{MaxAge: day, FailedMaxAge: 3 * day}))
 		s := apitest.Start(t, opts...)
-		canceled := apitest.Enqueue(t, s, job, "", scheduler.In(time.Hour)).ID()
+		canceled := apitest.Enqueue(t, s, plain, "", scheduler.In(time.Hour)).ID()
 		apitest.NoError(t, s.Cancel(t.Context(), canceled))
 		hour, long := scheduler.Retain(time.Hour), scheduler.Retain(5*day)
 		lifetimes := map[scheduler.RunID]time.Duration{
-			canceled:                        3 * day,
-			finish(t, s, job, "ok"):         day,
-			finish(t, s, job, "fail"):       3 * day,
-			finish(t, s, job, "ok", hour):   time.Hour,
-			finish(t, s, job, "fail", hour): time.Hour,
-			finish(t, s, outer, "ok"):       day,
-			finish(t, s, outer, "fail"):     3 * day,
-			finish(t, s, outer, "ok", long): 5 * day,
+			canceled:                          3 * day,
+			finish(t, s, plain, "ok"):         day,
+			finish(t, s, plain, "fail"):       3 * day,
+			finish(t, s, plain, "ok", hour):   time.Hour,
+			finish(t, s, plain, "fail", hour): time.Hour,
+			finish(t, s, outer, "ok"):         day,
+			finish(t, s, outer, "fail"):       3 * day,
+			finish(t, s, outer, "ok", long):   5 * day,
 			finish(t, s, outer, "fail", hour, scheduler.RetainFailed(4*day)): 4 * day,
 		}
 		steps := make(map[scheduler.RunID]int)
@@ -102,7 +102,7 @@ func TestRetention_ByOutcomeAndTask(t *testing.T) {
 					total += 1 + steps[id]
 				}
 			}
-			apitest.WantEqual(t, "runs and steps after "+age.String(), count(t, s, scheduler.RunFilter{}), total)
+			apitest.WantEqual(t, "runs and steps after "+age.String(), countListed(t, s, scheduler.RunFilter{}), total)
 			apitest.Shutdown(t, s)
 			s = apitest.Start(t, opts...)
 		}
@@ -119,10 +119,10 @@ func countSteps(t *testing.T, s *scheduler.Scheduler, id scheduler.RunID) (n int
 
 func TestRetain_RequiresLevel3(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := apitest.Start(t, new(app).options(apitest.WithMaxLevel(store.Level2))...)
+		s := apitest.Start(t, new(erasureApp).options(apitest.WithMaxLevel(store.Level2))...)
 		for _, opt := range []scheduler.RunOption{scheduler.Retain(day), scheduler.RetainFailed(day)} {
-			apitest.WantErr(t, "Enqueue", apitest.ErrOf(job.Enqueue(t.Context(), s, "", opt)), store.ErrFormatLevel)
+			apitest.WantErr(t, "Enqueue", apitest.ErrOf(plain.Enqueue(t.Context(), s, "", opt)), store.ErrFormatLevel)
 		}
-		apitest.WantErr(t, "Enqueue", apitest.ErrOf(job.Enqueue(t.Context(), s, "", scheduler.Retain(0))), scheduler.ErrInvalid)
+		apitest.WantErr(t, "Enqueue", apitest.ErrOf(plain.Enqueue(t.Context(), s, "", scheduler.Retain(0))), scheduler.ErrInvalid)
 	})
 }

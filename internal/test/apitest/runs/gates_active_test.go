@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"testing"
@@ -8,15 +8,15 @@ import (
 )
 
 // withEachLimit runs test with each setting that admits one run of a key at a time.
-func withEachLimit(t *testing.T, test func(f *fixture, gate string)) {
+func withEachLimit(t *testing.T, test func(f *gateFixture, gate string)) {
 	t.Helper()
 	for gate, q := range map[string]scheduler.Queue{"queue_active": {MaxActive: 1, Limit: 1}, "key_active": {KeyMaxActive: 1}, "order": ordered} {
-		t.Run(gate, func(t *testing.T) { withQueue(t, q, func(f *fixture) { test(f, gate) }) })
+		t.Run(gate, func(t *testing.T) { withQueue(t, q, func(f *gateFixture) { test(f, gate) }) })
 	}
 }
 
 func TestAdmission_CountsWaitingWorkflowsButNotTheirSteps(t *testing.T) {
-	withEachLimit(t, func(f *fixture, gate string) {
+	withEachLimit(t, func(f *gateFixture, gate string) {
 		runs, err := job.EnqueueMany(f.t.Context(), f.Scheduler, []string{"flow 1", "flow 2", "flow 3"}, keyA)
 		f.must(err)
 		f.wantAfter(time.Minute, "1")
@@ -38,7 +38,7 @@ func TestAdmission_CountsWaitingWorkflowsButNotTheirSteps(t *testing.T) {
 }
 
 func TestAdmission_LimitsStepsOfUnlimitedWorkflow(t *testing.T) {
-	withEachLimit(t, func(f *fixture, _ string) {
+	withEachLimit(t, func(f *gateFixture, _ string) {
 		f.enqueue("children", scheduler.InQueue("other"))
 		f.wantAfter(time.Second, "flaky child")
 		f.restart()
@@ -47,7 +47,7 @@ func TestAdmission_LimitsStepsOfUnlimitedWorkflow(t *testing.T) {
 }
 
 func TestAdmission_ContinueAsNewKeepsItsTurn(t *testing.T) {
-	withEachLimit(t, func(f *fixture, _ string) {
+	withEachLimit(t, func(f *gateFixture, _ string) {
 		_, err := job.EnqueueMany(f.t.Context(), f.Scheduler, []string{"continue flaky", "second"}, keyA)
 		f.must(err)
 		f.wantAfter(61*time.Second, "flaky", "flaky", "second")
@@ -55,7 +55,7 @@ func TestAdmission_ContinueAsNewKeepsItsTurn(t *testing.T) {
 }
 
 func TestMaxActive_CountsExistingRunsAndAdmitsByPriority(t *testing.T) {
-	withQueue(t, scheduler.Queue{}, func(f *fixture) {
+	withQueue(t, scheduler.Queue{}, func(f *gateFixture) {
 		f.enqueue("flow 1")
 		f.wantAfter(time.Minute, "1")
 		f.setQueue(scheduler.Queue{MaxActive: 1})

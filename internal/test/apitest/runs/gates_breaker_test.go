@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"testing"
@@ -9,9 +9,9 @@ import (
 	"github.com/escapement-go/scheduler/schedulertest"
 )
 
-func withTrippedKey(t *testing.T, test func(f *fixture)) {
+func withTrippedKey(t *testing.T, test func(f *gateFixture)) {
 	t.Helper()
-	withQueue(t, scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 2}}, func(f *fixture) {
+	withQueue(t, scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 2}}, func(f *gateFixture) {
 		f.enqueue("down", keyA)
 		f.enqueue("down", keyA)
 		f.wantAfter(time.Second, "down", "down")
@@ -19,7 +19,7 @@ func withTrippedKey(t *testing.T, test func(f *fixture)) {
 	})
 }
 
-func (f *fixture) wantTripped(n int) {
+func (f *gateFixture) wantTripped(n int) {
 	f.t.Helper()
 	if got := f.stats().TrippedKeys; got != n {
 		f.t.Errorf("tripped keys: got %d, want %d", got, n)
@@ -27,7 +27,7 @@ func (f *fixture) wantTripped(n int) {
 }
 
 func TestKeyBreaker_SuspendsOnlyTheFailingKey(t *testing.T) {
-	withTrippedKey(t, func(f *fixture) {
+	withTrippedKey(t, func(f *gateFixture) {
 		blocked := f.enqueue("down 1", keyA)
 		f.enqueue("down 2", keyA)
 		f.enqueue("down 3", keyA)
@@ -46,13 +46,13 @@ func TestKeyBreaker_SuspendsOnlyTheFailingKey(t *testing.T) {
 }
 
 func TestKeyBreaker_Resets(t *testing.T) {
-	for name, reset := range map[string]func(*fixture){
-		"resumed": func(f *fixture) { f.must(f.ResumeQueue(f.t.Context(), "q")) },
-		"changed": func(f *fixture) { f.setQueue(scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 3}}) },
-		"removed": func(f *fixture) { f.setQueue(scheduler.Queue{}) },
+	for name, reset := range map[string]func(*gateFixture){
+		"resumed": func(f *gateFixture) { f.must(f.ResumeQueue(f.t.Context(), "q")) },
+		"changed": func(f *gateFixture) { f.setQueue(scheduler.Queue{KeyBreaker: scheduler.Breaker{Min: 3}}) },
+		"removed": func(f *gateFixture) { f.setQueue(scheduler.Queue{}) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			withTrippedKey(t, func(f *fixture) {
+			withTrippedKey(t, func(f *gateFixture) {
 				f.enqueue("next", keyA)
 				f.wantAfter(time.Second)
 				reset(f)
@@ -65,7 +65,7 @@ func TestKeyBreaker_Resets(t *testing.T) {
 }
 
 func TestKeyBreaker_ForgetsUnusedKey(t *testing.T) {
-	f := new(fixture)
+	f := new(gateFixture)
 	schedulertest.Run(t, func(t *testing.T, s *schedulertest.Scheduler) {
 		f.t, f.Scheduler = t, s.Scheduler
 		f.enqueue("down", keyA)

@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"fmt"
@@ -17,7 +17,7 @@ import (
 var failedRuns = scheduler.RunFilter{States: []scheduler.RunState{scheduler.Failed}}
 
 // post starts a bulk operation through the HTTP API.
-func (f *fixture) post(path, body string) {
+func (f *gateFixture) post(path, body string) {
 	f.t.Helper()
 	req := httptest.NewRequestWithContext(f.t.Context(), http.MethodPost, "/api/v1/"+path, strings.NewReader(body))
 	req.Header.Set("Authorization", "Bearer "+apitest.Secret)
@@ -30,9 +30,9 @@ func (f *fixture) post(path, body string) {
 }
 
 // bulkRetries holds the ways to retry all failed runs.
-var bulkRetries = map[string]func(f *fixture){
-	"Go": func(f *fixture) { f.must(apitest.ErrOf(f.RetryMany(f.t.Context(), failedRuns))) },
-	"Go with a limit": func(f *fixture) {
+var bulkRetries = map[string]func(f *gateFixture){
+	"Go": func(f *gateFixture) { f.must(apitest.ErrOf(f.RetryMany(f.t.Context(), failedRuns))) },
+	"Go with a limit": func(f *gateFixture) {
 		page := failedRuns
 		page.Limit = 100
 		for n := 1; n > 0; time.Sleep(time.Second) {
@@ -41,12 +41,12 @@ var bulkRetries = map[string]func(f *fixture){
 			f.must(err)
 		}
 	},
-	"HTTP":       func(f *fixture) { f.post("runs/retry?state=failed", `{}`) },
-	"HTTP paced": func(f *fixture) { f.post("runs/retry?state=failed", `{"first": 2, "rate": 50}`) },
+	"HTTP":       func(f *gateFixture) { f.post("runs/retry?state=failed", `{}`) },
+	"HTTP paced": func(f *gateFixture) { f.post("runs/retry?state=failed", `{"first": 2, "rate": 50}`) },
 }
 
 // enqueueLine enqueues n runs with one key in one entry. Their IDs descend.
-func (f *fixture) enqueueLine(verb string, n int, opts ...scheduler.RunOption) (inputs []string) {
+func (f *gateFixture) enqueueLine(verb string, n int, opts ...scheduler.RunOption) (inputs []string) {
 	f.t.Helper()
 	calls := make([]scheduler.Call, n)
 	for i := range calls {
@@ -63,7 +63,7 @@ func (f *fixture) enqueueLine(verb string, n int, opts ...scheduler.RunOption) (
 func TestBulkRetry_KeepsOrderOfKey(t *testing.T) {
 	for name, retry := range bulkRetries {
 		t.Run(name, func(t *testing.T) {
-			withQueue(t, ordered, func(f *fixture) {
+			withQueue(t, ordered, func(f *gateFixture) {
 				inputs := f.enqueueLine("down", 260)
 				f.wantAfter(time.Minute, inputs...)
 				f.recovered.Store(true)
@@ -77,7 +77,7 @@ func TestBulkRetry_KeepsOrderOfKey(t *testing.T) {
 func TestBulkRetry_SkipsSupersededDebouncedRuns(t *testing.T) {
 	for name, retry := range bulkRetries {
 		t.Run(name, func(t *testing.T) {
-			withQueue(t, scheduler.Queue{}, func(f *fixture) {
+			withQueue(t, scheduler.Queue{}, func(f *gateFixture) {
 				for _, call := range [][2]string{{"down x1", "x"}, {"down x2", "x"}, {"down y1", "y"}, {"y2", "y"}} {
 					f.enqueue(call[0], scheduler.Debounce(call[1], 0))
 					f.wantAfter(time.Second, call[0])
@@ -91,14 +91,14 @@ func TestBulkRetry_SkipsSupersededDebouncedRuns(t *testing.T) {
 }
 
 func TestBulkCancel_StartsNoSelectedRun(t *testing.T) {
-	for name, cancel := range map[string]func(f *fixture){
-		"Go": func(f *fixture) {
+	for name, cancel := range map[string]func(f *gateFixture){
+		"Go": func(f *gateFixture) {
 			f.must(apitest.ErrOf(f.CancelMany(f.t.Context(), scheduler.RunFilter{Queues: []string{"q"}})))
 		},
-		"HTTP paced": func(f *fixture) { f.post("runs/cancel?queue=q", `{"count": 301, "rate": 100}`) },
+		"HTTP paced": func(f *gateFixture) { f.post("runs/cancel?queue=q", `{"count": 301, "rate": 100}`) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			withQueue(t, ordered, func(f *fixture) {
+			withQueue(t, ordered, func(f *gateFixture) {
 				f.must(f.SetQueue(f.t.Context(), "parked", scheduler.Queue{}))
 				f.must(f.PauseQueue(f.t.Context(), "parked"))
 				var waiting []scheduler.RunID

@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"testing"
@@ -9,16 +9,16 @@ import (
 )
 
 // withEachRate runs test with a queue rate and a key rate of one unit per second.
-func withEachRate(t *testing.T, test func(f *fixture, gate string)) {
+func withEachRate(t *testing.T, test func(f *gateFixture, gate string)) {
 	t.Helper()
 	rate := scheduler.Rate{N: 1, Per: time.Second, Burst: 10}
 	for gate, q := range map[string]scheduler.Queue{"queue_rate": {Rate: rate}, "key_rate": {KeyRate: rate}} {
-		t.Run(gate, func(t *testing.T) { withQueue(t, q, func(f *fixture) { test(f, gate) }) })
+		t.Run(gate, func(t *testing.T) { withQueue(t, q, func(f *gateFixture) { test(f, gate) }) })
 	}
 }
 
 func TestCost_WaitsForUnits(t *testing.T) {
-	withEachRate(t, func(f *fixture, gate string) {
+	withEachRate(t, func(f *gateFixture, gate string) {
 		f.must(f.SetTenant(f.t.Context(), "", scheduler.Tenant{Rate: scheduler.Rate{N: 1, Per: time.Hour, Burst: 4}})) // counts starts
 		f.enqueue("first", keyA, scheduler.Cost(8))
 		second := f.enqueue("second", keyA, scheduler.Cost(6))
@@ -36,7 +36,7 @@ func TestCost_WaitsForUnits(t *testing.T) {
 }
 
 func TestCost_ExpensiveRunDoesNotStarve(t *testing.T) {
-	withEachRate(t, func(f *fixture, _ string) {
+	withEachRate(t, func(f *gateFixture, _ string) {
 		f.enqueue("drain", keyA, scheduler.Cost(10))
 		expensive := f.enqueue("expensive", keyA, scheduler.Cost(10), scheduler.Priority(scheduler.Low), scheduler.StartWithin(20*time.Second))
 		time.Sleep(time.Millisecond)
@@ -51,7 +51,7 @@ func TestCost_ExpensiveRunDoesNotStarve(t *testing.T) {
 }
 
 func TestCost_CancelReleasesReservedUnits(t *testing.T) {
-	withEachRate(t, func(f *fixture, _ string) {
+	withEachRate(t, func(f *gateFixture, _ string) {
 		f.enqueue("first", keyA, scheduler.Cost(9))
 		expensive := f.enqueue("expensive", keyA, scheduler.Cost(10))
 		f.enqueue("cheap", keyA, scheduler.Priority(scheduler.Low))

@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"slices"
@@ -44,11 +44,11 @@ func findings(t *testing.T, s *scheduler.Scheduler, rule cron.Rule) (texts []str
 func TestDeclaredLimits_AfterRemovalFromCode(t *testing.T) {
 	tier, tierName := scheduler.WithTenant("pro", scheduler.Tenant{Limit: 1}), store.TenantQueue("pro")
 	heir := scheduler.WithTenant("acme", scheduler.Tenant{Like: "pro"})
-	edit := func(f *fixture) { f.setQueue(scheduler.Queue{Limit: 2}) }
+	edit := func(f *gateFixture) { f.setQueue(scheduler.Queue{Limit: 2}) }
 	for name, tc := range map[string]struct {
 		queue         string
 		before, after options
-		between       func(*fixture)
+		between       func(*gateFixture)
 		limit         uint32
 		reported      int
 	}{
@@ -70,7 +70,7 @@ func TestDeclaredLimits_AfterRemovalFromCode(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := &fixture{t: t, dir: t.TempDir(), extra: tc.before}
+				f := &gateFixture{t: t, dir: t.TempDir(), extra: tc.before}
 				f.start()
 				if tc.between != nil {
 					tc.between(f)
@@ -133,7 +133,7 @@ func TestLint_ReportsConflictingLimits(t *testing.T) {
 		"active per key":  {scheduler.Queue{MaxActive: 1, KeyMaxActive: 2}, "KeyMaxActive"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withQueue(t, tc.queue, func(f *fixture) {
+			withQueue(t, tc.queue, func(f *gateFixture) {
 				for _, s := range []*scheduler.Scheduler{f.Scheduler, apitest.NewScheduler(f.t, scheduler.WithQueue("q", tc.queue))} {
 					got := findings(f.t, s, "limits")
 					if len(got) != min(len(tc.mentions), 1) || len(got) > 0 && !strings.Contains(got[0], tc.mentions) {
@@ -147,7 +147,7 @@ func TestLint_ReportsConflictingLimits(t *testing.T) {
 
 func TestHealth_ReportsSuspendedKeyHoldingPermits(t *testing.T) {
 	for keyMaxActive, want := range map[int]bool{0: true, 5: false} {
-		withQueue(t, scheduler.Queue{MaxActive: 6, KeyMaxActive: keyMaxActive, KeyBreaker: tripsAtFive}, func(f *fixture) {
+		withQueue(t, scheduler.Queue{MaxActive: 6, KeyMaxActive: keyMaxActive, KeyBreaker: tripsAtFive}, func(f *gateFixture) {
 			f.must(apitest.ErrOf(job.EnqueueMany(f.t.Context(), f.Scheduler, slices.Repeat([]string{"flaky"}, 20), keyA)))
 			time.Sleep(5 * time.Second)
 			h := f.Health(f.t.Context())

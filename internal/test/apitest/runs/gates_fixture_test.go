@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"context"
@@ -15,14 +15,14 @@ import (
 )
 
 var (
-	// job logs its input and interprets it; see [fixture.handle].
+	// job logs its input and interprets it; see [gateFixture.handle].
 	job        = scheduler.NewTask[string, string]("job", scheduler.InQueue("q"), apitest.ExactBackoff(time.Minute, 5))
 	proceed    = scheduler.NewSignal[int]("proceed")
 	keyA, keyB = scheduler.Key("a"), scheduler.Key("b")
 )
 
-// A fixture is a node with a data directory and the queue "q", in virtual time.
-type fixture struct {
+// A gateFixture is a node with a data directory and the queue "q", in virtual time.
+type gateFixture struct {
 	*scheduler.Scheduler
 	t         *testing.T
 	dir       string
@@ -31,26 +31,26 @@ type fixture struct {
 	recovered atomic.Bool // "down" runs succeed
 }
 
-func withQueue(t *testing.T, q scheduler.Queue, test func(f *fixture)) {
+func withQueue(t *testing.T, q scheduler.Queue, test func(f *gateFixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{t: t, dir: t.TempDir()}
+		f := &gateFixture{t: t, dir: t.TempDir()}
 		f.start()
 		f.setQueue(q)
 		test(f)
 	})
 }
 
-func (f *fixture) start() {
+func (f *gateFixture) start() {
 	f.Scheduler = apitest.Start(f.t, append(f.extra, scheduler.WithDataDir(f.dir), apitest.TinyRunCache, scheduler.WithHandler(job, f.handle))...)
 }
 
-func (f *fixture) restart() {
+func (f *gateFixture) restart() {
 	apitest.Shutdown(f.t, f.Scheduler)
 	f.start()
 }
 
-func (f *fixture) handle(ctx context.Context, in string) (string, error) {
+func (f *gateFixture) handle(ctx context.Context, in string) (string, error) {
 	x := scheduler.Current(ctx)
 	verb, arg, _ := strings.Cut(in, " ")
 	switch verb {
@@ -76,32 +76,32 @@ func (f *fixture) handle(ctx context.Context, in string) (string, error) {
 	return in, nil
 }
 
-func (f *fixture) must(err error) {
+func (f *gateFixture) must(err error) {
 	f.t.Helper()
 	apitest.NoError(f.t, err)
 }
 
-func (f *fixture) setQueue(q scheduler.Queue) {
+func (f *gateFixture) setQueue(q scheduler.Queue) {
 	f.t.Helper()
 	f.must(f.SetQueue(f.t.Context(), "q", q))
 }
 
 // enqueue enqueues a run and waits until the node is idle.
-func (f *fixture) enqueue(in string, opts ...scheduler.RunOption) scheduler.RunID {
+func (f *gateFixture) enqueue(in string, opts ...scheduler.RunOption) scheduler.RunID {
 	f.t.Helper()
 	defer synctest.Wait()
 	return apitest.Enqueue(f.t, f.Scheduler, job, in, opts...).ID()
 }
 
 // wantAfter advances the time and checks the attempts since the last call.
-func (f *fixture) wantAfter(d time.Duration, want ...string) {
+func (f *gateFixture) wantAfter(d time.Duration, want ...string) {
 	f.t.Helper()
 	time.Sleep(d)
 	synctest.Wait()
 	apitest.WantLines(f.t, "attempts", f.log.Take(), want...)
 }
 
-func (f *fixture) wantGate(id scheduler.RunID, name string) scheduler.Explanation {
+func (f *gateFixture) wantGate(id scheduler.RunID, name string) scheduler.Explanation {
 	f.t.Helper()
 	e, err := f.Explain(f.t.Context(), id)
 	f.must(err)
@@ -111,7 +111,7 @@ func (f *fixture) wantGate(id scheduler.RunID, name string) scheduler.Explanatio
 	return e
 }
 
-func (f *fixture) stats() scheduler.QueueStats {
+func (f *gateFixture) stats() scheduler.QueueStats {
 	f.t.Helper()
 	stats, err := f.Stats(f.t.Context())
 	f.must(err)
@@ -119,7 +119,7 @@ func (f *fixture) stats() scheduler.QueueStats {
 }
 
 // wantHeld checks that n runs are blocked, and that none needs another worker.
-func (f *fixture) wantHeld(n int) {
+func (f *gateFixture) wantHeld(n int) {
 	f.t.Helper()
 	all, err := f.Demand(f.t.Context())
 	f.must(err)

@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"errors"
@@ -28,7 +28,7 @@ func TestQueue_RejectsInvalidSettings(t *testing.T) {
 }
 
 func TestCost_RejectsZero(t *testing.T) {
-	withQueue(t, scheduler.Queue{}, func(f *fixture) {
+	withQueue(t, scheduler.Queue{}, func(f *gateFixture) {
 		_, err := f.Enqueue(f.t.Context(), job.With("", scheduler.Cost(0)))
 		apitest.WantErr(f.t, "Enqueue", err, scheduler.ErrInvalid)
 	})

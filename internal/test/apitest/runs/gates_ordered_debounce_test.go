@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"context"
@@ -13,10 +13,10 @@ import (
 // slowJob runs for a minute. With the input "await", it then waits for a new run of key b.
 var slowJob = scheduler.NewJob[string]("slow", scheduler.InQueue("q"))
 
-func withSlowJobs(t *testing.T, level uint16, test func(f *fixture)) {
+func withSlowJobs(t *testing.T, level uint16, test func(f *gateFixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		f := &fixture{t: t, dir: t.TempDir()}
+		f := &gateFixture{t: t, dir: t.TempDir()}
 		f.extra = []scheduler.Option{apitest.WithMaxLevel(level), scheduler.WithFunc(slowJob, func(ctx context.Context, in string) error {
 			time.Sleep(time.Minute)
 			if in != "await" {
@@ -37,7 +37,7 @@ func withSlowJobs(t *testing.T, level uint16, test func(f *fixture)) {
 }
 
 // debounce sends a debounced call to slowJob and waits until the node is idle.
-func (f *fixture) debounce(in, debounceKey string, opts ...scheduler.RunOption) scheduler.RunID {
+func (f *gateFixture) debounce(in, debounceKey string, opts ...scheduler.RunOption) scheduler.RunID {
 	f.t.Helper()
 	defer synctest.Wait()
 	return apitest.Enqueue(f.t, f.Scheduler, slowJob, in, append(opts, scheduler.Debounce(debounceKey, 0))...).ID()
@@ -45,7 +45,7 @@ func (f *fixture) debounce(in, debounceKey string, opts ...scheduler.RunOption) 
 
 func TestOrdered_FollowUpHasPositionOfItsCall(t *testing.T) {
 	for level, want := range map[uint16][]string{2: {"first", "plain", "second"}, 3: {"first", "second", "plain"}} {
-		withSlowJobs(t, level, func(f *fixture) {
+		withSlowJobs(t, level, func(f *gateFixture) {
 			f.debounce("first", "d", keyA)
 			f.debounce("second", "d", keyA)
 			f.enqueue("plain", keyA)
@@ -55,7 +55,7 @@ func TestOrdered_FollowUpHasPositionOfItsCall(t *testing.T) {
 }
 
 func TestOrdered_MergedCallMovesFollowUpToBack(t *testing.T) {
-	withSlowJobs(t, 3, func(f *fixture) {
+	withSlowJobs(t, 3, func(f *gateFixture) {
 		f.debounce("first", "d", keyA)
 		f.debounce("old", "d", keyB)
 		f.enqueue("between", keyB)
@@ -68,7 +68,7 @@ func TestOrdered_MergedCallMovesFollowUpToBack(t *testing.T) {
 }
 
 func TestOrdered_CrossedDebounceKeysFinish(t *testing.T) {
-	withSlowJobs(t, 3, func(f *fixture) {
+	withSlowJobs(t, 3, func(f *gateFixture) {
 		oldID := scheduler.WithID(scheduler.NewRunID())
 		f.debounce("x1", "x", keyA)
 		time.Sleep(time.Second)
@@ -89,7 +89,7 @@ func TestOrdered_CrossedDebounceKeysFinish(t *testing.T) {
 }
 
 func TestOrdered_WaitBehindOwnFollowUpIsRejected(t *testing.T) {
-	withSlowJobs(t, 3, func(f *fixture) {
+	withSlowJobs(t, 3, func(f *gateFixture) {
 		f.debounce("await", "d", keyA)
 		f.debounce("follow-up", "d", keyB)
 		f.wantAfter(time.Hour, "follow-up", "awaited")
@@ -115,7 +115,7 @@ func TestOrdered_UndecodableInput(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := &fixture{t: t, dir: t.TempDir()}
+				f := &gateFixture{t: t, dir: t.TempDir()}
 				f.extra = []scheduler.Option{apitest.WithMaxLevel(tc.level), scheduler.WithFunc(flow, func(ctx context.Context, in int) error {
 					_, err := oldJob.Step(ctx, "step", in, unlimited).Wait(ctx)
 					return scheduler.Permanent(err)

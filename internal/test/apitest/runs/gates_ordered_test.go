@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"testing"
@@ -11,7 +11,7 @@ import (
 var ordered = scheduler.Queue{Ordered: true}
 
 func TestOrdered_HoldsThroughRetryAndRestart(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		early := scheduler.NewRunID()
 		time.Sleep(time.Second)
 		ids, err := f.EnqueueMany(f.t.Context(), []scheduler.Call{
@@ -34,7 +34,7 @@ func TestOrdered_HoldsThroughRetryAndRestart(t *testing.T) {
 }
 
 func TestOrdered_FailedHeadReleasesKeyAndRetriesLast(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		head := f.enqueue("down", keyA, scheduler.In(time.Second))
 		f.enqueue("flaky", keyA)
 		f.enqueue("third", keyA)
@@ -46,7 +46,7 @@ func TestOrdered_FailedHeadReleasesKeyAndRetriesLast(t *testing.T) {
 }
 
 func TestOrdered_SkipsCanceledAndExpiredRuns(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		head := f.enqueue("delayed", keyA, scheduler.In(time.Hour))
 		expiring := f.enqueue("expiring", keyA, scheduler.ExpireAfter(time.Second))
 		f.enqueue("last", keyA)
@@ -58,7 +58,7 @@ func TestOrdered_SkipsCanceledAndExpiredRuns(t *testing.T) {
 }
 
 func TestOrdered_ChangeAppliesToExistingRuns(t *testing.T) {
-	withQueue(t, scheduler.Queue{}, func(f *fixture) {
+	withQueue(t, scheduler.Queue{}, func(f *gateFixture) {
 		older := f.enqueue("older", keyA, scheduler.In(10*time.Second))
 		started := f.enqueue("flaky", keyA)
 		f.enqueue("newer", keyA, scheduler.In(5*time.Second))
@@ -78,7 +78,7 @@ func TestOrdered_ChangeAppliesToExistingRuns(t *testing.T) {
 }
 
 func TestOrdered_IncludesScheduledRuns(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		f.enqueue("flaky", keyA)
 		f.must(f.Schedule(f.t.Context(), "s", scheduler.Every(40*time.Second), job.With("tick", keyA)))
 		f.wantAfter(70*time.Second, "flaky", "flaky", "tick")

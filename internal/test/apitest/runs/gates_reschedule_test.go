@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 )
 
 func TestOrdered_RescheduleKeepsPositionWithinQueue(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		ctx := f.t.Context()
 		oldest := f.enqueue("moved in", keyA, scheduler.InQueue("other"), scheduler.In(time.Hour))
 		head := f.enqueue("head", keyA, scheduler.In(time.Hour))
@@ -22,7 +22,7 @@ func TestOrdered_RescheduleKeepsPositionWithinQueue(t *testing.T) {
 }
 
 func TestOrdered_DebounceKeepsPosition(t *testing.T) {
-	withQueue(t, ordered, func(f *fixture) {
+	withQueue(t, ordered, func(f *gateFixture) {
 		f.enqueue("edit 1", keyA, scheduler.Debounce("doc", time.Second))
 		f.enqueue("publish", keyA)
 		f.enqueue("edit 2", keyA, scheduler.Debounce("doc", time.Second))
@@ -31,7 +31,7 @@ func TestOrdered_DebounceKeepsPosition(t *testing.T) {
 }
 
 func TestAdmission_MovingActiveRunAdmitsTheNext(t *testing.T) {
-	withEachLimit(t, func(f *fixture, gate string) {
+	withEachLimit(t, func(f *gateFixture, gate string) {
 		first := f.enqueue("flaky 1", keyA)
 		f.enqueue("flaky 2", keyA)
 		f.wantAfter(time.Second, "flaky 1")

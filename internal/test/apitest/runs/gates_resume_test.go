@@ -1,4 +1,4 @@
-package gates_test
+package runs_test
 
 import (
 	"context"

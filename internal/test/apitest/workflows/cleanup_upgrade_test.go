@@ -1,4 +1,4 @@
-package cleanup_test
+package workflows_test
 
 import (
 	"context"

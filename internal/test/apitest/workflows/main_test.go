@@ -1,4 +1,6 @@
-package cleanup_test
+// Package workflows_test checks the cleanup of workflows, and that streams hold exactly
+// what handlers appended, across retries, replays, restarts and failovers.
+package workflows_test
 
 import (
 	"testing"

@@ -1,6 +1,4 @@
-// Package streams_test checks that streams hold exactly what handlers appended, across
-// retries, replays, restarts and failovers.
-package streams_test
+package workflows_test
 
 import (
 	"context"
@@ -12,10 +10,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
-	"github.com/escapement-go/scheduler/internal/test/testmain"
 )
-
-func TestMain(m *testing.M) { testmain.Run(m) }
 
 var (
 	tokens = scheduler.NewStream[string]("tokens")

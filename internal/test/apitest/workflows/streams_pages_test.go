@@ -1,4 +1,4 @@
-package streams_test
+package workflows_test
 
 import (
 	"context"
