@@ -135,15 +135,20 @@ type stagedPart struct {
 
 // split stages every row. Like a [databaseCopy], it accepts corruption only in the history.
 func (p *rowSplitter) split(tx *bbolt.Tx, h *databaseHeader) error {
+	kindBytes := make(map[string]uint64)
+	for path, sum := range h.sums {
+		kind, _ := splitPath(path)
+		kindBytes[kind] += sum.bytes
+	}
+
 	previous := ""
 	for _, path := range slices.Sorted(maps.Keys(h.sums)) {
-		// Kinds of rows change at different rates, so keep them apart.
-		if parent, _ := splitPath(path); parent != previous && len(p.rows) >= rowsPartBytes.Get()/8 {
-			if err := p.endPart(tx); err != nil {
+		if kind, _ := splitPath(path); kind != previous {
+			if err := p.startKind(tx, kindBytes[kind]); err != nil {
 				return err
 			}
+			previous = kind
 		}
-		previous, _ = splitPath(path)
 
 		var got bucketChecksum
 		want := h.sums[path]
@@ -160,8 +165,21 @@ func (p *rowSplitter) split(tx *bbolt.Tx, h *databaseHeader) error {
 		}
 	}
 
+	if err := p.startKind(tx, 0); err != nil {
+		return err
+	}
 	if err := visitHeaderRows(tx, func(bucket string, key, row []byte) error { return p.add(tx, bucket, key, row) }); err != nil {
 		return err
+	}
+	return p.endPart(tx)
+}
+
+// startKind precedes the size bytes of rows under one top-level bucket. Kinds of rows change
+// at different rates, so only small ones share a part. Otherwise, one changed queue would
+// rewrite the backlog's first part in every backup.
+func (p *rowSplitter) startKind(tx *bbolt.Tx, size uint64) error {
+	if max(uint64(len(p.rows)), size) < uint64(rowsPartBytes.Get()/8) {
+		return nil
 	}
 	return p.endPart(tx)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math/rand/v2"
 	"os"
 	"testing"
 	"testing/synctest"
@@ -95,6 +96,27 @@ func TestBackup_InPartsWritesOnlyNearChanges(t *testing.T) {
 	}
 	if pool.backUp(t, s); pool.written > 0 {
 		t.Errorf("wrote %d bytes without a change", pool.written)
+	}
+}
+
+// The queues precede the backlog, and the header follows it.
+func TestBackup_InPartsKeepsBacklogApartFromSmallBuckets(t *testing.T) {
+	s, pool := mustOpen(t, t.TempDir()), newPartPool()
+	backlog, random := withLevel3(emptyFlush(1)), rand.NewChaCha8([32]byte{})
+	const inputBytes = 8 << 10
+	for n := range uint64(200) {
+		input := make([]byte, inputBytes)
+		_, _ = random.Read(input)
+		addLive(backlog, benchRun(n, benchSpec, input, false))
+	}
+	mustCommit(t, s, backlog)
+	pool.backUp(t, s)
+
+	f := withLevel3(emptyFlush(2))
+	f.Queues = map[string]*store.Queue{"mail": {Limit: 1}}
+	mustCommit(t, s, f)
+	if pool.backUp(t, s); pool.written == 0 || pool.written >= inputBytes {
+		t.Errorf("wrote %d bytes for a changed queue, want less than one run's %d", pool.written, inputBytes)
 	}
 }
 
