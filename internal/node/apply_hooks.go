@@ -22,8 +22,7 @@ func (n *Node) onLeadership(st *store.State, leading bool) {
 func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
 	n.dispatch.Applied(st, b, results, events)
 	n.waiters.notify(events)
-	n.Runs.streamWaiters.notify(b, results, events)
-	n.Runs.watchers.notifyChanged(events)
+	n.Runs.Applied(b, results, events)
 	n.permits.notify(events)
 	n.purger.noteEvents(events)
 

@@ -76,15 +76,15 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 		}
 
 		for {
-			applied := r.waiters.add(anyEvent) // subscribe before reading
+			applied := r.waiters.Add(&Waiter{Run: anyEvent}) // subscribe before reading
 			more, err := read(ctx, r.Events), error(nil)
 			if more {
 				time.Sleep(followPause)
-				if _, err = r.receive(ctx, applied, nil); ctx.Err() != nil { // cancellation takes precedence
+				if _, err = r.receive(ctx, applied.C, nil); ctx.Err() != nil { // cancellation takes precedence
 					err = context.Cause(ctx)
 				}
 			}
-			r.waiters.remove(anyEvent, applied)
+			r.waiters.Remove(applied)
 
 			if err != nil {
 				detached := context.WithoutCancel(ctx)

@@ -138,9 +138,8 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	view.runCtx, view.stop = context.WithCancel(context.WithoutCancel(ctx))
 	view.snapshots.runCtx = view.runCtx
 	view.Triggers.evaluator.Start(ctx)
-	view.waiters.close() // unfinished runs never finish here
-	view.Runs.streamWaiters.close()
-	view.Runs.watchers.close()
+	view.waiters.Close() // unfinished runs never finish here
+	view.Runs.Close()
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,

@@ -198,8 +198,9 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 
 	var ended chan *store.Run
 	if r.query.Wait {
-		ended = r.logs.waiters.add(r.query.Run)
-		defer r.logs.waiters.remove(r.query.Run, ended)
+		waiter := r.logs.waiters.Add(&Waiter{Run: r.query.Run})
+		defer r.logs.waiters.Remove(waiter)
+		ended = waiter.C
 	}
 	r.merger.Unreachable = nil
 	for remaining := len(nodes); remaining > 0; {

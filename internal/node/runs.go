@@ -24,13 +24,14 @@ type RunService struct {
 	replica    *Replica
 	peers      *PeerClient
 	waiters    *runWaiters
-	watchers   runWaiters // of published state; see [RunService.NextState]
 	deadlocks  *deadlockDetector
 	retryAfter retryAfterEstimator
 	ids        IDGenerator
 	tel        *telemetry.Telemetry
 
-	streamWaiters streamWaiters
+	replies  Waiters // callers of updates, until their requests stop waiting for a reply
+	readers  Waiters // of streams, until the run gets items or finishes
+	watchers Waiters // of published state; see [RunService.NextState]
 }
 
 // Get returns a run, after catching up as [Replica.Read] does. Errors:
@@ -128,8 +129,8 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	}
 
 	// Subscribe before reading, so that a completion in between is not missed.
-	finished := r.waiters.add(id)
-	defer r.waiters.remove(id, finished)
+	finished := r.waiters.Add(&Waiter{Run: id})
+	defer r.waiters.Remove(finished)
 	run, err := r.Get(ctx, id)
 	if err != nil || run.State.Final() {
 		return run, err
@@ -143,7 +144,7 @@ func (r *RunService) awaitUntil(ctx context.Context, id store.RunID, stop <-chan
 	if wait.Fence != 0 && stop == nil {
 		waitCtx, unwatch = r.deadlocks.watch(ctx, wait)
 	}
-	run, err = r.receive(waitCtx, finished, stop)
+	run, err = r.receive(waitCtx, finished.C, stop)
 	unwatch()
 	if err != nil {
 		return nil, err
@@ -346,4 +347,30 @@ func (r *RunService) reschedule(ctx context.Context, c *store.Reschedule) error 
 			return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
 		}
 	}
+}
+
+// Applied wakes the callers that an applied log entry concerns.
+func (r *RunService) Applied(b *store.Batch, results []store.Result, events []store.Event) {
+	for i := range results {
+		if b.Commands[i].Kind == store.KindAppendItems {
+			r.readers.Wake(results[i].Runs...)
+		}
+	}
+	r.readers.Notify(events, store.EventFinished)
+	r.replies.Notify(events)
+	r.watchers.Notify(events, store.EventSteps, store.EventFinished)
+}
+
+// WakeAll wakes all callers after a snapshot install, which emits no events.
+func (r *RunService) WakeAll() {
+	for _, w := range []*Waiters{&r.replies, &r.readers, &r.watchers} {
+		w.Wake(w.Runs()...)
+	}
+}
+
+// Close makes all current and later waits for replies, items and published state fail.
+func (r *RunService) Close() {
+	r.replies.Close()
+	r.readers.Close()
+	r.watchers.Close()
 }

@@ -99,9 +99,8 @@ func (n *Node) closeLog(ctx context.Context) (err error) {
 	if n.alarm != nil {
 		n.alarm.Close()
 	}
-	n.waiters.close()
-	n.Runs.streamWaiters.close()
-	n.Runs.watchers.close()
+	n.waiters.Close()
+	n.Runs.Close()
 	return err
 }
 

@@ -114,9 +114,8 @@ func (n *Node) setup() cluster.Setup {
 		OnDrop:   n.dispatch.Dropped,
 		OnAsk:    server.serve,
 		OnReplace: func() {
-			n.waiters.wake()
-			n.Runs.streamWaiters.notifyAll()
-			n.Runs.watchers.notifyAll()
+			n.waiters.recheck()
+			n.Runs.WakeAll()
 			n.permits.wakeAll()
 			chansync.Notify(n.purger.wakeup)
 		},

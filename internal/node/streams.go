@@ -62,7 +62,7 @@ func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (fin
 type StreamReader struct {
 	runs   *RunService
 	run    store.RunID
-	waiter streamWaiter
+	waiter Waiter
 	name   string
 	cursor store.StreamCursor
 	items  []store.StoredItem // backs the result of Poll
@@ -82,8 +82,7 @@ func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string
 	}
 
 	// A reader that comes from another node may be ahead of this one.
-	reader := &StreamReader{runs: r, run: id, name: name, cursor: store.StreamCursor{Offset: offset}}
-	reader.waiter = streamWaiter{run: id, wake: make(chan *store.Run, 1)}
+	reader := &StreamReader{runs: r, run: id, waiter: Waiter{Run: id}, name: name, cursor: store.StreamCursor{Offset: offset}}
 	stream, finished, err := reader.state()
 	if errors.Is(err, store.ErrNotFound) || finished && offset > int64(stream.Length) {
 		if err = r.replica.AwaitAllWrites(ctx); err == nil {
@@ -121,13 +120,13 @@ func (r *StreamReader) Poll() (items []store.StoredItem, ended bool, err error) 
 // Next is like Poll, but blocks until there are items or the stream has ended.
 func (r *StreamReader) Next(ctx context.Context) (items []store.StoredItem, ended bool, err error) {
 	for ctx.Err() == nil {
-		r.runs.streamWaiters.add(&r.waiter) // subscribe before reading
+		r.runs.readers.Add(&r.waiter) // subscribe before reading
 		if items, ended, err = r.Poll(); err == nil && len(items) == 0 && !ended {
-			if _, err = r.runs.receive(ctx, r.waiter.wake, nil); err == nil {
+			if _, err = r.runs.receive(ctx, r.waiter.C, nil); err == nil {
 				continue
 			}
 		}
-		r.runs.streamWaiters.remove(&r.waiter)
+		r.runs.readers.Remove(&r.waiter)
 		return items, ended, err
 	}
 	return nil, false, context.Cause(ctx)

@@ -87,12 +87,12 @@ func awaitsReply(run *store.Run, request uint64) bool {
 // awaitRequestChange blocks while awaitsReply is true for run id. It may return earlier.
 func (r *RunService) awaitRequestChange(ctx context.Context, id store.RunID, request uint64) error {
 	// Subscribe before reading, so that a reply in between is not missed.
-	changed := r.waiters.replies.add(id, request)
-	defer r.waiters.replies.remove(id, changed)
+	changed := r.replies.Add(&Waiter{Run: id, Skip: func(run *store.Run) bool { return awaitsReply(run, request) }})
+	defer r.replies.Remove(changed)
 	if run := r.inMemory(id); run == nil || !awaitsReply(run, request) {
 		return nil
 	}
-	_, err := r.receive(ctx, changed, nil)
+	_, err := r.receive(ctx, changed.C, nil)
 	return err
 }
 

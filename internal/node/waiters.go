@@ -1,144 +1,141 @@
 package node
 
 import (
-	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
-	"time"
 
-	"github.com/escapement-go/scheduler/internal/chansync"
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// anyEvent is a placeholder run ID for waiters that wake on every applied log entry.
-var anyEvent store.RunID
-
-// runWaiters wakes callers that wait for a run to finish or for the next log entry to
-// be applied ([anyEvent]). It is event-driven, so runs without waiters cost nothing.
-type runWaiters struct {
-	count  atomic.Int64  // number of waiters, readable without mu
-	rescan chan struct{} // signaled when runs may have finished without an event
-
-	replies replyWaiters
+// Waiters wakes callers that wait for a change to a run. It is event-driven, so runs
+// without waiters cost nothing. The zero value is ready for concurrent use.
+type Waiters struct {
+	count atomic.Int64 // number of waiters, readable without mu
 
 	mu     sync.Mutex
-	byRun  map[store.RunID][]chan *store.Run
+	byRun  map[store.RunID]*Waiter // heads of lists
 	closed bool
 }
 
-// add returns a channel that receives the finished run, or is closed at shutdown.
-// It is buffered so that notify never blocks.
-func (w *runWaiters) add(id store.RunID) chan *store.Run {
-	ch := make(chan *store.Run, 1)
+// A Waiter is one caller's subscription. It can be added again once it has received a
+// wakeup or been removed, so that repeated waits allocate nothing.
+type Waiter struct {
+	Run  store.RunID
+	Skip func(*store.Run) bool // optional; reports whether to ignore an event's run
+
+	// C receives one wakeup per Add: the run of an event, or nil. It is closed at
+	// shutdown, and buffered so that waking never blocks.
+	C chan *store.Run
+
+	prev, next *Waiter
+}
+
+// Add subscribes waiter and returns it.
+func (w *Waiters) Add(waiter *Waiter) *Waiter {
+	if waiter.C == nil {
+		waiter.C = make(chan *store.Run, 1)
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.closed {
-		close(ch)
-		return ch
+		waiter.C = make(chan *store.Run) // the previous one may be closed
+		close(waiter.C)
+		return waiter
 	}
+
 	if w.byRun == nil {
-		w.byRun = make(map[store.RunID][]chan *store.Run)
+		w.byRun = make(map[store.RunID]*Waiter)
 	}
-	w.byRun[id] = append(w.byRun[id], ch)
+	if waiter.next = w.byRun[waiter.Run]; waiter.next != nil {
+		waiter.next.prev = waiter
+	}
+	w.byRun[waiter.Run] = waiter
 	w.count.Add(1)
-	return ch
+	return waiter
 }
 
-func (w *runWaiters) remove(id store.RunID, ch chan *store.Run) {
+// Remove undoes Add, and discards a wakeup that the waiter has not received.
+func (w *Waiters) Remove(waiter *Waiter) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	list := w.byRun[id]
-	i := slices.Index(list, ch)
-	if i < 0 {
-		return
-	}
-
-	w.count.Add(-1)
-	if last := len(list) - 1; last == 0 {
-		delete(w.byRun, id)
-	} else {
-		list[i], list[last] = list[last], nil
-		w.byRun[id] = list[:last]
+	if waiter.prev != nil || w.byRun[waiter.Run] == waiter {
+		w.removeLocked(waiter)
+	} else if len(waiter.C) > 0 {
+		<-waiter.C
 	}
 }
 
-func (w *runWaiters) notify(events []store.Event) {
-	w.replies.notify(events)
+func (w *Waiters) removeLocked(waiter *Waiter) {
+	switch {
+	case waiter.prev != nil:
+		waiter.prev.next = waiter.next
+	case waiter.next != nil:
+		w.byRun[waiter.Run] = waiter.next
+	default:
+		delete(w.byRun, waiter.Run)
+	}
+	if waiter.next != nil {
+		waiter.next.prev = waiter.prev
+	}
+	waiter.prev, waiter.next = nil, nil
+	w.count.Add(-1)
+}
+
+// Runs returns the IDs of the runs that have waiters.
+func (w *Waiters) Runs() []store.RunID {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Collect(maps.Keys(w.byRun))
+}
+
+// Notify wakes the waiters of the events' runs. If there are kinds, it ignores events of
+// other kinds.
+func (w *Waiters) Notify(events []store.Event, kinds ...store.EventKind) {
 	if w.count.Load() == 0 {
 		return
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.sendLocked(anyEvent, nil)
 	for i := range events {
-		if e := &events[i]; e.Kind == store.EventFinished {
-			w.sendLocked(e.Run.ID, e.Run)
+		if e := &events[i]; e.Run != nil && (len(kinds) == 0 || slices.Contains(kinds, e.Kind)) {
+			w.wakeLocked(e.Run.ID, e.Run)
 		}
 	}
 }
 
-// notifyAll wakes every waiter with a nil run.
-func (w *runWaiters) notifyAll() {
+// Wake wakes all waiters of the given runs with nil.
+func (w *Waiters) Wake(ids ...store.RunID) {
+	if w.count.Load() == 0 {
+		return
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	for _, id := range ids {
+		w.wakeLocked(id, nil)
+	}
+}
+
+func (w *Waiters) wakeLocked(id store.RunID, run *store.Run) {
+	for next := w.byRun[id]; next != nil; {
+		waiter := next
+		if next = waiter.next; run == nil || waiter.Skip == nil || !waiter.Skip(run) {
+			w.removeLocked(waiter)
+			waiter.C <- run // never blocks: it is empty while the waiter is listed
+		}
+	}
+}
+
+// Close makes all current and later waits fail.
+func (w *Waiters) Close() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.closed = true
 	for id := range w.byRun {
-		w.sendLocked(id, nil)
-	}
-}
-
-func (w *runWaiters) sendLocked(id store.RunID, run *store.Run) {
-	for _, ch := range w.byRun[id] {
-		ch <- run
-		w.count.Add(-1)
-	}
-	delete(w.byRun, id)
-}
-
-func (w *runWaiters) close() {
-	w.replies.close()
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for _, list := range w.byRun {
-		for _, ch := range list {
-			close(ch)
+		for waiter := w.byRun[id]; waiter != nil; waiter = w.byRun[id] {
+			w.removeLocked(waiter)
+			close(waiter.C)
 		}
-	}
-	w.byRun, w.closed = nil, true
-}
-
-// wake rechecks awaited runs after a snapshot install, which emits no events.
-func (w *runWaiters) wake() { chansync.Notify(w.rescan) }
-
-// watch wakes the waiters of runs whose completion arrived in a Raft snapshot, which
-// emits no events. It checks all awaited runs after each w.wake, until ctx is done.
-func (w *runWaiters) watch(ctx context.Context, find func(store.RunID) (*store.Run, error)) {
-	for {
-		select {
-		case <-w.rescan:
-		case <-ctx.Done():
-			return
-		}
-
-		w.replies.wakeAll()
-		w.mu.Lock()
-		ids := slices.Collect(maps.Keys(w.byRun))
-		w.mu.Unlock()
-
-		var finished []store.Event
-		for _, id := range ids {
-			switch r, err := find(id); {
-			case err == nil && r.State.Final():
-				finished = append(finished, store.Event{Kind: store.EventFinished, Run: r})
-			case err != nil && !errors.Is(err, store.ErrNotFound):
-				w.wake() // retry the read
-			}
-		}
-		w.notify(finished)
-
-		clock.Sleep(ctx, time.Second) // limits the rescan rate
 	}
 }

@@ -38,13 +38,13 @@ func (r *RunService) NextState(ctx context.Context, after WatchCursor) (change S
 		return change, err
 	}
 	for {
-		changed := r.watchers.add(after.Run) // subscribe before reading
+		changed := r.watchers.Add(&Waiter{Run: after.Run}) // subscribe before reading
 		change, err = r.stateAfter(ctx, after)
 		idle := err == nil && change.Cursor == after && !change.Finished
 		if idle {
-			_, err = r.receive(ctx, changed, nil)
+			_, err = r.receive(ctx, changed.C, nil)
 		}
-		r.watchers.remove(after.Run, changed)
+		r.watchers.Remove(changed)
 		if !idle || err != nil {
 			return change, err
 		}
@@ -95,18 +95,4 @@ func (r *RunService) lastPublisher(ctx context.Context, id, end store.RunID) (la
 		id = run.Waits().ContinuedAs
 	}
 	return last, nil
-}
-
-// notifyChanged wakes the waiters of runs that finished or may have published a value.
-func (w *runWaiters) notifyChanged(events []store.Event) {
-	if w.count.Load() == 0 {
-		return
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	for i := range events {
-		if e := &events[i]; e.Kind == store.EventSteps || e.Kind == store.EventFinished {
-			w.sendLocked(e.Run.ID, nil)
-		}
-	}
 }
