@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -163,13 +164,13 @@ func (s *Scheduler) RemoveNode(ctx context.Context, id string) (err error) {
 //
 // By default, queries read local state, which includes this node's acknowledged
 // writes but may lag behind other nodes. Writes never need Linearizable.
-func Linearizable(ctx context.Context) context.Context { return node.Linearizable(ctx) }
+func Linearizable(ctx context.Context) context.Context { return replica.Linearizable(ctx) }
 
 // Relaxed returns a context whose queries are cheaper but may be a few seconds
 // stale. Under heavy load, [Scheduler.Runs] and [Scheduler.Count] normally write
 // recent changes to the database before reading it, which delays runs. Relaxed
 // queries skip that write.
-func Relaxed(ctx context.Context) context.Context { return node.Relaxed(ctx) }
+func Relaxed(ctx context.Context) context.Context { return replica.Relaxed(ctx) }
 
 func isBuiltinTask(task string) bool { return task == StepsTask || task == store.Locks }
 

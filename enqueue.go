@@ -119,7 +119,7 @@ func (s *Scheduler) submit(ctx context.Context, calls []Call, skipDuplicates boo
 // by a tenant that comes from the task's defaults.
 func (s *Scheduler) encodeInputs(ctx context.Context, e *store.Enqueue) error {
 	c := componentsOf(s)
-	if err := c.node.Runs.ApplyDefaults(ctx, e); err != nil {
+	if err := c.node.Replica.ApplyDefaults(ctx, e); err != nil {
 		return err
 	}
 	return node.EncodeInputs(ctx, c.cfg.Codec, e, c.cfg.MaxPayload)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -60,7 +60,7 @@ var (
 	ErrClosed = cluster.ErrClosed
 	// ErrInHandler means that a handler called [Scheduler.Shutdown] without a
 	// deadline, which would deadlock.
-	ErrInHandler = node.ErrInHandler
+	ErrInHandler = nodeerr.ErrInHandler
 	// ErrFormatLevel means that the call uses a feature that some nodes of the
 	// cluster do not support yet; see [LevelError].
 	ErrFormatLevel = store.ErrFormatLevel
@@ -88,15 +88,15 @@ func annotate(err *error, op string, args ...any) {
 // opError returns err prefixed with "scheduler:" and the operation. Hot paths use
 // it instead of annotate, whose deferred arguments allocate.
 func opError(err error, op string, args ...any) error {
-	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(node.WithRemedy(err, "")))
+	return fmt.Errorf("scheduler: %s: %w", fmt.Sprintf(op, args...), toPublicError(nodeerr.WithRemedy(err, "")))
 }
 
 // toPublicError makes an internal error also match the corresponding exported type.
 func toPublicError(err error) error {
 	var typed error
-	if conflict, ok := errors.AsType[*node.RunConflictError](err); ok {
+	if conflict, ok := errors.AsType[*nodeerr.RunConflictError](err); ok {
 		typed = &UniqueError{conflict.Key, RunID(conflict.Holder), conflict.Reason}
-	} else if overloaded, ok := errors.AsType[*node.OverloadedError](err); ok {
+	} else if overloaded, ok := errors.AsType[*nodeerr.OverloadedError](err); ok {
 		typed = (*OverloadedError)(overloaded)
 	} else if panicked, ok := errors.AsType[*worker.PanicError](err); ok {
 		typed = (*PanicError)(panicked)
@@ -117,11 +117,11 @@ func (e errorWithExportedType) Unwrap() []error { return []error{e.typed, e.erro
 // Errors returned by Start.
 var (
 	// ErrInUse means that another process or Scheduler has locked the data directory.
-	ErrInUse = node.ErrInUse
+	ErrInUse = nodeerr.ErrInUse
 	// ErrNewer means that the data was written in a newer, unsupported format.
-	ErrNewer = node.ErrNewer
+	ErrNewer = nodeerr.ErrNewer
 	// ErrCorrupt means that stored data failed an integrity check.
-	ErrCorrupt = node.ErrCorrupt
+	ErrCorrupt = nodeerr.ErrCorrupt
 )
 
 // Errors that explain why an attempt or run was cut short. They appear as the cause
@@ -150,7 +150,7 @@ type OverloadedError struct {
 }
 
 // Error implements error.
-func (e *OverloadedError) Error() string { return (*node.OverloadedError)(e).Error() }
+func (e *OverloadedError) Error() string { return (*nodeerr.OverloadedError)(e).Error() }
 
 // Unwrap returns [ErrOverloaded].
 func (e *OverloadedError) Unwrap() error { return ErrOverloaded }
@@ -176,7 +176,7 @@ type UniqueError struct {
 
 // Error implements error.
 func (e *UniqueError) Error() string {
-	return (&node.RunConflictError{Key: e.Key, Holder: store.RunID(e.Holder), Reason: e.reason}).Error()
+	return (&nodeerr.RunConflictError{Key: e.Key, Holder: store.RunID(e.Holder), Reason: e.reason}).Error()
 }
 
 // Unwrap returns [ErrConflict].
@@ -222,9 +222,9 @@ func newRunError(r Run) *RunError {
 	case r.lostWorker():
 		e.Err = ErrWorkerLost
 	case r.TimedOut:
-		e.Err = fmt.Errorf("%w: %s", ErrTimeout, node.FirstLine(r.Error))
+		e.Err = fmt.Errorf("%w: %s", ErrTimeout, nodeerr.FirstLine(r.Error))
 	default:
-		e.Err = errors.New(node.FirstLine(r.Error)) // omit panic stacks, which remain in Run.Error
+		e.Err = errors.New(nodeerr.FirstLine(r.Error)) // omit panic stacks, which remain in Run.Error
 	}
 	if slices.Contains(r.ErrorTypes, store.HeartbeatTimeoutType) {
 		e.Err = heartbeatTimeoutError{e.Err}

@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -125,7 +126,7 @@ func watchPublished(ctx context.Context, c Client, id RunID) iter.Seq2[[]byte, e
 		// A replay publishes its last value again, and a codec may encode it differently,
 		// so repeats are detected after decoding.
 		var last []byte
-		for change := (stateChange{Cursor: node.WatchCursor{Run: store.RunID(id)}}); !change.Finished; {
+		for change := (stateChange{Cursor: workflowops.WatchCursor{Run: store.RunID(id)}}); !change.Finished; {
 			var err error
 			change, err = nextStateYielding(ctx, next, change.Cursor)
 			value := last
@@ -144,10 +145,10 @@ func watchPublished(ctx context.Context, c Client, id RunID) iter.Seq2[[]byte, e
 	}
 }
 
-type stateChange = node.StateChange[Run]
+type stateChange = workflowops.StateChange[Run]
 
 // nextStateYielding calls next, and releases a calling handler's worker slot meanwhile.
-func nextStateYielding(ctx context.Context, next func(context.Context, node.WatchCursor) (stateChange, error), after node.WatchCursor) (stateChange, error) {
+func nextStateYielding(ctx context.Context, next func(context.Context, workflowops.WatchCursor) (stateChange, error), after workflowops.WatchCursor) (stateChange, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return next(ctx, after)
@@ -181,11 +182,11 @@ func (l localLookup) FindByKey(ctx context.Context, q node.KeyQuery) (store.RunI
 	return componentsOf(l.s).node.Runs.FindByKey(ctx, q)
 }
 
-func (l localLookup) NextState(ctx context.Context, after node.WatchCursor) (stateChange, error) {
+func (l localLookup) NextState(ctx context.Context, after workflowops.WatchCursor) (stateChange, error) {
 	if err := l.s.checkReadable(); err != nil {
 		return stateChange{}, err
 	}
-	stored, err := componentsOf(l.s).node.Runs.NextState(ctx, after)
+	stored, err := componentsOf(l.s).node.Workflows.NextState(ctx, after)
 	change := stateChange{Cursor: stored.Cursor, Finished: stored.Finished}
 	if r := stored.Publisher; r != nil {
 		change.Publisher = new(codecView(r))
@@ -203,7 +204,7 @@ type statePoller struct {
 	started bool
 }
 
-func (p *statePoller) nextState(ctx context.Context, after node.WatchCursor) (change stateChange, _ error) {
+func (p *statePoller) nextState(ctx context.Context, after workflowops.WatchCursor) (change stateChange, _ error) {
 	if p.started && !clock.Sleep(ctx, statePollInterval) {
 		return change, context.Cause(ctx)
 	}

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -106,7 +107,7 @@ func (s *Scheduler) RetryNow(ctx context.Context, id RunID) (err error) {
 	if err := s.checkAndSyncRun(ctx, id); err != nil {
 		return err
 	}
-	return componentsOf(s).node.Runs.Retry(ctx, store.RunID(id))
+	return componentsOf(s).node.Workflows.Retry(ctx, store.RunID(id))
 }
 
 // PauseRun prevents a run from starting new attempts or steps until
@@ -156,7 +157,7 @@ func (s *Scheduler) RetryMany(ctx context.Context, f RunFilter) (int, error) {
 	unresumable, last, lastErr := 0, RunID{}, error(nil)
 	retry := func(ctx context.Context, id RunID) error {
 		err := s.RetryNow(ctx, id)
-		if errors.Is(err, node.ErrNotResumable) {
+		if errors.Is(err, nodeerr.ErrNotResumable) {
 			mu.Lock()
 			defer mu.Unlock()
 			unresumable, last, lastErr = unresumable+1, id, errors.Unwrap(err)
@@ -242,7 +243,7 @@ func (s *Scheduler) RunAgain(ctx context.Context, id RunID, opts ...RunOption) (
 	}
 	r, err := componentsOf(s).node.Runs.Get(ctx, store.RunID(id))
 	if err == nil && r.InputLost() {
-		err = node.ErrPayloadLost
+		err = nodeerr.ErrPayloadLost
 	}
 	var input []byte
 	if err == nil {

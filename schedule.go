@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -479,7 +479,7 @@ func stopTicks(ctx context.Context, s *Scheduler, c store.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := node.ResultError(res); err != nil || res.N == 0 {
+	if err := nodeerr.ResultError(res); err != nil || res.N == 0 {
 		return err
 	}
 

@@ -12,6 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
@@ -82,7 +84,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 	}
 	haltErr := componentsOf(s).node.Wait(ctx)
 	if haltErr != nil {
-		haltErr = fmt.Errorf("scheduler: %w", node.WithRemedy(haltErr, componentsOf(s).cfg.Dir))
+		haltErr = fmt.Errorf("scheduler: %w", nodeerr.WithRemedy(haltErr, componentsOf(s).cfg.Dir))
 	}
 
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), componentsOf(s).cfg.drainTimeout)
@@ -107,7 +109,7 @@ func (s *Scheduler) Run(ctx context.Context) error {
 // shut down; file system errors; the context's error.
 func (s *Scheduler) Start(ctx context.Context) (err error) {
 	defer annotate(&err, "start")
-	return node.WithRemedy(componentsOf(s).node.Start(ctx), componentsOf(s).cfg.Dir)
+	return nodeerr.WithRemedy(componentsOf(s).node.Start(ctx), componentsOf(s).cfg.Dir)
 }
 
 // WithBackground runs f on its own goroutine once [Scheduler.Start] completes, for
@@ -162,7 +164,7 @@ func (s *Scheduler) Shutdown(ctx context.Context) (err error) {
 // Errors: [ErrClosed], including during shutdown; errors from ctx, w or the disk.
 func (s *Scheduler) Backup(ctx context.Context, w io.Writer) (err error) {
 	defer annotate(&err, "backup")
-	return componentsOf(s).node.Backup(ctx, w)
+	return componentsOf(s).node.Storage.Backup(ctx, w)
 }
 
 // Restore creates a data directory from the output of [Scheduler.Backup]. dir must
@@ -221,9 +223,9 @@ func restore(dir, source, nodeID string, open func(context.Context) (*backup.Res
 	ctx := context.Background() //nolint:forbidigo // Restore and RestoreAt take no context
 	plan, err := open(ctx)
 	if err == nil {
-		err = node.Restore(ctx, dir, plan, nodeID)
+		err = storageops.Restore(ctx, dir, plan, nodeID)
 	}
-	return node.WithRemedy(node.StorageError(err), source)
+	return nodeerr.WithRemedy(nodeerr.StorageError(err), source)
 }
 
 // At returns a read-only view of the scheduler at time t, built from the
@@ -276,8 +278,8 @@ func (s *Scheduler) Export(ctx context.Context, w io.Writer, from, to time.Time)
 func replay(ctx context.Context, recording io.Reader, opts []Option) (historical *Scheduler, changed []node.ReplayMismatch, err error) {
 	defer annotate(&err, "replay")
 	defer func() {
-		if node.IsCorruption(err) {
-			err = &node.ErrorWithHint{Err: err, Remedy: "export the recording again"}
+		if nodeerr.IsCorruption(err) {
+			err = &nodeerr.ErrorWithHint{Err: err, Remedy: "export the recording again"}
 		}
 	}()
 	cfg, err := newSchedulerConfig(opts)
@@ -359,7 +361,7 @@ func (s *Scheduler) checkReadable() error {
 	return componentsOf(s).node.Replica.CheckReadable()
 }
 
-// catchUp prepares for a write that is built from local reads; see [node.Replica.CatchUp].
+// catchUp prepares for a write that is built from local reads; see [replica.Replica.CatchUp].
 func (s *Scheduler) catchUp(ctx context.Context) (context.Context, error) {
 	if s == nil {
 		return ctx, errNoClient

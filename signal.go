@@ -278,10 +278,10 @@ func (s *Scheduler) sendSignal(ctx context.Context, req *SignalRequest) (id stor
 	}
 	signal := store.Signal{Name: req.Name, Value: req.Value, Key: req.Key}
 	if start == nil {
-		return componentsOf(s).node.Runs.Signal(ctx, store.RunID(req.Run), signal)
+		return componentsOf(s).node.Workflows.Signal(ctx, store.RunID(req.Run), signal)
 	}
 	start.Signal = &signal
-	return componentsOf(s).node.Runs.SignalOrStart(ctx, req.Start.Task(), start)
+	return componentsOf(s).node.Workflows.SignalOrStart(ctx, req.Start.Task(), start)
 }
 
 // prepareSignal validates req, and returns the command that enqueues req.Start, if set.

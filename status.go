@@ -11,6 +11,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -425,7 +426,7 @@ func (s *Scheduler) Stats(ctx context.Context) (Stats, error) {
 	})
 
 	for q := range node.Walk(componentsOf(s).node, (*store.State).AllQueues) {
-		if !node.QueueExists(&q) {
+		if !replica.QueueExists(&q) {
 			continue
 		}
 		stats.Queues = append(stats.Queues, QueueStats{

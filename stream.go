@@ -193,7 +193,7 @@ func (s *Scheduler) readStream(ctx context.Context, run store.RunID, name string
 			fail(err)
 			return
 		}
-		reader, err := componentsOf(s).node.Runs.OpenStream(ctx, run, name, offset)
+		reader, err := componentsOf(s).node.Workflows.OpenStream(ctx, run, name, offset)
 		if err != nil {
 			fail(err)
 			return

@@ -9,7 +9,7 @@ import (
 	"math"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
@@ -195,7 +195,7 @@ func (s *Scheduler) Backfill(ctx context.Context, id string, from, to time.Time,
 		if res.Code == store.CodeConflict {
 			continue // the schedule changed after its ledger was read
 		}
-		if err := node.ResultError(res); err != nil {
+		if err := nodeerr.ResultError(res); err != nil {
 			return 0, err
 		}
 		return n, nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -24,7 +24,7 @@ var (
 	ErrRejected = errors.New("rejected")
 	// ErrRunEnded means that the run ended before it replied. Its handler may have
 	// read the request and acted on it.
-	ErrRunEnded = node.ErrRunEnded
+	ErrRunEnded = workflowops.ErrRunEnded
 )
 
 // An Update is a type of request to a running workflow, with input type In and reply
@@ -172,7 +172,7 @@ func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipien
 	if err != nil {
 		return RunID(id), Run{}, err
 	}
-	step, err := componentsOf(s).node.Runs.AwaitReply(ctx, id, req.Name, node.RequestID(req.Name, req.Key))
+	step, err := componentsOf(s).node.Workflows.AwaitReply(ctx, id, req.Name, workflowops.RequestID(req.Name, req.Key))
 	if err != nil {
 		return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
 	}
@@ -196,8 +196,8 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 		return id, err
 	}
 
-	request := store.Signal{Name: req.Name, Value: req.Value, Request: node.RequestID(req.Name, req.Key)}
-	id, err = componentsOf(s).node.Runs.Request(ctx, store.RunID(req.Run), task, start, request)
+	request := store.Signal{Name: req.Name, Value: req.Value, Request: workflowops.RequestID(req.Name, req.Key)}
+	id, err = componentsOf(s).node.Workflows.Request(ctx, store.RunID(req.Run), task, start, request)
 	if err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrRunEnded) {
 		id = store.RunID{}
 	}

@@ -53,7 +53,7 @@ func currentWorkflow(ctx context.Context) (*workflowAttempt, error) {
 	f := &workflowAttempt{attempt: x}
 	switch host := x.Host().(type) {
 	case *Scheduler:
-		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Runs.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
+		f.client, f.log, f.maxPayload = host, componentsOf(host).node.Workflows.StepLog(x.ID()), componentsOf(host).cfg.MaxPayload
 	case remoteWorkflowClient:
 		f.client, f.log, f.maxPayload = host, host.StepLog(x), host.MaxPayload()
 	default:

@@ -38,7 +38,7 @@ func (s *Scheduler) RetrySteps(ctx context.Context, run RunID, steps ...RunID) (
 	if err != nil {
 		return err
 	}
-	return componentsOf(s).node.Runs.RetrySteps(ctx, store.RunID(run), ids)
+	return componentsOf(s).node.Workflows.RetrySteps(ctx, store.RunID(run), ids)
 }
 
 func stepIDs(steps []RunID) ([]store.RunID, error) {

@@ -92,7 +92,7 @@ func (s *Scheduler) PlanRetry(ctx context.Context, run RunID, steps ...RunID) (_
 	if err != nil {
 		return RetryPlan{}, err
 	}
-	plan, err := componentsOf(s).node.Runs.PlanRetry(ctx, store.RunID(run), ids)
+	plan, err := componentsOf(s).node.Workflows.PlanRetry(ctx, store.RunID(run), ids)
 	if err != nil {
 		return RetryPlan{}, err
 	}

@@ -40,7 +40,7 @@ func (h *clusterHTTPHandler) get(q *apiRequest, _ noContent) (out Cluster, err e
 		return out, err
 	}
 	if out.Health.OK { // a hung disk must not block this page
-		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Disk()
+		out.DiskUsed, out.DiskFree = internals.Node(h.sched).Storage.Disk()
 	}
 	out.Stats, err = h.sched.Stats(q.ctx())
 	return out, err

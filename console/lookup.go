@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -86,7 +87,7 @@ type stateStream struct {
 
 // follow sends no "end" event after an error, so that the client reconnects.
 func (s *stateStream) follow(ctx context.Context, id scheduler.RunID, w io.Writer, flush func() error) error {
-	for cursor := (node.WatchCursor{Run: store.RunID(id)}); ; {
+	for cursor := (workflowops.WatchCursor{Run: store.RunID(id)}); ; {
 		if err := flush(); err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/httpbind"
 	"github.com/escapement-go/scheduler/internal/message"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/typederr"
 )
 
@@ -83,7 +83,7 @@ var problemKinds = []struct {
 
 	{"rejected", http.StatusUnprocessableEntity, message.TitleRejected, scheduler.ErrRejected},
 	{"run-ended", http.StatusConflict, message.TitleRunEnded, scheduler.ErrRunEnded},
-	{"no-reply", http.StatusGatewayTimeout, message.TitleNoReply, node.ErrNoReplyYet}, // wraps ErrOutcomeUnknown
+	{"no-reply", http.StatusGatewayTimeout, message.TitleNoReply, workflowops.ErrNoReplyYet}, // wraps ErrOutcomeUnknown
 
 	// ErrOutcomeUnknown may wrap one of the errors below.
 	{"outcome-unknown", http.StatusGatewayTimeout, message.TitleOutcomeUnknown, scheduler.ErrOutcomeUnknown},

@@ -16,7 +16,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/httpbind"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 type apiRequest struct {
@@ -59,7 +59,7 @@ func remoteHost(r *http.Request) string {
 }
 
 func (q *apiRequest) withAuthor(ctx context.Context, note string) context.Context {
-	return node.WithAuthor(ctx, q.user, note, q.clientHost)
+	return replica.WithAuthor(ctx, q.user, note, q.clientHost)
 }
 
 // callerKey identifies the caller for rate limiting.

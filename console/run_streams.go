@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -23,7 +23,7 @@ func (h *runStreamHTTPHandler) list(_ *apiRequest, in runPathParams) (out runStr
 	if !in.run.Parent.IsZero() {
 		return out, nil
 	}
-	all, err := internals.Node(h.sched).Runs.Streams(store.RunID(in.ID))
+	all, err := internals.Node(h.sched).Workflows.Streams(store.RunID(in.ID))
 	for i := range all {
 		out.Streams = append(out.Streams, runStream{all[i].Name, int64(all[i].Length)})
 	}
@@ -46,7 +46,7 @@ func (h *runStreamHTTPHandler) read(q *apiRequest, in runStreamQuery) (*streamRe
 	// Read the first items while an error can still set the status.
 	out := &itemResponse{q: q, sched: h.sched, events: in.As == "events", sources: map[scheduler.RunID]*scheduler.Run{in.ID: &in.run}}
 	var err error
-	if out.reader, err = internals.Node(h.sched).Runs.OpenStream(q.ctx(), store.RunID(in.ID), in.Name, offset); err == nil {
+	if out.reader, err = internals.Node(h.sched).Workflows.OpenStream(q.ctx(), store.RunID(in.ID), in.Name, offset); err == nil {
 		out.items, out.ended, err = out.reader.Poll()
 	}
 	if err != nil {
@@ -77,7 +77,7 @@ func (h *runStreamHTTPHandler) read(q *apiRequest, in runStreamQuery) (*streamRe
 type itemResponse struct {
 	q      *apiRequest
 	sched  *scheduler.Scheduler
-	reader *node.StreamReader
+	reader *workflowops.StreamReader
 	events bool
 
 	items   []store.StoredItem // read, but not yet written

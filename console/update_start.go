@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -42,7 +42,7 @@ func (h *enqueueHTTPHandler) updateOrStart(q *apiRequest, in updateOrStartInput)
 		return UpdateReply{}, err
 	}
 
-	ctx := node.WithRecipientCheck(q.ctx(), func(id store.RunID) error { return h.authorizeRecipient(q, scheduler.RunID(id)) })
+	ctx := workflowops.WithRecipientCheck(q.ctx(), func(id store.RunID) error { return h.authorizeRecipient(q, scheduler.RunID(id)) })
 	recipient, step, err := internals.SendUpdate(ctx, h.sched, req)
 	if errors.Is(err, scheduler.ErrOutcomeUnknown) && !recipient.IsZero() {
 		p := toProblem(err)

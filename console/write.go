@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 // A leaderDecidedInput belongs to a write that can be authorized without reading the
@@ -46,7 +46,7 @@ var readErrors = []error{
 // their response, and a failure to do so must not look like a rejected write.
 func (q *apiRequest) handleWrite(in any) (any, error) {
 	var committed atomic.Bool
-	q.http = q.http.WithContext(node.TrackCommits(q.ctx(), &committed))
+	q.http = q.http.WithContext(replica.TrackCommits(q.ctx(), &committed))
 	out, err := q.route.handle(q, in)
 	if committed.Load() && !errors.Is(err, scheduler.ErrOutcomeUnknown) && slices.ContainsFunc(readErrors, func(target error) bool { return errors.Is(err, target) }) {
 		err = fmt.Errorf("%w: %w", scheduler.ErrOutcomeUnknown, err)

@@ -19,6 +19,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -107,7 +108,7 @@ func (sp *Space[T]) write(ctx context.Context, verb string, p store.PutRecord) (
 	}
 	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPutRecord, Record: &p})
 	if err == nil {
-		err = node.ResultError(res)
+		err = nodeerr.ResultError(res)
 	}
 	if err != nil {
 		return 0, sp.opError(verb, p.Record.Key, err)

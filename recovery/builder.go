@@ -10,7 +10,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
 	"github.com/escapement-go/scheduler/internal/disk"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -63,7 +64,7 @@ func (b *dataDirBuilder) warnOfOwner() {
 	}
 	for _, path := range []string{b.source, b.dir, filepath.Dir(filepath.Clean(b.dir))} {
 		if owner, ok := disk.Owner(path); ok && owner != 0 {
-			b.report.warnf("the new files belong to root, but %s belongs to user %d; if the node runs as that user, run `chown -R %[2]d %s`", path, owner, node.ShellQuote(b.dir))
+			b.report.warnf("the new files belong to root, but %s belongs to user %d; if the node runs as that user, run `chown -R %[2]d %s`", path, owner, nodeerr.ShellQuote(b.dir))
 			return
 		}
 	}
@@ -79,14 +80,14 @@ func (b *dataDirBuilder) buildFromBackup(ctx context.Context) error {
 	}
 	defer plan.Snapshot.Close() //nolint:errcheck // read-only
 
-	b.report.Node, err = node.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ node.Provenance, err error) {
+	b.report.Node, err = storageops.CreateDataDir(b.dir, b.opts.NodeID, func(db *boltstore.Store) (_ storageops.Provenance, err error) {
 		if err = b.applyBackup(ctx, plan, db); err == nil {
 			err = b.report.fillFromDB(db)
 		}
 		if err == nil && b.opts.Copy {
 			err = backup.PauseAll(db)
 		}
-		return node.Provenance{Issued: b.issued, Copy: b.opts.Copy}, err
+		return storageops.Provenance{Issued: b.issued, Copy: b.opts.Copy}, err
 	})
 	if err != nil {
 		return err
@@ -141,7 +142,7 @@ func (b *dataDirBuilder) applyBackup(ctx context.Context, plan *backup.RestorePl
 		return err
 	}
 	b.opts.progress("verifying the restored data", 0, 0)
-	if err = db.Verify(ctx); !node.IsCorruption(err) {
+	if err = db.Verify(ctx); !nodeerr.IsCorruption(err) {
 		return err
 	}
 	b.report.Problems = append(b.report.Problems, "backup: "+err.Error())

@@ -14,7 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -42,14 +43,14 @@ func (b *dataDirBuilder) checkStopped(ctx context.Context, source backup.Restore
 			return err
 		}
 		if i := slices.IndexFunc(histories, func(h backup.RestoreTimeline) bool { return h.Current && h.HandedOver() && selected(&h) }); i >= 0 {
-			return b.refuse(store.ErrConflict, node.DescribeHandover(source, &histories[i]), "use that node's data or backups")
+			return b.refuse(store.ErrConflict, storageops.DescribeHandover(source, &histories[i]), "use that node's data or backups")
 		}
 	}
 	active, err := backup.ActiveTimeline(ctx, source, clock.System, selected)
 	if active == nil {
 		return err
 	}
-	return b.refuse(node.ErrInUse, describeActive(source, active)+", and a second cluster would execute its runs again", remedy)
+	return b.refuse(nodeerr.ErrInUse, describeActive(source, active)+", and a second cluster would execute its runs again", remedy)
 }
 
 func describeActive(source backup.RestoreSource, h *backup.RestoreTimeline) string {
@@ -66,7 +67,7 @@ func (s *stateRebuilder) compareWithBackups(ctx context.Context) error {
 	if s.db.Stats().Index == 0 {
 		return nil
 	}
-	if s.from.hasAny(node.FencedFile) {
+	if s.from.hasAny(storageops.FencedFile) {
 		err := s.refuse(store.ErrConflict, "an earlier recovery replaced this node's cluster, so its data is outdated", "join the new cluster with an empty data directory instead")
 		if err != nil {
 			return err
@@ -78,7 +79,7 @@ func (s *stateRebuilder) compareWithBackups(ctx context.Context) error {
 		}
 	}
 
-	remembered, err := node.BackupLocations(s.source)
+	remembered, err := storageops.BackupLocations(s.source)
 	if err != nil {
 		s.report.warnf("cannot check whether the backups are newer than the data directory: %v", err)
 	}
@@ -114,7 +115,7 @@ func (s *stateRebuilder) compareWith(ctx context.Context, location string, given
 	if err != nil {
 		problem := fmt.Sprintf("cannot check whether the backups in %s are newer than the data directory: %v", location, err)
 		if given && ctx.Err() == nil {
-			return s.refuse(node.StorageError(err), problem, "make them readable")
+			return s.refuse(nodeerr.StorageError(err), problem, "make them readable")
 		}
 		s.report.warnf("%s", problem)
 		return ctx.Err()
@@ -129,7 +130,7 @@ func (s *stateRebuilder) compareWith(ctx context.Context, location string, given
 		return err
 	}
 
-	restore := "run `escapement restore " + node.ShellQuote(location) + " NEW_DIR`"
+	restore := "run `escapement restore " + nodeerr.ShellQuote(location) + " NEW_DIR`"
 	isCurrent := slices.ContainsFunc(histories, func(h backup.RestoreTimeline) bool { return h.Current && h.Cluster == own.Cluster })
 	for _, h := range histories {
 		name := strings.TrimSpace("backup history "+h.ID) + " in " + location
@@ -152,7 +153,7 @@ func (s *stateRebuilder) compareWith(ctx context.Context, location string, given
 		case h.Index > meta.Index:
 			remedy := "recover the directory that the node used last, or " + restore
 			if len(meta.Nodes) > 1 || !s.logApplied {
-				remedy = "pass --backups " + node.ShellQuote(location) + " to use them"
+				remedy = "pass --backups " + nodeerr.ShellQuote(location) + " to use them"
 			}
 			err = s.refuse(store.ErrConflict, fmt.Sprintf("the data directory ends at log index %d, but %s has newer changes, up to index %d at %s",
 				meta.Index, name, h.Index, h.To.Format(time.RFC3339)), remedy)
@@ -183,7 +184,7 @@ func (s *stateRebuilder) useBackups(ctx context.Context, source backup.RestoreSo
 		err = s.applyBackup(ctx, plan, s.db)
 	}
 	if err != nil {
-		return &node.ErrorWithHint{
+		return &nodeerr.ErrorWithHint{
 			Err:    fmt.Errorf("the backups are newer than the data directory, but cannot be restored: %w", err),
 			Remedy: "to recover the older data directory alone, omit --backups and pass --force",
 		}
@@ -199,7 +200,7 @@ func (s *stateRebuilder) listHistories(ctx context.Context, source backup.Restor
 		return source.Histories(ctx)
 	}
 
-	dir := filepath.Join(s.dir, node.ScratchDir, "backup")
+	dir := filepath.Join(s.dir, storageops.ScratchDir, "backup")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}

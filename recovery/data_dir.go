@@ -15,7 +15,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster/seglog"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/disk"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -28,7 +29,7 @@ type dataDirReader struct {
 }
 
 func isDataDir(path string) bool {
-	return path != "" && dataDirReader{path: path}.hasAny(node.StateFile, node.IDFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "meta"))
+	return path != "" && dataDirReader{path: path}.hasAny(storageops.StateFile, storageops.IDFile, storageops.BoltLogFile, filepath.Join(storageops.SegmentLogDir, "meta"))
 }
 
 func (d dataDirReader) hasAny(names ...string) bool {
@@ -46,7 +47,7 @@ func (d dataDirReader) lock() (unlock func(), err error) {
 			_ = f.Close() // read-only
 		}
 	}
-	for _, name := range []string{node.StateFile, node.BoltLogFile, filepath.Join(node.SegmentLogDir, "lock")} {
+	for _, name := range []string{storageops.StateFile, storageops.BoltLogFile, filepath.Join(storageops.SegmentLogDir, "lock")} {
 		f, err := os.Open(filepath.Join(d.path, name))
 		if err != nil {
 			continue // reported when the file is read
@@ -54,7 +55,7 @@ func (d dataDirReader) lock() (unlock func(), err error) {
 		files = append(files, f)
 		if errors.Is(disk.Lock(f), disk.ErrLocked) {
 			unlock()
-			return nil, fmt.Errorf("%w: stop %s first", node.ErrInUse, boltstore.Owner(d.path))
+			return nil, fmt.Errorf("%w: stop %s first", nodeerr.ErrInUse, boltstore.Owner(d.path))
 		}
 	}
 	return unlock, nil
@@ -62,7 +63,7 @@ func (d dataDirReader) lock() (unlock func(), err error) {
 
 // nodeID returns the node's ID, or "" if it is unreadable.
 func (d dataDirReader) nodeID() string {
-	id, _ := os.ReadFile(filepath.Join(d.path, node.IDFile))
+	id, _ := os.ReadFile(filepath.Join(d.path, storageops.IDFile))
 	return strings.TrimSpace(string(id))
 }
 
@@ -99,24 +100,24 @@ func (d dataDirReader) copyFile(ctx context.Context, name, toDir string) error {
 
 // openLog copies the Raft log to scratch and opens the copy.
 func (d dataDirReader) openLog(ctx context.Context, scratch string) (cluster.LogStore, error) {
-	if d.hasAny(node.BoltLogFile) {
-		if err := d.copyFile(ctx, node.BoltLogFile, scratch); err != nil {
+	if d.hasAny(storageops.BoltLogFile) {
+		if err := d.copyFile(ctx, storageops.BoltLogFile, scratch); err != nil {
 			return nil, err
 		}
 		return boltlog.Open(scratch)
 	}
 
-	files, err := os.ReadDir(filepath.Join(d.path, node.SegmentLogDir))
+	files, err := os.ReadDir(filepath.Join(d.path, storageops.SegmentLogDir))
 	if err != nil && !errors.Is(err, os.ErrNotExist) { // a missing log is an empty one
 		return nil, err
 	}
 	for _, f := range files {
-		if err := d.copyFile(ctx, filepath.Join(node.SegmentLogDir, f.Name()), scratch); err != nil {
+		if err := d.copyFile(ctx, filepath.Join(storageops.SegmentLogDir, f.Name()), scratch); err != nil {
 			return nil, err
 		}
 	}
 
-	log, err := seglog.Open(filepath.Join(scratch, node.SegmentLogDir))
+	log, err := seglog.Open(filepath.Join(scratch, storageops.SegmentLogDir))
 	switch {
 	case errors.Is(err, seglog.ErrVersion):
 		return nil, fmt.Errorf("%w: %w", store.ErrNewer, err)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -72,7 +72,7 @@ func checkDeletable(ctx context.Context, source backup.RestoreSource, id string)
 
 	active, err := backup.ActiveTimeline(ctx, source, clock.System, func(h *backup.RestoreTimeline) bool { return h.ID == id })
 	if active != nil {
-		return &explainedError{describeActive(source, active) + "; stop it first", node.ErrInUse}
+		return &explainedError{describeActive(source, active) + "; stop it first", nodeerr.ErrInUse}
 	}
 	return err
 }

@@ -31,7 +31,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt/agecipher"
 	"github.com/escapement-go/scheduler/internal/backup/objstore"
 	"github.com/escapement-go/scheduler/internal/backup/s3"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -167,7 +168,7 @@ func Verify(ctx context.Context, source string, opts Options) (*Report, error) {
 	}
 
 	if len(report.Problems) > 0 {
-		err = &node.ErrorWithHint{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, report.Problems[0]), Remedy: report.Remedy}
+		err = &nodeerr.ErrorWithHint{Err: fmt.Errorf("%w: %s", nodeerr.ErrCorrupt, report.Problems[0]), Remedy: report.Remedy}
 	}
 	return report, opError("verify", source, err)
 }
@@ -186,10 +187,10 @@ func dryRun(ctx context.Context, source string, opts Options) (*Report, error) {
 		report.Node = "" // generated for the working copy
 	}
 
-	switch failure, hasRemedy := errors.AsType[*node.ErrorWithHint](err); {
+	switch failure, hasRemedy := errors.AsType[*nodeerr.ErrorWithHint](err); {
 	case hasRemedy:
 		report.Remedy = failure.Remedy
-	case node.IsCorruption(err):
+	case nodeerr.IsCorruption(err):
 		report.Problems, report.Remedy = append(report.Problems, err.Error()), backupRemedy(source)
 	case err != nil:
 		return nil, err
@@ -221,7 +222,7 @@ func backupRemedy(location string) string {
 		return "run `escapement restore` on another backup"
 	}
 	return strings.ReplaceAll("run `escapement backups list SOURCE`, then `escapement restore SOURCE NEW_DIR --at TIME` with a time before the corrupt file",
-		"SOURCE", node.ShellQuote(location))
+		"SOURCE", nodeerr.ShellQuote(location))
 }
 
 func (o *Options) openLocation(location string) (_ backup.RestoreSource, err error) {
@@ -241,7 +242,7 @@ func (o *Options) openLocation(location string) (_ backup.RestoreSource, err err
 		return nil, fmt.Errorf("%w: %w", store.ErrNotFound, err)
 	case err != nil:
 		return nil, err
-	case info.Name() == node.StateFile || isDataDir(location):
+	case info.Name() == storageops.StateFile || isDataDir(location):
 		return nil, fmt.Errorf("the restore source is a node's data directory or state file, not a backup; run `escapement recover` on the data directory instead: %w", store.ErrInvalid)
 	case info.IsDir():
 		return backup.DirSource{Dir: location, Keys: keys}, nil
@@ -276,7 +277,7 @@ func opError(op, source string, err error) error {
 	if isURL(source) && s3.CheckURL(source) != nil {
 		source = "URL" // it may contain a secret by mistake
 	}
-	err = fmt.Errorf("%s %s: %w", op, source, node.WithRemedy(node.StorageError(err), source))
+	err = fmt.Errorf("%s %s: %w", op, source, nodeerr.WithRemedy(nodeerr.StorageError(err), source))
 
 	// These messages end in advice, after which the sentinel's text reads like part of it.
 	text := err.Error()

@@ -13,7 +13,8 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -45,33 +46,33 @@ func (b *dataDirBuilder) buildFromDataDir(ctx context.Context) error {
 	}
 	defer unlock()
 
-	if err := node.CheckRestoreFinished(b.source); err != nil {
+	if err := storageops.CheckRestoreFinished(b.source); err != nil {
 		s.addProblem("data directory", errors.Unwrap(err))
 		return err
 	}
 	id := s.from.nodeID()
 	if runspec.CheckName("node ID", id) != nil {
 		id = ""
-		s.addProblem(node.IDFile, errors.New("file is missing or invalid"))
+		s.addProblem(storageops.IDFile, errors.New("file is missing or invalid"))
 	}
 
-	b.report.Node, err = node.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (node.Provenance, error) {
+	b.report.Node, err = storageops.CreateDataDir(b.dir, cmp.Or(b.opts.NodeID, id), func(db *boltstore.Store) (storageops.Provenance, error) {
 		s.db = db
 		err := s.rebuildState(ctx)
 		if err == nil {
 			err = s.finish(ctx)
 		}
-		return node.Provenance{Issued: b.issued}, err
+		return storageops.Provenance{Issued: b.issued}, err
 	})
 	return err
 }
 
 func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
-	scratch := filepath.Join(s.dir, node.ScratchDir)
+	scratch := filepath.Join(s.dir, storageops.ScratchDir)
 	defer func() { err = errors.Join(err, os.RemoveAll(scratch)) }()
 
 	switch s.log, err = s.from.openLog(ctx, scratch); {
-	case node.IsCorruption(err):
+	case nodeerr.IsCorruption(err):
 		s.addProblem("Raft log", err)
 	case err != nil:
 		return err
@@ -84,7 +85,7 @@ func (s *stateRebuilder) rebuildState(ctx context.Context) (err error) {
 	}
 	replayed, err := backup.Replay(ctx, s.db, s.logEntries, s.opts.progress)
 	s.report.Replayed += replayed
-	if node.IsCorruption(err) {
+	if nodeerr.IsCorruption(err) {
 		s.addProblem("replay", err)
 		return s.unrecoverable()
 	} else if err != nil {
@@ -104,10 +105,10 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 	if err := s.from.copyHistory(ctx, s.dir); err != nil {
 		return err
 	}
-	err := s.from.read(ctx, node.StateFile, s.db.Import)
+	err := s.from.read(ctx, storageops.StateFile, s.db.Import)
 	imported := err == nil
 	if imported {
-		s.opts.progress("verifying "+node.StateFile, 0, 0)
+		s.opts.progress("verifying "+storageops.StateFile, 0, 0)
 		err = s.db.Verify(ctx)
 	}
 	if err == nil && s.log != nil {
@@ -116,10 +117,10 @@ func (s *stateRebuilder) loadBase(ctx context.Context) error {
 			imported, err = false, &store.CorruptError{Reason: fmt.Sprintf("the stored state ends at index %d, but the log begins at %d", s.db.Stats().Index, first)}
 		}
 	}
-	if !node.IsCorruption(err) {
+	if !nodeerr.IsCorruption(err) {
 		return err
 	}
-	s.addProblem(node.StateFile, err)
+	s.addProblem(storageops.StateFile, err)
 
 	switch {
 	case s.logIsComplete():
@@ -149,7 +150,7 @@ func (s *stateRebuilder) loadBackup(ctx context.Context) error {
 		err = s.applyBackup(ctx, plan, s.db)
 	}
 	if err != nil || s.log == nil {
-		return node.WithRemedy(err, s.opts.Backups)
+		return nodeerr.WithRemedy(err, s.opts.Backups)
 	}
 
 	img, err := s.db.Image()
@@ -170,7 +171,7 @@ func (s *stateRebuilder) logEntries(after store.Meta) iter.Seq2[store.Entry, err
 			return
 		}
 		for e, err := range cluster.ReadLog(s.log, after) {
-			if node.IsCorruption(err) {
+			if nodeerr.IsCorruption(err) {
 				s.addProblem("Raft log", err)
 				return
 			}
@@ -203,7 +204,7 @@ func (s *stateRebuilder) finish(ctx context.Context) error {
 		r.warnf("the recovered node starts a new cluster: other members of the old one (%s) halt when they connect to it, and must rejoin with empty data directories", strings.Join(r.Members, ", "))
 	}
 
-	for _, name := range []string{node.RunLogsFile, node.RecoveredFromFile, node.BackupLocationsFile} {
+	for _, name := range []string{storageops.RunLogsFile, storageops.RecoveredFromFile, storageops.BackupLocationsFile} {
 		if !s.from.hasAny(name) {
 			continue
 		}
@@ -223,15 +224,15 @@ func (s *stateRebuilder) unrecoverable() error {
 	if s.log == nil || s.opts.Backups != "" {
 		remedy = rejoinRemedy + "`escapement restore LOCATION NEW_DIR`"
 	}
-	return &node.ErrorWithHint{Err: fmt.Errorf("%w: %s", node.ErrCorrupt, strings.Join(s.report.Problems, "; ")), Remedy: remedy}
+	return &nodeerr.ErrorWithHint{Err: fmt.Errorf("%w: %s", nodeerr.ErrCorrupt, strings.Join(s.report.Problems, "; ")), Remedy: remedy}
 }
 
 const rejoinRemedy = "if other nodes still have a quorum, restart this one with an empty data directory; otherwise run "
 
 func (b *dataDirBuilder) recoverRemedy(backups string) string {
-	command := "escapement recover " + node.ShellQuote(b.source) + " NEW_DIR"
+	command := "escapement recover " + nodeerr.ShellQuote(b.source) + " NEW_DIR"
 	if backups != "" {
-		command += " --backups " + node.ShellQuote(backups)
+		command += " --backups " + nodeerr.ShellQuote(backups)
 	}
 	return rejoinRemedy + "`" + command + "`"
 }

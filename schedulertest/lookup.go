@@ -6,7 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 )
 
 type lookupProvider = bridge.LookupProvider
@@ -18,7 +18,7 @@ type recordedLookup struct {
 }
 
 // NextState fails for an unfinished run instead of blocking forever, as [Client.Await] does.
-func (l recordedLookup) NextState(ctx context.Context, after node.WatchCursor) (change node.StateChange[scheduler.Run], _ error) {
+func (l recordedLookup) NextState(ctx context.Context, after workflowops.WatchCursor) (change workflowops.StateChange[scheduler.Run], _ error) {
 	if run, err := l.sched.Get(ctx, scheduler.RunID(after.Run)); err == nil && !run.State.Final() {
 		return change, fmt.Errorf("a schedulertest.Client executes nothing; use schedulertest.Run: %w", scheduler.ErrInvalid)
 	}

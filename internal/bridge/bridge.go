@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/reconcile"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -90,7 +91,7 @@ type Setting struct {
 type TestOverrides struct {
 	Clock         clock.Clock
 	OpenLog       func() (cluster.LogStore, error) // with Storage, replaces the data directory; called on every open
-	Storage       func() (node.Storage, error)
+	Storage       func() (replica.Storage, error)
 	TrailingBytes int64  // log bytes retained for lagging followers
 	SingleNode    bool   // ignore WithCluster
 	MaxLevel      uint16 // highest format level the node agrees to

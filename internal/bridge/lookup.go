@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -11,8 +12,8 @@ import (
 type RunLookup[Run any] interface {
 	// FindByKey is [node.RunService.FindByKey].
 	FindByKey(ctx context.Context, q node.KeyQuery) (store.RunID, error)
-	// NextState is [node.RunService.NextState], but may also return without a change.
-	NextState(ctx context.Context, after node.WatchCursor) (node.StateChange[Run], error)
+	// NextState is [workflowops.Service.NextState], but may also return without a change.
+	NextState(ctx context.Context, after workflowops.WatchCursor) (workflowops.StateChange[Run], error)
 }
 
 // A LookupProvider gives a client that embeds it a [RunLookup], without adding an

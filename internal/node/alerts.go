@@ -70,7 +70,7 @@ func (a *alertQueue) addForRun(r *store.Run, wall, elapsed int64) {
 // if that fails, so the error is only logged.
 func (a *alertQueue) withInput(r *store.Run) *store.Run {
 	n := *r
-	if loaded, err := a.runs.load(r); err == nil {
+	if loaded, err := a.runs.Load(r); err == nil {
 		n.Input = loaded.Input
 	} else {
 		a.log.Error("cannot load the run's input for an alert callback", keyRun, r.ID, keyError, err)

@@ -13,7 +13,7 @@ func (n *Node) onLeadership(st *store.State, leading bool) {
 	n.dispatch.Lead(st, leading)
 	term := uint64(0)
 	if leading {
-		term = n.Replica.raft.Term()
+		term = n.Replica.Raft().Term()
 	}
 	n.connector.setLeaderTerm(term)
 }
@@ -22,12 +22,12 @@ func (n *Node) onLeadership(st *store.State, leading bool) {
 func (n *Node) onApply(st *store.State, _ uint64, b *store.Batch, results []store.Result, events []store.Event) {
 	n.dispatch.Applied(st, b, results, events)
 	n.waiters.notify(events)
-	n.Runs.Applied(b, results, events)
+	n.Workflows.Applied(b, results, events)
 	n.permits.notify(events)
-	n.purger.noteEvents(events)
+	n.Storage.Applied(events)
 
 	// Only the leader records events, so that each is counted and alerted once per cluster.
-	if !n.Replica.raft.Leading() {
+	if !n.Replica.Raft().Leading() {
 		return
 	}
 	n.events.record(st, events)

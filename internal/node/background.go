@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/health"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -58,7 +59,7 @@ func (b *backgroundTaskGroup) recordExit(ctx context.Context, err error) error {
 
 	b.log.Error("background function failed", keyError, err)
 	b.mu.Lock()
-	b.failures = append(b.failures, health.BackgroundFailed.New("", FirstLine(err.Error())))
+	b.failures = append(b.failures, health.BackgroundFailed.New("", nodeerr.FirstLine(err.Error())))
 	b.mu.Unlock()
 	chansync.Notify(b.failed)
 	return fmt.Errorf("background function: %w", err)

@@ -12,6 +12,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/memlimit"
 	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -27,8 +29,8 @@ import (
 // The level rises immediately, and falls one step after five seconds well below the
 // threshold, so that returning producers do not make it oscillate.
 type backpressureController struct {
-	replica *Replica
-	disk    diskMonitor
+	replica *replica.Replica
+	disk    storageops.DiskMonitor
 
 	current         atomic.Pointer[overloadSample] // nil when green
 	sampleScheduled atomic.Bool                    // a sample is scheduled
@@ -92,23 +94,35 @@ const (
 // It ignores a single slow call, and a backlog of log entries not yet written to
 // storage, so that a bulk load is slowed down rather than rejected.
 func (c *backpressureController) metrics() []overloadMetric {
-	latency := c.replica.raft.Strain()
+	latency := c.replica.Raft().Strain()
 	all := []overloadMetric{{
 		latency.Seconds(), 1, 10, health.LogLatency, health.Detail(message.LogLatency, latency.Round(100*time.Millisecond)), latency,
 	}}
 	if used := memlimit.Usage(); used > 0 {
 		all = append(all, overloadMetric{used, 0.7, 0.85, health.Memory, health.Detail(message.MemoryUsed, 100*used), recoveryDelay})
 	}
-	if disk := c.disk.metric(); disk != nil {
+	if disk := c.diskMetric(); disk != nil {
 		all = append(all, *disk)
 	}
 	return all
 }
 
+// diskMetric returns the disk reserve as a fraction of the available space, or nil if unknown.
+func (c *backpressureController) diskMetric() *overloadMetric {
+	reserve, available := c.disk.Reserve()
+	if available == 0 {
+		return nil
+	}
+	return &overloadMetric{
+		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
+		resource: health.DiskSpace, reason: health.Detail(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
+	}
+}
+
 // checkDisk starts backpressure immediately if disk space is short, because a bulk
 // load can exhaust it between two periodic samples.
 func (c *backpressureController) checkDisk() {
-	if m := c.disk.metric(); m != nil && m.level(1) > green {
+	if m := c.diskMetric(); m != nil && m.level(1) > green {
 		c.sample()
 		c.scheduleSample()
 	}
@@ -155,7 +169,7 @@ func (c *backpressureController) overShare() map[string]bool {
 	type tenantLoad struct{ waiting, weight float64 }
 	var total tenantLoad
 	loads := make(map[string]tenantLoad)
-	for t := range cluster.Walk(c.replica.raft, (*store.State).AllTenants) {
+	for t := range cluster.Walk(c.replica.Raft(), (*store.State).AllTenants) {
 		if t.Waiting > 0 {
 			load := tenantLoad{float64(t.Waiting), c.weight(t.Name)}
 			loads[t.Name] = load
@@ -181,9 +195,9 @@ func (c *backpressureController) scheduleSample() {
 	}
 	time.AfterFunc(sampleInterval, func() {
 		c.sampleScheduled.Store(false)
-		if c.replica.lifecycle.Check() == nil && c.sample() != nil {
+		if c.replica.Check() == nil && c.sample() != nil {
 			c.scheduleSample()
-			c.disk.measure(c.replica) // there may be no flush while calls are rejected
+			c.disk.Measure(c.replica) // there may be no flush while calls are rejected
 		}
 	})
 }
@@ -191,7 +205,7 @@ func (c *backpressureController) scheduleSample() {
 func (c *backpressureController) admit(e *store.Enqueue) *cluster.OverloadedError {
 	c.scheduleSample()
 	rejected := c.current.Load().check(e)
-	if rejected == nil && c.disk.addUnflushed(e) {
+	if rejected == nil && c.disk.AddUnflushed(e) {
 		c.checkDisk()
 	}
 	return rejected

@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 // A green metric near its threshold must not mask a yellow one.
@@ -30,7 +32,7 @@ func TestBackpressure_UsesHighestLevel(t *testing.T) {
 func TestBackpressure_StopsSamplingWithNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		over := newLifecycle()
-		p := &backpressureController{replica: &Replica{lifecycle: over}} // sampling would panic without a log
+		p := &backpressureController{replica: replica.New(replica.Config{Lifecycle: over})} // sampling would panic without a log
 		p.scheduleSample()
 		time.Sleep(2 * sampleInterval)
 		if p.sampleScheduled.Load() {

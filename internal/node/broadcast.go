@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -15,11 +16,12 @@ func (c *Config) WorkerLabels() []store.Pair {
 	return runspec.ReplaceLabel(c.Labels, runspec.BroadcastLabel, "1")
 }
 
-func (s workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
+// BroadcastTargets queries the leader for the workers that match a broadcast.
+func (p *PeerClient) BroadcastTargets(ctx context.Context, id store.RunID) ([]runspec.BroadcastTarget, error) {
 	for {
-		res, err := s.runs.peers.request(ctx, "", peerRequest{Broadcast: &s.run})
+		res, err := p.request(ctx, "", peerRequest{Broadcast: &id})
 		if err != nil {
-			return nil, callError(err)
+			return nil, nodeerr.CallError(err)
 		}
 		if res.Broadcast != nil {
 			return res.Broadcast, nil

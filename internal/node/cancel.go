@@ -13,7 +13,7 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if it has finished.
 func (r *RunService) Cancel(ctx context.Context, id store.RunID) error {
-	return r.changeLatest(ctx, id, func(id store.RunID) error {
+	return r.ChangeLatest(ctx, id, func(id store.RunID) error {
 		err := r.proposeChange(ctx, store.KindCancel, id)
 		if err == nil {
 			r.awaitCanceledHandler(ctx, id)
@@ -36,7 +36,7 @@ func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 		run := st.LiveRun(id)
 		stopping = run != nil && st.BlocksKey(run)
 	})
-	for run := range cluster.Walk(r.replica.raft, func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
+	for run := range cluster.Walk(r.replica.Raft(), func(st *store.State) iter.Seq[*store.Run] { return st.Tree(id) }) {
 		if run.ID != id && run.Step.When != store.StepNow {
 			return // cleanup steps keep the run live anyway
 		}
@@ -45,6 +45,6 @@ func (r *RunService) awaitCanceledHandler(ctx context.Context, id store.RunID) {
 	if stopping {
 		timer := time.NewTimer(canceledHandlerWait)
 		defer timer.Stop()
-		_, _ = r.awaitUntil(ctx, id, timer.C) // the cancel is committed either way
+		_, _ = r.AwaitUntil(ctx, id, timer.C) // the cancel is committed either way
 	}
 }

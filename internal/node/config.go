@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 	"fmt"
-	"iter"
 	"log/slog"
+	"path/filepath"
 	"time"
 
 	"go.opentelemetry.io/otel/metric"
@@ -16,6 +16,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -27,7 +29,7 @@ type Config struct {
 
 	Dir           string                                     // data directory; empty means in memory
 	OpenLog       func(dir string) (cluster.LogStore, error) // nil means the segment log
-	Storage       func() (Storage, error)                    // replaces Dir in the simulator
+	Storage       func() (replica.Storage, error)            // replaces Dir in the simulator
 	Cluster       *cluster.Config                            // nil for a single node
 	TrailingBytes int64                                      // log bytes retained for followers; 0 means the default
 	RunCache      int                                        // bytes of pending runs cached in memory; 0 means the default
@@ -77,18 +79,6 @@ type Config struct {
 	Tracers       trace.TracerProvider
 }
 
-// Storage persists a node's state and serves its history.
-type Storage interface {
-	cluster.Storage
-	store.RunSource
-	FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error)
-	Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error]
-	Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error)
-	Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error]
-	Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error]
-	Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error]
-}
-
 // AppAuthor returns the author that is recorded for an application's own changes,
 // or "" for an unnamed application.
 func AppAuthor(app string, generation uint64) string {
@@ -115,7 +105,12 @@ const (
 	keyOption   = "option"
 	keyDropped  = "left_out"
 	keyHandlers = "handlers"
-	keyLocation = "location"
-	keyHolder   = "holder"
 	keyWithin   = "within"
 )
+
+func (c *Config) logsPath() string {
+	if c.Dir == "" {
+		return ""
+	}
+	return filepath.Join(c.Dir, storageops.RunLogsFile)
+}

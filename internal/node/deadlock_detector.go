@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -29,7 +30,7 @@ const (
 // such a limit, the node periodically collects the waits of its peers. Missing
 // information, as from an unreachable peer, can hide a deadlock but not invent one.
 type deadlockDetector struct {
-	replica *Replica
+	replica *replica.Replica
 	peers   *PeerClient
 	added   chan struct{} // signaled for each new wait
 
@@ -44,8 +45,8 @@ type runWaitEdge struct {
 	Awaited store.RunID `json:"awaited"`
 }
 
-func newDeadlockDetector(replica *Replica, peers *PeerClient) *deadlockDetector {
-	return &deadlockDetector{replica: replica, peers: peers, added: make(chan struct{}, 1), waits: make(map[*runWaitEdge]context.CancelCauseFunc)}
+func newDeadlockDetector(r *replica.Replica, peers *PeerClient) *deadlockDetector {
+	return &deadlockDetector{replica: r, peers: peers, added: make(chan struct{}, 1), waits: make(map[*runWaitEdge]context.CancelCauseFunc)}
 }
 
 // watch records, until stop is called, that a handler is waiting for another run, as
@@ -108,7 +109,7 @@ func (d *deadlockDetector) needsPermit(w runWaitEdge) (needs bool) {
 // check breaks each deadlock by failing one handler's wait. All nodes choose the
 // same handler, and only the node that tracks its wait fails it.
 func (d *deadlockDetector) check(ctx context.Context, waits []runWaitEdge) {
-	for _, node := range d.replica.otherNodes() {
+	for _, node := range d.replica.OtherNodes() {
 		waits = append(waits, d.peers.tryRequest(ctx, node, peerRequest{HandlerWaits: true}).HandlerWaits...)
 	}
 

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"github.com/escapement-go/scheduler/internal/format"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -58,7 +59,7 @@ func (r *RunService) deleteAll(ctx context.Context, ids []store.RunID, skip func
 			}
 			done, ids, attempts = done+p.deleted, ids[p.deleted+len(p.skipped):], 0
 			continue
-		case !errors.Is(err, errOutdated):
+		case !errors.Is(err, nodeerr.ErrOutdated):
 			return done, err
 		case attempts == maxDeleteAttempts:
 			return done, fmt.Errorf("the runs kept changing while they were being deleted: %w", store.ErrConflict)
@@ -68,8 +69,8 @@ func (r *RunService) deleteAll(ctx context.Context, ids []store.RunID, skip func
 		if err := r.replica.AwaitAllWrites(ctx); err != nil {
 			return done, err
 		}
-		if err := r.replica.raft.Flush(ctx); err != nil {
-			return done, callError(err)
+		if err := r.replica.Raft().Flush(ctx); err != nil {
+			return done, nodeerr.CallError(err)
 		}
 	}
 	return done, nil
@@ -82,13 +83,13 @@ type deletionPlan struct {
 	skipped []error // why it leaves the others
 }
 
-// planDeletion reads runs from storage. It returns errOutdated if one is not stored yet.
+// planDeletion reads runs from storage. It returns ErrOutdated if one is not stored yet.
 func (r *RunService) planDeletion(ctx context.Context, ids []store.RunID) (*deletionPlan, error) {
-	p := &deletionPlan{DeleteRuns: store.DeleteRuns{AsOf: r.replica.raft.Status().Flushed}}
+	p := &deletionPlan{DeleteRuns: store.DeleteRuns{AsOf: r.replica.Raft().Status().Flushed}}
 	for _, id := range ids {
 		rows, err := r.rowsToDelete(ctx, id)
 		switch {
-		case errors.Is(err, errOutdated):
+		case errors.Is(err, nodeerr.ErrOutdated):
 			return nil, err
 		case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrConflict):
 			p.skipped = append(p.skipped, err)
@@ -117,12 +118,12 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 	}
 
 	for pending := []store.RunID{id}; len(pending) > 0; pending = pending[1:] {
-		stored, at, err := r.replica.storage.FinalRun(pending[0])
+		stored, at, err := r.replica.Storage().FinalRun(pending[0])
 		if err != nil {
-			return nil, StorageError(err)
+			return nil, nodeerr.StorageError(err)
 		}
 		if stored == nil {
-			return nil, errOutdated
+			return nil, nodeerr.ErrOutdated
 		}
 		rows = append(rows, stored.AsDeleted(at))
 		for _, page := range stored.StreamPages() {
@@ -134,7 +135,7 @@ func (r *RunService) rowsToDelete(ctx context.Context, id store.RunID) (rows []s
 			continue
 		}
 
-		for step, err := range r.allSteps(ctx, stored.ID) {
+		for step, err := range r.AllSteps(ctx, stored.ID) {
 			if err != nil {
 				return nil, err
 			}
@@ -215,4 +216,16 @@ func WithoutSearchText(filter map[string][]string) map[string][]string {
 	filter = maps.Clone(filter)
 	filter["text"] = []string{"…"}
 	return filter
+}
+
+// Purge makes every node remove deleted data from its files, and waits for them. Errors:
+// those of [storageops.Service.Purge]; [store.ErrFormatLevel].
+func (n *Node) Purge(ctx context.Context) error {
+	if err := n.Replica.RequireLevel(ctx, format.Erasure.Level(), "purging deleted data"); err != nil {
+		return err
+	}
+	if err := n.Runs.deleteOrphanedPages(ctx); err != nil {
+		return err
+	}
+	return n.Storage.Purge(ctx)
 }

@@ -11,13 +11,15 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // diagnosticsCollector derives health warnings and gauges from state and dispatcher data.
 type diagnosticsCollector struct {
-	replica  *Replica
+	replica  *replica.Replica
 	runs     *RunService
 	dispatch dispatchInspector
 	log      *slog.Logger
@@ -41,21 +43,21 @@ func (d *diagnosticsCollector) describeStalls() []health.Problem {
 		blocked = append(blocked, health.ScheduleBlocked.New(u.Schedule, u.Schedule, describeStall(u)))
 	}
 
-	for sc := range cluster.Walk(d.replica.raft, (*store.State).Silenced) {
+	for sc := range cluster.Walk(d.replica.Raft(), (*store.State).Silenced) {
 		skipping = append(skipping, forecast.DescribeSkips(sc, d.runs.BlockingStep(sc)))
 	}
-	for l := range cluster.Walk(d.replica.raft, (*store.State).Lacks) {
+	for l := range cluster.Walk(d.replica.Raft(), (*store.State).Lacks) {
 		noUpstream = append(noUpstream, health.ScheduleMissingUpstream.New(l.Schedule, l.Schedule, l.After))
 	}
-	for run := range cluster.Walk(d.replica.raft, (*store.State).Misfits) {
-		incompatible = append(incompatible, health.StepsIncompatible.New(run.ID.String(), run.ID, FirstLine(lastError(run))))
+	for run := range cluster.Walk(d.replica.Raft(), (*store.State).Misfits) {
+		incompatible = append(incompatible, health.StepsIncompatible.New(run.ID.String(), run.ID, nodeerr.FirstLine(lastError(run))))
 	}
-	for u := range cluster.Walk(d.replica.raft, (*store.State).Unread) {
-		p := health.InputUndecodable.New(u.Task, u.Runs, u.Task, FirstLine(u.Error))
+	for u := range cluster.Walk(d.replica.Raft(), (*store.State).Unread) {
+		p := health.InputUndecodable.New(u.Task, u.Runs, u.Task, nodeerr.FirstLine(u.Error))
 		p.Run = u.Run.String()
 		undecodable = append(undecodable, p)
 	}
-	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
+	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
 		if q.TrippedKeys > 0 {
 			tripped = append(tripped, health.KeyBreakersTripped.New(q.Name, q.Name, q.TrippedKeys))
 		}
@@ -77,7 +79,7 @@ func (d *diagnosticsCollector) describeRepairs() []health.Problem {
 	if r.Count == 0 || r.Ago > 24*time.Hour {
 		return nil
 	}
-	return []health.Problem{health.DispatcherRebuilt.New("", r.Count, r.Ago.Round(time.Second), FirstLine(r.Cause.Error()))}
+	return []health.Problem{health.DispatcherRebuilt.New("", r.Count, r.Ago.Round(time.Second), nodeerr.FirstLine(r.Cause.Error()))}
 }
 
 // describeStalledQueues describes the queues that have due runs and free capacity but
@@ -123,11 +125,11 @@ func (d *diagnosticsCollector) logUnschedulable(ctx context.Context) {
 }
 
 func (d *diagnosticsCollector) describeFailedCanaries() (problems []health.Problem) {
-	for r := range cluster.Walk(d.replica.raft, (*store.State).Records) {
+	for r := range cluster.Walk(d.replica.Raft(), (*store.State).Records) {
 		var c dispatch.CanaryRollout
 		if r.Space == dispatch.Canaries && json.Unmarshal(r.Data, &c) == nil && c.Over() {
 			problems = append(problems, health.CanaryStopped.New(r.Key,
-				c.Version, r.Key, c.Failed, FirstLine(c.Error)))
+				c.Version, r.Key, c.Failed, nodeerr.FirstLine(c.Error)))
 		}
 	}
 	return problems

@@ -3,6 +3,7 @@ package node
 import (
 	"testing"
 
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
@@ -25,10 +26,10 @@ func TestDiskMonitor_PressureLevel(t *testing.T) {
 		"disabled":                  {space: boltstore.Space{Free: 1, LiveBytes: gib}, reserve: new(int64)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := diskMonitor{fixedReserve: test.reserve}
-			d.latest.Store(&test.space)
+			c := backpressureController{disk: storageops.DiskMonitor{FixedReserve: test.reserve}}
+			c.disk.SetSpace(test.space)
 			got := green
-			if m := d.metric(); m != nil {
+			if m := c.diskMetric(); m != nil {
 				got = m.level(1)
 			}
 			if got != test.want {

@@ -6,6 +6,8 @@
 //
 //	Replica        reads the state and proposes commands
 //	Runs           enqueues, queries, awaits and explains runs
+//	Workflows      signals, updates, streams, retries and step logs
+//	Storage        backups, restores, purges and repairs
 //	Locks          distributed locks
 //	Peers          queries that only another node can answer
 //	Triggers       compiles and evaluates schedule triggers

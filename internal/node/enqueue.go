@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -35,7 +36,7 @@ func (g *IDGenerator) Next(at time.Time) store.RunID {
 }
 
 // NewRunID returns an ID for a new run.
-func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.clock.Now()) }
+func (r *RunService) NewRunID() store.RunID { return r.ids.Next(r.replica.Clock().Now()) }
 
 // Enqueue atomically enqueues e's runs. It fills in missing run IDs, so the caller can
 // look the runs up even if the call's outcome is unknown. task names the first run's
@@ -51,13 +52,13 @@ func (r *RunService) Enqueue(ctx context.Context, task string, e *store.Enqueue)
 // Submit is like [RunService.Enqueue], but also reports which of the requested
 // runs were skipped or merged into existing ones.
 func (r *RunService) Submit(ctx context.Context, task string, e *store.Enqueue) (store.Result, error) {
-	if err := r.ApplyDefaults(ctx, e); err != nil {
+	if err := r.replica.ApplyDefaults(ctx, e); err != nil {
 		return store.Result{}, err
 	}
 	ctx, span := r.tel.StartEnqueue(ctx, task, len(e.Runs))
 	r.setTraces(ctx, e)
 	if e.AsOf == 0 {
-		e.AsOf = r.replica.raft.Applied()
+		e.AsOf = r.replica.Raft().Applied()
 	}
 	for i := range e.Runs {
 		run := &e.Runs[i]
@@ -91,9 +92,9 @@ func (r *RunService) enqueueOnce(ctx context.Context, e *store.Enqueue) (res sto
 		}
 
 		if res, err = r.replica.Propose(ctx, store.Command{Kind: store.KindEnqueue, Enqueue: e}); err == nil {
-			err = r.replica.resultError(res)
+			err = r.replica.ResultError(res)
 		}
-		if !errors.Is(err, errOutdated) {
+		if !errors.Is(err, nodeerr.ErrOutdated) {
 			return res, err
 		}
 		if err := r.replica.AwaitOwnWrites(ctx); err != nil {
@@ -115,7 +116,7 @@ func (r *RunService) checkQuotas(e *store.Enqueue) error {
 			res.N = uint64(r.retryAfter.estimate(&q, excess, now))
 		}
 	})
-	return ResultError(res)
+	return nodeerr.ResultError(res)
 }
 
 // checkUnused verifies that e's run IDs are unused, and returns e with AsOf set to
@@ -126,7 +127,7 @@ func (r *RunService) checkQuotas(e *store.Enqueue) error {
 // [store.ErrNotFound] if the call is a retry and the run history no longer reaches
 // back to the first try, so that a duplicate cannot be ruled out.
 func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
-	if e.AsOf = r.replica.raft.Applied(); e.SkipDuplicates {
+	if e.AsOf = r.replica.Raft().Applied(); e.SkipDuplicates {
 		e.Runs = slices.Clone(e.Runs)
 	}
 	var specs store.Specs
@@ -159,7 +160,7 @@ func (r *RunService) checkUnused(e store.Enqueue) (*store.Enqueue, error) {
 
 // RunNow enqueues a run of a schedule. Reusing id returns [store.ErrConflict].
 func (r *RunService) RunNow(ctx context.Context, schedule string, id store.RunID) error {
-	if err := r.replica.lifecycle.Check(); err != nil {
+	if err := r.replica.Check(); err != nil {
 		return err
 	}
 	return r.replica.Call(ctx, store.Command{Kind: store.KindRunNow, RunNow: &store.RunNow{Schedule: schedule, Run: id}})

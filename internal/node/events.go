@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -29,10 +31,10 @@ func (r *RunService) localEvents(ctx context.Context, after uint64) iter.Seq2[st
 	return func(yield func(store.PackedEvents, error) bool) {
 		// Collect unflushed events first, so that a concurrent flush loses none.
 		// Duplicates are skipped below.
-		recent := slices.Collect(cluster.Walk(r.replica.raft, (*store.State).UnflushedEvents))
-		for p, err := range storedEvents(r.replica.storage, after) {
+		recent := slices.Collect(cluster.Walk(r.replica.Raft(), (*store.State).UnflushedEvents))
+		for p, err := range storedEvents(r.replica.Storage(), after) {
 			if err = cmp.Or(err, ctx.Err()); err != nil {
-				yield(store.PackedEvents{}, StorageError(err))
+				yield(store.PackedEvents{}, nodeerr.StorageError(err))
 				return
 			}
 			after = p.Index
@@ -76,11 +78,11 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 		}
 
 		for {
-			applied := r.waiters.Add(&Waiter{Run: anyEvent}) // subscribe before reading
+			applied := r.waiters.Add(&replica.Waiter{Run: anyEvent}) // subscribe before reading
 			more, err := read(ctx, r.Events), error(nil)
 			if more {
 				time.Sleep(followPause)
-				if _, err = r.receive(ctx, applied.C, nil); ctx.Err() != nil { // cancellation takes precedence
+				if _, err = r.replica.Receive(ctx, applied, nil); ctx.Err() != nil { // cancellation takes precedence
 					err = context.Cause(ctx)
 				}
 			}
@@ -91,7 +93,7 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 				graceCtx, cancel := context.WithTimeout(detached, followGrace)
 				_ = r.replica.Read(graceCtx) // may time out without a leader
 				cancel()
-				last = r.replica.meta().Index
+				last = r.replica.Meta().Index
 				if read(detached, r.localEvents) {
 					yield(store.PackedEvents{}, err)
 				}
@@ -105,7 +107,7 @@ func (r *RunService) Follow(ctx context.Context, after uint64) iter.Seq2[store.P
 
 // storedEvents yields the stored events after a log index. Errors:
 // [store.ErrNotFound] if some were deleted.
-func storedEvents(storage Storage, after uint64) iter.Seq2[store.PackedEvents, error] {
+func storedEvents(storage replica.Storage, after uint64) iter.Seq2[store.PackedEvents, error] {
 	return func(yield func(store.PackedEvents, error) bool) {
 		first := after > 0
 		for p, err := range storage.Events(after) {
@@ -120,14 +122,9 @@ func storedEvents(storage Storage, after uint64) iter.Seq2[store.PackedEvents, e
 	}
 }
 
-func oldestEventIndex(storage Storage) uint64 {
+func oldestEventIndex(storage replica.Storage) uint64 {
 	for p := range storage.Events(0) {
 		return p.Index
 	}
 	return 0
-}
-
-// Changes returns the audit records after a log index, oldest first.
-func (r *Replica) Changes(after uint64) []store.Change {
-	return slices.Collect(cluster.Walk(r.raft, func(st *store.State) iter.Seq[store.Change] { return st.Changes(after) }))
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -180,7 +181,7 @@ func retryReason(step *store.Run) string {
 		all = all[:len(all)-1]
 	}
 	last := &all[len(all)-1]
-	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, FirstLine(last.Error))
+	return fmt.Sprintf("; "+message.StepRetrying, step.Step.Name, last.Number, nodeerr.FirstLine(last.Error))
 }
 
 // waitsForSteps reports whether run is a workflow that awaits its steps, or a step that
@@ -249,7 +250,7 @@ func describeSteps(first *store.Run, more int) string {
 // cluster's monotonic clock, or 0 if there is no such deadline.
 func (r *RunService) waitDeadline(run *store.Run) int64 {
 	if steps := run.Steps(); steps != nil && len(steps.Awaits) == 1 {
-		run = r.inMemory(steps.Awaits[0])
+		run = r.InMemory(steps.Awaits[0])
 	}
 	if run == nil || run.Step == nil || run.Step.Kind == store.StepTask || run.More == nil {
 		return 0
@@ -261,14 +262,14 @@ func (r *RunService) waitDeadline(run *store.Run) int64 {
 // may be misspelled, or returns "".
 func (r *RunService) unreadSignalReason(run *store.Run) string {
 	if run.Step != nil && run.Step.Kind == store.StepSignal {
-		run = r.inMemory(run.Step.Parent)
+		run = r.InMemory(run.Step.Parent)
 	}
 	if run == nil || run.Steps() == nil || len(run.Steps().Signals) == 0 {
 		return ""
 	}
 
 	awaited := make(map[signalName]bool) // includes waits still blocked by dependencies
-	for step := range r.liveSteps(run.ID) {
+	for step := range r.LiveSteps(run.ID) {
 		if step.IsSignalWait() {
 			awaited[nameOfWait(step)] = true
 		}
@@ -296,7 +297,7 @@ func (r *RunService) openSignalWait(run *store.Run) store.RunID {
 	if !awaitsSignal { // avoid scanning a large workflow
 		return store.RunID{}
 	}
-	for step := range r.liveSteps(run.ID) {
+	for step := range r.LiveSteps(run.ID) {
 		if open(step) {
 			return step.ID
 		}
@@ -387,17 +388,11 @@ var finalMessages = map[store.RunState]string{
 	store.Expired: message.RunExpired, store.Skipped: message.RunSkipped,
 }
 
-func displayError(run *store.Run) string { return message.Display(FirstLine(lastError(run))) }
+func displayError(run *store.Run) string { return message.Display(nodeerr.FirstLine(lastError(run))) }
 
 func lastError(run *store.Run) string {
 	if run.More == nil {
 		return ""
 	}
 	return run.More.Error
-}
-
-// FirstLine returns the first line of text, such as a panic message without its stack.
-func FirstLine(text string) string {
-	first, _, _ := strings.Cut(text, "\n")
-	return first
 }

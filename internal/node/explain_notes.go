@@ -74,3 +74,35 @@ func describeSignal(signalFormat, updateFormat string, signal signalName) string
 	}
 	return fmt.Sprintf(signalFormat, signal.name)
 }
+
+// explainFailurePause explains e.Run, which is paused on failure.
+func (r *RunService) explainFailurePause(e *RunStateExplanation) {
+	reason := fmt.Sprintf(message.PausedOnFailure, displayError(e.Run)) + "; "
+	if e.Run.Steps().Paused {
+		e.setBlocked("paused_on_failure", reason+message.PauseExtended)
+		return
+	}
+	e.setBlocked("paused_on_failure", reason+fmt.Sprintf(message.PausedUntil, r.cleanupTime(e.Run)))
+	e.Gates[0].Until = e.Run.CleanupDue()
+}
+
+// cleanupTime formats the time at which run, which is paused on failure, is to start
+// its cleanup.
+func (r *RunService) cleanupTime(run *store.Run) string {
+	wall, elapsed := r.replica.Now()
+	return time.Unix(0, wall).Add(time.Duration(run.CleanupDue() - elapsed)).Round(time.Second).UTC().Format(time.RFC3339)
+}
+
+// pausedChildNote returns text to append to the explanation of a workflow's state, if
+// one of its descendants is paused on failure.
+func (r *RunService) pausedChildNote(run *store.Run) string {
+	if run.Steps() == nil || run.State.Final() {
+		return ""
+	}
+	for _, child := range r.PausedIn(run.ID) {
+		if child.ID != run.ID {
+			return fmt.Sprintf("; "+message.ChildPausedOnFailure, child.Step.Name, child.ID)
+		}
+	}
+	return ""
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -32,7 +33,7 @@ func (q *KeyQuery) Validate() error {
 
 // FindByKey returns the unfinished run that holds a unique key, or else
 // the run with that key that finished last. It catches up with the leader before it
-// searches finished runs, unless ctx is [Relaxed].
+// searches finished runs, unless ctx is [replica.Relaxed].
 //
 // Errors: [store.ErrNotFound], [store.ErrInvalid].
 func (r *RunService) FindByKey(ctx context.Context, q KeyQuery) (store.RunID, error) {
@@ -45,7 +46,7 @@ func (r *RunService) FindByKey(ctx context.Context, q KeyQuery) (store.RunID, er
 
 	search := r.newKeySearch(q)
 	run := search.holder()
-	if run == nil && !r.replica.singleNode && ctx.Value(staleReadContextKey{}) == nil && ctx.Value(linearizableReadContextKey{}) == nil {
+	if run == nil && !r.replica.SingleNode() && replica.HasDefaultConsistency(ctx) {
 		// The key may have been taken through another node. Acting on an earlier run,
 		// or on the absence of one, would be worse than the round trip.
 		if err := r.replica.AwaitAllWrites(ctx); err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 )
 
 // Health is a node's status.
@@ -44,11 +45,11 @@ func (n *Node) Health() Health {
 	if !available {
 		return h
 	}
-	st := n.Replica.raft.Status()
+	st := n.Replica.Raft().Status()
 
-	if n.Replica.historical {
+	if n.Replica.Historical() {
 		h.Role, h.Applied = "past", st.Applied
-		h.Problems = []health.Problem{health.HistoricalView.New("", n.Replica.clock.Now().UTC().Format(time.RFC3339))}
+		h.Problems = []health.Problem{health.HistoricalView.New("", n.Replica.Clock().Now().UTC().Format(time.RFC3339))}
 		return h
 	}
 
@@ -56,7 +57,7 @@ func (n *Node) Health() Health {
 	if r := n.observedLeader.Load(); r != nil && r.leader == h.Leader && h.Leader != "" {
 		h.LeaderSince = r.since
 	}
-	meta := n.Replica.meta()
+	meta := n.Replica.Meta()
 	h.Level = int(meta.Level)
 
 	h.Problems = append(h.Problems, blockingProblems(st)...)
@@ -73,7 +74,7 @@ func (n *Node) Health() Health {
 		}
 		h.Problems = append(h.Problems, shedding.New(r.resource, r.reason))
 	}
-	members := n.Replica.raft.Members()
+	members := n.Replica.Raft().Members()
 	h.Problems = slices.Concat(h.Problems, n.skewedMembers(members), unreachableVoters(members))
 	if n.cfg.Undeclared != nil {
 		h.Problems = append(h.Problems, n.cfg.Undeclared()...)
@@ -82,9 +83,9 @@ func (n *Node) Health() Health {
 	if n.cfg.Offsite != nil {
 		h.Offsite, offsiteProblems = n.cfg.Offsite.Status()
 	}
-	h.Backup, backupProblems = n.backups.Status()
-	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.corruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
-	h.Problems = slices.Concat(h.Problems, n.purger.problems(), n.runHealthChecks())
+	h.Backup, backupProblems = n.Storage.Backups.Status()
+	h.Problems = slices.Concat(h.Problems, backupProblems, offsiteProblems, n.Storage.CorruptHistory(), n.background.problems(), n.worker.describeStuckHandlers(), n.worker.describeStalls(st), n.diagnostics.describeStalls())
+	h.Problems = slices.Concat(h.Problems, n.Storage.PurgeProblems(), n.runHealthChecks())
 	return h
 }
 
@@ -114,10 +115,10 @@ func (n *Node) skewedMembers(members []cluster.Member) (problems []health.Proble
 
 func blockingProblems(st cluster.Status) (problems []health.Problem) {
 	if st.Parked != nil {
-		problems = append(problems, health.ApplyStopped.New("", WithRemedy(st.Parked, "").Error()))
+		problems = append(problems, health.ApplyStopped.New("", nodeerr.WithRemedy(st.Parked, "").Error()))
 	}
 	if st.Fault != nil {
-		problems = append(problems, health.DiskUnwritable.New("", WithRemedy(st.Fault, "").Error()))
+		problems = append(problems, health.DiskUnwritable.New("", nodeerr.WithRemedy(st.Fault, "").Error()))
 	} else if st.LeaderID == "" { // a disk failure reopens Raft, which implies no leader
 		problems = append(problems, health.NoLeader.New(""))
 	}
@@ -163,7 +164,7 @@ func (n *Node) AddHealthCheck(f func() []health.Problem) (remove func()) {
 // available is true if startup has succeeded and the node has not yet stopped.
 func (n *Node) lifecycleHealth() (h Health, available bool) {
 	phase, step := n.lifecycle.status()
-	id, raft := n.Replica.identity()
+	id, raft := n.Replica.Identity()
 	available = chansync.IsClosed(n.lifecycle.ready) && phase != stopped
 	if available || phase == idle || phase == stopped { // otherwise startup is still resolving it
 		h.Node = id

@@ -6,6 +6,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/health"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -14,7 +15,7 @@ import (
 // oldest such run.
 func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 	oldest, counts := make(map[string]*store.Run), make(map[string]int)
-	for run := range cluster.Walk(d.replica.raft, (*store.State).Misuses) {
+	for run := range cluster.Walk(d.replica.Raft(), (*store.State).Misuses) {
 		task := run.Spec.Task
 		if counts[task]++; oldest[task] == nil || run.ID.Compare(oldest[task].ID) < 0 {
 			oldest[task] = run
@@ -23,7 +24,7 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 
 	var problems []health.Problem
 	for task, run := range oldest {
-		p := health.WorkflowMisuse.New(task, task, counts[task], run.ID, FirstLine(run.Misuse()))
+		p := health.WorkflowMisuse.New(task, task, counts[task], run.ID, nodeerr.FirstLine(run.Misuse()))
 		p.Run = run.ID.String()
 		problems = append(problems, p)
 	}
@@ -33,9 +34,9 @@ func (d *diagnosticsCollector) describeMisuses() []health.Problem {
 // describeOmittedSteps reports the tasks whose workflows recently went on without a step.
 func (d *diagnosticsCollector) describeOmittedSteps() (problems []health.Problem) {
 	_, now := d.replica.Now()
-	for o := range cluster.Walk(d.replica.raft, func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
+	for o := range cluster.Walk(d.replica.Raft(), func(s *store.State) iter.Seq[store.OmittedStep] { return slices.Values(s.Meta().Omitted) }) {
 		if now < o.Until { // an idle cluster applies no entry that would remove it
-			p := health.WorkflowStepOmitted.New(o.Task, o.Task, o.Run, FirstLine(o.Error))
+			p := health.WorkflowStepOmitted.New(o.Task, o.Task, o.Run, nodeerr.FirstLine(o.Error))
 			p.Run = o.Run.String()
 			problems = append(problems, p)
 		}

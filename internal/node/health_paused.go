@@ -12,7 +12,7 @@ import (
 // names the run whose cleanup starts first.
 func (d *diagnosticsCollector) describePausedWorkflows() (problems []health.Problem) {
 	counts, first := make(map[string]int), make(map[string]*store.Run)
-	for run := range cluster.Walk(d.replica.raft, (*store.State).PausedOnFailure) {
+	for run := range cluster.Walk(d.replica.Raft(), (*store.State).PausedOnFailure) {
 		task := run.Spec.Task
 		if counts[task]++; first[task] == nil || compareCleanupStart(run, first[task]) < 0 {
 			first[task] = run

@@ -1,31 +1,20 @@
 package node
 
 import (
-	"cmp"
 	"context"
-	"fmt"
 	"iter"
 	"log/slog"
 	"math/rand/v2"
-	"runtime"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runlog"
-	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 )
-
-// errReadOnly rejects writes to a historical view.
-const errReadOnly notRunningError = "a historical view is read-only"
-
-// maxViewRows limits the history rows that a historical view holds in memory to
-// about 1 GiB.
-const maxViewRows = 1 << 20
 
 // At returns a read-only view of the node as of time t, including log entries
 // stamped exactly t. The view has no goroutines and needs no Shutdown.
@@ -34,77 +23,33 @@ const maxViewRows = 1 << 20
 // the replay's starting point is read from the node's current storage.
 //
 // Errors: [store.ErrNotFound] if t is not archived; [cluster.ErrOverloaded] if the
-// view is too large; [ErrCorrupt]; the context's error.
+// view is too large; [nodeerr.ErrCorrupt]; the context's error.
 func (n *Node) At(ctx context.Context, t time.Time) (*Node, error) {
 	if n.live != nil {
 		return n.live.At(ctx, t)
 	}
-	all, err := n.openArchive(ctx, t)
+	past, err := n.Storage.At(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-
-	spill := newSpillFile(n.cfg.Dir)
-	eviction := &store.Eviction{CacheBytes: cmp.Or(n.cfg.RunCache, store.DefaultCacheBytes), Source: spill, Spill: spill.put}
-	from, common := all.Covering(t)
-	state, index, err := from.State(n.throttle.Context(ctx), t, common, eviction, checkViewSize)
-	if err != nil {
-		spill.discard()
-		return nil, WithRemedy(StorageError(err), n.cfg.Backups.Dir)
-	}
-	return n.historicalView(ctx, state, eviction, index, t)
-}
-
-// openArchive opens the archive of past Raft log entries, first making sure that it
-// includes the entries up to time t.
-func (n *Node) openArchive(ctx context.Context, t time.Time) (*archive.Archive, error) {
-	if err := n.Replica.Read(ctx); err != nil {
-		return nil, err
-	}
-	if n.cfg.Backups.Dir == "" {
-		return nil, fmt.Errorf("viewing the scheduler's state at a past time requires WithBackups: %w", store.ErrNotFound)
-	}
-	if now := n.Replica.clock.Now(); t.After(now) {
-		return nil, fmt.Errorf("requested time %v is in the future: %w", t.UTC().Format(time.RFC3339), store.ErrInvalid)
-	}
-	return n.backups.OpenArchive(ctx, t)
-}
-
-func checkViewSize(st *store.State) error {
-	if st.Unflushed() <= maxViewRows {
-		return nil
-	}
-	return fmt.Errorf("loading the state as of that time would need more than 1 GiB of memory; use RestoreAt instead: %w",
-		cluster.ErrOverloaded)
-}
-
-// newThrottle returns a budget of about a tenth of a CPU for work on the log archive.
-// If GOMAXPROCS is greater than four, it returns nil, for no limit.
-func newThrottle() *throttle.CPUBudget {
-	if runtime.GOMAXPROCS(0) > 4 {
-		return nil
-	}
-	return &throttle.CPUBudget{Pause: time.Millisecond}
+	return n.historicalView(ctx, past, t)
 }
 
 type fixedClock time.Time
 
 func (f fixedClock) Now() time.Time { return time.Time(f) }
 
-// historicalView returns a read-only node that shows the given state as of time t.
-// That node reads history from n's storage, up to the given log index.
-func (n *Node) historicalView(ctx context.Context, state *store.State, eviction *store.Eviction, index uint64, t time.Time) (*Node, error) {
+// historicalView returns a read-only node that shows past as of time t.
+func (n *Node) historicalView(ctx context.Context, past *storageops.Past, t time.Time) (*Node, error) {
 	view, err := newOfflineNode(ctx, n.cfg, &offlineNodeConfig{
-		id: n.Replica.id, state: state, clock: fixedClock(t),
-		storage:  &pointInTimeStorage{Storage: n.Replica.storage, upTo: index, state: state, wall: t.UnixNano(), eviction: eviction},
-		setup:    func(s *cluster.Setup) { s.Eviction = eviction },
+		id: n.Replica.ID(), past: past, clock: fixedClock(t),
 		dispatch: func(c *dispatch.Config) { c.Query = func(*dispatch.TriggerEvalRequest) {} },
 	})
 	if err != nil {
 		return nil, err
 	}
 	view.live = n
-	for session := range state.Sessions() {
+	for session := range past.State.Sessions() {
 		if !session.Ended && len(session.Tasks) > 0 {
 			view.dispatch.Attach(session.ID, noopWorker{}, session.Tasks, int(session.Slots))
 			view.dispatch.SetCapacity(session.ID, int(session.Slots), 0)
@@ -116,10 +61,9 @@ func (n *Node) historicalView(ctx context.Context, state *store.State, eviction 
 
 // offlineNodeConfig configures a node that has no Raft log.
 type offlineNodeConfig struct {
-	id      string
-	state   *store.State
-	clock   clock.Clock
-	storage Storage // serves the history
+	id    string
+	past  *storageops.Past
+	clock clock.Clock
 
 	dispatch func(*dispatch.Config) // adjusts the dispatcher's configuration
 	setup    func(*cluster.Setup)   // optional
@@ -134,26 +78,26 @@ func newOfflineNode(ctx context.Context, cfg Config, s *offlineNodeConfig) (*Nod
 	if err != nil {
 		return nil, err
 	}
-	view.Replica.historical, view.Replica.id, view.Replica.storage = true, s.id, s.storage
+	view.Replica.SetStorage(s.id, s.past.Storage)
 	view.runCtx, view.stop = context.WithCancel(context.WithoutCancel(ctx))
-	view.snapshots.runCtx = view.runCtx
+	view.Storage.SetLifetime(view.runCtx) //nolint:contextcheck // it derives from ctx
 	view.Triggers.evaluator.Start(ctx)
 	view.waiters.Close() // unfinished runs never finish here
-	view.Runs.Close()
+	view.Workflows.Close()
 
 	dispatchCfg := dispatch.Config{
 		Kick: func() {}, Steady: true, Random: rand.Uint64, Logger: view.log, LostAfter: workerLossTimeout,
-		Now:     func() (wall, elapsed int64) { return view.Replica.raft.Now() },
+		Now:     func() (wall, elapsed int64) { return view.Replica.Raft().Now() },
 		Compile: view.Triggers.compile,
 	}
 	s.dispatch(&dispatchCfg)
 	view.setDispatcher(dispatch.New(dispatchCfg))
 
-	setup := cluster.Setup{ID: view.Replica.id, Storage: view.Replica.storage, Clock: cfg.Clock, Logger: view.log}
+	setup := cluster.Setup{ID: view.Replica.ID(), Storage: s.past.Storage, Eviction: s.past.Eviction, Clock: cfg.Clock, Logger: view.log}
 	if s.setup != nil {
 		s.setup(&setup)
 	}
-	if view.Replica.raft, err = cluster.Still(ctx, setup, s.state, errReadOnly); err != nil {
+	if err := view.Replica.Freeze(ctx, setup, s.past.State); err != nil {
 		return nil, err
 	}
 	view.lifecycle.phase = running
@@ -180,7 +124,7 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 			return
 		}
 
-		end := n.Replica.clock.Now().UnixNano()
+		end := n.Replica.Clock().Now().UnixNano()
 		last := f.Last
 		f.Last, f.Follow = 0, false // apply Last after filtering by time
 		var lines []runlog.AttemptLogLine
@@ -203,14 +147,4 @@ func (n *Node) historicalLogs(ctx context.Context, id store.RunID, f LogFilter) 
 			}
 		}
 	}
-}
-
-func (r *Replica) historicalMembers() (list []cluster.Member) {
-	for _, m := range r.meta().Nodes {
-		list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})
-	}
-	if len(list) == 0 {
-		list = []cluster.Member{{ID: r.id, Voter: true, Leader: true}}
-	}
-	return list
 }

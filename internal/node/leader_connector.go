@@ -12,6 +12,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -21,7 +22,7 @@ import (
 // network session. It also serves the leader's end of sessions, which even a single
 // node needs for remote workers.
 type dispatcherConnector struct {
-	replica       *Replica
+	replica       *replica.Replica
 	worker        *localWorker
 	log           *slog.Logger
 	server        *session.Server
@@ -38,12 +39,12 @@ type dispatcherConnector struct {
 	endTerm context.CancelFunc // nil unless this node is the leader
 }
 
-func newLeaderConnector(r *Replica, h *localWorker, log *slog.Logger) *dispatcherConnector {
+func newLeaderConnector(r *replica.Replica, h *localWorker, log *slog.Logger) *dispatcherConnector {
 	l := &dispatcherConnector{replica: r, worker: h, log: log, leaderChanged: make(chan struct{}, 1)}
 	l.serving, l.stopServing = context.WithCancel(context.Background()) //nolint:forbidigo // canceled by stepDown
 	l.server = session.NewServer(session.ServerConfig{
 		Dispatcher: h.dispatch, Term: l.term.Load, View: r.View,
-		Retire: l.retireSession, Now: r.clock.Now, Logger: log,
+		Retire: l.retireSession, Now: r.Clock().Now, Logger: log,
 	})
 	return l
 }
@@ -57,14 +58,14 @@ func (c *dispatcherConnector) newClient() *session.Client {
 		Pool:    c.worker.pool,
 		Tasks:   slices.Sorted(maps.Keys(c.worker.cfg.Handlers)),
 		Slots:   c.worker.cfg.Slots,
-		Now:     c.replica.clock.Now,
+		Now:     c.replica.Clock().Now,
 		Logger:  c.log,
 	})
 	return c.client
 }
 
 func (c *dispatcherConnector) dialLeader(ctx context.Context) (session.Conn, error) {
-	conn, err := c.replica.raft.DialLeader(ctx)
+	conn, err := c.replica.Raft().DialLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -179,7 +180,7 @@ func (c *dispatcherConnector) retire(ctx context.Context, cancel context.CancelF
 // gets no new leases, so the worker can release the runs that it has not started.
 // Call it before draining, because the process may be killed during the drain.
 func (c *dispatcherConnector) retireSession(ctx context.Context, session uint64) error {
-	_, err := c.replica.raft.Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
+	_, err := c.replica.Raft().Repeat(ctx, store.Command{Kind: store.KindStopSession, End: &store.EndSession{ID: session}})
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/worker"
 )
 
@@ -44,17 +45,23 @@ func newLifecycle() *lifecycle {
 // during shutdown, because draining handlers may depend on them.
 func (l *lifecycle) Check() error {
 	if !chansync.IsClosed(l.ready) {
-		if phase, _ := l.status(); phase == starting {
-			return errStarting
+		if l.Starting() {
+			return nodeerr.ErrStarting
 		}
-		return errNotStarted
+		return nodeerr.ErrNotStarted
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == running || l.phase == stopping {
 		return nil
 	}
-	return errShutDown
+	return nodeerr.ErrShutDown
+}
+
+// Starting reports whether startup is in progress.
+func (l *lifecycle) Starting() bool {
+	phase, _ := l.status()
+	return phase == starting
 }
 
 // whileIdle calls f with l.mu held, unless a start or shutdown has begun.
@@ -62,7 +69,7 @@ func (l *lifecycle) whileIdle(f func() error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != idle {
-		return errNotIdle
+		return nodeerr.ErrNotIdle
 	}
 	return f()
 }
@@ -73,7 +80,7 @@ func (l *lifecycle) beginStart(abort context.CancelFunc) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != idle {
-		return errStartedTwice
+		return nodeerr.ErrStartedTwice
 	}
 	l.phase, l.abort = starting, abort
 	return nil
@@ -85,7 +92,7 @@ func (l *lifecycle) finishStart(err error, onReady func()) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase == stopping {
-		err = errShutDown
+		err = nodeerr.ErrShutDown
 	}
 	if err != nil {
 		l.phase = stopping
@@ -97,7 +104,7 @@ func (l *lifecycle) finishStart(err error, onReady func()) error {
 	return nil
 }
 
-func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
+func (l *lifecycle) TryAdd(group *sync.WaitGroup) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.phase != running {
@@ -107,8 +114,8 @@ func (l *lifecycle) tryAdd(group *sync.WaitGroup) bool {
 	return true
 }
 
-// setStep records the startup or shutdown step in progress, which Health reports.
-func (l *lifecycle) setStep(step string) {
+// SetStep records the startup or shutdown step in progress, which Health reports.
+func (l *lifecycle) SetStep(step string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.step = step
@@ -135,7 +142,7 @@ func (l *lifecycle) status() (lifecyclePhase, string) {
 func (l *lifecycle) shutdown(ctx context.Context, closeIdle func() error, stop func(drain context.Context)) error {
 	inHandler := worker.InHandler()
 	if _, hasDeadline := ctx.Deadline(); inHandler && !hasDeadline {
-		return ErrInHandler
+		return nodeerr.ErrInHandler
 	}
 
 	l.mu.Lock()

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/internal/stall"
@@ -28,7 +29,7 @@ const drainGrace = 2 * time.Second
 // A localWorker owns this node's worker pool and session. A node without a pool
 // still opens a session, to declare the tasks it enqueues.
 type localWorker struct {
-	replica   *Replica
+	replica   *replica.Replica
 	cfg       *Config
 	tel       *telemetry.Telemetry
 	log       *slog.Logger
@@ -53,14 +54,14 @@ func (w *localWorker) openSession(ctx context.Context) error {
 		return err
 	}
 	open := w.sessionRequest()
-	stores, err := w.replica.canStoreDefaults(ctx)
+	stores, err := w.replica.CanStoreDefaults(ctx)
 	if err != nil {
 		return err
 	}
 	if !stores {
 		w.unregistered, open.Defaults = open.Defaults, nil
 	}
-	if w.session, err = w.replica.raft.OpenSession(ctx, open); err != nil || w.journal == nil {
+	if w.session, err = w.replica.Raft().OpenSession(ctx, open); err != nil || w.journal == nil {
 		return err
 	}
 	return w.journal.SetSession(w.session)
@@ -74,7 +75,7 @@ func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 		return nil
 	}
 	release := &store.Complete{Session: w.prior.Session}
-	for r := range cluster.Walk(w.replica.raft, (*store.State).LeasedRuns) {
+	for r := range cluster.Walk(w.replica.Raft(), (*store.State).LeasedRuns) {
 		if r.Session == w.prior.Session && w.journals(r) && !w.prior.Started(r.Fence) {
 			release.Reports = append(release.Reports, store.Report{Run: r.ID, Fence: r.Fence, Outcome: store.OutcomeReleased})
 		}
@@ -82,12 +83,12 @@ func (w *localWorker) releaseUnstarted(ctx context.Context) error {
 	if len(release.Reports) == 0 {
 		return nil
 	}
-	_, err := w.replica.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: release})
+	_, err := w.replica.Raft().Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: release})
 	return err
 }
 
 func (w *localWorker) sessionRequest() store.OpenSession {
-	open := store.OpenSession{Node: w.replica.id, App: w.cfg.App, Gen: w.cfg.Generation, Defaults: w.cfg.SetDefaults()}
+	open := store.OpenSession{Node: w.replica.ID(), App: w.cfg.App, Gen: w.cfg.Generation, Defaults: w.cfg.SetDefaults()}
 	handled := slices.Sorted(maps.Keys(w.cfg.Handlers))
 	enqueued := slices.Clone(w.cfg.Tasks)
 	if w.cfg.hasWorker() {
@@ -151,7 +152,7 @@ func (w *localWorker) attach() {
 // reportCapacity sends the pool's capacity to both this node's dispatcher and the
 // leader's.
 func (w *localWorker) reportCapacity() {
-	if !w.replica.singleNode {
+	if !w.replica.SingleNode() {
 		w.client.NotifyCapacity()
 	}
 	w.dispatch.SetSlots(w.session, w.pool.Slots())
@@ -163,7 +164,7 @@ func (w *localWorker) reportCapacity() {
 // committed, and other nodes will execute the runs again.
 func (w *localWorker) cancelWhenParked(ctx context.Context) {
 	select {
-	case <-w.replica.raft.Parked():
+	case <-w.replica.Raft().Parked():
 	case <-ctx.Done():
 		return
 	}
@@ -180,7 +181,7 @@ const leaderlessDrainTimeout = 10 * time.Second
 // after the handlers return, drain discards their uncommitted results, and those runs
 // execute again. This happens to the last nodes when a whole cluster shuts down.
 func (w *localWorker) drain(ctx context.Context) error {
-	if w.replica.singleNode {
+	if w.replica.SingleNode() {
 		return w.pool.Drain(ctx)
 	}
 
@@ -188,7 +189,7 @@ func (w *localWorker) drain(ctx context.Context) error {
 	var watching sync.WaitGroup
 	watching.Go(func() {
 		for since := time.Now(); clock.Sleep(ctx, time.Second); {
-			if w.replica.raft.Status().LeaderID != "" || w.pool.Running() > 0 {
+			if w.replica.Raft().Status().LeaderID != "" || w.pool.Running() > 0 {
 				since = time.Now()
 			}
 			if time.Since(since) >= leaderlessDrainTimeout {
@@ -219,7 +220,7 @@ func (w *localWorker) progress(id store.RunID) []worker.Running {
 
 // logUnreachableLimits warns about queue limits that exceed a single node's concurrency.
 func (w *localWorker) logUnreachableLimits() {
-	if w.pool == nil || !w.replica.singleNode {
+	if w.pool == nil || !w.replica.SingleNode() {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(w.cfg.Queues)) {

@@ -31,7 +31,7 @@ func (h *MemberHealth) Responded() bool { return h.OK || len(h.Problems) > 0 }
 // MemberHealth queries every cluster member, including this node. A member that
 // does not respond is not OK and has no problems.
 func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
-	if n.Replica.historical {
+	if n.Replica.Historical() {
 		return []MemberHealth{n.LocalHealth()}
 	}
 	members := n.Replica.Members()
@@ -40,7 +40,7 @@ func (n *Node) MemberHealth(ctx context.Context) []MemberHealth {
 	var wg sync.WaitGroup
 	for i, m := range members {
 		wg.Go(func() {
-			if m.ID == n.Replica.id {
+			if m.ID == n.Replica.ID() {
 				all[i] = n.LocalHealth()
 			} else {
 				all[i] = n.Peers.tryRequest(ctx, m.ID, peerRequest{Health: true}).Health

@@ -6,17 +6,20 @@ import (
 	"fmt"
 	"iter"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/escapement-go/scheduler/internal/backup"
+	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/stall"
 	"github.com/escapement-go/scheduler/internal/telemetry"
-	"github.com/escapement-go/scheduler/internal/throttle"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -24,8 +27,10 @@ import (
 // It is safe for concurrent use. Its components are wired by [New] and
 // [Node.Start] and never replaced once the node is ready.
 type Node struct {
-	Replica       *Replica
+	Replica       *replica.Replica
 	Runs          *RunService
+	Workflows     *workflowops.Service
+	Storage       *storageops.Service
 	Locks         *LockService
 	Peers         *PeerClient
 	Triggers      *TriggerService
@@ -44,18 +49,14 @@ type Node struct {
 	permits      *concurrencyPermitTracker
 	backpressure *backpressureController
 	logs         *runLogService
-	purger       *purger
-	snapshots    *backupSource
-	backups      *backup.Service
 	alerts       *alertQueue // nil if no callbacks are configured
 	events       *eventTelemetryReporter
 	diagnostics  *diagnosticsCollector
 	background   backgroundTaskGroup
 
 	observedLeader atomic.Pointer[observedLeader]
-	healthChecks   sync.Map            // of func() []health.Problem; see AddHealthCheck
-	live           *Node               // the live node, if this is a historical view
-	throttle       *throttle.CPUBudget // shared by all work on the archive
+	healthChecks   sync.Map // of func() []health.Problem; see AddHealthCheck
+	live           *Node    // the live node, if this is a historical view
 
 	loops  sync.WaitGroup
 	runCtx context.Context    //nolint:containedctx // lifetime of the loops
@@ -69,12 +70,15 @@ func New(cfg Config) (*Node, error) {
 		return nil, fmt.Errorf("telemetry: %w", err)
 	}
 	n := &Node{
-		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(), throttle: newThrottle(),
+		cfg: cfg, tel: tel, log: tel.Logger(), lifecycle: newLifecycle(),
 		waiters: &runWaiters{rescan: make(chan struct{}, 1)}, permits: new(concurrencyPermitTracker),
 	}
-	replica := &Replica{id: cfg.ID, singleNode: cfg.Cluster == nil, app: AppAuthor(cfg.App, cfg.Generation), clock: cfg.Clock, lifecycle: n.lifecycle, cfg: &n.cfg}
-	n.Replica = replica
-	n.backpressure = &backpressureController{replica: replica, disk: diskMonitor{fixedReserve: cfg.DiskReserve}}
+	r := replica.New(replica.Config{
+		ID: cfg.ID, SingleNode: cfg.Cluster == nil, App: AppAuthor(cfg.App, cfg.Generation), Clock: cfg.Clock, Lifecycle: n.lifecycle,
+		Defaults: func(task string) *store.TaskDefaults { return n.cfg.Defaults[task] },
+	})
+	n.Replica = r
+	n.backpressure = &backpressureController{replica: r, disk: storageops.DiskMonitor{FixedReserve: cfg.DiskReserve}}
 
 	logStore := runlog.NewStore(cfg.logsPath(), n.log)
 	stalls := new(stall.StuckRetryDetector)
@@ -82,21 +86,23 @@ func New(cfg Config) (*Node, error) {
 	sender := runlog.NewSender(func(_ context.Context, chunks []runlog.Chunk) error {
 		return storing.Try(func() error { return logStore.Put(chunks) })
 	})
-	n.worker = &localWorker{replica: replica, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
-	n.Peers = &PeerClient{replica: replica, worker: n.worker}
-	n.Runs = &RunService{replica: replica, codec: cfg.Codec, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(replica, n.Peers), tel: tel}
-	n.logs = &runLogService{replica: replica, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
-	n.purger = &purger{replica: replica, peers: n.Peers, logs: n.logs, log: n.log, backedUp: n.backedUp, wakeup: make(chan struct{}, 1)}
-	n.RemoteWorkers = &RemoteWorkerService{replica: replica, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
-	n.Triggers = newTriggerService(replica, n.Peers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
+	n.worker = &localWorker{replica: r, cfg: &n.cfg, tel: tel, log: n.log, permits: n.permits, logSender: sender, stalls: stalls}
+	n.Peers = &PeerClient{replica: r, worker: n.worker}
+	n.Runs = &RunService{RunReader: r.Runs(), replica: r, peers: n.Peers, waiters: n.waiters, deadlocks: newDeadlockDetector(r, n.Peers), tel: tel}
+	n.Workflows = workflowops.New(r, n.Runs, n.Peers, cfg.Codec)
+	n.logs = &runLogService{replica: r, runs: n.Runs, peers: n.Peers, waiters: n.waiters, store: logStore, sender: sender}
+	n.RemoteWorkers = &RemoteWorkerService{replica: r, runs: n.Runs, permits: n.permits, maxPayload: cfg.MaxPayload}
+	n.Triggers = newTriggerService(r, n.Peers, func(q *dispatch.TriggerEvalRequest, res dispatch.TriggerEvalResult, err error) {
 		n.dispatch.Deliver(q, res, err)
 	})
 
 	n.Locks = &LockService{runs: n.Runs, worker: n.worker, tryGo: n.TryGo}
 	n.setRegistry(cfg.Registry)
 
-	n.snapshots = &backupSource{replica: replica, lifecycle: n.lifecycle, log: n.log, onDisk: cfg.Dir != ""}
-	n.backups = backup.New(n.snapshots, backup.Config{Policy: cfg.Backups, Keys: cfg.BackupKeys, DataDir: cfg.Dir, Clock: cfg.Clock, Logger: n.log, Throttle: n.throttle})
+	n.Storage = storageops.New(storageops.Config{
+		ID: cfg.ID, Dir: cfg.Dir, Storage: cfg.Storage, RunCache: cfg.RunCache, Clock: cfg.Clock, LockTimeout: cfg.longestShutdown(),
+		Backups: cfg.Backups, Offsite: cfg.Offsite, BackupKeys: cfg.BackupKeys, AutoRestore: cfg.AutoRestore, PurgeLogs: n.logs.purge,
+	}, r, n.Peers, n.lifecycle, n.log)
 	n.alerts = newAlertQueue(&n.cfg, n.Runs, n.log)
 	n.events = &eventTelemetryReporter{tel: tel, alerts: n.alerts, log: n.log}
 	n.background = newBackgroundTaskGroup(cfg.Background, n.log)
@@ -127,9 +133,9 @@ func (n *Node) DrainTimeout() time.Duration { return n.cfg.DrainTimeout }
 // Logger returns the scheduler's non-blocking logger.
 func (n *Node) Logger() *slog.Logger { return n.log }
 
-// Logs yields the log lines of a run's attempts. Errors: those of [RunService.Get].
+// Logs yields the log lines of a run's attempts. Errors: those of [replica.RunReader.Get].
 func (n *Node) Logs(ctx context.Context, id store.RunID, f LogFilter) iter.Seq2[runlog.AttemptLogLine, error] {
-	if n.Replica.historical {
+	if n.Replica.Historical() {
 		return n.historicalLogs(ctx, id, f)
 	}
 	return n.logs.read(ctx, id, f)
@@ -163,9 +169,7 @@ func (n *Node) Start(ctx context.Context) error {
 		if n.alerts != nil {
 			n.alerts.start(ctx) // only now, since callbacks may call the scheduler
 		}
-		if n.cfg.Backups.Dir != "" {
-			n.snapshots.writing.Go(func() { n.backups.Run(n.runCtx) })
-		}
+		n.Storage.StartBackups()
 		n.startOffsite(ctx)
 		n.attachWorker()
 		n.background.start(ctx)
@@ -174,13 +178,13 @@ func (n *Node) Start(ctx context.Context) error {
 		n.lifecycle.markStopped(errors.Join(n.close(context.WithoutCancel(ctx)), n.tel.Close()))
 		return err
 	}
-	n.log.Info("scheduler started", keyNode, n.Replica.id)
+	n.log.Info("scheduler started", keyNode, n.Replica.ID())
 	return nil
 }
 
 func (n *Node) runSteps(ctx context.Context, steps []lifecycleStep) error {
 	for _, s := range steps {
-		n.lifecycle.setStep(s.name)
+		n.lifecycle.SetStep(s.name)
 		if err := s.do(ctx); err != nil {
 			return err
 		}
@@ -191,7 +195,7 @@ func (n *Node) runSteps(ctx context.Context, steps []lifecycleStep) error {
 func (n *Node) close(ctx context.Context) error {
 	var errs []error
 	for _, s := range n.shutdownSteps() {
-		n.lifecycle.setStep(s.name)
+		n.lifecycle.SetStep(s.name)
 		errs = append(errs, s.do(ctx))
 	}
 	return errors.Join(errs...)
@@ -204,8 +208,8 @@ func (n *Node) Wait(ctx context.Context) error {
 	case <-ctx.Done():
 	case <-n.lifecycle.done:
 	case <-n.background.failed: // Shutdown returns the error
-	case <-n.Replica.raft.Parked():
-		return n.Replica.raft.Status().Parked
+	case <-n.Replica.Raft().Parked():
+		return n.Replica.Raft().Status().Parked
 	}
 	return nil
 }
@@ -213,7 +217,7 @@ func (n *Node) Wait(ctx context.Context) error {
 // Shutdown stops the node, canceling any remaining handlers when ctx is done.
 // Concurrent calls share one shutdown.
 func (n *Node) Shutdown(ctx context.Context) error {
-	if n.Replica.historical {
+	if n.Replica.Historical() {
 		return nil
 	}
 	return n.lifecycle.shutdown(ctx, n.tel.Close, func(drain context.Context) {
@@ -225,12 +229,12 @@ func (n *Node) Shutdown(ctx context.Context) error {
 // finishShutdown shuts down a running node. ctx limits the drain.
 func (n *Node) finishShutdown(ctx context.Context) {
 	err := n.close(ctx)
-	n.log.Info("scheduler stopped", keyNode, n.Replica.id)
+	n.log.Info("scheduler stopped", keyNode, n.Replica.ID())
 	n.lifecycle.markStopped(errors.Join(err, n.tel.Close()))
 }
 
 func (n *Node) logStopping(ctx context.Context) {
-	attrs := []any{keyNode, n.Replica.id}
+	attrs := []any{keyNode, n.Replica.ID()}
 	if pool := n.worker.pool; pool != nil {
 		attrs = append(attrs, keyHandlers, pool.Running())
 	}
@@ -250,7 +254,7 @@ func (n *Node) Go(f func(ctx context.Context)) {
 // calling f, unless the node is running. Shutdown waits for f before closing the log,
 // so f may still call the node after its context is canceled.
 func (n *Node) TryGo(f func(ctx context.Context)) bool {
-	if !n.lifecycle.tryAdd(&n.loops) {
+	if !n.lifecycle.TryAdd(&n.loops) {
 		return false
 	}
 	go func() {
@@ -262,3 +266,22 @@ func (n *Node) TryGo(f func(ctx context.Context)) bool {
 
 // Telemetry returns the node's metrics and tracer, for packages such as outbox.
 func (n *Node) Telemetry() *telemetry.Telemetry { return n.tel }
+
+// Walk iterates over list's results without holding n's state lock for long; see
+// [cluster.Walk].
+func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
+	return cluster.Walk(n.Replica.Raft(), list)
+}
+
+// DeleteQueue removes a queue's settings, and keeps its runs and its pause. A queue
+// that nothing else refers to then ceases to exist.
+//
+// Errors: [store.ErrNotFound] if it does not exist.
+func (n *Node) DeleteQueue(ctx context.Context, name string) error {
+	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.HandlerQueues, name)}
+	err := n.Replica.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueDelete})
+	if errors.Is(err, store.ErrNotFound) && n.Replica.HasQueue(name) { // it had runs recently, and has no settings
+		return nil
+	}
+	return err
+}

@@ -14,6 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/testmain"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -40,7 +42,7 @@ func newNode(t *testing.T, change func(*node.Config)) (*node.Node, *countingStor
 	t.Helper()
 	d := &countingStorage{Store: memstore.New(memstore.Options{})}
 	cfg := node.Config{
-		Storage:  func() (node.Storage, error) { d.open++; return d, nil },
+		Storage:  func() (replica.Storage, error) { d.open++; return d, nil },
 		Registry: node.Registry{Handlers: map[string]worker.Handler{"echo": func(_ context.Context, x *worker.Execution) ([]byte, error) { return x.Run().Input, nil }}},
 		Slots:    1, MaxPayload: 1 << 10, Clock: clock.System, LogHandler: slog.DiscardHandler, HandlerLogger: slog.New(slog.DiscardHandler),
 	}
@@ -63,7 +65,7 @@ func inBubble(t *testing.T, f func(t *testing.T)) {
 
 func TestStart_CleansUpOnFailure(t *testing.T) {
 	for name, change := range map[string]func(*node.Config){
-		"storage fails":     func(c *node.Config) { c.Storage = func() (node.Storage, error) { return nil, errBroken } },
+		"storage fails":     func(c *node.Config) { c.Storage = func() (replica.Storage, error) { return nil, errBroken } },
 		"log fails":         func(c *node.Config) { c.OpenLog = func(string) (cluster.LogStore, error) { return nil, errBroken } },
 		"declaration fails": func(c *node.Config) { c.Declare = func(context.Context) error { return errBroken } },
 	} {
@@ -135,7 +137,7 @@ func TestStart_RetriesDeclarations(t *testing.T) {
 				case 1:
 					return fmt.Errorf("schedule: %w", cluster.ErrOutcomeUnknown)
 				case 2:
-					return fmt.Errorf("calendar: %w", &node.OverloadedError{What: "log backlog"})
+					return fmt.Errorf("calendar: %w", &nodeerr.OverloadedError{What: "log backlog"})
 				}
 				return nil
 			}

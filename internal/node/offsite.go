@@ -18,7 +18,7 @@ func (n *Node) startOffsite(ctx context.Context) {
 		return
 	}
 	n.cfg.Offsite.Start(ctx, backup.NodeToBackUp{
-		DataDir: n.cfg.Dir, Raft: n.Replica.raft, WriteSnapshot: n.Replica.WriteSnapshot, Clock: n.cfg.Clock, Logger: n.log,
+		DataDir: n.cfg.Dir, Raft: n.Replica.Raft(), WriteSnapshot: n.Replica.WriteSnapshot, Clock: n.cfg.Clock, Logger: n.log,
 	})
 }
 

@@ -12,6 +12,9 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -23,7 +26,7 @@ const peerTimeout = time.Second
 // PeerClient fetches unreplicated information, such as handler progress and dispatcher
 // state, from the node that has it.
 type PeerClient struct {
-	replica  *Replica
+	replica  *replica.Replica
 	dispatch *dispatch.Dispatcher
 	worker   *localWorker
 	sessions *session.Server
@@ -32,7 +35,7 @@ type PeerClient struct {
 // remoteProgress returns the progress that a remote worker reported to the leader.
 func (p *PeerClient) remoteProgress(ctx context.Context, session uint64) (list []worker.Running) {
 	all := p.sessions.Progress(session)
-	if !p.replica.raft.Leading() {
+	if !p.replica.Raft().Leading() {
 		all = p.tryRequest(ctx, "", peerRequest{RemoteProgress: session}).RemoteProgress
 	}
 	for _, s := range all {
@@ -49,9 +52,9 @@ func (p *PeerClient) request(ctx context.Context, node string, q peerRequest) (a
 	}
 	var received []byte
 	if node == "" {
-		received, err = p.replica.raft.Ask(ctx, encoded)
+		received, err = p.replica.Raft().Ask(ctx, encoded)
 	} else {
-		received, err = p.replica.raft.AskNode(ctx, node, encoded)
+		received, err = p.replica.Raft().AskNode(ctx, node, encoded)
 	}
 	if err != nil {
 		return a, err
@@ -77,7 +80,7 @@ func (p *PeerClient) tryRequest(ctx context.Context, node string, q peerRequest)
 // progress returns the progress of the handlers on the worker with the given session ID,
 // or nil if unavailable. A nonzero id selects one run, but remote workers report all.
 func (p *PeerClient) progress(ctx context.Context, session uint64, id store.RunID) []worker.Running {
-	if p.replica.historical || p.replica.lifecycle.Check() != nil { // progress is not stored
+	if p.replica.Historical() || p.replica.Check() != nil { // progress is not stored
 		return nil
 	}
 	if session == p.worker.session {
@@ -103,14 +106,14 @@ func (p *PeerClient) startConditions(ctx context.Context, r *store.Run) (all []d
 	}
 	a, err := p.request(ctx, "", peerRequest{Gates: &r.ID})
 	if err != nil {
-		return nil, 0, callError(err)
+		return nil, 0, nodeerr.CallError(err)
 	}
 	return a.Gates, a.Ahead, nil
 }
 
 // Backlog returns the runs waiting for a worker, by queue, or nil without a leader.
 func (p *PeerClient) Backlog(ctx context.Context) map[string]dispatch.ReadyRunStats {
-	if p.replica.raft.Leading() {
+	if p.replica.Raft().Leading() {
 		return p.dispatch.Ready()
 	}
 	return p.tryRequest(ctx, "", peerRequest{Ready: true}).Ready
@@ -127,12 +130,12 @@ type WorkerInfo struct {
 // Workers returns all workers, sorted by name.
 func (p *PeerClient) Workers(ctx context.Context) []WorkerInfo {
 	attached := p.dispatch.Attached()
-	if !p.replica.raft.Leading() {
+	if !p.replica.Raft().Leading() {
 		attached = p.tryRequest(ctx, "", peerRequest{Workers: true}).Workers
 	}
 
 	var all []WorkerInfo
-	for ses := range cluster.Walk(p.replica.raft, (*store.State).Sessions) {
+	for ses := range cluster.Walk(p.replica.Raft(), (*store.State).Sessions) {
 		if !ses.Ended && len(ses.Tasks) > 0 {
 			at, ok := attached[ses.ID]
 			all = append(all, WorkerInfo{ses, ok, at.Runs, at.Health})
@@ -158,8 +161,37 @@ func describeStall(u dispatch.StalledSchedule) health.Text {
 // StallReason explains why a schedule is waiting for its custom trigger. It returns
 // "" if the schedule is not waiting or there is no leader.
 func (p *PeerClient) StallReason(ctx context.Context, id string) string {
-	if p.replica.raft.Leading() {
+	if p.replica.Raft().Leading() {
 		return stallReason(p.dispatch, id)
 	}
 	return p.tryRequest(ctx, "", peerRequest{Stalled: id}).Stalled
+}
+
+// FetchRuns requests each run from another node and passes its encoded record to
+// the callback. It returns true as soon as the callback does. It gives up at the
+// first error, so that an unreachable node costs only one timeout.
+func (p *PeerClient) FetchRuns(ctx context.Context, node string, runs []*store.Run, found func(data []byte) (done bool)) bool {
+	for _, r := range runs {
+		ctx, cancel := context.WithTimeout(ctx, peerTimeout)
+		response, err := p.request(ctx, node, peerRequest{Run: &r.ID})
+		cancel()
+		if err != nil {
+			return false
+		}
+		if found(response.Run) {
+			return true
+		}
+	}
+	return false
+}
+
+// PurgeStatus returns a node's progress with purges, or nil if it does not respond.
+func (p *PeerClient) PurgeStatus(ctx context.Context, node string) *storageops.PurgeStatus {
+	return p.tryRequest(ctx, node, peerRequest{Purge: true}).Purge
+}
+
+// HistoryPage requests finished runs from a node. The page is nil if its release cannot serve them.
+func (p *PeerClient) HistoryPage(ctx context.Context, node string, req *storageops.HistoryRequest) (*storageops.HistoryPage, error) {
+	response, err := p.request(ctx, node, peerRequest{History: req})
+	return response.History, err
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -27,11 +29,11 @@ type peerRequest struct {
 	Log            *runLogRequest       `json:"log,omitempty"`     // run logs; any node
 	Health         bool                 `json:"health,omitempty"`  // readiness and warnings; any node
 
-	Broadcast    *store.RunID    `json:"broadcast,omitempty"`     // workers that match this broadcast
-	Run          *store.RunID    `json:"run,omitempty"`           // the record of this run; any node
-	History      *historyRequest `json:"history,omitempty"`       // finished runs, to repair a file; any node
-	HandlerWaits bool            `json:"handler_waits,omitempty"` // for deadlock detection; any node
-	Purge        bool            `json:"purge,omitempty"`         // progress of purges; any node
+	Broadcast    *store.RunID               `json:"broadcast,omitempty"`     // workers that match this broadcast
+	Run          *store.RunID               `json:"run,omitempty"`           // the record of this run; any node
+	History      *storageops.HistoryRequest `json:"history,omitempty"`       // finished runs, to repair a file; any node
+	HandlerWaits bool                       `json:"handler_waits,omitempty"` // for deadlock detection; any node
+	Purge        bool                       `json:"purge,omitempty"`         // progress of purges; any node
 }
 
 // A runProgressRequest asks another node for the progress of one run's handler, or
@@ -56,20 +58,20 @@ type peerResponse struct {
 
 	Broadcast    []runspec.BroadcastTarget `json:"broadcast,omitzero"` // nil only if the node does not lead
 	Run          []byte                    `json:"run,omitempty"`      // an encoded store.Run
-	History      *historyPage              `json:"history,omitempty"`
+	History      *storageops.HistoryPage   `json:"history,omitempty"`
 	HandlerWaits []runWaitEdge             `json:"handler_waits,omitempty"`
-	Purge        *purgeStatus              `json:"purge,omitempty"`
+	Purge        *storageops.PurgeStatus   `json:"purge,omitempty"`
 }
 
 type peerServer struct {
-	replica   *Replica
+	replica   *replica.Replica
 	dispatch  *dispatch.Dispatcher
 	evaluator *triggereval.Evaluator
 	worker    *localWorker
 	sessions  *session.Server
 	logs      *runLogService
 	deadlocks *deadlockDetector
-	purger    *purger
+	storage   *storageops.Service
 	health    func() MemberHealth
 }
 
@@ -116,14 +118,14 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 		res.HandlerWaits = p.deadlocks.localWaits()
 	}
 	if req.Purge {
-		res.Purge = p.purger.status()
+		res.Purge = p.storage.PurgeStatus()
 	}
 	if req.Health {
 		res.Health = p.health()
 	}
 	if req.History != nil {
 		var err error
-		if res.History, err = p.historyPage(req.History); err != nil {
+		if res.History, err = p.storage.ReadHistory(req.History); err != nil {
 			return nil, err
 		}
 	}
@@ -136,4 +138,20 @@ func (p *peerServer) serve(data []byte) ([]byte, error) {
 	}
 
 	return json.Marshal(res)
+}
+
+// encodedRun encodes a run with its payloads, for a peer whose own copy is corrupt.
+// It returns nil if the local copy is missing or unreadable. It does not try to
+// repair that copy, because two nodes could then wait for each other.
+func (p *peerServer) encodedRun(id store.RunID) (row []byte) {
+	var run *store.Run
+	if p.replica.View(func(st *store.State) { run = st.Run(id) }); run == nil || run.Evicted() {
+		stored, err := p.replica.Storage().StoredRuns([]store.RunID{id})
+		if err != nil || stored[0] == nil {
+			return nil
+		}
+		run = stored[0]
+	}
+	row, _ = run.MarshalMsg(nil) // encoding cannot fail
+	return row
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/chansync"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
@@ -81,8 +82,8 @@ const longWait = time.Second
 // yield releases a run's concurrency permit, waits for resume to be closed, and
 // returns once the permit is reacquired. It rereads the permit's state on every
 // wakeup, so it tolerates limit changes, failovers and missed events.
-func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, r *store.Run, resume <-chan struct{}) error {
-	endWait := replica.trackWait(ctx)
+func (p *concurrencyPermitTracker) yield(ctx context.Context, rep *replica.Replica, r *store.Run, resume <-chan struct{}) error {
+	endWait := rep.TrackWait(ctx)
 	defer endWait()
 	changed := p.watch(r.ID)
 	defer p.unwatch(r.ID, changed)
@@ -91,7 +92,7 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 
 	resuming := false
 	for {
-		permit, limited, held := replica.permitState(r)
+		permit, limited, held := permitState(rep, r)
 		var timerC <-chan time.Time // nil if no timer is needed
 		switch untilLongWait := longWait - time.Since(started); {
 		case !held:
@@ -104,7 +105,7 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 			timer.Reset(untilLongWait)
 			timerC = timer.C
 		case resuming && permit == store.PlaceYielded, !resuming && permit == store.PlaceHeld:
-			if replica.commitYield(ctx, store.Yield{Run: r.ID, Fence: r.Fence, Back: resuming}) {
+			if commitYield(ctx, rep, store.Yield{Run: r.ID, Fence: r.Fence, Back: resuming}) {
 				continue
 			}
 			timer.Reset(yieldRetryDelay)
@@ -129,7 +130,7 @@ func (p *concurrencyPermitTracker) yield(ctx context.Context, replica *Replica, 
 //   - held is false if the attempt has lost its lease.
 //
 // It reads only run's ID and fencing token, because remote workers send nothing else.
-func (r *Replica) permitState(run *store.Run) (permit store.RunPlace, limited, held bool) {
+func permitState(r *replica.Replica, run *store.Run) (permit store.RunPlace, limited, held bool) {
 	r.View(func(st *store.State) {
 		current := st.LiveRun(run.ID)
 		switch {
@@ -149,7 +150,7 @@ func isLimited(st *store.State, r *store.Run) bool {
 
 // commitYield releases or reacquires a run's concurrency permit through the Raft log.
 // It reports whether the change succeeded and this node has applied it.
-func (r *Replica) commitYield(ctx context.Context, y store.Yield) bool {
-	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
-	return err == nil && res.Code == store.OK && r.raft.Promised(ctx) == nil
+func commitYield(ctx context.Context, r *replica.Replica, y store.Yield) bool {
+	res, err := r.Raft().Call(ctx, store.Command{Kind: store.KindYield, Yield: &y})
+	return err == nil && res.Code == store.OK && r.Raft().Promised(ctx) == nil
 }

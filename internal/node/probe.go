@@ -24,7 +24,7 @@ func (n *Node) Liveness() error {
 		return errors.New(message.NodeShutDown)
 	}
 	if phase == running {
-		if err := n.Replica.raft.Status().Parked; err != nil {
+		if err := n.Replica.Raft().Status().Parked; err != nil {
 			return fmt.Errorf(message.ApplyStopped, err.Error())
 		}
 	}

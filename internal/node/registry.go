@@ -2,6 +2,7 @@ package node
 
 import (
 	"maps"
+	"slices"
 
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -42,4 +43,17 @@ func (n *Node) setRegistry(r Registry) {
 		n.cfg.Handlers = maps.Clone(r.Handlers)
 		n.cfg.Handlers[store.Locks] = n.Locks.holdLock
 	}
+}
+
+// SetDefaults returns the command that registers the defaults of c's handlers, or nil if
+// there are none.
+func (c *Config) SetDefaults() *store.SetDefaults {
+	if len(c.Defaults) == 0 {
+		return nil
+	}
+	set := &store.SetDefaults{Started: true}
+	for _, task := range slices.Sorted(maps.Keys(c.Defaults)) {
+		set.Tasks = append(set.Tasks, *c.Defaults[task])
+	}
+	return set
 }

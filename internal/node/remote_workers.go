@@ -7,6 +7,8 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/session"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -16,7 +18,7 @@ import (
 // proposes their commands and relays their sessions to the leader.
 type RemoteWorkerService struct {
 	runs       *RunService
-	replica    *Replica
+	replica    *replica.Replica
 	link       *dispatcherConnector
 	permits    *concurrencyPermitTracker
 	maxPayload int
@@ -29,7 +31,7 @@ var ErrReplaced = errors.New("another process has taken the worker's name")
 func (s *RemoteWorkerService) MaxPayload() int { return s.maxPayload }
 
 // ClusterID returns the cluster's ID, or "" until the first leader has assigned it.
-func (s *RemoteWorkerService) ClusterID() string { return s.replica.meta().Cluster }
+func (s *RemoteWorkerService) ClusterID() string { return s.replica.Meta().Cluster }
 
 // OpenWorker opens a worker session and returns its ID. last is the ID of the
 // calling process's previous session, or 0.
@@ -40,13 +42,13 @@ func (s *RemoteWorkerService) ClusterID() string { return s.replica.meta().Clust
 // hasDefaults is false if open.Defaults was omitted because some node cannot store it.
 func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSession, last uint64) (id uint64, hasDefaults bool, _ error) {
 	open.Worker = true
-	if stores, err := s.replica.canStoreDefaults(ctx); err != nil {
+	if stores, err := s.replica.CanStoreDefaults(ctx); err != nil {
 		return 0, false, err
 	} else if !stores {
 		open.Defaults = nil
 	}
 	for {
-		if err := s.replica.Read(Linearizable(ctx)); err != nil {
+		if err := s.replica.Read(replica.Linearizable(ctx)); err != nil {
 			return 0, false, err
 		}
 
@@ -62,9 +64,9 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 
 		// An abandoned request may still be applied, and must not end a newer session.
 		open.Below = nextID
-		res, err := s.replica.raft.Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
+		res, err := s.replica.Raft().Repeat(ctx, store.Command{Kind: store.KindOpenSession, Open: new(open)})
 		if err != nil {
-			return 0, false, callError(err)
+			return 0, false, nodeerr.CallError(err)
 		}
 		if res.Code == store.OK {
 			return res.N, open.Defaults != nil, nil
@@ -74,8 +76,8 @@ func (s *RemoteWorkerService) OpenWorker(ctx context.Context, open store.OpenSes
 
 // newestSession returns the named worker's latest session and the next session ID.
 func (s *RemoteWorkerService) newestSession(name string) (newest store.Session, next uint64) {
-	next = s.replica.meta().Session + 1
-	for ses := range cluster.Walk(s.replica.raft, (*store.State).Sessions) {
+	next = s.replica.Meta().Session + 1
+	for ses := range cluster.Walk(s.replica.Raft(), (*store.State).Sessions) {
 		if ses.Worker && ses.Node == name && ses.ID > newest.ID {
 			newest = ses
 		}
@@ -86,7 +88,7 @@ func (s *RemoteWorkerService) newestSession(name string) (newest store.Session, 
 // WorkerSession returns a worker's session, even one just opened through another
 // node. Errors include [store.ErrNotFound].
 func (s *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses store.Session, err error) {
-	known, err := s.replica.checkCaughtUp(ctx, func(st *store.State) (ok bool) {
+	known, err := s.replica.CheckCaughtUp(ctx, func(st *store.State) (ok bool) {
 		ses, ok = st.Session(id)
 		return ok
 	})
@@ -104,7 +106,7 @@ func (s *RemoteWorkerService) WorkerSession(ctx context.Context, id uint64) (ses
 // cleanup steps. Otherwise it returns [worker.ErrLeaseLost]. This node's state may be
 // stale, so CheckLease catches up with the leader before it rejects.
 func (s *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, run store.RunID, fence uint64) error {
-	holds, err := s.replica.checkCaughtUp(ctx, func(st *store.State) bool {
+	holds, err := s.replica.CheckCaughtUp(ctx, func(st *store.State) bool {
 		r := st.LiveRun(run)
 		return r != nil && r.State == store.Running && r.Fence == fence && r.Session == session ||
 			st.Revoked(store.RevokedLease{Run: run, Fence: fence, Session: session}) // it may still record cleanup steps
@@ -124,8 +126,8 @@ func (s *RemoteWorkerService) CheckLease(ctx context.Context, session uint64, ru
 
 // CloseWorker ends the session of a drained worker.
 func (s *RemoteWorkerService) CloseWorker(ctx context.Context, session uint64) error {
-	_, err := s.replica.raft.Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
-	return callError(err)
+	_, err := s.replica.Raft().Repeat(ctx, store.Command{Kind: store.KindEndSession, End: &store.EndSession{ID: session}})
+	return nodeerr.CallError(err)
 }
 
 // YieldPermit lets a remote handler give up its concurrency permit while it waits. A

@@ -15,9 +15,10 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/replay"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/store"
-	"github.com/escapement-go/scheduler/store/memstore"
 )
 
 // A ReplayMismatch is a scheduling decision that differs from its recording.
@@ -29,17 +30,7 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 	if n.live != nil {
 		return n.live.Export(ctx, w, from, to)
 	}
-	if to.IsZero() {
-		to = n.Replica.clock.Now()
-	}
-	if !from.Before(to) {
-		return fmt.Errorf("end %s must be after start %s: %w", to.UTC().Format(time.RFC3339), from.UTC().Format(time.RFC3339), store.ErrInvalid)
-	}
-	all, err := n.openArchive(ctx, to)
-	if err != nil {
-		return err
-	}
-	return WithRemedy(StorageError(all.Record(n.throttle.Context(ctx), w, from, to, checkViewSize)), n.cfg.Backups.Dir)
+	return n.Storage.Export(ctx, w, from, to)
 }
 
 // Replay prepares to rerun a recording from [Node.Export] with the tasks, queues
@@ -52,22 +43,22 @@ func (n *Node) Export(ctx context.Context, w io.Writer, from, to time.Time) erro
 func Replay(ctx context.Context, cfg Config, recording io.Reader) (n *Node, play func() ([]ReplayMismatch, error), err error) {
 	rec, err := archive.ReadRecording(recording)
 	if err != nil {
-		return nil, nil, StorageError(err)
+		return nil, nil, nodeerr.StorageError(err)
 	}
-	r := &archivedLogReplayer{recording: rec, check: func(st *store.State) error { return errors.Join(checkViewSize(st), context.Cause(ctx)) }}
+	r := &archivedLogReplayer{recording: rec, check: func(st *store.State) error { return errors.Join(storageops.CheckViewSize(st), context.Cause(ctx)) }}
 	if err := r.loadTrace(); err != nil {
-		return nil, nil, StorageError(err)
+		return nil, nil, nodeerr.StorageError(err)
 	}
 
 	state, err := rec.State()
 	if err != nil {
-		return nil, nil, StorageError(err)
+		return nil, nil, nodeerr.StorageError(err)
 	}
 	r.player = replay.NewTracePlayer(r.trace, state, slices.Collect(maps.Keys(cfg.Handlers)))
 	r.now.Store(state.Meta().Wall)
 	cfg.Cluster, cfg.OpenLog = nil, nil
 	n, err = newOfflineNode(ctx, cfg, &offlineNodeConfig{
-		id: "replay", state: state, clock: r, storage: &pointInTimeStorage{Storage: memstore.New(memstore.Options{}), state: state},
+		id: "replay", past: storageops.WithoutHistory(state), clock: r,
 		dispatch: func(c *dispatch.Config) {
 			c.Mint, c.Random = r.player.Mint, rand.New(rand.NewPCG(1, 2)).Uint64 // deterministic
 			c.Compile = func(st *store.State, sc *store.Schedule) (dispatch.CompiledTrigger, error) {
@@ -131,7 +122,7 @@ func (r *archivedLogReplayer) onApply(st *store.State, b *store.Batch, events []
 }
 
 func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismatch, error) {
-	end := n.Replica.raft.Rehearse()
+	end := n.Replica.Raft().Rehearse()
 	defer end()
 	r.declaring = true
 	err := r.declare(ctx, n)
@@ -140,7 +131,7 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 		return nil, fmt.Errorf("apply the configured queues and schedules: %w", err)
 	}
 
-	err = r.player.Play(replay.SimulatedScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.raft.Enter, View: n.Replica.View}, r.check)
+	err = r.player.Play(replay.SimulatedScheduler{Dispatcher: n.dispatch, Set: r.now.Store, Enter: n.Replica.Raft().Enter, View: n.Replica.View}, r.check)
 	if err == nil && r.mismatch {
 		err = ErrStateMismatch
 	}
@@ -152,15 +143,15 @@ func (r *archivedLogReplayer) play(ctx context.Context, n *Node) ([]ReplayMismat
 // background. A replay cannot supply the trigger, so declare stops n's background work.
 func (r *archivedLogReplayer) declare(ctx context.Context, n *Node) error {
 	n.Replica.View(func(st *store.State) { n.dispatch.Lead(st, true) })
-	known := slices.Collect(cluster.Walk(n.Replica.raft, (*store.State).Tasks))
-	open := store.OpenSession{Node: n.Replica.id, App: n.cfg.App, Gen: n.cfg.Generation}
+	known := slices.Collect(cluster.Walk(n.Replica.Raft(), (*store.State).Tasks))
+	open := store.OpenSession{Node: n.Replica.ID(), App: n.cfg.App, Gen: n.cfg.Generation}
 	for task := range n.cfg.Handlers {
 		if !slices.Contains(known, task) {
 			open.Asks = append(open.Asks, task)
 		}
 	}
 	if len(open.Asks) > 0 { // an unneeded session would shift later session IDs
-		if _, err := n.Replica.raft.Enter(store.Command{Kind: store.KindOpenSession, Open: &open}); err != nil {
+		if _, err := n.Replica.Raft().Enter(store.Command{Kind: store.KindOpenSession, Open: &open}); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 )
 
 // routerInterval is how often workers are scored for routing, and how long that may take.
@@ -48,7 +49,7 @@ type workerScoringResults struct {
 
 func (r *workerScoringResults) fail(task string, err error) {
 	r.err = fmt.Errorf("task %q: %w", task, err)
-	r.scores[task] = dispatch.TaskRoutingScores{Error: FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
+	r.scores[task] = dispatch.TaskRoutingScores{Error: nodeerr.FirstLine(fmt.Sprint(err))} // Sprint survives a panicking Error method
 }
 
 func failAllTasks(tasks map[string][]CandidateWorker, err error) workerScoringResults {
@@ -79,7 +80,7 @@ func (n *Node) RunRouter(ctx context.Context, newRouter func() WorkerScoreFunc) 
 // unless there are at least two workers to choose from. It returns nil on a follower.
 func (l *workerScoringLoop) candidates(ctx context.Context) map[string][]CandidateWorker {
 	stats := l.dispatch.TakeAttemptStats()
-	if !l.peers.replica.raft.Leading() {
+	if !l.peers.replica.Raft().Leading() {
 		return nil
 	}
 	tasks := make(map[string][]CandidateWorker)

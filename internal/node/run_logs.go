@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runlog"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -18,7 +20,7 @@ import (
 // output of its own pool and of the remote workers connected to it, and readers
 // merge the parts from all nodes.
 type runLogService struct {
-	replica *Replica
+	replica *replica.Replica
 	runs    *RunService
 	peers   *PeerClient
 	waiters *runWaiters
@@ -37,7 +39,7 @@ func (l *runLogService) appendRemote(ctx context.Context, from store.Session, ch
 	for _, c := range chunks {
 		run, err := l.runs.Find(c.Run)
 		if errors.Is(err, store.ErrNotFound) || err == nil && run.Fence < c.Fence { // this node may not have applied the lease yet
-			run, err = l.runs.Get(Linearizable(ctx), c.Run)
+			run, err = l.runs.Get(replica.Linearizable(ctx), c.Run)
 		}
 		switch {
 		case err != nil && !errors.Is(err, store.ErrNotFound):
@@ -69,14 +71,14 @@ func (l *runLogService) pruneHourly(ctx context.Context) {
 // prune deletes the logs of runs that retention has deleted. It skips runs created
 // in the last hour: a lagging node may not have received them, so they look deleted.
 func (l *runLogService) prune() error {
-	m := l.replica.meta()
+	m := l.replica.Meta()
 	if m.Dropped == 0 {
 		return nil
 	}
 
 	const skew = int64(time.Minute) // an ID's timestamp comes from its creator's clock
 	before := time.Unix(0, m.Wall-(m.Elapsed-m.Dropped)+skew)
-	if recent := l.replica.clock.Now().Add(-time.Hour); recent.Before(before) {
+	if recent := l.replica.Clock().Now().Add(-time.Hour); recent.Before(before) {
 		before = recent
 	}
 	return l.store.Prune(before, func(id store.RunID) bool {
@@ -160,7 +162,7 @@ type runLogRequest struct {
 
 // A runLogReader merges a run's log from all nodes.
 type runLogReader struct {
-	replica *Replica
+	replica *replica.Replica
 	logs    *runLogService
 	query   runLogRequest
 	merger  *runlog.PageMerger
@@ -185,7 +187,7 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 		page runlog.Page
 		err  error
 	}
-	nodes := append([]string{r.replica.id}, r.replica.otherNodes()...)
+	nodes := append([]string{r.replica.ID()}, r.replica.OtherNodes()...)
 	results := make(chan logPageResult, len(nodes)) // one per node
 	for _, node := range nodes {
 		q := r.query
@@ -198,7 +200,7 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 
 	var ended chan *store.Run
 	if r.query.Wait {
-		waiter := r.logs.waiters.Add(&Waiter{Run: r.query.Run})
+		waiter := r.logs.waiters.Add(&replica.Waiter{Run: r.query.Run})
 		defer r.logs.waiters.Remove(waiter)
 		ended = waiter.C
 	}
@@ -224,10 +226,10 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 			if r.query.Wait && len(res.page.Chunks) > 0 {
 				stop()
 			}
-		case res.node == r.replica.id && errors.Is(res.err, errShutDown):
+		case res.node == r.replica.ID() && errors.Is(res.err, nodeerr.ErrShutDown):
 			return false, res.err
 		case fetchCtx.Err() != nil: // the next call fetches this page again
-		case res.node == r.replica.id:
+		case res.node == r.replica.ID():
 			return false, res.err
 		default:
 			r.merger.Unreachable = append(r.merger.Unreachable, res.node)
@@ -238,7 +240,7 @@ func (r *runLogReader) next(ctx context.Context) (more bool, err error) {
 }
 
 func (r *runLogReader) fetch(ctx context.Context, node string, q runLogRequest) (runlog.Page, error) {
-	if node == r.replica.id {
+	if node == r.replica.ID() {
 		return r.logs.page(ctx, q)
 	}
 	ctx, cancel := context.WithTimeout(ctx, logPeerTimeout)
@@ -260,7 +262,7 @@ func (l *runLogService) page(ctx context.Context, q runLogRequest) (runlog.Page,
 		changed := l.store.Changed()
 		page, err := l.store.Read(q.Query)
 		if errors.Is(err, runlog.ErrClosed) {
-			err = errShutDown
+			err = nodeerr.ErrShutDown
 		}
 		if err != nil || !q.Wait || len(page.Chunks) > 0 {
 			return page, err

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -16,7 +17,7 @@ var anyEvent store.RunID
 // runWaiters wakes callers that wait for a run to finish or for the next log entry to
 // be applied ([anyEvent]).
 type runWaiters struct {
-	Waiters
+	replica.Waiters
 	rescan chan struct{} // signaled when runs may have finished without an event
 }
 

@@ -43,13 +43,13 @@ const stepDownTimeout = 2 * time.Second
 // stepDown stops new leases to this node's worker and transfers leadership. It runs
 // before the worker drains, so that the cluster continues without a pause.
 func (n *Node) stepDown(ctx context.Context) error {
-	if n.Replica.raft == nil {
+	if n.Replica.Raft() == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stepDownTimeout)
 	defer cancel()
 	n.connector.stopServing()
-	if n.Replica.singleNode {
+	if n.Replica.SingleNode() {
 		if n.worker.pool != nil {
 			_ = n.connector.retireSession(ctx, n.worker.session) // if the log has failed, the drain fails too
 		}
@@ -58,7 +58,7 @@ func (n *Node) stepDown(ctx context.Context) error {
 
 	awaitRetired := n.connector.retire(ctx, cancel)
 	defer awaitRetired()
-	if err := n.Replica.raft.StepAside(ctx); err != nil {
+	if err := n.Replica.Raft().StepAside(ctx); err != nil {
 		n.log.Warn("leadership transfer failed", keyError, err)
 	}
 	return nil
@@ -79,7 +79,7 @@ func (n *Node) stopLoops(context.Context) error {
 	if n.stop != nil {
 		n.stop()
 	}
-	n.snapshots.awaitWriters()
+	n.Storage.AwaitBackups()
 	n.loops.Wait()
 	n.Triggers.evaluator.Close()
 	return nil
@@ -89,18 +89,18 @@ func (n *Node) stopLoops(context.Context) error {
 const closeTimeout = 10 * time.Second
 
 func (n *Node) closeLog(ctx context.Context) (err error) {
-	if n.Replica.raft != nil {
+	if n.Replica.Raft() != nil {
 		graceCtx, cancel := withGrace(ctx, closeTimeout)
 		defer cancel()
-		err = n.Replica.raft.Shutdown(graceCtx) // closes the storage too
-	} else if n.Replica.storage != nil {
-		err = n.Replica.storage.Close()
+		err = n.Replica.Raft().Shutdown(graceCtx) // closes the storage too
+	} else if n.Replica.Storage() != nil {
+		err = n.Replica.Storage().Close()
 	}
 	if n.alarm != nil {
 		n.alarm.Close()
 	}
 	n.waiters.Close()
-	n.Runs.Close()
+	n.Workflows.Close()
 	return err
 }
 

@@ -1,20 +1,26 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
+	"github.com/escapement-go/scheduler/store"
 )
 
 // startupSteps returns the startup stages in dependency order.
@@ -37,21 +43,10 @@ const workerLossTimeout = 10 * time.Second
 const trailingBytes = 16 << 20
 
 func (n *Node) openDataDir(ctx context.Context) error {
-	dir, err := openDataDir(ctx, &n.cfg, n.log)
-	if err != nil {
-		return withOwnerHint(err, n.cfg.Dir)
-	}
-	if n.cfg.Offsite != nil {
-		n.cfg.Offsite.UseKeys(n.cfg.BackupKeys)
-	}
-	if err := n.cfg.recordBackupLocations(); err != nil {
-		n.log.Warn("failed to record the backup locations in the data directory", keyError, err)
-	}
-	n.Replica.setID(dir.id)
-	n.Replica.storage = dir.storage
-	n.snapshots.startedEmpty = dir.storage.Configuration() == nil
-	n.worker.journal, n.worker.prior = dir.journal, dir.prior
-	return nil
+	return n.Storage.Open(ctx, func() (err error) {
+		n.worker.journal, n.worker.prior, err = OpenAttemptJournal(filepath.Join(n.cfg.Dir, storageops.JournalFile))
+		return err
+	})
 }
 
 // openLog creates the dispatcher, which is idle until this node leads, and opens
@@ -60,8 +55,8 @@ func (n *Node) openLog(ctx context.Context) error {
 	n.alarm = clock.NewTimer()
 	n.Triggers.evaluator.Start(ctx)
 	n.setDispatcher(dispatch.New(dispatch.Config{
-		Kick:      func() { n.Replica.raft.Kick() },
-		Now:       func() (wall, elapsed int64) { return n.Replica.raft.Now() },
+		Kick:      func() { n.Replica.Raft().Kick() },
+		Now:       func() (wall, elapsed int64) { return n.Replica.Raft().Now() },
 		Compile:   n.Triggers.compile,
 		Query:     n.Triggers.evaluator.Begin,
 		Random:    rand.Uint64,
@@ -76,10 +71,10 @@ func (n *Node) openLog(ctx context.Context) error {
 	// Open invokes callbacks before it returns, so the replica gets its Raft node
 	// through Setup.Opened.
 	if _, err := cluster.Open(ctx, n.setup()); err != nil {
-		n.Replica.setRaft(nil)
-		return StorageError(err)
+		n.Replica.SetRaft(nil)
+		return nodeerr.StorageError(err)
 	}
-	n.backpressure.disk.measure(n.Replica)
+	n.backpressure.disk.Measure(n.Replica)
 	return nil
 }
 
@@ -94,19 +89,19 @@ func (n *Node) setDispatcher(d *dispatch.Dispatcher) {
 func (n *Node) setup() cluster.Setup {
 	server := &peerServer{
 		replica: n.Replica, dispatch: n.dispatch, evaluator: n.Triggers.evaluator, worker: n.worker, sessions: n.connector.server, logs: n.logs,
-		health: n.LocalHealth, deadlocks: n.Runs.deadlocks, purger: n.purger,
+		health: n.LocalHealth, deadlocks: n.Runs.deadlocks, storage: n.Storage,
 	}
 	setup := cluster.Setup{
-		ID:  n.Replica.id,
+		ID:  n.Replica.ID(),
 		Dir: n.cfg.Dir,
 
 		OpenLog:  n.cfg.OpenLog,
-		Storage:  n.Replica.storage,
-		Eviction: n.cfg.eviction(n.Replica.storage),
+		Storage:  n.Replica.Storage(),
+		Eviction: n.cfg.eviction(n.Replica.Storage()),
 		MaxLevel: n.cfg.MaxLevel,
 		Clock:    n.cfg.Clock,
 		Logger:   n.log,
-		Opened:   n.Replica.setRaft,
+		Opened:   n.Replica.SetRaft,
 		Prepare:  n.dispatch.Prepare,
 		Admit:    n.backpressure.admit,
 		OnApply:  n.onApply,
@@ -115,34 +110,34 @@ func (n *Node) setup() cluster.Setup {
 		OnAsk:    server.serve,
 		OnReplace: func() {
 			n.waiters.recheck()
-			n.Runs.WakeAll()
+			n.Workflows.WakeAll()
 			n.permits.wakeAll()
-			chansync.Notify(n.purger.wakeup)
+			n.Storage.WakePurger()
 		},
 		Observe: cluster.Observe{
 			Batch: n.tel.Committed,
 			Flush: func(rows int, duration time.Duration, err error) {
 				n.tel.Flushed(rows, duration, err)
-				n.backpressure.disk.measure(n.Replica)
+				n.backpressure.disk.Measure(n.Replica)
 				n.backpressure.checkDisk()
 			},
 			Leader: func(id string, _ uint64) {
-				n.observedLeader.Store(&observedLeader{leader: id, since: n.Replica.clock.Now()})
-				n.tel.Leader(id == n.Replica.id)
+				n.observedLeader.Store(&observedLeader{leader: id, since: n.Replica.Clock().Now()})
+				n.tel.Leader(id == n.Replica.ID())
 				n.connector.wake()
 			},
 		},
 	}
-	setup.FindPayloads = n.findPayloads
+	setup.FindPayloads = n.Storage.FindPayloads
 	if n.cfg.Backups.Dir != "" {
-		setup.Archived = n.backups.Archived
+		setup.Archived = n.Storage.Backups.Archived
 	}
 	if n.cfg.AutoRestore && n.cfg.Dir != "" {
-		setup.BeforeBootstrap = n.beforeBootstrap
+		setup.BeforeBootstrap = n.Storage.AutoRestore
 	} else if n.cfg.mayHaveHandedOver() {
-		setup.BeforeBootstrap = n.checkNoSuccessor
+		setup.BeforeBootstrap = n.Storage.CheckNoSuccessor
 	}
-	if n.Replica.singleNode {
+	if n.Replica.SingleNode() {
 		setup.TrailingBytes = trailingBytes // there are no followers to catch up
 		return setup
 	}
@@ -151,8 +146,8 @@ func (n *Node) setup() cluster.Setup {
 }
 
 func (n *Node) join(ctx context.Context) error {
-	if err := n.Replica.raft.Ready(ctx); err != nil {
-		return StorageError(n.withWaitReason(err))
+	if err := n.Replica.Raft().Ready(ctx); err != nil {
+		return nodeerr.StorageError(n.withWaitReason(err))
 	}
 	return nil
 }
@@ -161,19 +156,19 @@ func (n *Node) join(ctx context.Context) error {
 // registration is the node's first write to the Raft log.
 func (n *Node) openSession(ctx context.Context) error {
 	if err := n.worker.openSession(ctx); err != nil {
-		return StorageError(n.withWaitReason(err))
+		return nodeerr.StorageError(n.withWaitReason(err))
 	}
 
 	// Flush before acknowledging anything. Otherwise a data directory that lost its
 	// log would look new.
-	if n.Replica.raft.Status().Flushed == 0 {
-		return n.Replica.raft.Flush(ctx)
+	if n.Replica.Raft().Status().Flushed == 0 {
+		return n.Replica.Raft().Flush(ctx)
 	}
 	return nil
 }
 
 func (n *Node) withWaitReason(err error) error {
-	if reason := n.Replica.raft.Status().Waits; reason != "" && !strings.Contains(err.Error(), reason) {
+	if reason := n.Replica.Raft().Status().Waits; reason != "" && !strings.Contains(err.Error(), reason) {
 		return fmt.Errorf("%w: node is %s", err, reason)
 	}
 	return err
@@ -182,17 +177,15 @@ func (n *Node) withWaitReason(err error) error {
 // startLoops starts the node's goroutines. No run executes before attachWorker.
 func (n *Node) startLoops(ctx context.Context) error {
 	n.runCtx, n.stop = context.WithCancel(context.WithoutCancel(ctx))
-	n.snapshots.runCtx = n.runCtx
-	if n.cfg.Backups.Dir != "" && n.snapshots.startedEmpty {
-		n.snapshots.writing.Go(func() { n.warnOfIgnoredBackups(ctx) })
-	}
+	n.Storage.SetLifetime(n.runCtx) //nolint:contextcheck // backups outlive the start
+	n.Storage.CheckIgnoredBackups(ctx, func(p health.Problem) { n.AddHealthCheck(func() []health.Problem { return []health.Problem{p} }) })
 	n.Go(n.dispatch.Run)
-	n.Go(func(ctx context.Context) { n.dispatch.RunLoader(ctx, n.Replica.raft.LoadPayloads) })
+	n.Go(func(ctx context.Context) { n.dispatch.RunLoader(ctx, n.Replica.Raft().LoadPayloads) })
 	if err := n.worker.open(n.runCtx); err != nil { //nolint:contextcheck // the workers outlive the start
 		return err
 	}
 	if pool := n.worker.pool; pool != nil {
-		if !n.Replica.singleNode {
+		if !n.Replica.SingleNode() {
 			n.worker.client = n.connector.newClient()
 		}
 		n.Go(func(ctx context.Context) { _ = pool.Run(ctx) }) // the drain stops it and returns its error
@@ -202,13 +195,12 @@ func (n *Node) startLoops(ctx context.Context) error {
 	n.Go(n.Runs.deadlocks.run)
 	n.Go(n.logs.sender.Run)
 	n.Go(n.logs.pruneHourly)
-	n.Go(n.purger.run)
-	n.startStorageMaintenance()
+	n.Storage.StartMaintenance(n.Go)
 	n.Go(n.diagnostics.logUnschedulable)
 
 	n.observeStatus()
 	n.tel.ObserveQueues(n.diagnostics.queueGauges)
-	if !n.Replica.singleNode {
+	if !n.Replica.SingleNode() {
 		n.tel.ObserveNodes(n.diagnostics.nodeGauges)
 	}
 	return nil
@@ -245,11 +237,52 @@ func (n *Node) declareOnce(ctx context.Context) error {
 func (n *Node) attachWorker() {
 	switch {
 	case n.worker.pool == nil:
-	case n.Replica.singleNode:
+	case n.Replica.SingleNode():
 		n.worker.attach()
 	default:
 		n.Go(n.connector.run)
 		n.Go(n.worker.cancelWhenParked)
 		n.Go(n.worker.pauseWhileStalled)
 	}
+}
+
+// upgradePollInterval is how often a node checks whether it can register its defaults.
+const upgradePollInterval = 5 * time.Second
+
+// registerDefaults registers the task defaults that the node's session was opened
+// without. A single node reaches its format level with its first write. A cluster may
+// take until its last node is upgraded, so that case continues in the background.
+func (n *Node) registerDefaults(ctx context.Context) error {
+	set := n.worker.unregistered
+	if set == nil {
+		return nil
+	}
+	set.Session = n.worker.session
+	if format.TaskDefaults.Open(n.Replica) {
+		return n.Replica.SetDefaults(ctx, set)
+	}
+	if n.Replica.SingleNode() {
+		return nil // it is held at an older level
+	}
+
+	n.Go(func(ctx context.Context) {
+		for clock.Sleep(ctx, upgradePollInterval) {
+			if !format.TaskDefaults.Open(n.Replica) {
+				continue
+			}
+			if err := n.Replica.SetDefaults(ctx, set); err == nil || errors.Is(err, store.ErrNotFound) {
+				return
+			}
+		}
+	})
+	return nil
+}
+
+// eviction returns the settings for dropping run payloads from memory and reloading
+// them from source. It returns nil for an in-memory node, which would gain nothing.
+func (c *Config) eviction(source store.RunSource) *store.Eviction {
+	if c.Dir == "" && c.Storage == nil {
+		return nil
+	}
+	return &store.Eviction{CacheBytes: cmp.Or(c.RunCache, store.DefaultCacheBytes), Source: source}
 }

@@ -11,13 +11,13 @@ import (
 )
 
 func (n *Node) observeStatus() {
-	started := n.Replica.clock.Now()
+	started := n.Replica.Clock().Now()
 	// A zero t counts as since, so that alerts fire for events that never happen.
 	age := func(t, since time.Time) time.Duration {
 		if t.IsZero() {
 			t = since
 		}
-		return max(n.Replica.clock.Now().Sub(t), 0)
+		return max(n.Replica.Clock().Now().Sub(t), 0)
 	}
 
 	n.tel.ObserveStatus(func() telemetry.NodeStatusMeasurements {
@@ -31,7 +31,7 @@ func (n *Node) observeStatus() {
 				Destination: "local", Age: age(h.Backup.Time, started), Failing: h.Backup.Error != "",
 			})
 		}
-		if n.cfg.Offsite != nil && n.Replica.raft.Leading() {
+		if n.cfg.Offsite != nil && n.Replica.Raft().Leading() {
 			g.Backups = append(g.Backups, telemetry.BackupGauge{
 				Destination: "offsite", Age: age(cmp.Or(h.Offsite.Synced, h.LeaderSince), started), Failing: h.Offsite.Error != "",
 			})
@@ -44,12 +44,12 @@ func (n *Node) observeStatus() {
 // follower. Only a limited number of schedules get their own time series, so those
 // declared in code or files come before those created at run time.
 func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealthMetrics) bool) {
-	if !d.replica.raft.Leading() {
+	if !d.replica.Raft().Leading() {
 		return
 	}
 	wall, elapsed := d.replica.Now()
 	for _, declared := range []bool{true, false} {
-		for ref := range cluster.Walk(d.replica.raft, (*store.State).Schedules) {
+		for ref := range cluster.Walk(d.replica.Raft(), (*store.State).Schedules) {
 			if ref.Declared() != declared {
 				continue
 			}
@@ -72,12 +72,12 @@ func (d *diagnosticsCollector) scheduleGauges(yield func(telemetry.ScheduleHealt
 
 // queueGauges returns queue metrics on the leader, and nil elsewhere.
 func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
-	if !d.replica.raft.Leading() {
+	if !d.replica.Raft().Leading() {
 		return nil
 	}
 	ready := d.dispatch.Ready()
 	var gauges []telemetry.QueueGauge
-	for q := range cluster.Walk(d.replica.raft, (*store.State).AllQueues) {
+	for q := range cluster.Walk(d.replica.Raft(), (*store.State).AllQueues) {
 		r := ready[q.Name]
 		gauges = append(gauges, telemetry.QueueGauge{
 			Queue: q.Name, Scheduled: max(q.Waiting-r.Runs, 0), Ready: r.Runs, Running: q.Leased, OldestAge: r.Oldest,
@@ -89,12 +89,12 @@ func (d *diagnosticsCollector) queueGauges() []telemetry.QueueGauge {
 // nodeGauges returns metrics about the other cluster members, such as their clock
 // offsets. Only the leader reports these, so the result is nil on any other node.
 func (d *diagnosticsCollector) nodeGauges() []telemetry.NodeGauge {
-	if !d.replica.raft.Leading() {
+	if !d.replica.Raft().Leading() {
 		return nil
 	}
 	var gauges []telemetry.NodeGauge
-	for _, m := range d.replica.raft.Members() {
-		if m.ID != d.replica.id && m.Contact >= 0 {
+	for _, m := range d.replica.Raft().Members() {
+		if m.ID != d.replica.ID() && m.Contact >= 0 {
 			gauges = append(gauges, telemetry.NodeGauge{Node: m.ID, Contact: m.Contact, Offset: m.Offset, Drift: m.Drift, Clock: m.Error > 0})
 		}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -18,18 +19,18 @@ import (
 // calendars and on custom Go functions, which may exist only on other nodes and are
 // called with a timeout.
 type TriggerService struct {
-	replica   *Replica
+	replica   *replica.Replica
 	calendars trigger.CalendarCache
 	evaluator *triggereval.Evaluator
 	custom    atomic.Pointer[map[string]triggereval.TriggerFactory] // Registry.Triggers, which can be evaluated before Start
 }
 
-func newTriggerService(r *Replica, peers *PeerClient, deliver func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)) *TriggerService {
+func newTriggerService(r *replica.Replica, peers *PeerClient, deliver func(*dispatch.TriggerEvalRequest, dispatch.TriggerEvalResult, error)) *TriggerService {
 	t := &TriggerService{replica: r}
 	t.evaluator = triggereval.New(triggereval.Config{
 		Trigger:   func(name string) triggereval.TriggerFactory { return (*t.custom.Load())[name] },
 		Calendars: &t.calendars,
-		Peers:     r.otherNodes,
+		Peers:     r.OtherNodes,
 		CallPeer: func(ctx context.Context, node string, q *triggereval.Request) (*triggereval.Response, error) {
 			res, err := peers.request(ctx, node, peerRequest{Trigger: q})
 			if err != nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -62,10 +63,10 @@ func statusOf(err error) error {
 		}
 
 		detail := &pb.Fault{Name: k.name}
-		if held, ok := errors.AsType[*node.RunConflictError](err); ok {
+		if held, ok := errors.AsType[*nodeerr.RunConflictError](err); ok {
 			detail.Key, detail.Run = held.Key, held.Holder[:]
 		}
-		if busy, ok := errors.AsType[*node.OverloadedError](err); ok {
+		if busy, ok := errors.AsType[*nodeerr.OverloadedError](err); ok {
 			detail.Key, detail.What, detail.RetryAfter = busy.Tenant, busy.What, int64(busy.RetryAfter)
 		}
 		if low, ok := errors.AsType[*scheduler.LevelError](err); ok {

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
@@ -30,7 +31,7 @@ func (c lookupClient) FindByKey(ctx context.Context, q node.KeyQuery) (store.Run
 	return runID(res.Run), err
 }
 
-func (c lookupClient) NextState(ctx context.Context, after node.WatchCursor) (change node.StateChange[scheduler.Run], _ error) {
+func (c lookupClient) NextState(ctx context.Context, after workflowops.WatchCursor) (change workflowops.StateChange[scheduler.Run], _ error) {
 	res := new(pb.WatchResponse)
 	if err := c.invoke(ctx, pb.RunLookup_Watch_FullMethodName, encodeCursor(after), res); err != nil {
 		return change, err
@@ -52,12 +53,12 @@ func (c lookupClient) invoke(ctx context.Context, method string, req, res proto.
 	return err
 }
 
-func encodeCursor(c node.WatchCursor) *pb.WatchRequest {
+func encodeCursor(c workflowops.WatchCursor) *pb.WatchRequest {
 	return &pb.WatchRequest{Run: c.Run[:], Fence: c.Fence, Seq: c.Seq}
 }
 
-func decodeCursor(q *pb.WatchRequest) node.WatchCursor {
-	return node.WatchCursor{Run: runID(q.GetRun()), Fence: q.GetFence(), Seq: q.GetSeq()}
+func decodeCursor(q *pb.WatchRequest) workflowops.WatchCursor {
+	return workflowops.WatchCursor{Run: runID(q.GetRun()), Fence: q.GetFence(), Seq: q.GetSeq()}
 }
 
 // lookupServer implements the RunLookup service. Like [runsServer], it catches up before

@@ -7,6 +7,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
@@ -92,7 +93,7 @@ func (r runsServer) Signal(ctx context.Context, q *pb.SignalRequest) (*pb.Signal
 		ctx = workflow.WithSender(ctx, runID(q.Extended.Sender))
 	}
 	id, err := r.s.SendSignal(ctx, req)
-	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
+	if errors.Is(err, workflowops.ErrStillFinishing) && ctx.Err() != nil {
 		return &pb.SignalResponse{Again: true}, nil
 	}
 	if err != nil {

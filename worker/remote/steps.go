@@ -197,7 +197,7 @@ func (w workersServer) Steps(ctx context.Context, q *pb.StepsRequest) (*pb.Steps
 
 func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.StepsResponse, err error) {
 	run := runID(q.Run)
-	log := w.node.Runs.StepLog(run)
+	log := w.node.Workflows.StepLog(run)
 	res = new(pb.StepsResponse)
 
 	var step *store.Run
@@ -249,7 +249,7 @@ func (w workersServer) steps(ctx context.Context, q *pb.StepsRequest) (res *pb.S
 		return nil, scheduler.ErrNotFound
 	case step.Step.Parent != run:
 		// A restarted child workflow may read its earlier executions, to compare inputs.
-		if earlier, err := w.node.Runs.IsEarlierExecution(run, step.ID); !earlier || q.GetGet() == nil {
+		if earlier, err := w.node.Workflows.IsEarlierExecution(run, step.ID); !earlier || q.GetGet() == nil {
 			return nil, cmp.Or(err, scheduler.ErrNotFound)
 		}
 	}

@@ -144,7 +144,7 @@ func (s streamsServer) ReadStream(ctx context.Context, q *pb.ReadStreamRequest) 
 func (s streamsServer) readStream(ctx context.Context, q *pb.ReadStreamRequest) (*pb.ReadStreamResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, streamPollTime+serverTimeout)
 	defer cancel()
-	reader, err := s.node.Runs.OpenStream(ctx, runID(q.Run), q.Name, q.Offset)
+	reader, err := s.node.Workflows.OpenStream(ctx, runID(q.Run), q.Name, q.Offset)
 	if err != nil {
 		return nil, err
 	}

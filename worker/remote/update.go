@@ -13,7 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/internal/bridge"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
@@ -41,7 +41,7 @@ func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (r
 	for len(polled.Reply) == 0 {
 		if _, err := c.nodes.invokeWithRetry(ctx, longPollTimeout, pb.WorkflowUpdates_AwaitReply_FullMethodName, poll, polled); err != nil {
 			if !errors.Is(err, scheduler.ErrRunEnded) && !errors.Is(err, scheduler.ErrInvalid) && !errors.Is(err, scheduler.ErrNotFound) {
-				err = fmt.Errorf("%w: %w", node.ErrNoReplyYet, cmp.Or(context.Cause(ctx), err))
+				err = fmt.Errorf("%w: %w", workflowops.ErrNoReplyYet, cmp.Or(context.Cause(ctx), err))
 			}
 			return recipient, reply, callError(err, "update %q of run %v", req.Name, recipient)
 		}
@@ -92,7 +92,7 @@ func (u updateServer) Update(ctx context.Context, q *pb.SignalRequest) (*pb.Upda
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
 	id, err := root.SendRequest(ctx, u.s, req)
-	if errors.Is(err, node.ErrStillFinishing) && ctx.Err() != nil {
+	if errors.Is(err, workflowops.ErrStillFinishing) && ctx.Err() != nil {
 		return new(pb.UpdateResponse), nil
 	}
 	if err != nil {
@@ -107,8 +107,8 @@ func (u updateServer) AwaitReply(ctx context.Context, q *pb.AwaitReplyRequest) (
 	}
 	waiting, cancel := context.WithTimeout(scheduler.Linearizable(ctx), maxLongPoll)
 	defer cancel()
-	step, err := u.node.Runs.AwaitReply(waiting, runID(q.Run), q.Name, node.RequestID(q.Name, q.Key))
-	if errors.Is(err, node.ErrNoReplyYet) && waiting.Err() != nil && ctx.Err() == nil {
+	step, err := u.node.Workflows.AwaitReply(waiting, runID(q.Run), q.Name, workflowops.RequestID(q.Name, q.Key))
+	if errors.Is(err, workflowops.ErrNoReplyYet) && waiting.Err() != nil && ctx.Err() == nil {
 		return new(pb.AwaitReplyResponse), nil // the client polls again
 	}
 	if err != nil {

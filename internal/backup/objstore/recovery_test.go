@@ -9,7 +9,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -37,9 +37,9 @@ func (b *memBucket) restoreDir(at time.Time, asCopy bool) string {
 	dir := b.t.TempDir()
 	plan, err := b.source().Open(b.t.Context(), "", at)
 	noError(b.t, err)
-	_, err = node.CreateDataDir(dir, "", func(db *boltstore.Store) (node.Provenance, error) {
+	_, err = storageops.CreateDataDir(dir, "", func(db *boltstore.Store) (storageops.Provenance, error) {
 		_, err := plan.Apply(b.t.Context(), db, nil)
-		return node.Provenance{Copy: asCopy}, err
+		return storageops.Provenance{Copy: asCopy}, err
 	})
 	noError(b.t, err)
 	return dir

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"strings"
 
-	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -36,20 +33,16 @@ func WithRemedy(err error, path string) error {
 	return &ErrorWithHint{err, fmt.Sprintf("run `escapement verify %s` for recovery options", ShellQuote(cmp.Or(path, "DATA_DIR")))}
 }
 
-// withOwnerHint explains a permission error in a data directory that another user owns,
-// as after running a restore as root.
-func withOwnerHint(err error, dir string) error {
-	owner, known := disk.Owner(dir)
-	if !errors.Is(err, fs.ErrPermission) || !known || owner == os.Geteuid() {
-		return err
-	}
-	return &ErrorWithHint{err, fmt.Sprintf("the data directory belongs to user %d, but this process runs as user %d; run `chown -R %[2]d %s`", owner, os.Geteuid(), ShellQuote(dir))}
-}
-
 // ShellQuote quotes a path or URL for a POSIX shell, if necessary.
 func ShellQuote(s string) string {
 	if !strings.ContainsAny(s, " \t\n\"'`$&|;<>()[]{}*?!#~\\") {
 		return s
 	}
 	return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'"
+}
+
+// FirstLine returns the first line of text, such as a panic message without its stack.
+func FirstLine(text string) string {
+	first, _, _ := strings.Cut(text, "\n")
+	return first
 }

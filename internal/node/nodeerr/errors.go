@@ -26,20 +26,22 @@ var (
 	// [store.ErrConflict].
 	ErrNotResumable = fmt.Errorf("%w", store.ErrConflict)
 
-	// errOutdated means that a command's AsOf index is too old. The command is
+	// ErrOutdated means that a command's AsOf index is too old. The command is
 	// retried, so callers never see it.
-	errOutdated = errors.New("command was validated against an outdated log index")
+	ErrOutdated = errors.New("command was validated against an outdated log index")
 )
 
 // notRunningError is a [cluster.ErrClosed] whose text states why the call was rejected.
 type notRunningError string
 
+// Reasons why a node rejects a call.
 const (
-	errNotStarted   notRunningError = "the scheduler has not started: call Start or Run first, and wait for Ready"
-	errStarting     notRunningError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
-	errStartedTwice notRunningError = "already started: create another scheduler with New"
-	errNotIdle      notRunningError = "the scheduler has already been started or shut down: call Add before Start or Run"
-	errShutDown     notRunningError = "the scheduler is shut down"
+	ErrNotStarted   notRunningError = "the scheduler has not started: call Start or Run first, and wait for Ready"
+	ErrStarting     notRunningError = "the scheduler has not started yet: wait for Ready; Health reports what startup is waiting for"
+	ErrStartedTwice notRunningError = "already started: create another scheduler with New"
+	ErrNotIdle      notRunningError = "the scheduler has already been started or shut down: call Add before Start or Run"
+	ErrShutDown     notRunningError = "the scheduler is shut down"
+	ErrReadOnly     notRunningError = "a historical view is read-only"
 )
 
 func (e notRunningError) Error() string { return string(e) }
@@ -89,10 +91,10 @@ func (e requestTooLargeError) Error() string {
 
 func (e requestTooLargeError) Unwrap() []error { return []error{store.ErrPayloadTooLarge, e.cause} }
 
-// callError converts a cluster error to the form that callers see.
-func callError(err error) error {
+// CallError converts a cluster error to the form that callers see.
+func CallError(err error) error {
 	if errors.Is(err, cluster.ErrNoSession) { // a write while startup waits for a leader
-		return errStarting
+		return ErrStarting
 	}
 	if overloaded, ok := errors.AsType[*cluster.OverloadedError](err); ok {
 		return &OverloadedError{"", overloaded.What, overloaded.RetryAfter}
@@ -141,7 +143,7 @@ func ResultError(res store.Result) error {
 		return fmt.Errorf("schedules depend on each other: %w: %w",
 			&dag.CycleError{Path: strings.Split(res.Text, store.PathSeparator)}, store.ErrInvalid)
 	case store.CodeOutdated:
-		return errOutdated
+		return ErrOutdated
 	case store.CodeSessionGone, store.CodeRepeated:
 		return cluster.ErrOutcomeUnknown
 	}
@@ -167,3 +169,7 @@ func StorageError(err error) error {
 	}
 	return err
 }
+
+// ErrPayloadLost means that a run cannot be executed because its stored input or
+// checkpoint is lost. It wraps [ErrCorrupt]; see [store.Run.PayloadLost].
+var ErrPayloadLost = fmt.Errorf("%w: %s", ErrCorrupt, store.PayloadLostReason)

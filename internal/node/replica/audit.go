@@ -1,7 +1,8 @@
-package node
+package replica
 
 import (
 	"context"
+	"iter"
 	"maps"
 	"math/rand/v2"
 	"slices"
@@ -19,7 +20,7 @@ const maxAuditFilter = 512
 // BulkOperation returns a context whose changes share one audit log record. filter
 // holds the parameters that selected the runs; empty values are skipped.
 func (r *Replica) BulkOperation(ctx context.Context, filter map[string][]string) context.Context {
-	author := store.Author{Name: r.app}
+	author := store.Author{Name: r.cfg.App}
 	if by := cluster.AuthorOf(ctx); by != nil {
 		author = *by
 	}
@@ -72,4 +73,9 @@ func WithAuthor(ctx context.Context, name, note, address string) context.Context
 // denied an action on target. times is the number of denials that the record covers.
 func (r *Replica) RecordDenial(ctx context.Context, action, target string, times int) error {
 	return r.Call(ctx, store.Command{Kind: store.KindRefused, Refused: &store.Change{Action: action, Target: target, Count: uint32(times)}})
+}
+
+// Changes returns the audit records after a log index, oldest first.
+func (r *Replica) Changes(after uint64) []store.Change {
+	return slices.Collect(cluster.Walk(r.raft, func(st *store.State) iter.Seq[store.Change] { return st.Changes(after) }))
 }

@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/escapement-go/scheduler/internal/dispatch"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -36,7 +37,7 @@ func (r *Replica) PutCanary(ctx context.Context, task string, c *dispatch.Canary
 		case err != nil:
 			return err
 		case res.Code != store.CodeConflict:
-			return ResultError(res)
+			return nodeerr.ResultError(res)
 		}
 		p.Record.Version = res.N
 	}

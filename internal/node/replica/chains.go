@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"cmp"
@@ -14,18 +14,18 @@ import (
 
 // Latest returns the last run of the chain that id belongs to. While the chain is
 // unfinished, id works even after retention has deleted its run.
-func (r *RunService) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (r *RunReader) Latest(ctx context.Context, id store.RunID) (*store.Run, error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return nil, err
 	}
-	return r.latest(id)
+	return r.FindLatest(id)
 }
 
-// latest is like [RunService.Latest], but does not wait for this node to catch up.
-func (r *RunService) latest(id store.RunID) (*store.Run, error) {
+// FindLatest is like [RunReader.Latest], but does not wait for this node to catch up.
+func (r *RunReader) FindLatest(id store.RunID) (*store.Run, error) {
 	for origin := id; ; {
-		if run := r.liveSuccessor(origin); run != nil {
-			return r.load(run)
+		if run := r.LiveSuccessor(origin); run != nil {
+			return r.Load(run)
 		}
 		run, err := r.Find(id)
 		if err != nil || run.Waits().ContinuedAs.IsZero() {
@@ -35,22 +35,22 @@ func (r *RunService) latest(id store.RunID) (*store.Run, error) {
 	}
 }
 
-// Resolve is like [RunService.Get], but if retention has deleted the run, it returns
+// Resolve is like [RunReader.Get], but if retention has deleted the run, it returns
 // the unfinished run of its chain.
-func (r *RunService) Resolve(ctx context.Context, id store.RunID) (*store.Run, error) {
+func (r *RunReader) Resolve(ctx context.Context, id store.RunID) (*store.Run, error) {
 	run, err := r.Get(ctx, id)
 	if errors.Is(err, store.ErrNotFound) {
-		if next := r.liveSuccessor(id); next != nil {
-			return r.load(next)
+		if next := r.LiveSuccessor(id); next != nil {
+			return r.Load(next)
 		}
 	}
 	return run, err
 }
 
-// changeLatest calls change for run id. If that run has finished or is gone, it calls
+// ChangeLatest calls change for run id. If that run has finished or is gone, it calls
 // change for the last run of its chain instead. change must return
 // [store.ErrNotFound] or [store.ErrConflict] for such a run, after a linearizable read.
-func (r *RunService) changeLatest(ctx context.Context, id store.RunID, change func(store.RunID) error) error {
+func (r *RunReader) ChangeLatest(ctx context.Context, id store.RunID, change func(store.RunID) error) error {
 	for {
 		err := change(id)
 		if !errors.Is(err, store.ErrNotFound) && !errors.Is(err, store.ErrConflict) {
@@ -67,7 +67,8 @@ func (r *RunService) changeLatest(ctx context.Context, id store.RunID, change fu
 	}
 }
 
-func (r *RunService) liveSuccessor(id store.RunID) (run *store.Run) {
+// LiveSuccessor returns the unfinished run of the chain that id belongs to, or nil.
+func (r *RunReader) LiveSuccessor(id store.RunID) (run *store.Run) {
 	r.replica.View(func(st *store.State) { run = st.LiveSuccessor(id) })
 	return run
 }

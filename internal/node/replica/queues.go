@@ -1,9 +1,8 @@
-package node
+package replica
 
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -52,17 +51,4 @@ func (r *Replica) DeclareQueues(ctx context.Context, all []store.Queue, app stri
 		}
 	}
 	return nil
-}
-
-// DeleteQueue removes a queue's settings, and keeps its runs and its pause. A queue
-// that nothing else refers to then ceases to exist.
-//
-// Errors: [store.ErrNotFound] if it does not exist.
-func (n *Node) DeleteQueue(ctx context.Context, name string) error {
-	q := &store.Queue{Name: name, Known: slices.Contains(n.cfg.HandlerQueues, name)}
-	err := n.Replica.Call(ctx, store.Command{Kind: store.KindPutQueue, Queue: q, QueuePart: store.QueueDelete})
-	if errors.Is(err, store.ErrNotFound) && n.Replica.HasQueue(name) { // it had runs recently, and has no settings
-		return nil
-	}
-	return err
 }

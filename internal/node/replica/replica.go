@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"context"
@@ -7,27 +7,53 @@ import (
 	"iter"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/format"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/suggest"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
 )
 
+// Config configures a [Replica].
+type Config struct {
+	ID         string // may be empty until [Replica.SetStorage]
+	SingleNode bool
+	App        string // default author in the audit log; may be empty
+	Clock      clock.Clock
+	Lifecycle  Lifecycle
+	Defaults   func(task string) *store.TaskDefaults // of this node's handler, or nil
+}
+
+// A Lifecycle reports the phase of the replica's node.
+type Lifecycle interface {
+	Check() error // nil if the node accepts calls
+	Starting() bool
+}
+
+// Storage persists a node's state and serves its history.
+type Storage interface {
+	cluster.Storage
+	store.RunSource
+	FinalRun(id store.RunID) (*store.Run, store.SegmentKey, error)
+	Runs(ctx context.Context, q *store.Query) iter.Seq2[*store.Run, error]
+	Count(ctx context.Context, q *store.Query, by store.Field, exclude []store.Unflushed) (store.Tally, error)
+	Ticks(schedule uint64, from, to int64, newestFirst bool) iter.Seq2[*store.Tick, error]
+	Versions(schedule uint64) iter.Seq2[*store.ScheduleVersion, error]
+	Events(fromIndex uint64) iter.Seq2[store.PackedEvents, error]
+}
+
 // A Replica is this node's copy of the state, with its Raft log and storage. All
 // components share it.
 type Replica struct {
-	singleNode bool
-	historical bool   // read-only; see [Node.At]
-	app        string // default author in the audit log; may be empty
-	clock      clock.Clock
-	lifecycle  *lifecycle
-	cfg        *Config // the node's
+	cfg        Config
+	historical bool // read-only; see [Replica.Freeze]
 
 	storage Storage
-	waiting waitingAttempts // see [Replica.trackWait]
+	waiting waitingAttempts // see [Replica.TrackWait]
 
 	// id and raft are written only during startup, so only readers that can run
 	// at that time need mu.
@@ -36,20 +62,41 @@ type Replica struct {
 	raft *cluster.Node // nil until the log is open
 }
 
-func (r *Replica) setID(id string) {
+// New returns a replica without storage or a log. The node sets them during startup.
+func New(cfg Config) *Replica { return &Replica{cfg: cfg, id: cfg.ID} }
+
+// SetStorage sets the open storage and the node ID that it belongs to.
+func (r *Replica) SetStorage(id string, storage Storage) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.id = id
+	r.id, r.storage = id, storage
 }
 
-func (r *Replica) setRaft(raft *cluster.Node) {
+// SetRaft sets the open log, or nil if opening it failed.
+func (r *Replica) SetRaft(raft *cluster.Node) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.raft = raft
 }
 
-// identity returns the node's ID and Raft instance. It is safe to call during startup.
-func (r *Replica) identity() (string, *cluster.Node) {
+// Freeze makes an unused replica a read-only view of state; see [cluster.Still].
+func (r *Replica) Freeze(ctx context.Context, setup cluster.Setup, state *store.State) (err error) {
+	r.historical = true
+	r.raft, err = cluster.Still(ctx, setup, state, nodeerr.ErrReadOnly)
+	return err
+}
+
+// Historical reports whether the replica is a read-only view.
+func (r *Replica) Historical() bool { return r.historical }
+
+// Check returns an error unless the node accepts calls.
+func (r *Replica) Check() error { return r.cfg.Lifecycle.Check() }
+
+// Clock returns the node's wall clock.
+func (r *Replica) Clock() clock.Clock { return r.cfg.Clock }
+
+// Identity returns the node's ID and Raft instance. It is safe to call during startup.
+func (r *Replica) Identity() (string, *cluster.Node) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.id, r.raft
@@ -59,7 +106,7 @@ func (r *Replica) identity() (string, *cluster.Node) {
 func (r *Replica) ID() string { return r.id }
 
 // SingleNode reports whether the node runs without a cluster, and so never lags.
-func (r *Replica) SingleNode() bool { return r.singleNode }
+func (r *Replica) SingleNode() bool { return r.cfg.SingleNode }
 
 // Storage returns the history store, which is readable while the node is ready.
 func (r *Replica) Storage() Storage { return r.storage }
@@ -67,17 +114,18 @@ func (r *Replica) Storage() Storage { return r.storage }
 // Raft returns the underlying cluster node.
 func (r *Replica) Raft() *cluster.Node { return r.raft }
 
-// View calls read under the state lock, so it must be quick. Use [Walk] for listings.
+// View calls read under the state lock, so it must be quick. Use [cluster.Walk] for listings.
 func (r *Replica) View(read func(*store.State)) { r.raft.View(read) }
 
-func (r *Replica) meta() (meta store.Meta) {
+// Meta returns the metadata of the state.
+func (r *Replica) Meta() (meta store.Meta) {
 	r.View(func(st *store.State) { meta = st.Meta() })
 	return meta
 }
 
-// checkCaughtUp evaluates cond on the local state. If it is false, which may be due
+// CheckCaughtUp evaluates cond on the local state. If it is false, which may be due
 // to replication lag, it catches up with the leader and evaluates cond again.
-func (r *Replica) checkCaughtUp(ctx context.Context, cond func(*store.State) bool) (ok bool, err error) {
+func (r *Replica) CheckCaughtUp(ctx context.Context, cond func(*store.State) bool) (ok bool, err error) {
 	check := func(st *store.State) { ok = cond(st) }
 	if r.View(check); !ok {
 		if err = r.Read(Linearizable(ctx)); err == nil {
@@ -87,17 +135,11 @@ func (r *Replica) checkCaughtUp(ctx context.Context, cond func(*store.State) boo
 	return ok, err
 }
 
-// Walk iterates over list's results without holding n's state lock for long; see
-// [cluster.Walk].
-func Walk[T any](n *Node, list func(*store.State) iter.Seq[T]) iter.Seq[T] {
-	return cluster.Walk(n.Replica.raft, list)
-}
-
 // Now returns this node's wall time and the cluster's monotonic time, in ns. Before
 // startup, both are the wall time.
 func (r *Replica) Now() (wall, elapsed int64) {
 	if r.raft == nil {
-		now := r.clock.Now().UnixNano()
+		now := r.cfg.Clock.Now().UnixNano()
 		return now, now
 	}
 	return r.raft.Now()
@@ -132,7 +174,7 @@ func (r *Replica) Read(ctx context.Context) error {
 // CheckReadable returns nil if the node accepts calls, or if its startup is waiting
 // for a leader. In the second case, reads see the state last flushed to disk.
 func (r *Replica) CheckReadable() error {
-	if err := r.lifecycle.Check(); err != nil && !r.startingWithoutLeader() {
+	if err := r.Check(); err != nil && !r.startingWithoutLeader() {
 		return err
 	}
 	return nil
@@ -141,8 +183,8 @@ func (r *Replica) CheckReadable() error {
 // startingWithoutLeader reports whether startup has loaded existing data and
 // found, by querying the peers, that there is no leader.
 func (r *Replica) startingWithoutLeader() bool {
-	_, raft := r.identity()
-	if phase, _ := r.lifecycle.status(); phase != starting || raft == nil {
+	_, raft := r.Identity()
+	if !r.cfg.Lifecycle.Starting() || raft == nil {
 		return false
 	}
 	st := raft.Status()
@@ -151,9 +193,9 @@ func (r *Replica) startingWithoutLeader() bool {
 
 // AwaitOwnWrites waits until the state includes every write acknowledged by this node.
 func (r *Replica) AwaitOwnWrites(ctx context.Context) error {
-	endWait := r.trackWait(ctx)
+	endWait := r.TrackWait(ctx)
 	defer endWait()
-	return callError(r.raft.Promised(ctx))
+	return nodeerr.CallError(r.raft.Promised(ctx))
 }
 
 // AwaitAllWrites waits until the state includes every write acknowledged by any node.
@@ -161,16 +203,16 @@ func (r *Replica) AwaitAllWrites(ctx context.Context) error {
 	if r.historical {
 		return ctx.Err()
 	}
-	endWait := r.trackWait(ctx)
+	endWait := r.TrackWait(ctx)
 	defer endWait()
-	return callError(r.raft.Confirmed(ctx))
+	return nodeerr.CallError(r.raft.Confirmed(ctx))
 }
 
 // Propose commits a command and returns its result. The audit log attributes it to
 // ctx's author ([cluster.By]), or else to the application.
 func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, error) {
 	if c.By = r.author(ctx); c.By == nil && c.Kind != store.KindEnqueue && c.Kind != store.KindPutRecord {
-		c.By = &store.Author{Name: r.app}
+		c.By = &store.Author{Name: r.cfg.App}
 	}
 	if err := c.By.Check(); err != nil {
 		return store.Result{}, err
@@ -179,7 +221,7 @@ func (r *Replica) Propose(ctx context.Context, c store.Command) (store.Result, e
 	if err == nil && res.Code == store.OK && c.Kind != store.KindPutRecord {
 		noteCommit(ctx)
 	}
-	return res, callError(err)
+	return res, nodeerr.CallError(err)
 }
 
 // Call is like Propose, but returns only an error, which is nil if c succeeded.
@@ -188,14 +230,15 @@ func (r *Replica) Call(ctx context.Context, c store.Command) error {
 	if err != nil {
 		return err
 	}
-	return r.resultError(res)
+	return r.ResultError(res)
 }
 
-func (r *Replica) resultError(res store.Result) error {
+// ResultError is like [nodeerr.ResultError], but adds a hint for an unknown task.
+func (r *Replica) ResultError(res store.Result) error {
 	if res.Code == store.CodeUnknownTask {
 		return r.unknownTask(res.Text)
 	}
-	return ResultError(res)
+	return nodeerr.ResultError(res)
 }
 
 // CheckTask returns [store.ErrUnknownTask], with a hint, unless some node has
@@ -242,7 +285,8 @@ func (r *Replica) Members() []cluster.Member {
 	return r.raft.Members()
 }
 
-func (r *Replica) otherNodes() (ids []string) {
+// OtherNodes returns the IDs of the other members.
+func (r *Replica) OtherNodes() (ids []string) {
 	for _, m := range r.raft.Members() {
 		if m.ID != r.id {
 			ids = append(ids, m.ID)
@@ -253,14 +297,14 @@ func (r *Replica) otherNodes() (ids []string) {
 
 // Remove permanently removes a node from the cluster. Errors: [store.ErrNotFound].
 func (r *Replica) Remove(ctx context.Context, id string) error {
-	if err := r.lifecycle.Check(); err != nil {
+	if err := r.Check(); err != nil {
 		return err
 	}
 	if r.historical {
-		return errReadOnly
+		return nodeerr.ErrReadOnly
 	}
 	if cluster.AuthorOf(ctx) == nil {
-		ctx = cluster.By(ctx, &store.Author{Name: r.app})
+		ctx = cluster.By(ctx, &store.Author{Name: r.cfg.App})
 	}
 	err := r.raft.Remove(ctx, id)
 	if errors.Is(err, cluster.ErrNotMember) { // the answer may have come from a deposed leader
@@ -272,7 +316,7 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 	if errors.Is(err, cluster.ErrNotMember) {
 		return store.ErrNotFound
 	}
-	return callError(err)
+	return nodeerr.CallError(err)
 }
 
 // Report commits the results of a worker session's attempts. late[i] is true if
@@ -281,11 +325,11 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 func (r *Replica) Report(ctx context.Context, session uint64, reports []store.Report) (late []bool, err error) {
 	complete := &store.Complete{Session: session, Reports: reports}
 	if err := r.gateTypedErrors(ctx, complete); err != nil {
-		return nil, callError(err)
+		return nil, nodeerr.CallError(err)
 	}
 	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindComplete, Complete: complete})
 	if err != nil || res.Each == nil {
-		return nil, callError(err)
+		return nil, nodeerr.CallError(err)
 	}
 	late = make([]bool, len(reports))
 	for i, code := range res.Each {
@@ -317,7 +361,7 @@ func (r *Replica) gateTypedErrors(ctx context.Context, c *store.Complete) error 
 func (r *Replica) Checkpoint(ctx context.Context, c store.Checkpoint) error {
 	res, err := r.raft.Call(ctx, store.Command{Kind: store.KindCheckpoint, Checkpoint: &c})
 	if err != nil {
-		return callError(err)
+		return nodeerr.CallError(err)
 	}
 	if res.Code != store.OK {
 		return worker.ErrLeaseLost
@@ -332,7 +376,38 @@ func (r *Replica) AtLevel(level uint16) bool { return r.raft.AtLevel(level) }
 // RequireLevel returns a *store.LevelError naming the feature unless the given data
 // format version is active in the cluster.
 func (r *Replica) RequireLevel(ctx context.Context, level uint16, feature string) error {
-	endWait := r.trackWait(ctx)
+	endWait := r.TrackWait(ctx)
 	defer endWait()
-	return callError(r.raft.RequireLevel(ctx, level, feature))
+	return nodeerr.CallError(r.raft.RequireLevel(ctx, level, feature))
+}
+
+func (r *Replica) historicalMembers() (list []cluster.Member) {
+	for _, m := range r.Meta().Nodes {
+		list = append(list, cluster.Member{ID: m.ID, Address: m.Address, Voter: !m.Observer, Observer: m.Observer, Contact: -1})
+	}
+	if len(list) == 0 {
+		list = []cluster.Member{{ID: r.id, Voter: true, Leader: true}}
+	}
+	return list
+}
+
+// AppendItems commits stream items for a worker session; see [worker.Config].Append.
+func (r *Replica) AppendItems(ctx context.Context, session uint64, appends []store.Append) ([]store.Code, error) {
+	if len(appends) == 0 {
+		return nil, r.RequireLevel(ctx, format.Streams.Level(), "appending to a stream")
+	}
+	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Session: session, Appends: appends}})
+	return res.Each, nodeerr.CallError(err)
+}
+
+// AwaitStored waits until Storage has reached a log index.
+func (r *Replica) AwaitStored(ctx context.Context, index uint64) error {
+	for {
+		if err := r.raft.Flush(ctx); err != nil || r.raft.Status().Flushed >= index {
+			return err
+		}
+		if !clock.Sleep(ctx, 50*time.Millisecond) {
+			return ctx.Err()
+		}
+	}
 }

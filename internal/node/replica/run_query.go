@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"context"
@@ -55,7 +55,7 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 		return nil, err
 	}
 	for _, c := range unflushed {
-		r, err := matchRun(n.LoadPayloads, c.Run, q, false)
+		r, err := MatchRun(n.LoadPayloads, c.Run, q, false)
 		if err != nil {
 			return nil, err
 		}
@@ -67,7 +67,7 @@ func countRuns(ctx context.Context, n *cluster.Node, s Storage, q *store.Query, 
 }
 
 func yieldIfMatch(n *cluster.Node, r *store.Run, q *store.Query, yield func(*store.Run, error) bool) bool {
-	r, err := matchRun(n.LoadPayloads, r, q, true)
+	r, err := MatchRun(n.LoadPayloads, r, q, true)
 	return r == nil && err == nil || yield(r, err)
 }
 
@@ -89,6 +89,11 @@ type staleReadContextKey struct{}
 // they may miss recent changes.
 func Relaxed(ctx context.Context) context.Context {
 	return context.WithValue(ctx, staleReadContextKey{}, true)
+}
+
+// HasDefaultConsistency reports whether ctx is neither [Relaxed] nor [Linearizable].
+func HasDefaultConsistency(ctx context.Context) bool {
+	return ctx.Value(staleReadContextKey{}) == nil && ctx.Value(linearizableReadContextKey{}) == nil
 }
 
 // runsToMerge returns the runs whose latest changes are not on disk yet, newest ID

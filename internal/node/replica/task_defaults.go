@@ -1,16 +1,14 @@
-package node
+package replica
 
 import (
 	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"time"
 
-	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/format"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -19,7 +17,7 @@ import (
 // nil if there are none or the node has not started. They are the ones registered with the
 // cluster. Until it can store them, they are those of this node's handler.
 func (r *Replica) TaskDefaults(task string) *store.TaskDefaults {
-	if _, raft := r.identity(); raft == nil {
+	if _, raft := r.Identity(); raft == nil {
 		return nil
 	}
 	d, _ := r.lookUpDefaults(task)
@@ -30,7 +28,7 @@ func (r *Replica) TaskDefaults(task string) *store.TaskDefaults {
 // the task is unknown, since its first worker may have just connected to another node.
 // It fails unless the node accepts calls.
 func (r *Replica) CurrentTaskDefaults(ctx context.Context, task string) (*store.TaskDefaults, error) {
-	if err := r.lifecycle.Check(); err != nil {
+	if err := r.Check(); err != nil {
 		return nil, err
 	}
 	return r.currentDefaults(ctx, task)
@@ -38,7 +36,7 @@ func (r *Replica) CurrentTaskDefaults(ctx context.Context, task string) (*store.
 
 func (r *Replica) currentDefaults(ctx context.Context, task string) (*store.TaskDefaults, error) {
 	d, known := r.lookUpDefaults(task)
-	if known || r.singleNode {
+	if known || r.cfg.SingleNode {
 		return d, nil
 	}
 	if err := r.AwaitAllWrites(ctx); err != nil {
@@ -55,15 +53,15 @@ func (r *Replica) lookUpDefaults(task string) (d *store.TaskDefaults, known bool
 		known = d != nil || st.KnownTask(task)
 	})
 	if d == nil {
-		d = r.cfg.Defaults[task]
+		d = r.cfg.Defaults(task)
 	}
 	return d, known
 }
 
 // ApplyDefaults completes the runs in e that name their task without its definition.
 // It has no effect on the others, or if it is repeated.
-func (r *RunService) ApplyDefaults(ctx context.Context, e *store.Enqueue) error {
-	b := defaultsApplier{replica: r.replica, specs: slices.Clip(e.Specs)}
+func (r *Replica) ApplyDefaults(ctx context.Context, e *store.Enqueue) error {
+	b := defaultsApplier{replica: r, specs: slices.Clip(e.Specs)}
 	for i := range e.Runs {
 		n := &e.Runs[i]
 		if n.ByName == 0 {
@@ -81,15 +79,15 @@ func (r *RunService) ApplyDefaults(ctx context.Context, e *store.Enqueue) error 
 	return nil
 }
 
-// withDefaults is like [RunService.ApplyDefaults] for workflow steps. It returns a copy
+// WithStepDefaults is like [Replica.ApplyDefaults] for workflow steps. It returns a copy
 // if any step names its task, since the workflow may send add again.
-func (s workflowStepStore) withDefaults(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
+func (r *Replica) WithStepDefaults(ctx context.Context, add *store.AddSteps) (*store.AddSteps, error) {
 	if !slices.ContainsFunc(add.Steps, func(n store.NewStep) bool { return n.Run.ByName != 0 }) {
 		return add, nil
 	}
 	add = new(*add)
 	add.Steps = slices.Clone(add.Steps)
-	b := defaultsApplier{replica: s.replica, specs: slices.Clip(add.Specs)}
+	b := defaultsApplier{replica: r, specs: slices.Clip(add.Specs)}
 	for i := range add.Steps {
 		n := &add.Steps[i]
 		if n.Run.ByName != 0 && n.Step.Kind == store.StepTask {
@@ -178,21 +176,8 @@ func (b *defaultsApplier) complete(ctx context.Context, q specRequest) (c comple
 	return c, nil
 }
 
-// SetDefaults returns the command that registers the defaults of c's handlers, or nil if
-// there are none.
-func (c *Config) SetDefaults() *store.SetDefaults {
-	if len(c.Defaults) == 0 {
-		return nil
-	}
-	set := &store.SetDefaults{Started: true}
-	for _, task := range slices.Sorted(maps.Keys(c.Defaults)) {
-		set.Tasks = append(set.Tasks, *c.Defaults[task])
-	}
-	return set
-}
-
-// canStoreDefaults reports whether every node can store task defaults.
-func (r *Replica) canStoreDefaults(ctx context.Context) (bool, error) {
+// CanStoreDefaults reports whether every node can store task defaults.
+func (r *Replica) CanStoreDefaults(ctx context.Context) (bool, error) {
 	err := r.RequireLevel(ctx, format.TaskDefaults.Level(), "")
 	if errors.Is(err, store.ErrFormatLevel) {
 		return false, nil
@@ -206,39 +191,7 @@ func (r *Replica) canStoreDefaults(ctx context.Context) (bool, error) {
 func (r *Replica) SetDefaults(ctx context.Context, c *store.SetDefaults) error {
 	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindSetDefaults, Defaults: c})
 	if err != nil {
-		return callError(err)
+		return nodeerr.CallError(err)
 	}
-	return ResultError(res)
-}
-
-// upgradePollInterval is how often a node checks whether it can register its defaults.
-const upgradePollInterval = 5 * time.Second
-
-// registerDefaults registers the task defaults that the node's session was opened
-// without. A single node reaches its format level with its first write. A cluster may
-// take until its last node is upgraded, so that case continues in the background.
-func (n *Node) registerDefaults(ctx context.Context) error {
-	set := n.worker.unregistered
-	if set == nil {
-		return nil
-	}
-	set.Session = n.worker.session
-	if format.TaskDefaults.Open(n.Replica) {
-		return n.Replica.SetDefaults(ctx, set)
-	}
-	if n.Replica.singleNode {
-		return nil // it is held at an older level
-	}
-
-	n.Go(func(ctx context.Context) {
-		for clock.Sleep(ctx, upgradePollInterval) {
-			if !format.TaskDefaults.Open(n.Replica) {
-				continue
-			}
-			if err := n.Replica.SetDefaults(ctx, set); err == nil || errors.Is(err, store.ErrNotFound) {
-				return
-			}
-		}
-	})
-	return nil
+	return nodeerr.ResultError(res)
 }

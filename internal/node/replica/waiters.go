@@ -1,11 +1,15 @@
-package node
+package replica
 
 import (
+	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -137,5 +141,30 @@ func (w *Waiters) Close() {
 			w.removeLocked(waiter)
 			close(waiter.C)
 		}
+	}
+}
+
+var errAwaitTimeout = errors.New("timed out waiting for the run")
+
+// Receive waits for a wakeup of waiter. It fails if the node stops or halts, ctx is done,
+// or stop, which may be nil, delivers a value.
+func (r *Replica) Receive(ctx context.Context, waiter *Waiter, stop <-chan time.Time) (*store.Run, error) {
+	endWait := r.TrackWait(ctx)
+	defer endWait()
+	select {
+	case run, open := <-waiter.C:
+		if !open && r.historical {
+			return nil, nodeerr.ErrReadOnly
+		}
+		if !open {
+			return nil, nodeerr.ErrShutDown
+		}
+		return run, nil
+	case <-r.raft.Parked(): // no more entries will be applied
+		return nil, r.raft.Status().Parked
+	case <-stop:
+		return nil, errAwaitTimeout
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
 	}
 }

@@ -1,4 +1,4 @@
-package node
+package replica
 
 import (
 	"context"
@@ -19,10 +19,10 @@ type caughtUpContextKey struct{}
 // a command can be built from it. Use the returned context for the rest of the operation:
 // nested calls then wait only for this node's own writes.
 func (r *Replica) CatchUp(ctx context.Context) (context.Context, error) {
-	if err := r.lifecycle.Check(); err != nil {
+	if err := r.Check(); err != nil {
 		return ctx, err
 	}
-	if r.singleNode || ctx.Value(caughtUpContextKey{}) == r {
+	if r.cfg.SingleNode || ctx.Value(caughtUpContextKey{}) == r {
 		return ctx, r.AwaitOwnWrites(ctx)
 	}
 	if err := r.AwaitAllWrites(ctx); err != nil {

@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/disk"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -32,40 +33,40 @@ func (c *Config) backupSources() (sources []backup.RestoreSource) {
 	return sources
 }
 
-// beforeBootstrap runs when the node is about to create a new cluster. It
+// AutoRestore runs when the node is about to create a new cluster. It
 // restores the latest backup instead, if there is one.
-func (n *Node) beforeBootstrap(ctx context.Context, log cluster.LogStore) error {
-	if err := n.awaitQuietBackups(ctx); err != nil {
+func (s *Service) AutoRestore(ctx context.Context, log cluster.LogStore) error {
+	if err := s.awaitQuietBackups(ctx); err != nil {
 		return err
 	}
-	source, err := n.newestBackups(ctx)
+	source, err := s.newestBackups(ctx)
 	if err != nil {
 		return err
 	}
 	if source == nil { // expected on the first start, but also the result of a mistyped location
-		n.log.Warn("found no backup to restore; starting empty")
+		s.log.Warn("found no backup to restore; starting empty")
 		return nil
 	}
 
-	n.lifecycle.setStep(message.RestoringBackup)
-	if err := n.restoreInPlace(ctx, source, log); err != nil {
+	s.lifecycle.SetStep(message.RestoringBackup)
+	if err := s.restoreInPlace(ctx, source, log); err != nil {
 		return autoRestoreError(source, err)
 	}
 	return nil
 }
 
 func autoRestoreError(source backup.RestoreSource, err error) error {
-	return WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
+	return nodeerr.WithRemedy(fmt.Errorf("automatic restore from %s: %w", source, err), source.String())
 }
 
 // awaitQuietBackups waits until no running cluster writes the backups. One does during a
 // rolling deployment, or if this node was given another's location by mistake. Restoring
 // then would execute runs twice and lose that cluster's last writes.
-func (n *Node) awaitQuietBackups(ctx context.Context) error {
-	n.lifecycle.setStep(message.AwaitingQuietBackups)
-	for _, source := range n.cfg.backupSources() {
+func (s *Service) awaitQuietBackups(ctx context.Context) error {
+	s.lifecycle.SetStep(message.AwaitingQuietBackups)
+	for _, source := range s.cfg.backupSources() {
 		for logged := false; ; logged = true {
-			active, err := backup.ActiveTimeline(ctx, source, n.cfg.Clock, func(*backup.RestoreTimeline) bool { return true })
+			active, err := backup.ActiveTimeline(ctx, source, s.cfg.Clock, func(*backup.RestoreTimeline) bool { return true })
 			if err != nil {
 				return autoRestoreError(source, err)
 			}
@@ -73,7 +74,7 @@ func (n *Node) awaitQuietBackups(ctx context.Context) error {
 				break
 			}
 			if !logged {
-				n.log.Warn("another instance is still writing backups; waiting for it to stop", keyLocation, source.String())
+				s.log.Warn("another instance is still writing backups; waiting for it to stop", keyLocation, source.String())
 			}
 		}
 	}
@@ -83,9 +84,9 @@ func (n *Node) awaitQuietBackups(ctx context.Context) error {
 // newestBackups returns the location whose backups include those of the other, or nil
 // if both are empty. Errors: [store.ErrInvalid] if neither does; [store.ErrConflict] if
 // they end with a handover.
-func (n *Node) newestBackups(ctx context.Context) (newest backup.RestoreSource, err error) {
+func (s *Service) newestBackups(ctx context.Context) (newest backup.RestoreSource, err error) {
 	var best *backup.RestoreTimeline
-	for _, source := range n.cfg.backupSources() {
+	for _, source := range s.cfg.backupSources() {
 		histories, err := source.Histories(ctx)
 		if err != nil {
 			return nil, autoRestoreError(source, err)
@@ -109,24 +110,24 @@ func (n *Node) newestBackups(ctx context.Context) (newest backup.RestoreSource, 
 }
 
 // restoreInPlace restores a backup into the node's open, empty storage and log.
-func (n *Node) restoreInPlace(ctx context.Context, source backup.RestoreSource, log cluster.LogStore) error {
+func (s *Service) restoreInPlace(ctx context.Context, source backup.RestoreSource, log cluster.LogStore) error {
 	plan, err := source.Open(ctx, "", time.Time{})
 	if err != nil {
 		return err
 	}
-	marker := filepath.Join(n.cfg.Dir, restoringFile)
+	marker := filepath.Join(s.cfg.Dir, restoringFile)
 	if err := disk.WriteFile(marker, strings.NewReader(autoRestoreMarker)); err != nil {
 		return errors.Join(err, plan.Snapshot.Close())
 	}
-	if err := RestoreInto(ctx, n.Replica.storage, log, plan, n.Replica.id); err != nil {
+	if err := RestoreInto(ctx, s.replica.Storage(), log, plan, s.replica.ID()); err != nil {
 		return err
 	}
 
-	n.log.Warn("data directory was empty; restored the latest backup", keyLocation, source.String())
+	s.log.Warn("data directory was empty; restored the latest backup", keyLocation, source.String())
 	for _, warning := range plan.Warnings {
-		n.log.Error("restored backup is incomplete", keyReason, warning)
+		s.log.Error("restored backup is incomplete", keyReason, warning)
 	}
-	return errors.Join(os.Remove(marker), disk.SyncDir(n.cfg.Dir))
+	return errors.Join(os.Remove(marker), disk.SyncDir(s.cfg.Dir))
 }
 
 // checkUnfinishedRestore rejects a partly restored data directory. If the restore
@@ -140,7 +141,7 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config, log *slog.Logger) 
 	// Another process may be restoring, or may finish while this one waits.
 	db, err := openDatabase(ctx, cfg, log)
 	if err != nil {
-		return StorageError(err)
+		return nodeerr.StorageError(err)
 	}
 	if _, err := os.Lstat(marker); err != nil {
 		return db.Close()
@@ -155,18 +156,52 @@ func checkUnfinishedRestore(ctx context.Context, cfg *Config, log *slog.Logger) 
 // warnOfIgnoredBackups warns if the cluster started empty although this node's
 // backup directory holds another cluster's backups, which usually means that
 // disks were lost. Every new node checks, because the directories may differ.
-func (n *Node) warnOfIgnoredBackups(ctx context.Context) {
-	meta := n.Replica.meta()
+func (s *Service) warnOfIgnoredBackups(ctx context.Context, report func(health.Problem)) {
+	meta := s.replica.Meta()
 	if meta.Origin != nil { // it was restored
 		return
 	}
 
-	histories, _ := backup.DirSource{Dir: n.cfg.Backups.Dir}.Histories(ctx) // the backup service reports I/O errors
+	histories, _ := backup.DirSource{Dir: s.cfg.Backups.Dir}.Histories(ctx) // the backup service reports I/O errors
 	for _, h := range histories {
 		if h.Current && !h.To.IsZero() && !strings.HasPrefix(meta.Cluster, h.ID) {
-			problem := health.BackupsIgnored.New(h.ID, n.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
-			n.log.Error("node started with an empty data directory although backups exist", keyReason, problem.Reason)
-			n.AddHealthCheck(func() []health.Problem { return []health.Problem{problem} })
+			problem := health.BackupsIgnored.New(h.ID, s.cfg.Backups.Dir, h.ID, h.To.Format(time.RFC3339))
+			s.log.Error("node started with an empty data directory although backups exist", keyReason, problem.Reason)
+			report(problem)
 		}
 	}
+}
+
+// DescribeHandover explains why a timeline that ends with a handover must not be used.
+func DescribeHandover(source backup.RestoreSource, h *backup.RestoreTimeline) string {
+	return fmt.Sprintf("backup history %s in %s ends with a handover to another node, and a second cluster would execute its runs again", h.ID, source)
+}
+
+// rejoinRemedy is the advice for a node that would duplicate the cluster that it left.
+const rejoinRemedy = "set Join to a current member, or give this node another backup location to create a separate cluster"
+
+// successorCheckTimeout allows for listing the backups and watching their heartbeats.
+const successorCheckTimeout = 30 * time.Second
+
+// CheckNoSuccessor keeps a node without data from creating a cluster if its backups show
+// that the previous one continues on another node. Both would fire the same schedules.
+// An unreadable location does not prevent the start. Errors: [store.ErrConflict].
+func (s *Service) CheckNoSuccessor(ctx context.Context, _ cluster.LogStore) error {
+	ctx, cancel := context.WithTimeout(ctx, successorCheckTimeout)
+	defer cancel()
+	for _, source := range s.cfg.backupSources() {
+		histories, _ := source.Histories(ctx) // backing up reports the error
+		for _, h := range histories {
+			if h.Current && slices.ContainsFunc(h.Heartbeats, func(b backup.Heartbeat) bool { return b.HandedOver }) {
+				return fmt.Errorf("cluster %s, whose backups are in %s, was handed over to another node; %s: %w", h.Cluster, source, rejoinRemedy, store.ErrConflict)
+			}
+		}
+		if len(histories) == 0 {
+			continue
+		}
+		if h, _ := backup.ActiveTimeline(ctx, source, s.cfg.Clock, func(*backup.RestoreTimeline) bool { return true }); h != nil {
+			return fmt.Errorf("cluster %s is running on another node, and writing backups to %s; %s: %w", h.Cluster, source, rejoinRemedy, store.ErrConflict)
+		}
+	}
+	return nil
 }

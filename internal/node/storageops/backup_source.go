@@ -1,15 +1,15 @@
-package node
+package storageops
 
 import (
 	"context"
 	"io"
-	"log/slog"
 	"sync"
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/backup"
-	"github.com/escapement-go/scheduler/internal/backup/parts"
 	"github.com/escapement-go/scheduler/internal/chansync"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -17,9 +17,8 @@ import (
 // backupSource implements [backup.ReplicaToBackUp] and tracks the backups in progress,
 // so that shutdown can cancel and wait for them.
 type backupSource struct {
-	replica   *Replica
-	lifecycle *lifecycle
-	log       *slog.Logger
+	replica   *replica.Replica
+	lifecycle Lifecycle
 	onDisk    bool
 
 	runCtx  context.Context //nolint:containedctx // canceled at shutdown; set before the node is ready
@@ -28,29 +27,29 @@ type backupSource struct {
 	startedEmpty bool // the data directory held no data at startup
 }
 
-func (s *backupSource) ID() string                { return s.replica.id }
-func (s *backupSource) Log() backup.RaftLogReader { return s.replica.raft }
+func (s *backupSource) ID() string                { return s.replica.ID() }
+func (s *backupSource) Log() backup.RaftLogReader { return s.replica.Raft() }
 
-func (s *backupSource) ClusterID() string { return s.replica.meta().Cluster }
+func (s *backupSource) ClusterID() string { return s.replica.Meta().Cluster }
 
 func (s *backupSource) VerifySnapshot(path string) error {
 	if !s.onDisk { // simulated storage has its own format
 		return nil
 	}
-	return StorageError(boltstore.CheckCopy(path))
+	return nodeerr.StorageError(boltstore.CheckCopy(path))
 }
 
 // Backup writes a consistent snapshot of every write acknowledged by this node or,
-// if ctx is [Linearizable], by any node.
-func (n *Node) Backup(ctx context.Context, w io.Writer) error {
-	if err := n.Replica.Read(ctx); err != nil {
+// if ctx is [replica.Linearizable], by any node.
+func (s *Service) Backup(ctx context.Context, w io.Writer) error {
+	if err := s.replica.Read(ctx); err != nil {
 		return err
 	}
-	write := n.snapshots.WriteSnapshot
-	if phase, _ := n.lifecycle.status(); phase == starting { // waiting for a quorum
-		write = n.Replica.WriteSnapshot
+	write := s.snapshots.WriteSnapshot
+	if s.lifecycle.Starting() { // waiting for a quorum
+		write = s.replica.WriteSnapshot
 	}
-	return n.cfg.BackupKeys.Write(w, func(w io.Writer) error {
+	return s.cfg.BackupKeys.Write(w, func(w io.Writer) error {
 		_, err := write(ctx, w)
 		return err
 	})
@@ -58,50 +57,23 @@ func (n *Node) Backup(ctx context.Context, w io.Writer) error {
 
 // WriteSnapshot writes a snapshot to w and returns its log position. Shutdown cancels it.
 func (s *backupSource) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta, err error) {
-	if !s.lifecycle.tryAdd(&s.writing) {
-		return at, errShutDown
+	if !s.lifecycle.TryAdd(&s.writing) {
+		return at, nodeerr.ErrShutDown
 	}
 	defer s.writing.Done()
 
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stop := context.AfterFunc(s.runCtx, func() { cancel(errShutDown) }) //nolint:contextcheck // merges two contexts
+	stop := context.AfterFunc(s.runCtx, func() { cancel(nodeerr.ErrShutDown) }) //nolint:contextcheck // merges two contexts
 	defer stop()
 	return s.replica.WriteSnapshot(ctx, w)
 }
 
-// WriteSnapshot writes a snapshot of the applied state to w and returns its log position.
-func (r *Replica) WriteSnapshot(ctx context.Context, w io.Writer) (at store.Meta, err error) {
-	if err := r.raft.Flush(ctx); err != nil {
-		return at, callError(err)
-	}
-
-	var cancelable io.Writer = writerFunc(func(b []byte) (int, error) {
-		if ctx.Err() != nil {
-			return 0, context.Cause(ctx)
-		}
-		return w.Write(b)
-	})
-	if _, incremental := w.(parts.Writer); incremental { // it observes the cancellation itself
-		cancelable = w
-	}
-	if at, _, err = r.storage.Backup(cancelable); r.raft.Repair(ctx, err) { // Backup verifies before it writes
-		at, _, err = r.storage.Backup(cancelable)
-	}
-	if ctx.Err() != nil {
-		err = context.Cause(ctx)
-	}
-	return at, WithRemedy(StorageError(err), "")
-}
-
-type writerFunc func(b []byte) (int, error)
-
-func (w writerFunc) Write(b []byte) (int, error) { return w(b) }
-
-func (s *backupSource) awaitWriters() {
+// AwaitBackups waits briefly for the backups in progress, which shutdown has canceled.
+func (s *Service) AwaitBackups() {
 	written := make(chan struct{})
 	go func() { // outlives the call only if a writer hangs
-		s.writing.Wait()
+		s.snapshots.writing.Wait()
 		close(written)
 	}()
 	if !chansync.Wait(written, time.Second) {

@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"cmp"
@@ -15,6 +15,9 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/disk"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -28,7 +31,7 @@ const (
 	BoltLogFile   = "raft.db"          // replaces SegmentLogDir
 	ScratchDir    = "recovery-scratch" // exists during a recovery
 	IDFile        = "node-id"
-	journalFile   = "starts"  // see StartedAttemptJournal
+	JournalFile   = "starts"  // see node.StartedAttemptJournal
 	RunLogsFile   = "logs.db" // run logs; created lazily
 
 	// restoringFile exists during a restore. It keeps a partly restored directory
@@ -36,21 +39,13 @@ const (
 	restoringFile = "restoring"
 )
 
-// A dataDir is an opened data directory, or its in-memory equivalent.
-type dataDir struct {
-	id      string // node ID
-	storage Storage
-	journal *StartedAttemptJournal // nil in memory and on systems without a boot ID
-	prior   *PreviousProcessAttempts
-}
-
 // Disk returns the data directory's used and free bytes, or 0 where unknown. It
 // blocks on disk I/O.
-func (n *Node) Disk() (used, free int64) {
-	if n.cfg.Dir == "" {
+func (s *Service) Disk() (used, free int64) {
+	if s.cfg.Dir == "" {
 		return 0, 0
 	}
-	_ = filepath.WalkDir(n.cfg.Dir, func(_ string, f fs.DirEntry, err error) error {
+	_ = filepath.WalkDir(s.cfg.Dir, func(_ string, f fs.DirEntry, err error) error {
 		if err != nil || f.IsDir() {
 			return nil //nolint:nilerr // files may be deleted concurrently
 		}
@@ -59,62 +54,66 @@ func (n *Node) Disk() (used, free int64) {
 		}
 		return nil
 	})
-	if free = boltstore.Free(n.cfg.Dir); free >= 1<<60 {
+	if free = boltstore.Free(s.cfg.Dir); free >= 1<<60 {
 		free = 0 // not reported on this platform
 	}
 	return used, free
 }
 
-func (c *Config) logsPath() string {
-	if c.Dir == "" {
-		return ""
+// Open opens the data directory, or its in-memory equivalent, and resolves the node ID.
+// Once a directory is locked, it calls opened. On success, the replica owns the storage.
+//
+// Errors: [nodeerr.ErrInUse], [nodeerr.ErrCorrupt], [nodeerr.ErrNewer]; [store.ErrInvalid]
+// if the directory belongs to another node.
+func (s *Service) Open(ctx context.Context, opened func() error) error {
+	id, db, err := openDataDir(ctx, &s.cfg, s.log, opened)
+	if err != nil {
+		return withOwnerHint(err, s.cfg.Dir)
 	}
-	return filepath.Join(c.Dir, RunLogsFile)
+	if s.cfg.Offsite != nil {
+		s.cfg.Offsite.UseKeys(s.cfg.BackupKeys)
+	}
+	if err := s.cfg.recordBackupLocations(); err != nil {
+		s.log.Warn("failed to record the backup locations in the data directory", keyError, err)
+	}
+	s.replica.SetStorage(id, db)
+	s.snapshots.startedEmpty = db.Configuration() == nil
+	return nil
 }
 
-// openDataDir opens the data directory and resolves the node ID. Errors:
-// [ErrInUse], [ErrCorrupt], [ErrNewer]; [store.ErrInvalid] if it belongs to another node.
-func openDataDir(ctx context.Context, cfg *Config, log *slog.Logger) (*dataDir, error) {
+func openDataDir(ctx context.Context, cfg *Config, log *slog.Logger, opened func() error) (id string, _ replica.Storage, _ error) {
 	if cfg.Dir == "" {
-		return openMemory(cfg)
+		if id = cmp.Or(cfg.ID, newNodeID()); cfg.Storage == nil {
+			return id, memstore.New(memstore.Options{}), nil
+		}
+		db, err := cfg.Storage()
+		return id, db, err
 	}
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("data directory: %w", err)
+		return "", nil, fmt.Errorf("data directory: %w", err)
 	}
 	if err := checkUnfinishedRestore(ctx, cfg, log); err != nil {
-		return nil, err
+		return "", nil, err
 	}
 
 	db, err := openDatabase(ctx, cfg, log)
 	if err != nil {
-		return nil, StorageError(err)
+		return "", nil, nodeerr.StorageError(err)
 	}
-	f := &dataDir{storage: db}
-	if f.id, err = resolveNodeID(cfg, db.Configuration() != nil); err == nil {
-		f.journal, f.prior, err = OpenAttemptJournal(filepath.Join(cfg.Dir, journalFile))
+	if id, err = resolveNodeID(cfg, db.Configuration() != nil); err == nil {
+		err = opened()
 	}
 	if err != nil {
-		return nil, errors.Join(err, db.Close())
+		return "", nil, errors.Join(err, db.Close())
 	}
-	return f, nil
-}
-
-func openMemory(cfg *Config) (f *dataDir, err error) {
-	f = &dataDir{id: cmp.Or(cfg.ID, newNodeID())}
-	if cfg.Storage == nil {
-		f.storage = memstore.New(memstore.Options{})
-		return f, nil
-	}
-	f.storage, err = cfg.Storage()
-	return f, err
+	return id, db, nil
 }
 
 // openDatabase opens the database. It waits for the lock for as long as a previous
-// process with the same settings can take to shut down. Errors: [ErrInUse], which also
+// process with the same settings can take to shut down. Errors: [nodeerr.ErrInUse], which also
 // wraps ctx's error if that ended the wait.
 func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstore.Store, error) {
-	limit := cfg.longestShutdown()
-	waitCtx, cancel := context.WithTimeout(ctx, limit)
+	waitCtx, cancel := context.WithTimeout(ctx, cfg.LockTimeout)
 	defer cancel()
 	for first := true; ; first = false {
 		db, err := boltstore.Open(cfg.Dir, boltstore.Options{DeferChecks: true})
@@ -122,14 +121,14 @@ func openDatabase(ctx context.Context, cfg *Config, log *slog.Logger) (*boltstor
 			return db, err
 		}
 		if first {
-			log.Warn("waiting for the data directory to be unlocked", keyLocation, cfg.Dir, keyHolder, boltstore.Owner(cfg.Dir), keyWithin, limit)
+			log.Warn("waiting for the data directory to be unlocked", keyLocation, cfg.Dir, keyHolder, boltstore.Owner(cfg.Dir), keyWithin, cfg.LockTimeout)
 		}
 		if !clock.Sleep(waitCtx, 50*time.Millisecond) {
 			break
 		}
 	}
 
-	err := fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", ErrInUse, boltstore.Owner(cfg.Dir), cfg.Dir)
+	err := fmt.Errorf("%w: %s has locked %s; stop it first or use another directory", nodeerr.ErrInUse, boltstore.Owner(cfg.Dir), cfg.Dir)
 	if ctx.Err() != nil {
 		err = fmt.Errorf("%w: %w", ctx.Err(), err)
 	}
@@ -153,7 +152,7 @@ func resolveNodeID(cfg *Config, hasData bool) (string, error) {
 	}
 
 	if cfg.ID == "" && hasData {
-		return "", fmt.Errorf("%w: file %s is missing", ErrCorrupt, path)
+		return "", fmt.Errorf("%w: file %s is missing", nodeerr.ErrCorrupt, path)
 	}
 	id := cmp.Or(cfg.ID, newNodeID())
 	if err := writeNodeID(path, id); err != nil {
@@ -173,4 +172,14 @@ func writeNodeID(path, id string) error {
 		return err
 	}
 	return os.Rename(path+".new", path)
+}
+
+// withOwnerHint explains a permission error in a data directory that another user owns,
+// as after running a restore as root.
+func withOwnerHint(err error, dir string) error {
+	owner, known := disk.Owner(dir)
+	if !errors.Is(err, fs.ErrPermission) || !known || owner == os.Geteuid() {
+		return err
+	}
+	return &nodeerr.ErrorWithHint{Err: err, Remedy: fmt.Sprintf("the data directory belongs to user %d, but this process runs as user %d; run `chown -R %[2]d %s`", owner, os.Geteuid(), nodeerr.ShellQuote(dir))}
 }

@@ -1,41 +1,43 @@
-package node
+package storageops
 
 import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/escapement-go/scheduler/internal/health"
-	"github.com/escapement-go/scheduler/internal/message"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// A diskMonitor compares the available disk space with the reserve that pending
+// A DiskMonitor compares the available disk space with the reserve that pending
 // runs need to finish. It caches the result, so that a hung disk blocks neither
 // admission nor health checks.
-type diskMonitor struct {
-	fixedReserve *int64 // in bytes; nil means drainReserve
+type DiskMonitor struct {
+	FixedReserve *int64 // in bytes; nil means drainReserve
 
 	measuring sync.Mutex
 	latest    atomic.Pointer[boltstore.Space] // nil if unknown
 	unflushed atomic.Int64                    // approximate bytes of accepted inputs that latest omits
 }
 
-// measure refreshes the cached disk usage, unless a refresh is in progress.
-func (d *diskMonitor) measure(r *Replica) {
-	db, onDisk := r.storage.(*boltstore.Store)
+// Measure refreshes the cached disk usage, unless a refresh is in progress.
+func (d *DiskMonitor) Measure(r *replica.Replica) {
+	db, onDisk := r.Storage().(*boltstore.Store)
 	if !onDisk || !d.measuring.TryLock() {
 		return
 	}
 	defer d.measuring.Unlock()
 	space := db.Space()
 	r.View(func(st *store.State) { d.unflushed.Store(int64(st.DirtyBytes())) })
-	d.latest.Store(&space)
+	d.SetSpace(space)
 }
 
-// addUnflushed adds the size of e's inputs to the bytes that have yet to reach the disk.
+// SetSpace replaces the cached disk usage.
+func (d *DiskMonitor) SetSpace(s boltstore.Space) { d.latest.Store(&s) }
+
+// AddUnflushed adds the size of e's inputs to the bytes that have yet to reach the disk.
 // It returns true after each MiB, when the caller should recheck the disk space.
-func (d *diskMonitor) addUnflushed(e *store.Enqueue) (recheck bool) {
+func (d *DiskMonitor) AddUnflushed(e *store.Enqueue) (recheck bool) {
 	var size int64
 	for i := range e.Runs {
 		size += int64(len(e.Runs[i].Input))
@@ -44,32 +46,28 @@ func (d *diskMonitor) addUnflushed(e *store.Enqueue) (recheck bool) {
 	return total>>20 != (total-size)>>20
 }
 
-// metric returns the disk space needed to record the progress and results of all
-// pending runs, as a fraction of the available space. It returns nil if that is unknown.
+// Reserve returns the bytes needed to record the progress and results of all pending
+// runs, and the bytes available. Both are 0 if the latter is unknown.
 //
 // Zero free space counts as unknown, because such a file system may still be
 // writable (FUSE, or blocks reserved for root). If it is really full, writes to the
 // scheduler fail with ErrStorage.
-func (d *diskMonitor) metric() *overloadMetric {
+func (d *DiskMonitor) Reserve() (reserve, available int64) {
 	latest := d.latest.Load()
 	if latest == nil || latest.Free <= 0 {
-		return nil
+		return 0, 0
 	}
 
 	// Pruning frees pages inside the database, which shrinks only later. An input
 	// takes up to twice its size both there and in the preallocated log.
 	s, unflushed := *latest, d.unflushed.Load()
-	available := max(s.Free+s.Reusable-4*unflushed, 1)
+	available = max(s.Free+s.Reusable-4*unflushed, 1)
 	s.LiveBytes += unflushed
 
-	reserve := drainReserve(s)
-	if d.fixedReserve != nil {
-		reserve = *d.fixedReserve
+	if d.FixedReserve != nil {
+		return *d.FixedReserve, available
 	}
-	return &overloadMetric{
-		value: float64(reserve) / float64(available), yellow: 0.8, red: 1,
-		resource: health.DiskSpace, reason: health.Detail(message.DiskSpaceLow, available>>20, reserve>>20), retryAfter: recoveryDelay,
-	}
+	return drainReserve(s), available
 }
 
 // drainReserve estimates the disk space, in bytes, needed to finish all pending runs.

@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"cmp"
@@ -7,6 +7,8 @@ import (
 	"iter"
 	"slices"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -14,7 +16,7 @@ import (
 // upTo. It reads history from the embedded Storage and hides anything recorded later.
 // Runs that were unfinished at upTo come from state, the state machine as it was then.
 type pointInTimeStorage struct {
-	Storage
+	replica.Storage
 	upTo  uint64
 	state *store.State
 	wall  int64
@@ -23,10 +25,10 @@ type pointInTimeStorage struct {
 }
 
 // Commit, Restore and Backup fail. Close leaves the live node's storage open.
-func (*pointInTimeStorage) Commit(*store.Flush, []byte) error { return errReadOnly }
-func (*pointInTimeStorage) Restore(io.Reader) error           { return errReadOnly }
+func (*pointInTimeStorage) Commit(*store.Flush, []byte) error { return nodeerr.ErrReadOnly }
+func (*pointInTimeStorage) Restore(io.Reader) error           { return nodeerr.ErrReadOnly }
 func (*pointInTimeStorage) Backup(io.Writer) (store.Meta, []byte, error) {
-	return store.Meta{}, nil, errReadOnly
+	return store.Meta{}, nil, nodeerr.ErrReadOnly
 }
 func (*pointInTimeStorage) Close() error { return nil }
 
@@ -67,7 +69,7 @@ func (s *pointInTimeStorage) scan(ctx context.Context, q *store.Query, withPaylo
 				yield(nil, err)
 				return
 			}
-			r, err := matchRun(s.eviction.Load, live, q, withPayloads)
+			r, err := replica.MatchRun(s.eviction.Load, live, q, withPayloads)
 			if !yieldFinishedAbove(live.ID) || (r != nil || err != nil) && !yield(r, err) {
 				return
 			}

@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"context"
@@ -14,6 +14,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/backup/archive"
 	"github.com/escapement-go/scheduler/internal/backup/crypt"
 	"github.com/escapement-go/scheduler/internal/clock"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
@@ -26,19 +27,17 @@ const (
 
 	// historyPageTimeout includes the time for either node to flush up to the other's index.
 	historyPageTimeout = 30 * time.Second
-
-	keyFile = "file"
 )
 
-// historyPageBytes is about how much a peer reads for one [historyPage].
+// historyPageBytes is about how much a peer reads for one [HistoryPage].
 var historyPageBytes = threshold.New(1<<20, 512)
 
 // A historyRepairer replaces corrupt history files with the runs of a peer, or else with their
 // copies in the node's backups.
 type historyRepairer struct {
 	db        *boltstore.Store
-	replica   *Replica
-	peers     *PeerClient
+	replica   *replica.Replica
+	peers     Peers
 	backupDir string // empty without backups
 	keys      crypt.Keys
 	offsite   backup.HistoryFileSource // may be nil
@@ -78,12 +77,12 @@ func (r *historyRepairer) run(ctx context.Context) {
 }
 
 func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (failures error) {
-	for _, m := range r.replica.meta().Nodes {
-		if m.ID == r.replica.id {
+	for _, m := range r.replica.Meta().Nodes {
+		if m.ID == r.replica.ID() {
 			continue
 		}
 		err := r.db.RepairFile(ctx, name, func(f boltstore.CorruptFile, minIndex uint64) iter.Seq2[[]*store.Run, error] {
-			return r.fetch(ctx, m.ID, historyRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex})
+			return r.fetch(ctx, m.ID, HistoryRequest{Segment: f.Segment, First: f.First, Last: f.Last, MinIndex: minIndex})
 		})
 		if err == nil || errors.Is(err, store.ErrNotFound) {
 			return nil
@@ -94,7 +93,7 @@ func (r *historyRepairer) repairFromPeers(ctx context.Context, name string) (fai
 }
 
 // fetch yields the runs that a peer has for req, as [boltstore.Store.RepairFile] requires.
-func (r *historyRepairer) fetch(ctx context.Context, node string, req historyRequest) iter.Seq2[[]*store.Run, error] {
+func (r *historyRepairer) fetch(ctx context.Context, node string, req HistoryRequest) iter.Seq2[[]*store.Run, error] {
 	return func(yield func([]*store.Run, error) bool) {
 		for {
 			runs, next, err := r.fetchPage(ctx, node, &req)
@@ -106,14 +105,13 @@ func (r *historyRepairer) fetch(ctx context.Context, node string, req historyReq
 	}
 }
 
-func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *historyRequest) (runs []*store.Run, next store.RunID, _ error) {
+func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *HistoryRequest) (runs []*store.Run, next store.RunID, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, historyPageTimeout)
 	defer cancel()
-	response, err := r.peers.request(ctx, node, peerRequest{History: req})
+	page, err := r.peers.HistoryPage(ctx, node, req)
 	if err != nil {
 		return nil, next, err
 	}
-	page := response.History
 	if page == nil {
 		return nil, next, errors.New("its release cannot serve history")
 	}
@@ -125,7 +123,7 @@ func (r *historyRepairer) fetchPage(ctx context.Context, node string, req *histo
 		}
 		runs = append(runs, run)
 	}
-	return runs, page.Next, r.replica.awaitStored(ctx, page.Index)
+	return runs, page.Next, r.replica.AwaitStored(ctx, page.Index)
 }
 
 // repairFromBackups searches the backups of this cluster, newest first. Only those that this
@@ -134,7 +132,7 @@ func (r *historyRepairer) repairFromBackups(ctx context.Context) (failures error
 	if r.backupDir == "" || len(r.db.CorruptFiles()) == 0 {
 		return nil
 	}
-	a, err := archive.Open(filepath.Join(r.backupDir, archive.DirName(r.replica.meta().Cluster)), r.keys)
+	a, err := archive.Open(filepath.Join(r.backupDir, archive.DirName(r.replica.Meta().Cluster)), r.keys)
 	if err != nil {
 		return err
 	}
@@ -177,20 +175,8 @@ func (r *historyRepairer) repairFrom(ctx context.Context, source backup.HistoryF
 	return errors.Join(r.db.RepairFromBackup(ctx, files), files.Close())
 }
 
-// awaitStored waits until Storage has reached a log index.
-func (r *Replica) awaitStored(ctx context.Context, index uint64) error {
-	for {
-		if err := r.raft.Flush(ctx); err != nil || r.raft.Status().Flushed >= index {
-			return err
-		}
-		if !clock.Sleep(ctx, 50*time.Millisecond) {
-			return ctx.Err()
-		}
-	}
-}
-
-// A historyRequest asks for the finished runs of a segment from First to Last, newest first.
-type historyRequest struct {
+// A HistoryRequest asks for the finished runs of a segment from First to Last, newest first.
+type HistoryRequest struct {
 	Segment  store.SegmentKey `json:"segment"`
 	First    store.RunID      `json:"first"`
 	Last     store.RunID      `json:"last"`
@@ -198,29 +184,29 @@ type historyRequest struct {
 	MinIndex uint64           `json:"min_index"`       // that the peer's Storage must have reached
 }
 
-// A historyPage answers a [historyRequest]. It may include runs just outside the range.
-type historyPage struct {
+// A HistoryPage answers a [HistoryRequest]. It may include runs just outside the range.
+type HistoryPage struct {
 	Runs  [][]byte    `json:"runs,omitempty"` // each an encoded store.Run
 	Next  store.RunID `json:"next,omitzero"`  // zero on the last page
 	Index uint64      `json:"index"`          // no run was read at a later log index
 }
 
-// historyPage fails if any run of the range is unreadable, because the caller would take it
-// for deleted.
-func (p *peerServer) historyPage(req *historyRequest) (*historyPage, error) {
+// ReadHistory answers a peer's request. It fails if any run of the range is unreadable,
+// because the caller would take it for deleted.
+func (s *Service) ReadHistory(req *HistoryRequest) (*HistoryPage, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), historyPageTimeout/6) //nolint:forbidigo // peer queries have no context
 	defer cancel()
-	if err := p.replica.awaitStored(ctx, req.MinIndex); err != nil {
+	if err := s.replica.AwaitStored(ctx, req.MinIndex); err != nil {
 		return nil, err
 	}
 
-	page, size := new(historyPage), 0
+	page, size := new(HistoryPage), 0
 	q := &store.Query{States: store.Final, From: req.First.Time().UnixMilli(), To: req.Last.Time().UnixMilli() + 1, Before: req.Before, StreamPages: true}
-	for listed, err := range p.replica.storage.Runs(ctx, q) {
+	for listed, err := range s.replica.Storage().Runs(ctx, q) {
 		if err != nil {
 			return nil, err
 		}
-		run, segment, err := p.replica.storage.FinalRun(listed.ID)
+		run, segment, err := s.replica.Storage().FinalRun(listed.ID)
 		if err != nil {
 			return nil, err
 		}
@@ -233,6 +219,6 @@ func (p *peerServer) historyPage(req *historyRequest) (*historyPage, error) {
 			break
 		}
 	}
-	page.Index = p.replica.meta().Index // Storage is never ahead of the state
+	page.Index = s.replica.Meta().Index // Storage is never ahead of the state
 	return page, nil
 }

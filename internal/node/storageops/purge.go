@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"context"
@@ -13,8 +13,9 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/chansync"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/health"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -22,10 +23,11 @@ import (
 // [store.Purge]. The request is replicated and the node records its completion, so a
 // node that is down or crashes meanwhile purges when it returns.
 type purger struct {
-	replica *Replica
-	peers   *PeerClient
-	logs    *runLogService
+	replica *replica.Replica
+	peers   Peers
 	log     *slog.Logger
+
+	purgeLogs func(context.Context) error
 
 	// backedUp reports whether the backups no longer need the log up to an index.
 	backedUp func(index uint64) bool
@@ -39,8 +41,8 @@ type purgeFailure struct {
 	Error string `json:"error"`
 }
 
-// purgeStatus is a node's progress with the purges that the log requests.
-type purgeStatus struct {
+// PurgeStatus is a node's progress with the purges that the log requests.
+type PurgeStatus struct {
 	Applied uint64        `json:"applied"`
 	Purged  uint64        `json:"purged"`
 	Failure *purgeFailure `json:"failure,omitempty"`
@@ -55,14 +57,17 @@ const (
 	purgePatience = 20 * time.Second
 )
 
-// noteEvents wakes the purger if an entry may have requested a purge.
-func (p *purger) noteEvents(events []store.Event) {
+// Applied wakes the purger if an entry may have requested a purge.
+func (s *Service) Applied(events []store.Event) {
 	for i := range events {
 		if events[i].Kind == store.EventPruned {
-			chansync.Notify(p.wakeup)
+			s.WakePurger()
 		}
 	}
 }
+
+// WakePurger makes the purger check for a request, as after a snapshot install.
+func (s *Service) WakePurger() { chansync.Notify(s.purger.wakeup) }
 
 func (p *purger) run(ctx context.Context) {
 	timer := time.NewTimer(purgeRetryDelay)
@@ -74,14 +79,14 @@ func (p *purger) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-p.wakeup:
-			if failed := p.failure.Load(); failed != nil && failed.Index == p.replica.meta().Purge {
+			if failed := p.failure.Load(); failed != nil && failed.Index == p.replica.Meta().Purge {
 				continue // the timer is set for a retry
 			}
 		case <-timer.C:
 		}
 
-		m := p.replica.meta()
-		if m.Purge == 0 || m.Purge == p.replica.raft.Purged() {
+		m := p.replica.Meta()
+		if m.Purge == 0 || m.Purge == p.replica.Raft().Purged() {
 			p.failure.Store(nil)
 			continue
 		}
@@ -105,15 +110,15 @@ func (p *purger) run(ctx context.Context) {
 // purge removes the data that was deleted before a log index. The Raft log comes last,
 // because purging it records the completion.
 func (p *purger) purge(ctx context.Context, index uint64) error {
-	if err := p.replica.raft.Flush(ctx); err != nil {
+	if err := p.replica.Raft().Flush(ctx); err != nil {
 		return err
 	}
-	if storage, ok := p.replica.storage.(interface{ Purge(context.Context) error }); ok {
+	if storage, ok := p.replica.Storage().(interface{ Purge(context.Context) error }); ok {
 		if err := storage.Purge(ctx); err != nil {
 			return fmt.Errorf("%s: %w", StateFile, err)
 		}
 	}
-	if err := p.logs.purge(ctx); err != nil {
+	if err := p.purgeLogs(ctx); err != nil {
 		return fmt.Errorf("%s: %w", RunLogsFile, err)
 	}
 
@@ -122,54 +127,52 @@ func (p *purger) purge(ctx context.Context, index uint64) error {
 			return ctx.Err()
 		}
 	}
-	return p.replica.raft.PurgeLog(ctx, index)
+	return p.replica.Raft().PurgeLog(ctx, index)
 }
 
 // replicated reports whether no reachable follower needs this node's log up to index.
 func (p *purger) replicated(ctx context.Context, index uint64) bool {
-	return !p.replica.raft.Leading() || !slices.ContainsFunc(p.replica.otherNodes(), func(node string) bool {
+	return !p.replica.Raft().Leading() || !slices.ContainsFunc(p.replica.OtherNodes(), func(node string) bool {
 		status := p.statusOf(ctx, node)
 		return status != nil && status.Applied < index
 	})
 }
 
-func (p *purger) problems() []health.Problem {
-	if failed := p.failure.Load(); failed != nil {
-		return []health.Problem{health.PurgeFailed.New("", FirstLine(failed.Error))}
+// PurgeProblems reports a failure of the last purge.
+func (s *Service) PurgeProblems() []health.Problem {
+	if failed := s.purger.failure.Load(); failed != nil {
+		return []health.Problem{health.PurgeFailed.New("", nodeerr.FirstLine(failed.Error))}
 	}
 	return nil
 }
 
-func (p *purger) status() *purgeStatus {
-	return &purgeStatus{Applied: p.replica.raft.Applied(), Purged: p.replica.raft.Purged(), Failure: p.failure.Load()}
+// PurgeStatus returns this node's progress with purges.
+func (s *Service) PurgeStatus() *PurgeStatus { return s.purger.status() }
+
+func (p *purger) status() *PurgeStatus {
+	return &PurgeStatus{Applied: p.replica.Raft().Applied(), Purged: p.replica.Raft().Purged(), Failure: p.failure.Load()}
 }
 
 // statusOf returns a member's status, or nil if it does not respond.
-func (p *purger) statusOf(ctx context.Context, node string) *purgeStatus {
-	if node == p.replica.id {
+func (p *purger) statusOf(ctx context.Context, node string) *PurgeStatus {
+	if node == p.replica.ID() {
 		return p.status()
 	}
-	return p.peers.tryRequest(ctx, node, peerRequest{Purge: true}).Purge
+	return p.peers.PurgeStatus(ctx, node)
 }
 
 // Purge makes every node remove deleted data from its files, and waits for them. Errors:
 // [cluster.ErrOutcomeUnknown] if a node failed or did not respond, or if ctx is done
-// first, in which case the nodes still purge; [store.ErrFormatLevel].
-func (n *Node) Purge(ctx context.Context) error {
-	if err := n.Replica.RequireLevel(ctx, format.Erasure.Level(), "purging deleted data"); err != nil {
-		return err
-	}
-	if err := n.Runs.deleteOrphanedPages(ctx); err != nil {
-		return err
-	}
-	res, err := n.Replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: new(store.Purge)})
+// first, in which case the nodes still purge.
+func (s *Service) Purge(ctx context.Context) error {
+	res, err := s.replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: new(store.Purge)})
 	if err == nil {
-		err = ResultError(res)
+		err = nodeerr.ResultError(res)
 	}
 	if err != nil {
 		return err
 	}
-	if problems := n.purger.await(ctx, res.N); len(problems) > 0 {
+	if problems := s.purger.await(ctx, res.N); len(problems) > 0 {
 		return errors.Join(context.Cause(ctx), fmt.Errorf("%w: %s; the nodes keep trying", cluster.ErrOutcomeUnknown, strings.Join(problems, "; ")))
 	}
 	return nil
@@ -177,7 +180,7 @@ func (n *Node) Purge(ctx context.Context) error {
 
 // await waits for the members to perform the purge at index, and describes those that did not.
 func (p *purger) await(ctx context.Context, index uint64) (problems []string) {
-	pending := append(p.replica.otherNodes(), p.replica.id)
+	pending := append(p.replica.OtherNodes(), p.replica.ID())
 	silentSince := make(map[string]time.Time)
 	for {
 		pending = slices.DeleteFunc(pending, func(node string) bool {
@@ -199,14 +202,14 @@ func (p *purger) await(ctx context.Context, index uint64) (problems []string) {
 		if len(pending) == 0 {
 			return problems
 		}
-		if !clock.Sleep(ctx, purgePollInterval) || p.replica.lifecycle.Check() != nil {
+		if !clock.Sleep(ctx, purgePollInterval) || p.replica.Check() != nil {
 			return append(problems, fmt.Sprintf("nodes %q have not finished", pending))
 		}
 	}
 }
 
 // backedUp reports whether the log archive and the off-site backup have the log up to index.
-func (n *Node) backedUp(index uint64) bool {
-	offsite, ok := n.cfg.Offsite.(interface{ Uploaded() uint64 })
-	return (n.cfg.Backups.Dir == "" || n.backups.Archived() >= index) && (!ok || offsite.Uploaded() >= index)
+func (s *Service) backedUp(index uint64) bool {
+	offsite, ok := s.cfg.Offsite.(interface{ Uploaded() uint64 })
+	return (s.cfg.Backups.Dir == "" || s.Backups.Archived() >= index) && (!ok || offsite.Uploaded() >= index)
 }

@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"cmp"
@@ -15,6 +15,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/disk"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
@@ -72,11 +73,11 @@ func CreateDataDir(dir, id string, fill StorageInitFunc) (string, error) {
 	return id, errors.Join(os.Remove(marker), disk.SyncDir(dir))
 }
 
-// CheckRestoreFinished returns [ErrCorrupt] for a partly restored data directory.
+// CheckRestoreFinished returns [nodeerr.ErrCorrupt] for a partly restored data directory.
 func CheckRestoreFinished(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, restoringFile)); err == nil {
-		return &ErrorWithHint{
-			Err:    fmt.Errorf("%w: a restore into %s failed or was interrupted", ErrCorrupt, dir),
+		return &nodeerr.ErrorWithHint{
+			Err:    fmt.Errorf("%w: a restore into %s failed or was interrupted", nodeerr.ErrCorrupt, dir),
 			Remedy: "run `escapement restore` or `escapement recover` again",
 		}
 	}
@@ -93,7 +94,7 @@ const (
 // leftoverPatterns matches the files that an interrupted restore may leave.
 var leftoverPatterns = []string{
 	restoringFile, StateFile, HistoryDir, "state.new-*", "in-use-by", SegmentLogDir, BoltLogFile, IDFile, IDFile + ".new",
-	journalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile,
+	JournalFile, RunLogsFile, ScratchDir, RecoveredFromFile, BackupLocationsFile,
 }
 
 // removeLeftovers deletes the files that an interrupted restore left in dir. If dir

@@ -1,28 +1,30 @@
-package node
+package storageops
 
 import (
 	"context"
 
 	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/boltstore"
 )
 
-// startStorageMaintenance starts the data directory's background work.
-func (n *Node) startStorageMaintenance() {
-	db, onDisk := n.Replica.storage.(*boltstore.Store)
+// StartMaintenance starts the purger and the data directory's background work with spawn.
+func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
+	spawn(s.purger.run)
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
 	if !onDisk {
 		return
 	}
-	n.Go(func(ctx context.Context) {
-		db.Maintain(ctx, func(err error) { n.log.Warn("storage maintenance failed; retrying later", keyError, err) })
+	spawn(func(ctx context.Context) {
+		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
 	})
-	n.Go((&historyRepairer{db: db, replica: n.Replica, peers: n.Peers, backupDir: n.cfg.Backups.Dir, keys: n.cfg.BackupKeys, offsite: n.cfg.Offsite, log: n.log}).run)
+	spawn((&historyRepairer{db: db, replica: s.replica, peers: s.peers, backupDir: s.cfg.Backups.Dir, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log}).run)
 }
 
-// corruptHistory reports the history files that are missing or corrupt, and corruption
+// CorruptHistory reports the history files that are missing or corrupt, and corruption
 // that a start did not look for in the database.
-func (n *Node) corruptHistory() (problems []health.Problem) {
-	db, onDisk := n.Replica.storage.(*boltstore.Store)
+func (s *Service) CorruptHistory() (problems []health.Problem) {
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
 	if !onDisk {
 		return nil
 	}
@@ -34,4 +36,19 @@ func (n *Node) corruptHistory() (problems []health.Problem) {
 		problems = append(problems, health.DatabaseCorrupt.New("", err.Error()))
 	}
 	return problems
+}
+
+// FindPayloads looks for intact copies of corrupt run payloads on the other nodes,
+// and then in local backups. It fails if the backups are inaccessible.
+func (s *Service) FindPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) error {
+	for _, m := range s.replica.Meta().Nodes {
+		if m.ID != s.replica.ID() && s.peers.FetchRuns(ctx, m.ID, runs, found) {
+			return nil
+		}
+	}
+
+	if s.cfg.Backups.Dir == "" {
+		return nil
+	}
+	return s.Backups.ScanPayloads(ctx, runs, func(data []byte) { found(data) })
 }

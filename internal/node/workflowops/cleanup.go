@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -14,7 +15,7 @@ import (
 // earlier steps, and Finally steps. handled is false if it had nothing to do. If handled
 // is true, the caller must not retry the workflow itself, because a workflow may resume
 // only after its compensations have succeeded.
-func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
+func (r *Service) retryCleanup(ctx context.Context, run *store.Run) (handled bool, err error) {
 	failed, err := r.cleanupToRetry(run)
 	if len(failed) == 0 {
 		return err != nil, err
@@ -25,12 +26,14 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 
 	var errs []error
 	for _, step := range failed {
-		if err := r.proposeChange(ctx, store.KindRetryNow, step.ID); err != nil {
+		if err := r.proposeRetry(ctx, step.ID); err != nil {
 			errs = append(errs, fmt.Errorf("step %q: %w", step.Step.Name, err))
 		}
 	}
 	if len(errs) < len(failed) { // a step that is already running is no reason to fail the call
-		errs = slices.DeleteFunc(errs, func(err error) bool { return errors.Is(err, store.ErrConflict) && !errors.Is(err, ErrNotResumable) })
+		errs = slices.DeleteFunc(errs, func(err error) bool {
+			return errors.Is(err, store.ErrConflict) && !errors.Is(err, nodeerr.ErrNotResumable)
+		})
 	}
 	if !run.State.Final() { // they queue behind the current cleanup step, which may be in backoff
 		errs = append(errs, r.skipBackoff(ctx, run.ID))
@@ -40,7 +43,7 @@ func (r *RunService) retryCleanup(ctx context.Context, run *store.Run) (handled 
 
 // cleanupToRetry returns the failed cleanup steps that a retry of run retries instead of
 // resuming the workflow, if any.
-func (r *RunService) cleanupToRetry(run *store.Run) (failed []*store.Run, _ error) {
+func (r *Service) cleanupToRetry(run *store.Run) (failed []*store.Run, _ error) {
 	st := run.Steps()
 	if st == nil || !run.Becomes().Final() {
 		return nil, nil
@@ -48,7 +51,7 @@ func (r *RunService) cleanupToRetry(run *store.Run) (failed []*store.Run, _ erro
 
 	// Retention may have dropped the record of a step, resolved or not.
 	for _, c := range st.FailedCleanup {
-		switch step, err := r.Find(c.Run); {
+		switch step, err := r.runs.Find(c.Run); {
 		case errors.Is(err, store.ErrNotFound):
 		case err != nil:
 			return nil, err
@@ -65,21 +68,12 @@ func (r *RunService) cleanupToRetry(run *store.Run) (failed []*store.Run, _ erro
 }
 
 // skipBackoff ends the retry delay of a workflow's steps, making them due now.
-// Unlike [RunService.Retry], it does not restart a workflow that has finished in
+// Unlike [Service.Retry], it does not restart a workflow that has finished in
 // the meantime.
-func (r *RunService) skipBackoff(ctx context.Context, id store.RunID) error {
+func (r *Service) skipBackoff(ctx context.Context, id store.RunID) error {
 	err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &store.RunCommand{ID: id}})
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
 	}
 	return err
-}
-
-// BlockingStep returns the workflow step that the oldest unfinished run of a
-// schedule is waiting for, or nil.
-func (r *RunService) BlockingStep(sc *store.Schedule) (step *store.Run) {
-	if len(sc.Live) > 0 {
-		r.replica.View(func(st *store.State) { step = st.BlockingStep(sc.Live[0]) })
-	}
-	return step
 }

@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"cmp"
@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -23,13 +25,13 @@ type RetryPlan struct {
 	Refusal error // that the retry would return; wraps [store.ErrConflict]
 }
 
-// PlanRetry returns the plan of [RunService.Retry] or, if there are steps,
-// [RunService.RetrySteps]. It changes nothing.
-func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
-	if r.replica.historical { // it has no leader to catch up with
+// PlanRetry returns the plan of [Service.Retry] or, if there are steps,
+// [Service.RetrySteps]. It changes nothing.
+func (r *Service) PlanRetry(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
+	if r.replica.Historical() { // it has no leader to catch up with
 		return plan, fmt.Errorf("%w: a run in a historical view cannot be retried", store.ErrInvalid)
 	}
-	if ctx, err = r.replica.CatchUp(Linearizable(ctx)); err != nil {
+	if ctx, err = r.replica.CatchUp(replica.Linearizable(ctx)); err != nil {
 		return plan, err
 	}
 	for {
@@ -39,7 +41,7 @@ func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []stor
 			plan, err = r.planRetryNow(ctx, id)
 		}
 		switch {
-		case errors.Is(err, errOutdated):
+		case errors.Is(err, nodeerr.ErrOutdated):
 			continue
 		case errors.Is(err, store.ErrConflict) && plan.Run != nil:
 			plan.Refusal, err = err, nil
@@ -48,9 +50,9 @@ func (r *RunService) PlanRetry(ctx context.Context, id store.RunID, steps []stor
 	}
 }
 
-func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan RetryPlan, err error) {
-	if plan.Run, err = r.Get(ctx, id); errors.Is(err, store.ErrNotFound) {
-		plan.Run, err = r.Latest(ctx, id)
+func (r *Service) planRetryNow(ctx context.Context, id store.RunID) (plan RetryPlan, err error) {
+	if plan.Run, err = r.runs.Get(ctx, id); errors.Is(err, store.ErrNotFound) {
+		plan.Run, err = r.runs.Latest(ctx, id)
 	}
 	if err != nil {
 		return plan, err
@@ -61,7 +63,7 @@ func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan Ret
 		return plan, cmp.Or(err, cleanupRefusal(plan.Steps))
 	}
 	if !run.Waits().ContinuedAs.IsZero() {
-		latest, err := r.Latest(ctx, id)
+		latest, err := r.runs.Latest(ctx, id)
 		if err == nil {
 			return r.planRetryNow(ctx, latest.ID)
 		}
@@ -70,7 +72,7 @@ func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan Ret
 		}
 	}
 
-	switch paused := r.pausedIn(run.ID); {
+	switch paused := r.runs.PausedIn(run.ID); {
 	case len(paused) > 0:
 		plan.Steps, err = r.planPaused(ctx, paused)
 		return plan, err
@@ -83,8 +85,8 @@ func (r *RunService) planRetryNow(ctx context.Context, id store.RunID) (plan Ret
 	return plan, err
 }
 
-// planPaused joins the plans of the workflows that [RunService.retryPausedIn] retries.
-func (r *RunService) planPaused(ctx context.Context, paused []*store.Run) (all []retryplan.Step, refused error) {
+// planPaused joins the plans of the workflows that [Service.retryPausedIn] retries.
+func (r *Service) planPaused(ctx context.Context, paused []*store.Run) (all []retryplan.Step, refused error) {
 	for _, run := range paused {
 		steps, err := r.planCommand(ctx, run, nil)
 		if err != nil && !errors.Is(err, store.ErrConflict) {
@@ -95,7 +97,7 @@ func (r *RunService) planPaused(ctx context.Context, paused []*store.Run) (all [
 	return all, refused
 }
 
-func (r *RunService) planRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
+func (r *Service) planRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (plan RetryPlan, err error) {
 	var forced []store.RunID
 	if plan.Run, forced, err = r.checkRetrySteps(ctx, id, steps); err == nil {
 		plan.Steps, err = r.planCommand(ctx, plan.Run, forced)
@@ -104,10 +106,10 @@ func (r *RunService) planRetrySteps(ctx context.Context, id store.RunID, steps [
 }
 
 // planCommand plans the command that retries run, and returns the error that it would get.
-func (r *RunService) planCommand(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
+func (r *Service) planCommand(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
 	c, err := r.retryCommand(ctx, run)
 	if errors.Is(err, store.ErrNotFound) {
-		err = errOutdated // it was retried or deleted meanwhile
+		err = nodeerr.ErrOutdated // it was retried or deleted meanwhile
 	}
 	if err != nil {
 		return nil, err
@@ -116,18 +118,18 @@ func (r *RunService) planCommand(ctx context.Context, run *store.Run, forced []s
 	return steps, cmp.Or(err, r.checkCommand(&c))
 }
 
-func (r *RunService) checkCommand(c *store.RunCommand) error {
+func (r *Service) checkCommand(c *store.RunCommand) error {
 	var res store.Result
 	r.replica.View(func(st *store.State) { res = st.CheckRetry(c) })
 	if res.Code == store.CodeNotFound {
-		return errOutdated // it has finished meanwhile
+		return nodeerr.ErrOutdated // it has finished meanwhile
 	}
-	return ResultError(res)
+	return nodeerr.ResultError(res)
 }
 
-// checkRetry returns [ErrNotResumable] if the planner objects to a retry of run. forced
+// checkRetry returns [nodeerr.ErrNotResumable] if the planner objects to a retry of run. forced
 // holds the steps that the caller has named, and the child workflows that contain them.
-func (r *RunService) checkRetry(ctx context.Context, run *store.Run, forced []store.RunID) error {
+func (r *Service) checkRetry(ctx context.Context, run *store.Run, forced []store.RunID) error {
 	if !retryplan.MayObject(run) {
 		return nil
 	}
@@ -135,8 +137,8 @@ func (r *RunService) checkRetry(ctx context.Context, run *store.Run, forced []st
 	return err
 }
 
-// planSteps is like [RunService.checkRetry], but always returns the plan.
-func (r *RunService) planSteps(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
+// planSteps is like [Service.checkRetry], but always returns the plan.
+func (r *Service) planSteps(ctx context.Context, run *store.Run, forced []store.RunID) ([]retryplan.Step, error) {
 	steps, err := retryplan.Make(r.planSource(ctx), run, forced)
 	if err != nil {
 		return nil, err
@@ -151,7 +153,7 @@ func (r *RunService) planSteps(ctx context.Context, run *store.Run, forced []sto
 		if runsAgain[id] {
 			continue
 		}
-		if step, err := r.Find(id); err != nil {
+		if step, err := r.runs.Find(id); err != nil {
 			return nil, fmt.Errorf("step %v: %w", id, err)
 		} else if retryplan.SucceededAtMostOnce(step) {
 			return steps, succeededStepError(step)
@@ -160,9 +162,9 @@ func (r *RunService) planSteps(ctx context.Context, run *store.Run, forced []sto
 	return steps, refusal(run, steps)
 }
 
-func (r *RunService) planSource(ctx context.Context) retryplan.Source {
-	return retryplan.Source{Run: r.Find, Level1: !r.replica.AtLevel(store.Level2), Steps: func(id store.RunID) (steps []*store.Run, _ error) {
-		for step, err := range r.allSteps(ctx, id) {
+func (r *Service) planSource(ctx context.Context) retryplan.Source {
+	return retryplan.Source{Run: r.runs.Find, Level1: !r.replica.AtLevel(store.Level2), Steps: func(id store.RunID) (steps []*store.Run, _ error) {
+		for step, err := range r.runs.AllSteps(ctx, id) {
 			if err != nil {
 				return nil, err
 			}
@@ -189,16 +191,16 @@ func refusal(run *store.Run, plan []retryplan.Step) error {
 		if run.Steps().Undone || slices.ContainsFunc(steps, func(s *store.Run) bool { return s.Step.When == store.StepUndo }) {
 			remedy = "start over with RunAgain"
 		}
-		return fmt.Errorf("the workflow has StrictRetry, and %s ran because of the failure; %s: %w", nameSteps(steps), remedy, ErrNotResumable)
+		return fmt.Errorf("the workflow has StrictRetry, and %s ran because of the failure; %s: %w", nameSteps(steps), remedy, nodeerr.ErrNotResumable)
 	}
 	if steps := objecting(retryplan.RepeatsStrictStep); len(steps) > 0 {
-		return fmt.Errorf("%s would start over, which StrictRetry does not allow; start over with RunAgain: %w", nameSteps(steps), ErrNotResumable)
+		return fmt.Errorf("%s would start over, which StrictRetry does not allow; start over with RunAgain: %w", nameSteps(steps), nodeerr.ErrNotResumable)
 	}
 	if steps := objecting(retryplan.UnknownOutcome); len(steps) > 0 {
 		return unknownOutcomeError(steps[0], nameIt)
 	}
 	if steps := objecting(retryplan.RepeatsAtMostOnce); len(steps) > 0 {
-		return fmt.Errorf("at-most-once step %q (%v) has succeeded and would run again; to allow that, %s: %w", steps[0].Step.Name, steps[0].ID, nameIt, ErrNotResumable)
+		return fmt.Errorf("at-most-once step %q (%v) has succeeded and would run again; to allow that, %s: %w", steps[0].Step.Name, steps[0].ID, nameIt, nodeerr.ErrNotResumable)
 	}
 	return nil
 }
@@ -216,7 +218,7 @@ func cleanupRefusal(plan []retryplan.Step) error {
 // unknownOutcomeError rejects a retry that would repeat an at-most-once workflow
 // step with an unknown outcome. remedy describes how to repeat it deliberately.
 func unknownOutcomeError(step *store.Run, remedy string) error {
-	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, ErrNotResumable)
+	return fmt.Errorf("at-most-once step %q (%v) has an unknown outcome; check its side effects, then %s: %w", step.Step.Name, step.ID, remedy, nodeerr.ErrNotResumable)
 }
 
 func nameSteps(steps []*store.Run) string {

@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -14,8 +14,8 @@ import (
 // the planner on its behalf for the keys and outcomes from the child's earlier executions.
 
 // restartOf returns the record of run id and its [retryplan.Restart].
-func (r *RunService) restartOf(ctx context.Context, id store.RunID) (*store.Run, *retryplan.Restart, error) {
-	run, err := r.Find(id)
+func (r *Service) restartOf(ctx context.Context, id store.RunID) (*store.Run, *retryplan.Restart, error) {
+	run, err := r.runs.Find(id)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -25,12 +25,12 @@ func (r *RunService) restartOf(ctx context.Context, id store.RunID) (*store.Run,
 
 // IsEarlierExecution reports whether other is an execution of the child workflow id from
 // before it restarted.
-func (r *RunService) IsEarlierExecution(id, other store.RunID) (bool, error) {
-	run, err := r.Find(id)
+func (r *Service) IsEarlierExecution(id, other store.RunID) (bool, error) {
+	run, err := r.runs.Find(id)
 	if err != nil {
 		return false, err
 	}
-	executions, err := retryplan.EarlierExecutions(r.Find, run)
+	executions, err := retryplan.EarlierExecutions(r.runs.Find, run)
 	return slices.ContainsFunc(executions, func(e *store.Run) bool { return e.ID == other }), err
 }
 
@@ -38,7 +38,7 @@ func (s workflowStepStore) Inherited(ctx context.Context, name string) (*store.R
 	if err := s.replica.Read(ctx); err != nil {
 		return nil, err
 	}
-	run, restart, err := s.runs.restartOf(ctx, s.run)
+	run, restart, err := s.restartOf(ctx, s.run)
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +78,7 @@ func (s workflowStepStore) withInheritance(ctx context.Context, add *store.AddSt
 	if err := s.CatchUp(ctx); err != nil {
 		return nil, err
 	}
-	run, restart, err := s.runs.restartOf(ctx, s.run)
+	run, restart, err := s.restartOf(ctx, s.run)
 	if errors.Is(err, store.ErrNotFound) { // Apply rejects the command
 		return add, nil
 	}

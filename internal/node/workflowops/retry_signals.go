@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -19,15 +19,15 @@ const (
 
 // continuationOf returns the record that continues step, if that is a strict step which
 // did not succeed and its workflow was retried. Otherwise it returns nil.
-func (r *RunService) continuationOf(ctx context.Context, step *store.Run) (*store.Run, error) {
+func (r *Service) continuationOf(ctx context.Context, step *store.Run) (*store.Run, error) {
 	if step.Step == nil || !step.Spec.StrictRetry || !step.State.Final() || step.State == store.Succeeded {
 		return nil, nil
 	}
 	for waited := time.Duration(0); ; waited += continuationPoll {
-		parent, err := r.Get(ctx, step.Step.Parent)
+		parent, err := r.runs.Get(ctx, step.Step.Parent)
 		var records []*store.Run
 		if err == nil {
-			records, err = retryplan.AppendRecords(nil, r.Find, parent, step.Step.Name)
+			records, err = retryplan.AppendRecords(nil, r.runs.Find, parent, step.Step.Name)
 		}
 		if len(records) == 0 {
 			if errors.Is(err, store.ErrNotFound) {
@@ -51,10 +51,10 @@ func (r *RunService) continuationOf(ctx context.Context, step *store.Run) (*stor
 
 // isBeingRetried reports whether the innermost unfinished workflow, among run and its
 // ancestors, has been retried and has not ended again.
-func (r *RunService) isBeingRetried(run *store.Run) bool {
+func (r *Service) isBeingRetried(run *store.Run) bool {
 	for run.State.Final() && run.Step != nil {
 		var err error
-		if run, err = r.Find(run.Step.Parent); err != nil {
+		if run, err = r.runs.Find(run.Step.Parent); err != nil {
 			return false
 		}
 	}

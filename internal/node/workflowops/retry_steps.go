@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"slices"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
 
 // RetrySteps retries a finished workflow and repeats the given steps, even if their
 // failures were handled.
-func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
+func (r *Service) RetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) error {
 	for {
 		run, forced, err := r.checkRetrySteps(ctx, id, steps)
 		if err != nil {
@@ -28,19 +30,19 @@ func (r *RunService) RetrySteps(ctx context.Context, id store.RunID, steps []sto
 		if c.Row, err = r.withForcedSteps(c.Row, forced); err != nil {
 			return err
 		}
-		if err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c}); !errors.Is(err, errOutdated) {
+		if err := r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c}); !errors.Is(err, nodeerr.ErrOutdated) {
 			return err
 		}
 	}
 }
 
-// checkRetrySteps validates the arguments of [RunService.RetrySteps]. It returns the
+// checkRetrySteps validates the arguments of [Service.RetrySteps]. It returns the
 // workflow, even if it cannot be retried, and the steps along with their ancestors.
-func (r *RunService) checkRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (run *store.Run, forced []store.RunID, err error) {
+func (r *Service) checkRetrySteps(ctx context.Context, id store.RunID, steps []store.RunID) (run *store.Run, forced []store.RunID, err error) {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "RetrySteps"); err != nil {
 		return nil, nil, err
 	}
-	if run, err = r.Latest(Linearizable(ctx), id); err != nil {
+	if run, err = r.runs.Latest(replica.Linearizable(ctx), id); err != nil {
 		return nil, nil, err
 	}
 	if forced, err = r.withAncestors(run.ID, steps); err != nil {
@@ -52,12 +54,12 @@ func (r *RunService) checkRetrySteps(ctx context.Context, id store.RunID, steps 
 // checkResumable returns an error unless a workflow's steps may be retried. The workflow
 // must have finished or be paused on failure, and none of its compensation (Undo)
 // steps may be left failed.
-func (r *RunService) checkResumable(run *store.Run) error {
+func (r *Service) checkResumable(run *store.Run) error {
 	if !awaitsRetry(run) {
 		return fmt.Errorf("the run has not finished: %w", store.ErrConflict)
 	}
 	for _, c := range run.Steps().FailedCleanup {
-		switch step, err := r.Find(c.Run); {
+		switch step, err := r.runs.Find(c.Run); {
 		case !c.Undo, errors.Is(err, store.ErrNotFound):
 		case err != nil:
 			return err
@@ -71,11 +73,11 @@ func (r *RunService) checkResumable(run *store.Run) error {
 // withAncestors checks that the steps belong to the workflow root and can be
 // retried. It returns their IDs, plus those of the child workflows that contain
 // them, in sorted order.
-func (r *RunService) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
+func (r *Service) withAncestors(root store.RunID, steps []store.RunID) (all []store.RunID, _ error) {
 	for _, first := range steps {
 		atMostOnce := false // such a step may be named wherever it is, if it may have had its effect
 		for id := first; id == first || id != root; {
-			step, err := r.Find(id)
+			step, err := r.runs.Find(id)
 			switch {
 			case err != nil:
 				return nil, fmt.Errorf("step %v: %w", id, err)
@@ -103,14 +105,14 @@ func succeededStepError(step *store.Run) error {
 
 // withForcedSteps returns a copy of a finished workflow's record, marked so that the
 // next retry repeats the given steps, including steps of child workflows.
-func (r *RunService) withForcedSteps(row *store.Run, forced []store.RunID) (*store.Run, error) {
+func (r *Service) withForcedSteps(row *store.Run, forced []store.RunID) (*store.Run, error) {
 	if len(forced) == 0 || row.Steps() == nil {
 		return row, nil
 	}
 	waits := *row.Waits()
 	waits.Forced, waits.ForcedIn, waits.Causes = forced, row.More.Revived+1, slices.Clip(waits.Causes)
 	for _, id := range forced {
-		step, err := r.Find(id)
+		step, err := r.runs.Find(id)
 		if err != nil {
 			return nil, fmt.Errorf("step %v: %w", id, err)
 		}

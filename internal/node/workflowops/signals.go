@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"cmp"
@@ -10,6 +10,8 @@ import (
 
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -21,13 +23,13 @@ import (
 //
 // Errors: [store.ErrNotFound]; [store.ErrConflict] if the run has finished or the
 // step has already received its signal.
-func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+func (r *Service) Signal(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	sender, err := r.signalSender(ctx)
 	if err != nil {
 		return id, err
 	}
 	for {
-		if next := r.liveSuccessor(id); next != nil {
+		if next := r.runs.LiveSuccessor(id); next != nil {
 			id = next.ID
 		}
 		if replied, err := r.hasForgottenReply(ctx, id, &signal); replied || err != nil {
@@ -41,7 +43,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 			return id, err
 		}
 
-		run, lookupErr := r.Latest(Linearizable(ctx), id)
+		run, lookupErr := r.runs.Latest(replica.Linearizable(ctx), id)
 		if errors.Is(lookupErr, store.ErrNotFound) {
 			return id, err
 		}
@@ -56,7 +58,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 		}
 		owner := run
 		if run.IsSignalWait() {
-			switch parent, err := r.Latest(ctx, run.Step.Parent); {
+			switch parent, err := r.runs.Latest(ctx, run.Step.Parent); {
 			case err == nil:
 				owner, run = parent, r.currentSignalWait(parent, run)
 			case !errors.Is(err, store.ErrNotFound):
@@ -82,7 +84,7 @@ func (r *RunService) Signal(ctx context.Context, id store.RunID, signal store.Si
 
 // signalSender returns the workflow on whose behalf ctx sends a signal. It is zero if there
 // is none, or if the cluster can only deduplicate signals at their recipient.
-func (r *RunService) signalSender(ctx context.Context) (store.RunID, error) {
+func (r *Service) signalSender(ctx context.Context) (store.RunID, error) {
 	sender := workflow.SenderOf(ctx)
 	if sender.IsZero() {
 		return sender, nil
@@ -97,7 +99,7 @@ func (r *RunService) signalSender(ctx context.Context) (store.RunID, error) {
 // checkEncodedSignal checks that a signal's value has the type that the run expects.
 // It acts only if a payload codec is configured, because the state machine then cannot
 // read the value. If decoding fails here, the check is left to the handler.
-func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
+func (r *Service) checkEncodedSignal(ctx context.Context, id store.RunID, signal *store.Signal) error {
 	if r.codec == nil {
 		return nil
 	}
@@ -106,7 +108,7 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 		return err
 	}
 	var res store.Result
-	if run := r.inMemory(id); run != nil && !run.HasReceived(signal) {
+	if run := r.runs.InMemory(id); run != nil && !run.HasReceived(signal) {
 		if value, err := worker.Open(ctx, r.codec, run, signal.Value); err == nil {
 			plain := *signal
 			plain.Value = value
@@ -114,7 +116,7 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 		}
 	}
 	if res.Code != store.OK {
-		return ResultError(res)
+		return nodeerr.ResultError(res)
 	}
 	signal.CheckedFor = res.Run
 	return nil
@@ -123,9 +125,9 @@ func (r *RunService) checkEncodedSignal(ctx context.Context, id store.RunID, sig
 // currentSignalWait redirects a signal that is addressed to an abandoned step. A workflow
 // waits for a signal in a step, which it may abandon and later replace. Given a workflow
 // and such a step, the result is the replacement, or the same step if there is none.
-func (r *RunService) currentSignalWait(parent, wait *store.Run) *store.Run {
+func (r *Service) currentSignalWait(parent, wait *store.Run) *store.Run {
 	if parent.Waits().Withdrawn.Has(wait.Step.Number) {
-		for step := range r.liveSteps(parent.ID) {
+		for step := range r.runs.LiveSteps(parent.ID) {
 			if step.OriginalWait() == wait.OriginalWait() {
 				return step
 			}
@@ -141,15 +143,15 @@ var ErrStillFinishing = errors.New("a run with the same unique key or ID is stil
 
 type recipientCheckKey struct{}
 
-// WithRecipientCheck returns a context with which [RunService.SignalOrStart] calls check
+// WithRecipientCheck returns a context with which [Service.SignalOrStart] calls check
 // before it signals an existing run, and fails with its error. The holder of a unique key
 // may belong to another tenant or queue than the run that the caller asked to start.
 func WithRecipientCheck(ctx context.Context, check func(store.RunID) error) context.Context {
 	return context.WithValue(ctx, recipientCheckKey{}, check)
 }
 
-// signalExisting is [RunService.Signal], subject to the context's [WithRecipientCheck].
-func (r *RunService) signalExisting(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
+// signalExisting is [Service.Signal], subject to the context's [WithRecipientCheck].
+func (r *Service) signalExisting(ctx context.Context, id store.RunID, signal store.Signal) (store.RunID, error) {
 	if check, ok := ctx.Value(recipientCheckKey{}).(func(store.RunID) error); ok {
 		if err := check(id); err != nil {
 			return id, err
@@ -160,11 +162,11 @@ func (r *RunService) signalExisting(ctx context.Context, id store.RunID, signal 
 
 // SignalOrStart sends e.Signal to the existing run with the same unique key or ID
 // as e.Runs[0]. If there is none, it enqueues e.Runs[0] with the signal.
-func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
+func (r *Service) SignalOrStart(ctx context.Context, task string, e *store.Enqueue) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, store.Level2, "SendOrStart"); err != nil {
 		return store.RunID{}, err
 	}
-	if err := r.ApplyDefaults(ctx, e); err != nil { // they can scope the unique key
+	if err := r.replica.ApplyDefaults(ctx, e); err != nil { // they can scope the unique key
 		return store.RunID{}, err
 	}
 	specs, err := e.ReadSpecs()
@@ -173,12 +175,12 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 	}
 
 	var finished store.RunID
-	for lookup := ctx; ; lookup = Linearizable(ctx) {
+	for lookup := ctx; ; lookup = replica.Linearizable(ctx) {
 		id, err := r.findExisting(lookup, specs[e.Runs[0].Spec], &e.Runs[0])
 		if errors.Is(err, store.ErrNotFound) {
 			start := *e // the log may still read the previous command
 			start.Runs = slices.Clone(e.Runs)
-			if err = r.Enqueue(ctx, task, &start); errors.Is(err, store.ErrConflict) {
+			if err = r.runner.Enqueue(ctx, task, &start); errors.Is(err, store.ErrConflict) {
 				continue // another caller was faster
 			}
 			return start.Runs[0].ID, err
@@ -197,12 +199,12 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 		}
 		// A run whose handler has returned reads no more signals, but holds its
 		// key until its remaining steps have finished.
-		if run, lookupErr := r.Find(recipient); lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
+		if run, lookupErr := r.runs.Find(recipient); lookupErr != nil && !errors.Is(lookupErr, store.ErrNotFound) {
 			return recipient, lookupErr
 		} else if lookupErr != nil || !run.Becomes().Final() {
 			return recipient, err
 		}
-		if _, err := r.Await(ctx, recipient); err != nil {
+		if _, err := r.runner.Await(ctx, recipient); err != nil {
 			return recipient, fmt.Errorf("%w: %w", ErrStillFinishing, err)
 		}
 		finished = id
@@ -210,7 +212,7 @@ func (r *RunService) SignalOrStart(ctx context.Context, task string, e *store.En
 }
 
 // findExisting returns the ID of the run that n duplicates, by unique key or by run ID.
-func (r *RunService) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
+func (r *Service) findExisting(ctx context.Context, spec *store.Spec, n *store.NewRun) (id store.RunID, err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return id, err
 	}
@@ -222,6 +224,6 @@ func (r *RunService) findExisting(ctx context.Context, spec *store.Spec, n *stor
 	if n.ID.IsZero() {
 		return id, store.ErrNotFound
 	}
-	_, err = r.Latest(ctx, n.ID)
+	_, err = r.runs.Latest(ctx, n.ID)
 	return n.ID, err
 }

@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"time"
 
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/threshold"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
@@ -17,18 +20,17 @@ import (
 var livePageSize = threshold.New(1<<16, 1)
 
 type workflowStepStore struct {
-	replica *Replica
-	runs    *RunService
-	run     store.RunID
+	*Service
+	run store.RunID
 }
 
 // StepLog returns a reader and writer for the workflow steps of a run.
-func (r *RunService) StepLog(run store.RunID) workflow.StepLog {
-	return workflowStepStore{r.replica, r, run}
+func (r *Service) StepLog(run store.RunID) workflow.StepLog {
+	return workflowStepStore{r, run}
 }
 
 func (s workflowStepStore) CatchUp(ctx context.Context) error {
-	return s.replica.Read(Linearizable(ctx))
+	return s.replica.Read(replica.Linearizable(ctx))
 }
 
 func (s workflowStepStore) Level(ctx context.Context) (uint16, error) {
@@ -55,11 +57,11 @@ func (s workflowStepStore) Dependency(ctx context.Context, id store.RunID) (*sto
 
 func (s workflowStepStore) Await(ctx context.Context, id store.RunID, timeout time.Duration) (*store.Run, error) {
 	if timeout == 0 {
-		return s.runs.Await(ctx, id)
+		return s.runner.Await(ctx, id)
 	}
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()
-	return s.runs.awaitUntil(ctx, id, timer.C)
+	return s.runner.AwaitUntil(ctx, id, timer.C)
 }
 
 func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outdated bool, err error) {
@@ -76,12 +78,12 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	if steps, err = s.withInheritance(ctx, steps); err != nil {
 		return false, err
 	}
-	if steps, err = s.withDefaults(ctx, steps); err != nil {
+	if steps, err = s.replica.WithStepDefaults(ctx, steps); err != nil {
 		return false, err
 	}
-	res, err := s.replica.raft.Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
+	res, err := s.replica.Raft().Call(ctx, store.Command{Kind: store.KindAddSteps, Steps: steps})
 	if err != nil {
-		return false, callError(err)
+		return false, nodeerr.CallError(err)
 	}
 	switch res.Code {
 	case store.OK:
@@ -91,7 +93,7 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 	case store.CodeStale:
 		return false, worker.ErrLeaseLost
 	default:
-		return false, fmt.Errorf("steps of run %v: %w", s.run, ResultError(res))
+		return false, fmt.Errorf("steps of run %v: %w", s.run, nodeerr.ResultError(res))
 	}
 }
 
@@ -99,7 +101,7 @@ func (s workflowStepStore) Add(ctx context.Context, steps *store.AddSteps) (outd
 // lets the handler of a canceled or timed-out workflow still add cleanup steps.
 func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
 	late := store.RunCommand{ID: s.run}
-	run, err := s.runs.Get(Linearizable(ctx), s.run)
+	run, err := s.runs.Get(replica.Linearizable(ctx), s.run)
 	if err == nil && !run.AcceptsLateSteps(add.Fence) {
 		return nil, worker.ErrLeaseLost
 	}
@@ -110,7 +112,7 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 			return nil, worker.ErrLeaseLost
 		}
 		// Attach the finished run's record: the state machine cannot read the disk.
-		late, err = s.runs.finishedRunCommand(ctx, s.run)
+		late, err = s.finishedRunCommand(ctx, s.run)
 	}
 	if errors.Is(err, store.ErrNotFound) { // retried, or dropped by retention
 		return nil, worker.ErrLeaseLost
@@ -124,32 +126,32 @@ func (s workflowStepStore) withWorkflowRecord(ctx context.Context, add store.Add
 // Their records are on disk, which the state machine cannot read, so the copy carries
 // them. If the command is being resent, children that already resumed are omitted.
 func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSteps) (*store.AddSteps, error) {
-	parent, err := s.runs.Get(Linearizable(ctx), s.run)
+	parent, err := s.runs.Get(replica.Linearizable(ctx), s.run)
 	if err != nil {
 		return nil, err
 	}
-	asOf := s.replica.raft.Applied()
-	if err := s.replica.raft.Flush(ctx); err != nil {
-		return nil, callError(err)
+	asOf := s.replica.Raft().Applied()
+	if err := s.replica.Raft().Flush(ctx); err != nil {
+		return nil, nodeerr.CallError(err)
 	}
 
 	update := *add.Waits
 	update.Resume = nil
 	for _, c := range add.Waits.Resume {
-		row, segment, err := s.replica.storage.FinalRun(c.ID)
+		row, segment, err := s.replica.Storage().FinalRun(c.ID)
 		switch {
 		case err != nil:
-			return nil, StorageError(err)
-		case row == nil && s.runs.inMemory(c.ID) == nil:
+			return nil, nodeerr.StorageError(err)
+		case row == nil && s.runs.InMemory(c.ID) == nil:
 			return nil, fmt.Errorf("resume step %v: %w", c.ID, store.ErrNotFound)
 		case row == nil, parent.More == nil, row.Step != nil && row.Step.More != nil && row.Step.More.Resumed == parent.More.Revived:
 			continue
 		}
-		if row, err = retryplan.Upgrade(s.runs.planSource(ctx), row); err != nil {
+		if row, err = retryplan.Upgrade(s.planSource(ctx), row); err != nil {
 			return nil, err
 		}
 		if w := parent.Waits(); w.ForcedIn == parent.More.Revived {
-			if row, err = s.runs.withForcedSteps(row, w.Forced); err != nil {
+			if row, err = s.withForcedSteps(row, w.Forced); err != nil {
 				return nil, err
 			}
 		}
@@ -160,7 +162,7 @@ func (s workflowStepStore) withChildRecords(ctx context.Context, add store.AddSt
 }
 
 func (s workflowStepStore) Live(_ context.Context, after uint32) (ids []store.RunID, last uint32, err error) {
-	for r := range s.runs.liveSteps(s.run) {
+	for r := range s.runs.LiveSteps(s.run) {
 		if r.Step.Number <= after || r.Step.Nested {
 			continue
 		}
@@ -177,4 +179,8 @@ func (s workflowStepStore) Cancel(ctx context.Context, id store.RunID) error {
 		return nil
 	}
 	return err
+}
+
+func (s workflowStepStore) BroadcastTargets(ctx context.Context) ([]runspec.BroadcastTarget, error) {
+	return s.leader.BroadcastTargets(ctx, s.run)
 }

@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"cmp"
@@ -8,29 +8,21 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/escapement-go/scheduler/internal/format"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/store"
 )
 
-// AppendItems commits stream items for a worker session; see [worker.Config].Append.
-func (r *Replica) AppendItems(ctx context.Context, session uint64, appends []store.Append) ([]store.Code, error) {
-	if len(appends) == 0 {
-		return nil, r.RequireLevel(ctx, format.Streams.Level(), "appending to a stream")
-	}
-	res, err := r.raft.Repeat(ctx, store.Command{Kind: store.KindAppendItems, Append: &store.AppendItems{Session: session, Appends: appends}})
-	return res.Each, callError(err)
-}
-
 // Streams returns a run's streams, without waiting for this node to catch up. Errors:
 // [store.ErrNotFound]; [store.ErrInvalid] for a step.
-func (r *RunService) Streams(id store.RunID) (all []store.Stream, err error) {
+func (r *Service) Streams(id store.RunID) (all []store.Stream, err error) {
 	_, err = r.viewStreams(id, func(list []store.Stream) { all = slices.Clone(list) })
 	return all, err
 }
 
 // viewStreams passes a run's streams to read, which must be quick and not keep the slice.
-func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (finished bool, err error) {
+func (r *Service) viewStreams(id store.RunID, read func([]store.Stream)) (finished bool, err error) {
 	for {
 		var run *store.Run
 		r.replica.View(func(st *store.State) {
@@ -40,7 +32,7 @@ func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (fin
 			}
 		})
 		if run == nil {
-			if run, err = r.Find(id); err != nil {
+			if run, err = r.runs.Find(id); err != nil {
 				return false, err
 			}
 			if !run.State.Final() { // retried in the meantime
@@ -60,17 +52,17 @@ func (r *RunService) viewStreams(id store.RunID, read func([]store.Stream)) (fin
 
 // A StreamReader follows one stream on this node. It is not safe for concurrent use.
 type StreamReader struct {
-	runs   *RunService
-	run    store.RunID
-	waiter Waiter
-	name   string
-	cursor store.StreamCursor
-	items  []store.StoredItem // backs the result of Poll
+	service *Service
+	run     store.RunID
+	waiter  replica.Waiter
+	name    string
+	cursor  store.StreamCursor
+	items   []store.StoredItem // backs the result of Poll
 }
 
 // OpenStream returns a reader that starts at offset. The stream need not exist yet.
-// Errors: those of [RunService.Streams]; [store.ErrInvalid].
-func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string, offset int64) (*StreamReader, error) {
+// Errors: those of [Service.Streams]; [store.ErrInvalid].
+func (r *Service) OpenStream(ctx context.Context, id store.RunID, name string, offset int64) (*StreamReader, error) {
 	if err := runspec.CheckName("stream name", name); err != nil {
 		return nil, err
 	}
@@ -82,7 +74,7 @@ func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string
 	}
 
 	// A reader that comes from another node may be ahead of this one.
-	reader := &StreamReader{runs: r, run: id, waiter: Waiter{Run: id}, name: name, cursor: store.StreamCursor{Offset: offset}}
+	reader := &StreamReader{service: r, run: id, waiter: replica.Waiter{Run: id}, name: name, cursor: store.StreamCursor{Offset: offset}}
 	stream, finished, err := reader.state()
 	if errors.Is(err, store.ErrNotFound) || finished && offset > int64(stream.Length) {
 		if err = r.replica.AwaitAllWrites(ctx); err == nil {
@@ -93,7 +85,7 @@ func (r *RunService) OpenStream(ctx context.Context, id store.RunID, name string
 }
 
 func (r *StreamReader) state() (stream store.Stream, finished bool, err error) {
-	finished, err = r.runs.viewStreams(r.run, func(list []store.Stream) {
+	finished, err = r.service.viewStreams(r.run, func(list []store.Stream) {
 		if i := slices.IndexFunc(list, func(s store.Stream) bool { return s.Name == r.name }); i >= 0 {
 			stream = list[i]
 		}
@@ -104,15 +96,15 @@ func (r *StreamReader) state() (stream store.Stream, finished bool, err error) {
 // Poll returns the next committed items, at most a page of them, without waiting. They
 // are valid until the next call. ended is true if the run has finished and no more follow.
 func (r *StreamReader) Poll() (items []store.StoredItem, ended bool, err error) {
-	if err := r.runs.replica.CheckReadable(); err != nil {
+	if err := r.service.replica.CheckReadable(); err != nil {
 		return nil, false, err
 	}
 	stream, finished, err := r.state()
 	if err != nil {
 		return nil, false, err
 	}
-	if r.items, err = r.cursor.Read(r.items[:0], r.run, &stream, r.runs.Find); err != nil {
-		return nil, false, fmt.Errorf("item %d: %w", r.cursor.Offset, StorageError(err))
+	if r.items, err = r.cursor.Read(r.items[:0], r.run, &stream, r.service.runs.Find); err != nil {
+		return nil, false, fmt.Errorf("item %d: %w", r.cursor.Offset, nodeerr.StorageError(err))
 	}
 	return r.items, finished && r.cursor.Offset >= int64(stream.Length), nil
 }
@@ -120,13 +112,13 @@ func (r *StreamReader) Poll() (items []store.StoredItem, ended bool, err error) 
 // Next is like Poll, but blocks until there are items or the stream has ended.
 func (r *StreamReader) Next(ctx context.Context) (items []store.StoredItem, ended bool, err error) {
 	for ctx.Err() == nil {
-		r.runs.readers.Add(&r.waiter) // subscribe before reading
+		r.service.readers.Add(&r.waiter) // subscribe before reading
 		if items, ended, err = r.Poll(); err == nil && len(items) == 0 && !ended {
-			if _, err = r.runs.receive(ctx, r.waiter.C, nil); err == nil {
+			if _, err = r.service.replica.Receive(ctx, &r.waiter, nil); err == nil {
 				continue
 			}
 		}
-		r.runs.readers.Remove(&r.waiter)
+		r.service.readers.Remove(&r.waiter)
 		return items, ended, err
 	}
 	return nil, false, context.Cause(ctx)

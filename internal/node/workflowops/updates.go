@@ -1,4 +1,4 @@
-package node
+package workflowops
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/format"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
 	"github.com/escapement-go/scheduler/store"
 )
@@ -29,10 +30,10 @@ func RequestID(update, key string) uint64 {
 }
 
 // Request sends the request of an update, and returns the ID of its recipient. If start
-// is not nil, it replaces id, as in [RunService.SignalOrStart].
+// is not nil, it replaces id, as in [Service.SignalOrStart].
 //
 // Errors: [ErrRunEnded]; a [*store.LevelError]; any from Signal and SignalOrStart.
-func (r *RunService) Request(ctx context.Context, id store.RunID, task string, start *store.Enqueue, request store.Signal) (store.RunID, error) {
+func (r *Service) Request(ctx context.Context, id store.RunID, task string, start *store.Enqueue, request store.Signal) (store.RunID, error) {
 	if err := r.replica.RequireLevel(ctx, format.Updates.Level(), "calling a workflow update"); err != nil {
 		return id, err
 	}
@@ -45,7 +46,7 @@ func (r *RunService) Request(ctx context.Context, id store.RunID, task string, s
 		id, err = r.SignalOrStart(ctx, task, start)
 	}
 	if errors.Is(err, store.ErrConflict) {
-		if run, lookupErr := r.Latest(ctx, id); lookupErr == nil && run.HasEnded() {
+		if run, lookupErr := r.runs.Latest(ctx, id); lookupErr == nil && run.HasEnded() {
 			return id, runEnded(run)
 		}
 	}
@@ -61,9 +62,9 @@ func runEnded(run *store.Run) error {
 //
 // Errors: [ErrRunEnded]; [store.ErrInvalid] if the handler cannot decode the request;
 // [store.ErrNotFound] if the reply is not retained; [ErrNoReplyYet] with any other cause.
-func (r *RunService) AwaitReply(ctx context.Context, id store.RunID, update string, request uint64) (*store.Run, error) {
+func (r *Service) AwaitReply(ctx context.Context, id store.RunID, update string, request uint64) (*store.Run, error) {
 	for {
-		run, err := r.Latest(ctx, id)
+		run, err := r.runs.Latest(ctx, id)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			return nil, err
@@ -85,19 +86,19 @@ func awaitsReply(run *store.Run, request uint64) bool {
 }
 
 // awaitRequestChange blocks while awaitsReply is true for run id. It may return earlier.
-func (r *RunService) awaitRequestChange(ctx context.Context, id store.RunID, request uint64) error {
+func (r *Service) awaitRequestChange(ctx context.Context, id store.RunID, request uint64) error {
 	// Subscribe before reading, so that a reply in between is not missed.
-	changed := r.replies.Add(&Waiter{Run: id, Skip: func(run *store.Run) bool { return awaitsReply(run, request) }})
+	changed := r.replies.Add(&replica.Waiter{Run: id, Skip: func(run *store.Run) bool { return awaitsReply(run, request) }})
 	defer r.replies.Remove(changed)
-	if run := r.inMemory(id); run == nil || !awaitsReply(run, request) {
+	if run := r.runs.InMemory(id); run == nil || !awaitsReply(run, request) {
 		return nil
 	}
-	_, err := r.receive(ctx, changed.C, nil)
+	_, err := r.replica.Receive(ctx, changed, nil)
 	return err
 }
 
 // replyOf returns the outcome of a request for which awaitsReply is false.
-func (r *RunService) replyOf(run *store.Run, update string, request uint64) (reply *store.Run, err error) {
+func (r *Service) replyOf(run *store.Run, update string, request uint64) (reply *store.Run, err error) {
 	requests := run.Waits().Requests
 	switch outcome := requests.Outcome(request); {
 	case requests.IsOpen(request):
@@ -109,7 +110,7 @@ func (r *RunService) replyOf(run *store.Run, update string, request uint64) (rep
 	case outcome.Reply.IsZero():
 		return nil, fmt.Errorf("%w: it read the request and then continued as new", ErrRunEnded)
 	default:
-		reply, err = r.Find(outcome.Reply)
+		reply, err = r.runs.Find(outcome.Reply)
 	}
 
 	switch {
@@ -123,11 +124,11 @@ func (r *RunService) replyOf(run *store.Run, update string, request uint64) (rep
 
 // findForgottenReply returns run's own reply to a request that is too old for
 // [store.Requests], or nil. run may be nil.
-func (r *RunService) findForgottenReply(run *store.Run, update string, request uint64) (*store.Run, error) {
+func (r *Service) findForgottenReply(run *store.Run, update string, request uint64) (*store.Run, error) {
 	if run == nil || !run.Waits().Requests.MayHaveForgotten() {
 		return nil, nil
 	}
-	records, err := retryplan.AppendRecords(nil, r.Find, run, retryplan.ReplyName(update, request))
+	records, err := retryplan.AppendRecords(nil, r.runs.Find, run, retryplan.ReplyName(update, request))
 	for _, step := range records {
 		if step.Step.Reply() != nil { // the handler may give any step that name
 			return step, nil
@@ -138,11 +139,11 @@ func (r *RunService) findForgottenReply(run *store.Run, update string, request u
 
 // hasForgottenReply reports whether signal repeats a request that run id has replied to,
 // but that [store.State.Apply] would no longer recognize.
-func (r *RunService) hasForgottenReply(ctx context.Context, id store.RunID, signal *store.Signal) (bool, error) {
+func (r *Service) hasForgottenReply(ctx context.Context, id store.RunID, signal *store.Signal) (bool, error) {
 	if signal.Request == 0 {
 		return false, nil
 	}
-	run, err := r.Get(ctx, id)
+	run, err := r.runs.Get(ctx, id)
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
 	}

@@ -1,9 +1,10 @@
-package node
+package workflowops
 
 import (
 	"context"
 	"errors"
 
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/store"
 )
 
@@ -33,16 +34,16 @@ type StateChange[R any] struct {
 // or finished. Values that were replaced in the meantime are skipped.
 //
 // Errors: [store.ErrNotFound]; [store.ErrCorrupt]; the node has stopped; the cause of ctx.
-func (r *RunService) NextState(ctx context.Context, after WatchCursor) (change StateChange[store.Run], err error) {
+func (r *Service) NextState(ctx context.Context, after WatchCursor) (change StateChange[store.Run], err error) {
 	if err := r.replica.Read(ctx); err != nil {
 		return change, err
 	}
 	for {
-		changed := r.watchers.Add(&Waiter{Run: after.Run}) // subscribe before reading
+		changed := r.watchers.Add(&replica.Waiter{Run: after.Run}) // subscribe before reading
 		change, err = r.stateAfter(ctx, after)
 		idle := err == nil && change.Cursor == after && !change.Finished
 		if idle {
-			_, err = r.receive(ctx, changed.C, nil)
+			_, err = r.replica.Receive(ctx, changed, nil)
 		}
 		r.watchers.Remove(changed)
 		if !idle || err != nil {
@@ -51,11 +52,11 @@ func (r *RunService) NextState(ctx context.Context, after WatchCursor) (change S
 	}
 }
 
-func (r *RunService) stateAfter(ctx context.Context, after WatchCursor) (change StateChange[store.Run], _ error) {
-	run, err := r.latest(after.Run)
+func (r *Service) stateAfter(ctx context.Context, after WatchCursor) (change StateChange[store.Run], _ error) {
+	run, err := r.runs.FindLatest(after.Run)
 	if errors.Is(err, store.ErrNotFound) { // it may have been enqueued through another node
 		if err = r.replica.AwaitAllWrites(ctx); err == nil {
-			run, err = r.latest(after.Run)
+			run, err = r.runs.FindLatest(after.Run)
 		}
 	}
 	if err != nil {
@@ -77,12 +78,12 @@ func (r *RunService) stateAfter(ctx context.Context, after WatchCursor) (change 
 // lastPublisher returns the last run with a published value in the part of a chain
 // from id up to, but excluding, end. It returns nil if no run has one, or if one of the
 // runs was deleted.
-func (r *RunService) lastPublisher(ctx context.Context, id, end store.RunID) (last *store.Run, _ error) {
+func (r *Service) lastPublisher(ctx context.Context, id, end store.RunID) (last *store.Run, _ error) {
 	for id != end {
 		if ctx.Err() != nil {
 			return nil, context.Cause(ctx)
 		}
-		run, err := r.Find(id)
+		run, err := r.runs.Find(id)
 		if errors.Is(err, store.ErrNotFound) {
 			return nil, nil
 		}

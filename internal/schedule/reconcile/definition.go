@@ -136,7 +136,7 @@ type Config struct {
 	HasTask func(task string) bool
 	NoTasks bool
 
-	registered func(task string) *store.TaskDefaults // see [node.Replica.TaskDefaults]; may be nil
+	registered func(task string) *store.TaskDefaults // see [replica.Replica.TaskDefaults]; may be nil
 	adHoc      bool                                  // see [Config.forAdHoc]
 	ofWorker   bool                                  // a remote worker sent the declarations
 }

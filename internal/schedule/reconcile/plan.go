@@ -13,6 +13,7 @@ import (
 	"github.com/escapement-go/scheduler/engine/cron"
 	"github.com/escapement-go/scheduler/internal/message"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/forecast"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
@@ -314,7 +315,7 @@ func (r *Reconciler) RecentDurations(ctx context.Context) (map[string]time.Durat
 
 	for run, err := range r.node.Replica.Storage().Runs(ctx, &store.Query{States: store.Final}) {
 		if err != nil {
-			return nil, node.StorageError(err)
+			return nil, nodeerr.StorageError(err)
 		}
 		if run.More != nil && run.More.Schedule != "" && run.Started != 0 && run.State == store.Succeeded {
 			longest[run.More.Schedule] = max(longest[run.More.Schedule], time.Duration(run.Finished-run.Started))

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/ledger"
 	"github.com/escapement-go/scheduler/internal/schedule/trigger"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
@@ -68,7 +69,7 @@ func (r *Reconciler) Versions(id string) ([]*store.ScheduleVersion, error) {
 	var rows []*store.ScheduleVersion
 	for row, err := range r.node.Replica.Storage().Versions(sc.Number) {
 		if err != nil {
-			return nil, node.StorageError(err)
+			return nil, nodeerr.StorageError(err)
 		}
 		if _, newer := recent[row.Version]; !newer {
 			rows = append(rows, row)
@@ -137,7 +138,7 @@ func withContext(ctx context.Context, rows iter.Seq2[*store.Tick, error]) iter.S
 			if err == nil {
 				err = ctx.Err()
 			}
-			if !yield(row, node.StorageError(err)) {
+			if !yield(row, nodeerr.StorageError(err)) {
 				return
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/dispatch"
 	"github.com/escapement-go/scheduler/internal/health"
 	"github.com/escapement-go/scheduler/internal/node"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
 	"github.com/escapement-go/scheduler/internal/schedule/schedfile"
 	"github.com/escapement-go/scheduler/internal/schedule/triggereval"
 	"github.com/escapement-go/scheduler/store"
@@ -139,7 +140,7 @@ func (r *Reconciler) declareCalendars(ctx context.Context) error {
 // custom trigger is unavailable, its tenant or the cluster is at capacity, or a newer
 // release's schedule is in its place.
 func isRetryable(err error) bool {
-	_, busy := errors.AsType[*node.OverloadedError](err)
+	_, busy := errors.AsType[*nodeerr.OverloadedError](err)
 	return node.IsTriggerUnavailable(err) || busy || errors.Is(err, errMaybeRenamed)
 }
 

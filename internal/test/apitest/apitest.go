@@ -22,7 +22,7 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 )
 
 // Root gives access to the scheduler's internals.
@@ -38,7 +38,7 @@ func WithMaxLevel(level uint16) scheduler.Option {
 }
 
 // WithDisk overrides a node's Raft log and storage.
-func WithDisk(log func() (cluster.LogStore, error), storage func() (node.Storage, error)) scheduler.Option {
+func WithDisk(log func() (cluster.LogStore, error), storage func() (replica.Storage, error)) scheduler.Option {
 	return Root.Override(bridge.TestOverrides{OpenLog: log, Storage: storage})
 }
 

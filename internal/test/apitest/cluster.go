@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/harness"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
@@ -201,7 +201,7 @@ func (w *SimCluster) NewNode(id string, c cluster.Config) *scheduler.Scheduler {
 	}
 	s, err := scheduler.New(append([]scheduler.Option{
 		Quiet, scheduler.WithCluster(c),
-		WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }),
+		WithDisk(mount.OpenLog, func() (replica.Storage, error) { return mount.OpenStorage(nil), nil }),
 	}, w.opts(id)...)...)
 	if err != nil {
 		w.T.Fatal(err)

@@ -38,19 +38,32 @@ var Escapement = ImportPolicy{
 	Rows: []ImportRule{
 		// The public API.
 		{Path: ".", May: []string{
-			"internal/backup", "internal/backup/crypt", "internal/node", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
+			"internal/backup", "internal/backup/crypt", "internal/node/...", "internal/workflow", "internal/workflow/retryplan", "internal/bridge", "internal/schedule/reconcile", "internal/schedule/forecast", "internal/schedule/ledger", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "internal/telemetry",
 			"internal/schedule/trigger", "internal/schedule/schedfile", "internal/schedule/triggereval", "internal/schedule/icalendar", "internal/fastjson", "internal/runspec", "internal/chainid", "internal/typederr", "internal/workerbridge",
 		}},
 
 		// The node wires the components together.
 		{Path: "internal/node", May: []string{
-			"internal/workflow", "internal/workflow/retryplan", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore", "store/frames", "store/memstore",
-			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/suggest", "internal/memlimit", "internal/stall",
-			"internal/backup", "internal/backup/crypt", "internal/backup/parts", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/throttle", "internal/backup/replay", "dag",
+			"internal/node/...", "internal/runspec", "cluster", "worker", "internal/dispatch", "engine/cron", "store", "store/boltstore",
+			"internal/session", "internal/telemetry", "internal/schedule/trigger", "internal/schedule/triggereval", "internal/memlimit", "internal/stall",
+			"internal/backup", "internal/backup/crypt", "internal/schedule/forecast", "internal/runlog", "internal/backup/archive", "internal/backup/replay",
+		}},
+
+		// Its parts never import it, and the two kinds of operations do not import each other.
+		{Path: "internal/node/nodeerr", May: []string{"cluster", "dag", "store", "store/boltstore"}},
+		{Path: "internal/node/replica", May: []string{
+			"internal/node/nodeerr", "cluster", "store", "worker", "internal/backup/parts", "internal/dispatch", "internal/runspec", "internal/suggest",
+		}},
+		{Path: "internal/node/workflowops", May: []string{
+			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "worker", "internal/runspec", "internal/workflow", "internal/workflow/retryplan",
+		}},
+		{Path: "internal/node/storageops", May: []string{
+			"internal/node/nodeerr", "internal/node/replica", "cluster", "store", "store/boltstore", "store/memstore",
+			"internal/backup", "internal/backup/archive", "internal/backup/crypt", "internal/throttle",
 		}},
 
 		// Gives other public packages access to the root's internals.
-		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "cluster", "store", "worker"}},
+		{Path: "internal/bridge", May: []string{"internal/schedule/reconcile", "internal/backup", "internal/backup/crypt", "internal/node", "internal/node/replica", "internal/node/workflowops", "cluster", "store", "worker"}},
 
 		// The handler side of workflows, shared by nodes and remote workers.
 		{Path: "internal/workflow", May: []string{"internal/telemetry", "internal/workflow/retryplan", "internal/spawn", "cluster", "store", "worker", "internal/runspec", "internal/typederr", "internal/workerbridge"}},
@@ -105,7 +118,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/schedule/schedfile", May: []string{"internal/runspec", "internal/schedule/yamllimit", "internal/suggest", "internal/textparse"}},
 		{Path: "internal/schedule/yamllimit"},
 		{Path: "internal/schedule/reconcile", May: []string{
-			"store", "engine/cron", "cluster", "internal/node", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
+			"store", "engine/cron", "cluster", "internal/node", "internal/node/nodeerr", "internal/schedule/triggereval", "internal/dispatch", "internal/schedule/forecast", "internal/schedule/ledger",
 			"internal/schedule/schedfile", "internal/schedule/trigger", "internal/schedule/icalendar", "internal/runspec", "dag",
 		}},
 
@@ -123,7 +136,7 @@ var Escapement = ImportPolicy{
 		// Optional packages, never linked by the root.
 		{Path: "cluster/boltlog", May: []string{"cluster"}},
 		{Path: "worker/remote", May: []string{
-			".", "worker", "store", "internal/bridge", "internal/node", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
+			".", "worker", "store", "internal/bridge", "internal/node", "internal/node/nodeerr", "internal/node/workflowops", "internal/workflow", "internal/runlog", "internal/session", "internal/runspec", "internal/stall", "internal/telemetry", "internal/typederr", "worker/remote/remotepb",
 			"internal/schedule/reconcile", "internal/schedule/schedfile", "internal/textparse",
 		}},
 		{Path: "worker/remote/remotepb/..."},
@@ -137,11 +150,11 @@ var Escapement = ImportPolicy{
 		{Path: "ai/examples/...", May: []string{".", "ai", "ai/openai", "examples/demo/shop"}},
 		{Path: "ai/bench/...", May: []string{".", "ai"}},
 		{Path: "internal/notify", May: []string{"records"}},
-		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
-		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node", "internal/workflow"}},
+		{Path: "console", May: []string{"internal/suggest", ".", "internal/notify", "engine/cron", "dag", "records", "store", "internal/node", "internal/node/replica", "internal/node/workflowops", "internal/bridge", "internal/httpbind", "internal/runspec", "internal/schedule/schedfile", "internal/typederr"}},
+		{Path: "schedulertest", May: []string{".", "store", "internal/bridge", "internal/node/workflowops", "internal/workflow"}},
 		{Path: "outbox", May: []string{".", "store", "worker", "internal/bridge", "internal/node", "internal/telemetry"}},
 		{Path: "recovery", May: []string{
-			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node", "internal/runspec",
+			"cluster", "cluster/boltlog", "cluster/seglog", "store", "store/boltstore", "internal/backup", "internal/node/nodeerr", "internal/node/storageops", "internal/runspec",
 			"internal/backup/archive", "internal/backup/crypt", "internal/backup/crypt/agecipher", "internal/backup/objstore", "internal/backup/s3",
 		}},
 		{Path: "offsite", May: []string{".", "internal/bridge", "internal/backup", "internal/backup/objstore", "internal/backup/s3"}},
@@ -149,7 +162,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/backup/crypt/agecipher", May: []string{"store", "internal/backup/crypt"}},
 		{Path: "internal/backup/objstore", May: []string{"internal/backup/crypt", "cluster", "store", "store/boltstore", "internal/backup", "internal/backup/archive", "internal/backup/parts"}},
 		{Path: "internal/backup/s3", May: []string{"store", "internal/backup/objstore"}},
-		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node"}},
+		{Path: "records", May: []string{".", "store", "internal/bridge", "internal/node", "internal/node/nodeerr"}},
 		{Path: "docs/...", May: []string{".", "cluster", "console", "schedulertest", "worker/exec", "worker/remote"}},
 		{Path: "examples/...", May: []string{
 			".", "offsite", "cluster", "worker", "worker/remote", "worker/exec", "console", "schedulertest",
@@ -178,7 +191,7 @@ var Escapement = ImportPolicy{
 		{Path: "internal/test/conformance"},
 		{Path: "internal/test/testmain", May: []string{"internal/test/thorough"}},
 		{Path: "internal/test/apitest/...", May: []string{
-			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node",
+			".", "cluster", "cluster/boltlog", "worker", "dag", "engine/cron", "store", "internal/test/apitest", "internal/bridge", "internal/node/replica",
 			"internal/test/harness", "internal/test/prereq", "internal/runlog", "internal/test/sim", "internal/test/apitest/remotetest", "schedulertest", "worker/remote", "console", "records",
 		}},
 		{Path: "internal/test/apitarget", May: []string{".", "console"}}, // must not link offsite or worker/exec, which reach other hosts

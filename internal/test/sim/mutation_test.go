@@ -335,10 +335,10 @@ var mutants = []struct {
 		{"internal/backup/archive/spans.go", `first <= f.Index && f.Index <= index`, `first >= 0 && f.Index <= index`},
 	}},
 	{"restore advances fences by a fixed amount", clusterTests + "TestRestore_FencesKeepIncreasing", []patch{
-		{"internal/node/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},
+		{"internal/node/storageops/restore.go", `first := second<<20 |`, `first := m.Fence + 1<<20 + 0*second |`},
 	}},
 	{"historical view includes later history", clusterTests + "TestAt_MatchesEarlierQueries", []patch{
-		{"internal/node/historical_storage.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
+		{"internal/node/storageops/historical_storage.go", `r.State.Final() && r.Index <= s.upTo`, `r.State.Final()`},
 	}},
 	{"rebuilt ready queue keeps discarded heaps", combinations, []patch{
 		{"internal/dispatch/rank.go", `var to *perTenantReadyRuns`, `to := w.share`},

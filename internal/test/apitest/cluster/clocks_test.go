@@ -11,7 +11,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/clock"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -43,7 +43,7 @@ func startSkewedCluster(t *testing.T, opts ...scheduler.Option) *skewedCluster {
 		mount := sim.NewDisk(uint64(i), time.Millisecond, time.Millisecond).Mount()
 		nodeOpts := append([]scheduler.Option{
 			apitest.WithClock(c.clocks[id]),
-			apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(func(uint64, uint64, bool) {}), nil }),
+			apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return mount.OpenStorage(func(uint64, uint64, bool) {}), nil }),
 			scheduler.WithCluster(cluster.Config{ID: id, Bind: id + ":1", Peers: peers, Network: c.net.Host(id), Secret: apitest.Secret}),
 		}, opts...)
 		s := apitest.NewScheduler(t, nodeOpts...)

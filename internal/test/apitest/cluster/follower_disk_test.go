@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
@@ -38,7 +38,7 @@ func runWithStallingFollower(t *testing.T, faults []string, opts []scheduler.Opt
 			apitest.RunSimCluster(t, func(id string) []scheduler.Option {
 				logs[id], databases[id] = sim.NewDisk(1, time.Millisecond, 0), sim.NewDisk(2, time.Millisecond, 0)
 				mount := databases[id].Mount()
-				openStorage := func() (node.Storage, error) { return mount.OpenStorage(nil), nil }
+				openStorage := func() (replica.Storage, error) { return mount.OpenStorage(nil), nil }
 				all := append([]scheduler.Option{
 					apitest.WithDisk(logs[id].Mount().OpenLog, openStorage), apitest.TinyRunCache,
 					scheduler.WithHandler(apitest.Echo, apitest.Echoes),

@@ -14,7 +14,8 @@ import (
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/internal/backup"
 	"github.com/escapement-go/scheduler/internal/bridge"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
+	"github.com/escapement-go/scheduler/internal/node/storageops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -27,7 +28,7 @@ func newSimScheduler(l sim.ProcessConfig) (*scheduler.Scheduler, error) {
 		scheduler.WithLogger(l.Logger),
 		apitest.TinyRunCache,
 		apitest.Root.Override(bridge.TestOverrides{
-			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (node.Storage, error) { return l.OpenStorage(), nil }, TrailingBytes: l.Trailing,
+			Clock: l.Clock, OpenLog: l.OpenLog, Storage: func() (replica.Storage, error) { return l.OpenStorage(), nil }, TrailingBytes: l.Trailing,
 		}),
 	}, l.Options...)
 	if len(l.Peers) > 1 {
@@ -55,7 +56,7 @@ func simulate(t *testing.T, o sim.Options) sim.Report {
 		if err != nil {
 			return err
 		}
-		return node.RestoreInto(t.Context(), to.OpenStorage(nil), log, plan, id)
+		return storageops.RestoreInto(t.Context(), to.OpenStorage(nil), log, plan, id)
 	}
 	r := sim.Run(t, o)
 	faults := 0

@@ -13,7 +13,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/internal/test/thorough"
@@ -170,7 +170,7 @@ func (sc *scenario) onSingleNode(t *testing.T, body func()) {
 func (sc *scenario) startNode() {
 	mount := sc.disk.Mount()
 	s, err := scheduler.New(append(sc.options(&sc.done), apitest.Quiet, scheduler.WithNodeID("a"),
-		apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }))...)
+		apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return mount.OpenStorage(nil), nil }))...)
 	if err == nil {
 		err = s.Start(sc.t.Context())
 	}

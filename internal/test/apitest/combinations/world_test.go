@@ -18,7 +18,7 @@ import (
 
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
@@ -256,7 +256,7 @@ func (w *world) startNode(i int) (err error) {
 		opts = append(opts, scheduler.WithDataDir(w.dir))
 	} else {
 		mount := w.disks[p.name].Mount()
-		opts = append(opts, apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }))
+		opts = append(opts, apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return mount.OpenStorage(nil), nil }))
 	}
 	if w.nodes == 1 {
 		opts = append(opts, scheduler.WithNodeID(p.name))

@@ -8,7 +8,7 @@ import (
 	"github.com/escapement-go/scheduler"
 	"github.com/escapement-go/scheduler/cluster"
 	"github.com/escapement-go/scheduler/cluster/boltlog"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/store/memstore"
@@ -16,7 +16,7 @@ import (
 
 func TestRetention_SuccessesDoNotPushOutFailures(t *testing.T) {
 	log := func() (cluster.LogStore, error) { return boltlog.Open(t.TempDir()) }
-	smallMemory := func() (node.Storage, error) { return memstore.New(memstore.Options{FinalRuns: 50}), nil }
+	smallMemory := func() (replica.Storage, error) { return memstore.New(memstore.Options{FinalRuns: 50}), nil }
 	for name, opts := range map[string][]scheduler.Option{
 		"MaxRuns":   {scheduler.WithDataDir(t.TempDir()), scheduler.WithRetention(scheduler.Retention{MaxRuns: 50})},
 		"MaxBytes":  {scheduler.WithDataDir(t.TempDir()), scheduler.WithRetention(scheduler.Retention{MaxBytes: 10_000})},

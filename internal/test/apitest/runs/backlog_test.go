@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 	"github.com/escapement-go/scheduler/store"
@@ -112,7 +112,7 @@ func TestBacklog_ViewsAndRestoresHaveEvictedInputs(t *testing.T) {
 
 // slowReads is storage that takes a second to read evicted runs.
 type slowReads struct {
-	node.Storage
+	replica.Storage
 	largestFlush atomic.Int64 // payload bytes
 }
 
@@ -133,7 +133,7 @@ func (s *slowReads) Commit(f *store.Flush, configuration []byte) error {
 func withSlowReads() (scheduler.Option, *slowReads) {
 	mount := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond).Mount()
 	storage := &slowReads{Storage: mount.OpenStorage(nil)}
-	return apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }), storage
+	return apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return storage, nil }), storage
 }
 
 func TestBacklog_SlowLoadKeepsOrderAndCancellation(t *testing.T) {
@@ -246,7 +246,7 @@ func TestBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
 		start := func() (*scheduler.Scheduler, *slowReads) {
 			mount := disk.Mount()
 			storage := &slowReads{Storage: mount.OpenStorage(nil)}
-			return apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }),
+			return apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return storage, nil }),
 				apitest.WithClock(wall), apitest.TinyRunCache, scheduler.WithMaxPayload(1<<20), scheduler.WithNodeID("a"),
 				scheduler.WithHandler(apitest.Echo, func(context.Context, string) (string, error) { return "", nil })), storage
 		}
@@ -277,7 +277,7 @@ func TestBacklog_ClockCorrectionIsFlushedInBoundedCommits(t *testing.T) {
 
 // corruptCommits is storage whose commits fail while corrupt is set.
 type corruptCommits struct {
-	node.Storage
+	replica.Storage
 	corrupt atomic.Bool
 }
 
@@ -292,7 +292,7 @@ func TestBacklog_CallsReportCorruptionFoundByFlush(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		mount := sim.NewDisk(1, time.Millisecond, 2*time.Millisecond).Mount()
 		storage := &corruptCommits{Storage: mount.OpenStorage(nil)}
-		s := apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return storage, nil }), scheduler.WithTasks("echo"))
+		s := apitest.Start(t, apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return storage, nil }), scheduler.WithTasks("echo"))
 		storage.corrupt.Store(true)
 		defer storage.corrupt.Store(false)
 		id := apitest.Enqueue(t, s, apitest.Echo, "in").ID()

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/replica"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/sim"
 )
@@ -20,7 +20,7 @@ func TestHealth_ReportsUnresponsiveDisk(t *testing.T) {
 		mount := disk.Mount()
 		s, err := scheduler.New(
 			scheduler.WithNodeID("a"),
-			apitest.WithDisk(mount.OpenLog, func() (node.Storage, error) { return mount.OpenStorage(nil), nil }),
+			apitest.WithDisk(mount.OpenLog, func() (replica.Storage, error) { return mount.OpenStorage(nil), nil }),
 			scheduler.WithTasks("later"),
 		)
 		if err != nil {

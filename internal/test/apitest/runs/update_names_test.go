@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/test/apitest"
 	"github.com/escapement-go/scheduler/internal/test/apitest/remotetest"
 	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
@@ -83,7 +83,7 @@ func TestUpdate_SharesAnyNameWithASignal(t *testing.T) {
 
 func TestUpdate_NeverTakesAnotherStepForItsReply(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		impostor := scheduler.NewSignal[int](retryplan.ReplyName("ring", node.RequestID("ring", "k")))
+		impostor := scheduler.NewSignal[int](retryplan.ReplyName("ring", workflowops.RequestID("ring", "k")))
 		replied := make(chan error, 1)
 		s := apitest.Start(t, scheduler.WithHandler(till, func(ctx context.Context, _ int) (int, error) {
 			if _, err := impostor.Next(ctx).Wait(ctx); err != nil {

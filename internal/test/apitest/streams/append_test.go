@@ -333,7 +333,7 @@ func TestStream_PassesThroughTheCodec(t *testing.T) {
 		s := apitest.Start(t, speaks, scheduler.WithCodec(reversingCodec{}))
 		id := apitest.Enqueue(t, s, speak, "secret").ID()
 		apitest.WantEqual(t, "items", transcript(t, s, id), "/1:secret")
-		streams, err := apitest.Root.Node(s).Runs.Streams(store.RunID(id))
+		streams, err := apitest.Root.Node(s).Workflows.Streams(store.RunID(id))
 		apitest.NoError(t, err)
 		if stored := streams[0].Tail; len(stored) == 0 || bytes.Contains(stored, []byte("secret")) {
 			t.Errorf("the item is stored as %s", stored)

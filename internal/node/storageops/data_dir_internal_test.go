@@ -1,4 +1,4 @@
-package node
+package storageops
 
 import (
 	"io/fs"

@@ -1,0 +1,91 @@
+package workflowops
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/escapement-go/scheduler/internal/message"
+	nodeerr "github.com/escapement-go/scheduler/internal/node/nodeerr"
+	"github.com/escapement-go/scheduler/internal/workflow/retryplan"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Retry makes a pending run due now, or restarts an unsuccessful one. Errors:
+// [store.ErrNotFound]; [store.ErrConflict] if it is running or has succeeded.
+func (r *Service) Retry(ctx context.Context, id store.RunID) error {
+	ctx, err := r.replica.CatchUp(ctx)
+	if err != nil {
+		return err
+	}
+	return r.runs.ChangeLatest(ctx, id, func(id store.RunID) error { return r.retry(ctx, id) })
+}
+
+func (r *Service) retry(ctx context.Context, id store.RunID) error {
+	run, err := r.runs.Get(ctx, id)
+	if err != nil {
+		return err
+	}
+	if run.State.Final() && run.Step != nil && run.Step.When != store.StepNow {
+		if err := r.replica.RequireLevel(ctx, store.Level2, "retrying a workflow's Undo or Finally step"); err != nil {
+			return fmt.Errorf("%w: %w", err, store.ErrConflict)
+		}
+	}
+	if handled, err := r.retryCleanup(ctx, run); handled {
+		return err
+	}
+	if handled, err := r.retryPausedIn(ctx, id); handled {
+		return err
+	}
+	return r.proposeRetry(ctx, id)
+}
+
+func (r *Service) proposeRetry(ctx context.Context, id store.RunID) error {
+	for {
+		c := store.RunCommand{ID: id}
+		var run *store.Run
+		err := r.replica.Confirm(ctx, func() (err error) {
+			if run, err = r.runs.Get(ctx, id); err == nil && run.State == store.Succeeded {
+				return fmt.Errorf(message.AlreadyFinished+": %w", run.State, store.ErrConflict)
+			}
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if awaitsRetry(run) {
+			if c, err = r.retryCommand(ctx, run); err != nil {
+				return err
+			}
+			if err := r.checkRetry(ctx, c.Row, nil); err != nil {
+				return err
+			}
+		}
+
+		err = r.replica.Call(ctx, store.Command{Kind: store.KindRetryNow, Run: &c})
+		if errors.Is(err, store.ErrNotFound) || errors.Is(err, nodeerr.ErrOutdated) {
+			continue // the read is stale
+		}
+		return err
+	}
+}
+
+// finishedRunCommand returns a command for changing a finished run. The command includes
+// the run's stored record, because the state machine never reads the disk.
+func (r *Service) finishedRunCommand(ctx context.Context, id store.RunID) (store.RunCommand, error) {
+	c := store.RunCommand{ID: id, AsOf: r.replica.Meta().Index}
+	if err := r.replica.Raft().Flush(ctx); err != nil {
+		return c, nodeerr.CallError(err)
+	}
+
+	var err error
+	c.Row, c.Segment, err = r.replica.Storage().FinalRun(id)
+	if err == nil && c.Row == nil {
+		err = store.ErrNotFound
+	}
+	if err != nil {
+		return c, nodeerr.StorageError(err)
+	}
+	c.Row, err = retryplan.Upgrade(r.planSource(ctx), c.Row)
+	return c, err
+}
