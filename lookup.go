@@ -51,7 +51,7 @@ func findByKey(ctx context.Context, c Client, task *runSettings, key string, opt
 			return RunID{}, fmt.Errorf("the only option that applies is ForTenant: %w", ErrInvalid)
 		}
 	}
-	lookup := lookupOf(c)
+	lookup := extensionsOf(c).Lookup
 	if lookup == nil {
 		return RunID{}, fmt.Errorf("client %T does not support Find; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid)
 	}
@@ -119,7 +119,7 @@ func watchPublished(ctx context.Context, c Client, id RunID) iter.Seq2[[]byte, e
 		}
 		ctx := callerContext(ctx, c)
 		next := (&statePoller{client: c}).nextState
-		if lookup := lookupOf(c); lookup != nil {
+		if lookup := extensionsOf(c).Lookup; lookup != nil {
 			next = lookup.NextState
 		}
 
@@ -161,12 +161,13 @@ func nextStateYielding(ctx context.Context, next func(context.Context, workflowo
 	return change, cmp.Or(err, resume(ctx))
 }
 
-// lookupOf returns the implementation of Find and Watch for c, or nil if it has none.
-func lookupOf(c Client) bridge.RunLookup[Run] {
+// extensionsOf returns c's implementations of Find, Watch, Read and Call, where it has them.
+func extensionsOf(c Client) bridge.Extensions[SignalRequest, RunID, Run] {
 	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		return localLookup{local.embedded()}
+		s := local.embedded()
+		return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendUpdate: s.sendUpdate}
 	}
-	return bridge.LookupOf[Run](c)
+	return bridge.ExtensionsOf[SignalRequest, RunID, Run](c)
 }
 
 // embedded returns s, also when it is called through a type that embeds s.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"iter"
 
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/fastjson"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workerbridge"
@@ -123,7 +122,7 @@ func appendItem(ctx context.Context, stream string, value []byte) error {
 func (s Stream[T]) Read(ctx context.Context, c Client, run RunID, offset int64) iter.Seq2[StreamItem[T], error] {
 	return func(yield func(StreamItem[T], error) bool) {
 		fail := func(err error) { yield(StreamItem[T]{}, opError(err, "read stream %q of run %v", s.name, run)) }
-		source := streamSourceOf(c)
+		source := extensionsOf(c).ReadStream
 		if source == nil {
 			fail(fmt.Errorf("client %T does not support streams; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid))
 			return
@@ -177,15 +176,7 @@ func withoutHeartbeatTimeout[T any](ctx context.Context, items iter.Seq2[T, erro
 	}
 }
 
-// streamSourceOf returns the implementation of Read for c, or nil if c does not support it.
-func streamSourceOf(c Client) bridge.StreamSource {
-	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		return local.embedded().readStream
-	}
-	return bridge.StreamSourceOf(c)
-}
-
-// readStream is the [bridge.StreamSource] of a scheduler's own node.
+// readStream is the [bridge.Extensions].ReadStream of a scheduler's own node.
 func (s *Scheduler) readStream(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error] {
 	return func(yield func(store.StoredItem, error) bool) {
 		fail := func(err error) { yield(store.StoredItem{}, opError(err, "read stream %q of run %v", name, run)) }

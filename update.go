@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/format"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runspec"
@@ -113,7 +112,7 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 	ctx = callerContext(ctx, c)
 	req.Name, req.Key = u.name, u.key
 	req.Value, err = marshalSignal(ctx, c, in)
-	sender := updateSenderOf(c)
+	sender := extensionsOf(c).SendUpdate
 	switch x := worker.Current(ctx); {
 	case err != nil:
 	case sender == nil:
@@ -152,15 +151,7 @@ func sendUpdateYielding(ctx context.Context, send updateSender, req SignalReques
 	return id, reply, err
 }
 
-type updateSender = bridge.UpdateSender[SignalRequest, RunID, Run]
-
-// updateSenderOf returns the implementation of [Update.Call] for c, or nil if it has none.
-func updateSenderOf(c Client) updateSender {
-	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		return local.embedded().sendUpdate
-	}
-	return bridge.UpdateSenderOf[SignalRequest, RunID, Run](c)
-}
+type updateSender = func(context.Context, SignalRequest) (recipient RunID, reply Run, err error)
 
 // sendUpdate is the [updateSender] of a scheduler's own node.
 func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {

@@ -24,8 +24,7 @@ import (
 // [scheduler.Update.Call] adds its request to the run's UnreadSignals, and then returns
 // [scheduler.ErrInvalid], since nothing would reply.
 type Client struct {
-	lookupProvider
-	updateProvider
+	provider
 
 	tb      testing.TB
 	sched   *scheduler.Scheduler
@@ -41,7 +40,7 @@ var (
 	_ scheduler.SignalSender = (*Client)(nil)
 )
 
-type updateProvider = bridge.UpdateProvider
+type provider = bridge.Provider
 
 // NewClient returns a client that is closed when the test ends.
 //
@@ -63,9 +62,10 @@ func NewClient(tb testing.TB, opts ...scheduler.Option) *Client {
 	})
 
 	anyTask := slices.ContainsFunc(internals.Settings(s), func(o bridge.Setting) bool { return o.Name == "WithTasks" && o.Usual })
-	lookup := bridge.ProvideLookup[scheduler.Run](recordedLookup{internals.Lookup(s), s})
-	c := &Client{lookupProvider: lookup, tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
-	c.updateProvider = bridge.ProvideUpdates(c.sendUpdate)
+	c := &Client{tb: tb, sched: s, anyTask: anyTask, seen: make(map[scheduler.RunID]bool)}
+	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
+		Lookup: recordedLookup{internals.Lookup(s), s}, SendUpdate: c.sendUpdate,
+	})
 	return c
 }
 
@@ -166,7 +166,7 @@ func (c *Client) SendSignal(ctx context.Context, req scheduler.SignalRequest) (s
 	return id, err
 }
 
-// sendUpdate is the client's [bridge.UpdateSender]. It adds the request to a recorded run's
+// sendUpdate is the client's [bridge.Extensions].SendUpdate. It adds the request to a recorded run's
 // UnreadSignals, and returns [scheduler.ErrInvalid] instead of waiting forever for a reply.
 func (c *Client) sendUpdate(ctx context.Context, req scheduler.SignalRequest) (recipient scheduler.RunID, reply scheduler.Run, err error) {
 	if req.Start != nil {

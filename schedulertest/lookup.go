@@ -9,8 +9,6 @@ import (
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 )
 
-type lookupProvider = bridge.LookupProvider
-
 // A recordedLookup serves Find and Watch for a [Client].
 type recordedLookup struct {
 	bridge.RunLookup[scheduler.Run]

@@ -67,7 +67,7 @@ type PublicTypeConverters[Scheduler, Option, Call, Filter, Run any] struct {
 	// SendRequest sends the scheduler.SignalRequest of an update, which must have a key,
 	// and returns its recipient without waiting for the reply.
 	SendRequest func(ctx context.Context, s Scheduler, req any) (store.RunID, error)
-	// SendUpdate is the [UpdateSender] of s.
+	// SendUpdate is the [Extensions].SendUpdate of s.
 	SendUpdate func(ctx context.Context, s Scheduler, req any) (recipient store.RunID, reply Run, err error)
 
 	Query func(Scheduler, *Filter) *store.Query

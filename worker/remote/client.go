@@ -34,10 +34,7 @@ import (
 // return [scheduler.ErrOutcomeUnknown], except for a single debounced call. It is safe
 // to repeat the call and treat [scheduler.ErrConflict] as success.
 type Client struct {
-	// Providers of functions are pointers, so that Client stays comparable.
-	*streamProvider
-	lookupProvider
-	*updateProvider
+	provider
 
 	nodes       *failoverConn
 	ids         *node.IDGenerator
@@ -47,6 +44,8 @@ type Client struct {
 }
 
 var _ scheduler.Client = (*Client)(nil)
+
+type provider = bridge.Provider
 
 // NewClient returns a client that connects on first use. It returns
 // [scheduler.ErrInvalid] for an invalid cfg.
@@ -60,9 +59,9 @@ func NewClient(cfg Config) (*Client, error) {
 
 func newClient(cfg Config, nodes *failoverConn) *Client {
 	c := &Client{nodes: nodes, ids: new(node.IDGenerator), codec: cfg.Codec}
-	c.streamProvider = new(bridge.ProvideStreams(c.readStream))
-	c.lookupProvider = bridge.ProvideLookup[scheduler.Run](lookupClient{nodes})
-	c.updateProvider = new(bridge.ProvideUpdates(c.sendUpdate))
+	c.provider = bridge.Provide(bridge.Extensions[scheduler.SignalRequest, scheduler.RunID, scheduler.Run]{
+		Lookup: lookupClient{nodes}, ReadStream: c.readStream, SendUpdate: c.sendUpdate,
+	})
 	if cfg.Codec != nil {
 		c.recordCodec = root.Codec(scheduler.WithCodec(cfg.Codec))
 	}

@@ -10,14 +10,11 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
-
-type lookupProvider = bridge.LookupProvider
 
 // A lookupClient implements [bridge.RunLookup] over RPC.
 type lookupClient struct{ nodes *failoverConn }

@@ -12,17 +12,14 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-type streamProvider = bridge.StreamProvider
-
-// readStream is the client's [bridge.StreamSource]. If a node fails, it resumes on another
-// node without losing or repeating an item.
+// readStream is the client's [bridge.Extensions].ReadStream. If a node fails, it resumes on
+// another node without losing or repeating an item.
 func (c *Client) readStream(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error] {
 	return func(yield func(store.StoredItem, error) bool) {
 		err := errors.Join(runspec.CheckName("stream name", name), workflow.Sync(ctx))

@@ -12,14 +12,11 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/escapement-go/scheduler"
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	pb "github.com/escapement-go/scheduler/worker/remote/remotepb"
 )
 
-type updateProvider = bridge.UpdateProvider
-
-// sendUpdate is the client's [bridge.UpdateSender].
+// sendUpdate is the client's [bridge.Extensions].SendUpdate.
 // It retries on other nodes without delivering the request twice, even if req.Key is
 // empty. With req.Start, it returns [scheduler.ErrOutcomeUnknown] rather than repeat a
 // try that may have taken effect.

@@ -1,0 +1,56 @@
+package bridge
+
+import (
+	"context"
+	"iter"
+
+	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
+	"github.com/escapement-go/scheduler/store"
+)
+
+// Extensions are the operations of a client that the frozen scheduler.Client interface
+// lacks. A nil field is not supported. The type parameters are scheduler.SignalRequest,
+// scheduler.RunID and scheduler.Run.
+type Extensions[Request, RunID, Run any] struct {
+	Lookup RunLookup[Run]
+
+	// ReadStream serves Stream.Read. It yields the items as they are stored, without
+	// applying the codec, and errors in their public form.
+	ReadStream func(ctx context.Context, run store.RunID, name string, offset int64) iter.Seq2[store.StoredItem, error]
+
+	// SendUpdate sends an untyped request of an update, and waits for the step that holds
+	// the reply. A rejection is not an error: the step is marked as Rejected.
+	SendUpdate func(ctx context.Context, req Request) (recipient RunID, reply Run, err error)
+}
+
+// A RunLookup serves Task.Find and Watch for one client. Run is scheduler.Run.
+type RunLookup[Run any] interface {
+	// FindByKey is [node.RunService.FindByKey].
+	FindByKey(ctx context.Context, q node.KeyQuery) (store.RunID, error)
+	// NextState is [workflowops.Service.NextState], but may also return without a change.
+	NextState(ctx context.Context, after workflowops.WatchCursor) (workflowops.StateChange[Run], error)
+}
+
+// A Provider gives a client that embeds it [Extensions], without adding an exported
+// method. Embed it through an unexported alias.
+type Provider struct {
+	extensions any // a pointer, so that the client stays comparable
+}
+
+// Provide returns the provider of e.
+func Provide[Request, RunID, Run any](e Extensions[Request, RunID, Run]) Provider {
+	return Provider{&e}
+}
+
+func (p Provider) providedExtensions() any { return p.extensions }
+
+// ExtensionsOf returns the Extensions of a client that embeds a [Provider], or else none.
+func ExtensionsOf[Request, RunID, Run any](client any) (none Extensions[Request, RunID, Run]) {
+	if p, ok := client.(interface{ providedExtensions() any }); ok {
+		if e, ok := p.providedExtensions().(*Extensions[Request, RunID, Run]); ok {
+			return *e
+		}
+	}
+	return none
+}
