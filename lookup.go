@@ -11,6 +11,7 @@ import (
 	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/clock"
 	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/workflow"
 	"github.com/escapement-go/scheduler/store"
 	"github.com/escapement-go/scheduler/worker"
@@ -50,7 +51,7 @@ func findByKey(ctx context.Context, c Client, task *runSettings, key string, opt
 			return RunID{}, fmt.Errorf("the only option that applies is ForTenant: %w", ErrInvalid)
 		}
 	}
-	lookup := lookupOf(c)
+	lookup := extensionsOf(c).Lookup
 	if lookup == nil {
 		return RunID{}, fmt.Errorf("client %T does not support Find; embed *scheduler.Scheduler or *remote.Client in it: %w", c, ErrInvalid)
 	}
@@ -118,14 +119,14 @@ func watchPublished(ctx context.Context, c Client, id RunID) iter.Seq2[[]byte, e
 		}
 		ctx := callerContext(ctx, c)
 		next := (&statePoller{client: c}).nextState
-		if lookup := lookupOf(c); lookup != nil {
+		if lookup := extensionsOf(c).Lookup; lookup != nil {
 			next = lookup.NextState
 		}
 
 		// A replay publishes its last value again, and a codec may encode it differently,
 		// so repeats are detected after decoding.
 		var last []byte
-		for change := (stateChange{Cursor: node.WatchCursor{Run: store.RunID(id)}}); !change.Finished; {
+		for change := (stateChange{Cursor: workflowops.WatchCursor{Run: store.RunID(id)}}); !change.Finished; {
 			var err error
 			change, err = nextStateYielding(ctx, next, change.Cursor)
 			value := last
@@ -144,10 +145,10 @@ func watchPublished(ctx context.Context, c Client, id RunID) iter.Seq2[[]byte, e
 	}
 }
 
-type stateChange = node.StateChange[Run]
+type stateChange = workflowops.StateChange[Run]
 
 // nextStateYielding calls next, and releases a calling handler's worker slot meanwhile.
-func nextStateYielding(ctx context.Context, next func(context.Context, node.WatchCursor) (stateChange, error), after node.WatchCursor) (stateChange, error) {
+func nextStateYielding(ctx context.Context, next func(context.Context, workflowops.WatchCursor) (stateChange, error), after workflowops.WatchCursor) (stateChange, error) {
 	x := worker.Current(ctx)
 	if x == nil {
 		return next(ctx, after)
@@ -160,12 +161,13 @@ func nextStateYielding(ctx context.Context, next func(context.Context, node.Watc
 	return change, cmp.Or(err, resume(ctx))
 }
 
-// lookupOf returns the implementation of Find and Watch for c, or nil if it has none.
-func lookupOf(c Client) bridge.RunLookup[Run] {
+// extensionsOf returns c's implementations of Find, Watch, Read and Call, where it has them.
+func extensionsOf(c Client) bridge.Extensions[SignalRequest, RunID, Run] {
 	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		return localLookup{local.embedded()}
+		s := local.embedded()
+		return bridge.Extensions[SignalRequest, RunID, Run]{Lookup: localLookup{s}, ReadStream: s.readStream, SendUpdate: s.sendUpdate}
 	}
-	return bridge.LookupOf[Run](c)
+	return bridge.ExtensionsOf[SignalRequest, RunID, Run](c)
 }
 
 // embedded returns s, also when it is called through a type that embeds s.
@@ -181,11 +183,11 @@ func (l localLookup) FindByKey(ctx context.Context, q node.KeyQuery) (store.RunI
 	return componentsOf(l.s).node.Runs.FindByKey(ctx, q)
 }
 
-func (l localLookup) NextState(ctx context.Context, after node.WatchCursor) (stateChange, error) {
+func (l localLookup) NextState(ctx context.Context, after workflowops.WatchCursor) (stateChange, error) {
 	if err := l.s.checkReadable(); err != nil {
 		return stateChange{}, err
 	}
-	stored, err := componentsOf(l.s).node.Runs.NextState(ctx, after)
+	stored, err := componentsOf(l.s).node.Workflows.NextState(ctx, after)
 	change := stateChange{Cursor: stored.Cursor, Finished: stored.Finished}
 	if r := stored.Publisher; r != nil {
 		change.Publisher = new(codecView(r))
@@ -203,7 +205,7 @@ type statePoller struct {
 	started bool
 }
 
-func (p *statePoller) nextState(ctx context.Context, after node.WatchCursor) (change stateChange, _ error) {
+func (p *statePoller) nextState(ctx context.Context, after workflowops.WatchCursor) (change stateChange, _ error) {
 	if p.started && !clock.Sleep(ctx, statePollInterval) {
 		return change, context.Cause(ctx)
 	}

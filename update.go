@@ -8,9 +8,8 @@ import (
 	"fmt"
 	"reflect"
 
-	"github.com/escapement-go/scheduler/internal/bridge"
 	"github.com/escapement-go/scheduler/internal/format"
-	"github.com/escapement-go/scheduler/internal/node"
+	"github.com/escapement-go/scheduler/internal/node/workflowops"
 	"github.com/escapement-go/scheduler/internal/runspec"
 	"github.com/escapement-go/scheduler/internal/typederr"
 	"github.com/escapement-go/scheduler/internal/workflow"
@@ -24,7 +23,7 @@ var (
 	ErrRejected = errors.New("rejected")
 	// ErrRunEnded means that the run ended before it replied. Its handler may have
 	// read the request and acted on it.
-	ErrRunEnded = node.ErrRunEnded
+	ErrRunEnded = workflowops.ErrRunEnded
 )
 
 // An Update is a type of request to a running workflow, with input type In and reply
@@ -113,7 +112,7 @@ func (u Update[In, Out]) call(ctx context.Context, c Client, req SignalRequest, 
 	ctx = callerContext(ctx, c)
 	req.Name, req.Key = u.name, u.key
 	req.Value, err = marshalSignal(ctx, c, in)
-	sender := updateSenderOf(c)
+	sender := extensionsOf(c).SendUpdate
 	switch x := worker.Current(ctx); {
 	case err != nil:
 	case sender == nil:
@@ -152,15 +151,7 @@ func sendUpdateYielding(ctx context.Context, send updateSender, req SignalReques
 	return id, reply, err
 }
 
-type updateSender = bridge.UpdateSender[SignalRequest, RunID, Run]
-
-// updateSenderOf returns the implementation of [Update.Call] for c, or nil if it has none.
-func updateSenderOf(c Client) updateSender {
-	if local, ok := c.(interface{ embedded() *Scheduler }); ok {
-		return local.embedded().sendUpdate
-	}
-	return bridge.UpdateSenderOf[SignalRequest, RunID, Run](c)
-}
+type updateSender = func(context.Context, SignalRequest) (recipient RunID, reply Run, err error)
 
 // sendUpdate is the [updateSender] of a scheduler's own node.
 func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipient RunID, reply Run, err error) {
@@ -172,7 +163,7 @@ func (s *Scheduler) sendUpdate(ctx context.Context, req SignalRequest) (recipien
 	if err != nil {
 		return RunID(id), Run{}, err
 	}
-	step, err := componentsOf(s).node.Runs.AwaitReply(ctx, id, req.Name, node.RequestID(req.Name, req.Key))
+	step, err := componentsOf(s).node.Workflows.AwaitReply(ctx, id, req.Name, workflowops.RequestID(req.Name, req.Key))
 	if err != nil {
 		return RunID(id), Run{}, opError(err, "update %q of run %v", req.Name, id)
 	}
@@ -196,8 +187,8 @@ func (s *Scheduler) sendRequest(ctx context.Context, req SignalRequest) (id stor
 		return id, err
 	}
 
-	request := store.Signal{Name: req.Name, Value: req.Value, Request: node.RequestID(req.Name, req.Key)}
-	id, err = componentsOf(s).node.Runs.Request(ctx, store.RunID(req.Run), task, start, request)
+	request := store.Signal{Name: req.Name, Value: req.Value, Request: workflowops.RequestID(req.Name, req.Key)}
+	id, err = componentsOf(s).node.Workflows.Request(ctx, store.RunID(req.Run), task, start, request)
 	if err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrRunEnded) {
 		id = store.RunID{}
 	}

@@ -1,0 +1,54 @@
+package storageops
+
+import (
+	"context"
+
+	"github.com/escapement-go/scheduler/internal/health"
+	"github.com/escapement-go/scheduler/store"
+	"github.com/escapement-go/scheduler/store/boltstore"
+)
+
+// StartMaintenance starts the purger and the data directory's background work with spawn.
+func (s *Service) StartMaintenance(spawn func(func(context.Context))) {
+	spawn(s.purger.run)
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
+	if !onDisk {
+		return
+	}
+	spawn(func(ctx context.Context) {
+		db.Maintain(ctx, func(err error) { s.log.Warn("storage maintenance failed; retrying later", keyError, err) })
+	})
+	spawn((&historyRepairer{db: db, replica: s.replica, peers: s.peers, backupDir: s.cfg.Backups.Dir, keys: s.cfg.BackupKeys, offsite: s.cfg.Offsite, log: s.log}).run)
+}
+
+// CorruptHistory reports the history files that are missing or corrupt, and corruption
+// that a start did not look for in the database.
+func (s *Service) CorruptHistory() (problems []health.Problem) {
+	db, onDisk := s.replica.Storage().(*boltstore.Store)
+	if !onDisk {
+		return nil
+	}
+	for _, f := range db.CorruptFiles() {
+		problems = append(problems, health.HistoryCorrupt.New(f.Name, f.Name, f.Reason))
+	}
+	problems = health.Summarize(problems, health.MoreCorruptHistory)
+	if err := db.Corruption(); err != nil {
+		problems = append(problems, health.DatabaseCorrupt.New("", err.Error()))
+	}
+	return problems
+}
+
+// FindPayloads looks for intact copies of corrupt run payloads on the other nodes,
+// and then in local backups. It fails if the backups are inaccessible.
+func (s *Service) FindPayloads(ctx context.Context, runs []*store.Run, found func(data []byte) (done bool)) error {
+	for _, m := range s.replica.Meta().Nodes {
+		if m.ID != s.replica.ID() && s.peers.FetchRuns(ctx, m.ID, runs, found) {
+			return nil
+		}
+	}
+
+	if s.cfg.Backups.Dir == "" {
+		return nil
+	}
+	return s.Backups.ScanPayloads(ctx, runs, func(data []byte) { found(data) })
+}
