@@ -15,7 +15,7 @@ import (
 // It always fails, after two automatic retries.
 var (
 	payroll = scheduler.NewJob[string]("payroll", apitest.ExactBackoff(time.Second, 3))
-	noop    = scheduler.NewJob[int]("noop")
+	idleJob = scheduler.NewJob[int]("noop")
 )
 
 func handlePayroll(ctx context.Context, shape string) error {
@@ -28,18 +28,18 @@ func handlePayroll(ctx context.Context, shape string) error {
 	case "compensated child":
 		return apitest.ErrOf(payroll.Step(ctx, "child", "compensated").Wait(ctx))
 	case "compensated":
-		noop.Step(ctx, "undo", 0, scheduler.Undo())
+		idleJob.Step(ctx, "undo", 0, scheduler.Undo())
 		fallthrough
 	case "fallback":
 		_, _ = pay().Wait(ctx)
-		_, _ = noop.Step(ctx, "fallback", 0).Wait(ctx)
+		_, _ = idleJob.Step(ctx, "fallback", 0).Wait(ctx)
 	case "finally":
 		pay(scheduler.Finally())
 	case "undo":
 		pay(scheduler.Undo())
 	case "locked":
-		lock := noop.Step(ctx, "lock", 0)
-		noop.Step(ctx, "unlock", 0, scheduler.Finally(), scheduler.Needs(lock))
+		lock := idleJob.Step(ctx, "lock", 0)
+		idleJob.Step(ctx, "unlock", 0, scheduler.Finally(), scheduler.Needs(lock))
 		_, _ = pay(scheduler.Needs(lock)).Wait(ctx)
 	default:
 		_, _ = pay().Wait(ctx)
@@ -54,7 +54,7 @@ func withPayroll(t *testing.T, shape string, test func(f *fixture, workflow sche
 			id := apitest.Enqueue(f.t, f.Scheduler.Scheduler, payroll, shape).ID()
 			f.wantPayments(10*time.Second, 1)
 			test(f, id)
-		}, scheduler.WithFunc(payroll, handlePayroll), scheduler.WithFunc(noop, func(context.Context, int) error { return nil }))
+		}, scheduler.WithFunc(payroll, handlePayroll), scheduler.WithFunc(idleJob, func(context.Context, int) error { return nil }))
 	})
 }
 
