@@ -46,7 +46,7 @@ func TestAttemptJournal_SurvivesKillButNotReboot(t *testing.T) {
 	}
 }
 
-func TestAttemptJournal_RetainsRunningAttempts(t *testing.T) {
+func TestLongAttemptJournal_RetainsRunningAttempts(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "starts")
 	l, _ := mustOpenJournal(t, path, "boot")
 	if err := l.SetSession(1); err != nil {

@@ -161,9 +161,10 @@ func (p *purger) statusOf(ctx context.Context, node string) *PurgeStatus {
 	return p.peers.PurgeStatus(ctx, node)
 }
 
-// Purge makes every node remove deleted data from its files, and waits for them. Errors:
-// [cluster.ErrOutcomeUnknown] if a node failed or did not respond, or if ctx is done
-// first, in which case the nodes still purge.
+// Purge makes every node remove deleted data from its files, and waits for them. The
+// caller must check that the format level allows it. Errors: [cluster.ErrOutcomeUnknown]
+// if a node failed or did not respond, or if ctx is done first, in which case the nodes
+// still purge.
 func (s *Service) Purge(ctx context.Context) error {
 	res, err := s.replica.Propose(ctx, store.Command{Kind: store.KindPurge, Purge: new(store.Purge)})
 	if err == nil {
